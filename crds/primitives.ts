@@ -44,11 +44,22 @@ export const duration = withRules(z.string().max(64), [
 /** A count or a percentage without bound: a surge may exceed the replicas. */
 export const intOrPercent = intOrText('^[0-9]+%$', 'The value is a count from 0 up or a percentage, such as 2 or 25%.');
 
+const SHARE = '^0*([0-9]{1,2}|100)%$';
+
 /** A count or a percentage of at most 100 %. */
 export const intOrShare = intOrText(
-  '^0*([0-9]{1,2}|100)%$',
+  SHARE,
   'The value is a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.',
 );
+
+/**
+ * `intOrShare` for list items, validated without CEL. API servers before 1.34 ignore the `maxLength` of an int-or-string
+ * when they estimate a rule's cost, so any rule on one inside a list exceeds the cost budget and the CRD is rejected.
+ */
+export const intOrShareInList: z.ZodType<IntOrString, IntOrString> = z.union([
+  count,
+  z.string().max(12).regex(new RegExp(SHARE)),
+]);
 
 function intOrText(pattern: string, message: string): z.ZodType<IntOrString, IntOrString> {
   return withRules(z.union([z.int32(), z.string().max(12)]), [

@@ -2,11 +2,13 @@
 import { z } from 'zod';
 import { hookStepSchema } from './hook-step.ts';
 import type { IntOrString } from './kubernetes.ts';
-import { count, intOrPercent, intOrShare } from './primitives.ts';
+import { count, intOrPercent, intOrShareInList } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const canaryStepShape = z.object({
-  partition: intOrShare.optional().meta({ description: 'How many pods stay at the old revision in this step.' }),
+  partition: intOrShareInList.optional().meta({
+    description: 'How many pods stay at the old revision in this step: a count, or a percentage from 0% to 100%.',
+  }),
   pause: z
     .object({ duration: count.optional().meta({ description: 'Seconds; absent means until a person resumes.' }) })
     .optional(),

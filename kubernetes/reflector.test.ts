@@ -104,8 +104,13 @@ describe('the first objects', () => {
     await reflector.stop();
   });
 
-  test.each(['invalid', 'badRequest'] as const)('come by LIST when the watch-list is refused as %s', async (reason) => {
-    const { reflector, store, opened, lists } = play([failing(reason, 422), sending()]);
+  test.each([
+    ['invalid', 422],
+    ['badRequest', 400],
+    ['unavailable', 500],
+    ['other', 405],
+  ] as const)('come by LIST when the watch-list is refused as %s', async (reason, status) => {
+    const { reflector, store, opened, lists } = play([failing(reason, status), sending()]);
     await pass(1_000);
     expect([names(store), lists, store.isFresh()]).toEqual([['listed'], ['list'], true]);
     expect(opened[1]).toMatchObject({ sendInitialEvents: false, resourceVersion: '50' });

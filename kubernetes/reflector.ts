@@ -238,9 +238,10 @@ class ReflectorLoop<T extends KubernetesObject> {
 
   #judge(error: unknown): ApiError {
     const problem = problemOf(error, this.#stream?.distrust);
+    const isAnswered = problem.status !== undefined;
     if (isApiError(problem, 'gone', 'expired')) this.#resumeFrom = undefined;
-    // A server that does not know watch-lists refuses the parameter.
-    else if (this.#resumeFrom === undefined && isApiError(problem, 'invalid', 'badRequest')) this.#start = 'list';
+    // Servers reject a watch-list in several ways: 400 or 422 with the feature off, 500 on an old etcd. A list always works.
+    else if (this.#resumeFrom === undefined && isAnswered) this.#start = 'list';
     return problem;
   }
 

@@ -20,6 +20,7 @@ import { temporalLogger } from './log.ts';
 import { createMessenger } from './messenger.ts';
 import { createMetrics, exposeTemporal, type Metrics } from './metrics.ts';
 import { withPatience } from './patience.ts';
+import { reportRejectedStatus } from './rejected-status.ts';
 import { createRolloutRuns } from './rollout-runs.ts';
 import { checkSearchAttributes, registerSearchAttributes } from './search-attributes.ts';
 import { CannotStart, sayError } from './startup-error.ts';
@@ -162,7 +163,7 @@ async function openTemporal(config: ControllerConfig, clusterUid: string): Promi
   const temporal = await connectTemporal(config);
   try {
     if (config.registerSearchAttributes) await registerSearchAttributes(temporal);
-    await checkSearchAttributes(temporal);
+    else await checkSearchAttributes(temporal);
     await claimCluster(temporal.client, clusterUid);
     const native = await connectWorkers(config);
     const close = () => Promise.all([native.close(), temporal.close()]).then(() => undefined);
@@ -225,7 +226,8 @@ function makePorts({ config, log, client, temporal, watching, metrics, shared, u
   const recorder = createEventRecorder({ client, controller: 'holdfast', instance: config.identity, onProblem });
   undo.push(() => recorder.flush());
   return {
-    ...{ client, log, metrics, recorder, ...hooks, stores: watching.stores },
+    ...{ log, metrics, recorder, ...hooks, stores: watching.stores },
+    client: withWriteTimer(client, [(write) => reportRejectedStatus(recorder, write)]),
     temporalNamespace: temporal.namespace,
     nowMs: Date.now,
     monotonicMs: () => performance.now(),

@@ -5,7 +5,7 @@ import type { Patch } from '../kubernetes/patches.ts';
 import type { ObjectRef, Subresource } from '../kubernetes/resource-types.ts';
 
 /** One write that was answered, or failed. Dry runs are none. */
-export type TimedWrite = { plural: string; seconds: number; isDone: boolean } & (
+export type TimedWrite = { plural: string; seconds: number; isDone: boolean; error?: unknown } & (
   | { verb: 'create'; object: KubernetesObject }
   | { verb: 'replaceStatus'; object: KubernetesObject }
   | { verb: 'patch'; ref: ObjectRef; patch: Patch; subresource?: Subresource }
@@ -22,13 +22,14 @@ export function withWriteTimer(client: KubernetesClient, listeners: ((write: Tim
   const timed = async <T>(what: Told, options: { dryRun?: boolean } = {}, call: () => Promise<T>): Promise<T> => {
     if (options.dryRun === true) return await call();
     const startedAt = performance.now();
-    const ended = (isDone: boolean) => tell({ ...what, seconds: (performance.now() - startedAt) / 1000, isDone });
+    const ended = (isDone: boolean, error?: unknown) =>
+      tell({ ...what, seconds: (performance.now() - startedAt) / 1000, isDone, error });
     try {
       const answer = await call();
       ended(true);
       return answer;
     } catch (error) {
-      ended(false);
+      ended(false, error);
       throw error;
     }
   };

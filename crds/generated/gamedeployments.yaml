@@ -332,13 +332,11 @@ spec:
                                 fieldPath: .onFailure
                             properties:
                               partition:
-                                description: How many pods stay at the old revision in this step.
-                                x-kubernetes-validations:
-                                  - rule: "type(self) == int ? self >= 0 : self.matches(r'^0*([0-9]{1,2}|100)%$')"
-                                    message: The value is a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.
-                                    reason: FieldValueInvalid
+                                description: "How many pods stay at the old revision in this step: a count, or a percentage from 0% to 100%."
+                                minimum: 0
                                 maximum: 2147483647
                                 maxLength: 12
+                                pattern: ^0*([0-9]{1,2}|100)%$
                                 x-kubernetes-int-or-string: true
                               pause:
                                 type: object
