@@ -1,5 +1,5 @@
 /** The cluster that a command talks to: its client, and the namespace that is meant where none is given. */
-import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
+import type { KubernetesClient } from '../kubernetes/client.ts';
 import { CannotStart, sayError } from '../workers/startup-error.ts';
 import type { ClusterFlags } from './options.ts';
 
@@ -14,6 +14,8 @@ export async function withCluster<T>(
 ): Promise<T> {
   const namespace = flags.namespace ?? (await namespaceOfContext(flags));
   const { kubeconfig: kubeconfigPath, context } = flags;
+  // Imported late, so that --help and --version do not load the HTTP client.
+  const { createKubernetesClient } = await import('../kubernetes/client.ts');
   // What people write by it is theirs, not the controller's.
   const client = createKubernetesClient({ kubeconfigPath, context, fieldManager: 'holdfast-cli' });
   try {

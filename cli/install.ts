@@ -5,12 +5,12 @@
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
 import { API_GROUP } from '../crds/api.ts';
-import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { deleteProtectionObjects } from '../deploy/delete-protection.ts';
 import { hookKindObjects, rbacObjects } from '../deploy/rbac.ts';
 import { writePausedObjects } from '../deploy/write-paused.ts';
-import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
+import type { KubernetesClient } from '../kubernetes/client.ts';
+import { isApiError } from '../kubernetes/errors.ts';
 import { customResourceDefinitions, namespaces, type ResourceType } from '../kubernetes/resource-types.ts';
 import { readConfig } from '../workers/config.ts';
 import { CannotStart, sayError } from '../workers/startup-error.ts';
@@ -71,6 +71,8 @@ export function addInstallCommand(program: Command): void {
 }
 
 async function install(flags: InstallFlags): Promise<void> {
+  // Imported late: building the schemas would slow down every other command.
+  const { KIND_DEFINITIONS, toCustomResourceDefinition } = await import('../crds/definition.ts');
   const crds = KIND_DEFINITIONS.map((definition) => toCustomResourceDefinition(definition) as KubernetesObject);
   const protection = flags.deleteProtection === true ? deleteProtectionObjects() : [];
   const { hooks } = readConfig({ 'hook-kinds': flags.hookKinds }, process.env);
@@ -81,6 +83,7 @@ async function install(flags: InstallFlags): Promise<void> {
     process.stdout.write(documents.join('---\n'));
     return;
   }
+  const { createKubernetesClient } = await import('../kubernetes/client.ts');
   const client = createKubernetesClient({ kubeconfigPath: flags.kubeconfig, context: flags.context });
   try {
     for (const object of objects) await apply(client, object);
@@ -103,7 +106,9 @@ async function apply(client: KubernetesClient, object: KubernetesObject): Promis
     await client.patch(type, object.metadata, patch, { timeoutMs: APPLY_WITHIN_MS });
     say(`${object.kind} ${object.metadata.name} applied`);
   } catch (cause) {
-    throw new CannotStart(`${object.kind} ${object.metadata.name} was not applied: ${sayError(cause)}`, { cause });
+    const isUnsupported = type.group === ADMISSION && isApiError(cause, 'notFound');
+    const why = isUnsupported ? '--delete-protection needs Kubernetes 1.30 or newer' : sayError(cause);
+    throw new CannotStart(`${object.kind} ${object.metadata.name} was not applied: ${why}`, { cause });
   }
 }
 

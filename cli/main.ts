@@ -1,17 +1,18 @@
-/** The `holdfast` command: checks the runtime, then hands over. Nothing is imported that an old Node cannot load. */
+#!/usr/bin/env node
+/**
+ * The `holdfast` command: checks the Node version, then loads the rest. Old versions must be able to parse this file, so it
+ * has no static import, no top-level await and no syntax newer than Node 12.
+ */
 const MINIMUM = [22, 19];
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 
 if (major < MINIMUM[0]! || (major === MINIMUM[0] && minor < MINIMUM[1]!)) {
-  process.stderr.write(
-    `holdfast needs Node ${MINIMUM.join('.')} or newer, this is ${process.versions.node}: from a checkout, run it as "npm run -s holdfast -- <arguments>".\n`,
-  );
+  process.stderr.write(`holdfast needs Node ${MINIMUM.join('.')} or newer, this is ${process.versions.node}.\n`);
   process.exit(1);
 }
 
-// Who looks up a name waits in a thread, and Node lets half of its four do so: two names without an answer would hold
-// up the hooks of all others. Said before the first thread is needed; the environment may say another number.
-process.env.UV_THREADPOOL_SIZE ??= '64';
+// DNS lookups may use half of libuv's four threads, so two slow lookups would delay every other hook. The size must be
+// set before the pool is first used.
+if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '64';
 
-const { runCommand } = await import('./command.ts');
-await runCommand(process.argv);
+void import('./command.ts').then(({ runCommand }) => runCommand(process.argv));

@@ -2,7 +2,7 @@
  * What `holdfast get` knows of one workload and its rollout: the object, its pods, and what Temporal says of the rollout. What
  * cannot be reached is said, and the rest is shown.
  */
-import { type Client, ServiceError, type WorkflowHandle } from '@temporalio/client';
+import type { Client, WorkflowHandle } from '@temporalio/client';
 import { workloadTypeOf } from '../activities/kinds.ts';
 import type { WorkloadKey } from '../activities/types.ts';
 import { REVISION_LABEL, ROLLOUT_SUMMARY_ANNOTATION } from '../core/keys.ts';
@@ -109,6 +109,7 @@ async function readRollout(temporal: Client, client: KubernetesClient, workload:
 
 /** Undefined where nobody answers in time: the call is ended then, or the command would go on waiting for it. */
 async function queryRun({ connection }: Client, handle: WorkflowHandle): Promise<RolloutReport | undefined> {
+  const { ServiceError } = await import('@temporalio/client');
   const asked = connection.withDeadline(Date.now() + QUERY_WITHIN_MS, () => handle.query<RolloutReport>('state'));
   return await asked.catch((error: unknown) => {
     // The server says so itself once it has missed the workers for a while.

@@ -1,7 +1,7 @@
 /** Connections to Temporal, configured as the Temporal CLI is: flags first, then TEMPORAL_* and its configuration file. */
 import { Client, Connection, isGrpcServiceError } from '@temporalio/client';
 import { type ClientConnectConfig, loadClientConnectConfig } from '@temporalio/envconfig';
-import { NativeConnection } from '@temporalio/worker';
+import type { NativeConnection } from '@temporalio/worker';
 import { CannotStart, sayError } from './startup-error.ts';
 import { findObstacle, type TemporalWay } from './temporal-way.ts';
 
@@ -89,6 +89,8 @@ const UNPACKED = { grpcCompression: { codec: 'none' } } as const;
 /** The connection of workers. @throws CannotStart when the server does not answer. */
 export async function connectWorkers(target: TemporalTarget): Promise<NativeConnection> {
   const { options } = readTemporalOptions(target);
+  // Imported here because client commands use this module too, and must not load the worker's native library.
+  const { NativeConnection } = await import('@temporalio/worker');
   return await reach(options, () => NativeConnection.connect({ ...options, ...UNPACKED }));
 }
 

@@ -1,8 +1,8 @@
 /** Which release this is. */
-import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 
-/** `version` of package.json. */
+/** `version` of package.json. The subpath import finds the file from the sources and from `dist` alike. */
 export function readVersion(): string {
-  const manifest = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string };
+  const manifest = createRequire(import.meta.url)('#package.json') as { version: string };
   return manifest.version;
 }

@@ -1,6 +1,6 @@
 /**
- * The workflows as one file of JavaScript, made once per version of their sources and kept in the user's cache: bundling
- * costs seconds, reading milliseconds.
+ * The workflows as one JavaScript file. The npm package ships it prebuilt. A checkout builds it once per version of the
+ * sources and keeps it in the user's cache, because bundling takes seconds.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -15,8 +15,13 @@ const SOURCES = ['workflows', 'core', 'crds', 'activities'];
 /** What says how it is made: by which version of the SDK, with which options. */
 const MAKERS = ['package-lock.json', 'workers/workflow-bundle.ts'];
 
+/** The file name of the prebuilt bundle, at the top of the compiled code. */
+export const PREBUILT_BUNDLE = 'workflows.bundle.js';
+
 /** Path of the bundle. @throws Error when the workflows cannot be bundled. */
 export async function prepareWorkflowBundle(env: NodeJS.ProcessEnv, logger: Logger): Promise<string> {
+  const prebuilt = join(ROOT, PREBUILT_BUNDLE);
+  if (existsSync(prebuilt)) return prebuilt;
   const directory = join(env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'holdfast', 'workflow-bundles');
   const path = join(directory, `${hashOfSources()}.js`);
   if (existsSync(path)) return path;

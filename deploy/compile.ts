@@ -1,0 +1,15 @@
+/** Builds `dist`, the code of the npm package. Node does not strip types below `node_modules`, so the package ships JavaScript. */
+import { execFileSync } from 'node:child_process';
+import { chmodSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { DefaultLogger } from '@temporalio/worker';
+import { bundleWorkflows, PREBUILT_BUNDLE } from '../workers/workflow-bundle.ts';
+
+const ROOT = dirname(import.meta.dirname);
+const DIST = join(ROOT, 'dist');
+
+rmSync(DIST, { recursive: true, force: true });
+execFileSync('tsc', ['-p', 'tsconfig.build.json'], { cwd: ROOT, stdio: 'inherit' });
+chmodSync(join(DIST, 'cli', 'main.js'), 0o755);
+const { code } = await bundleWorkflows(join(ROOT, 'workflows', 'index.ts'), new DefaultLogger('WARN'));
+writeFileSync(join(DIST, PREBUILT_BUNDLE), code);
