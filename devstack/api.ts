@@ -34,3 +34,9 @@ export function connectApi(credentials: Credentials): { call: ApiCall; close: ()
 function defaultContentType(method: Method): string {
   return method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
 }
+
+/** Creates the object in the collection at `path`. One that an earlier start of the stack created is kept. */
+export async function createIfAbsent(api: ApiCall, path: string, object: object): Promise<void> {
+  const { status, body } = await api('POST', path, object);
+  if (status !== 201 && status !== 409) throw new Error(`POST ${path}: ${JSON.stringify(body)}`);
+}

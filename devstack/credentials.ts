@@ -20,7 +20,7 @@ export interface Credentials {
 }
 
 /** Writes the files into `dir`, or takes those of an earlier start from there. */
-export function writeCredentials(dir: string, port: number): Credentials {
+export function writeCredentials(dir: string, port: number, host = '127.0.0.1'): Credentials {
   const certDir = join(dir, 'certs');
   const files = {
     tokenFile: join(dir, 'tokens.csv'),
@@ -29,7 +29,7 @@ export function writeCredentials(dir: string, port: number): Credentials {
     kubeconfig: join(dir, 'kubeconfig'),
   };
   const caFile = join(certDir, 'apiserver.crt');
-  const server = `https://127.0.0.1:${port}`;
+  const server = `https://${host}:${port}`;
   if (!existsSync(files.serviceAccountKey)) writeSecrets(files);
   const token = readFileSync(files.tokenFile, 'utf8').split(',')[0] ?? '';
   writeFileSync(files.kubeconfig, renderKubeconfig(server, caFile, token), { mode: 0o600 });

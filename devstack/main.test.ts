@@ -7,9 +7,17 @@ import { expect, test } from 'vitest';
 import { writeEnvironmentFile } from './environment.ts';
 import { readArguments } from './main.ts';
 import { COMPONENT_NAMES, withNeeded } from './servers.ts';
+import { fakeNodesOf } from './stack.ts';
 
 test('without arguments everything starts, with three nodes', () => {
-  expect(readArguments([])).toMatchObject({ nodes: 3, components: COMPONENT_NAMES, buildOnly: false, help: false });
+  expect(readArguments([])).toMatchObject({ components: COMPONENT_NAMES, buildOnly: false, help: false });
+  expect(fakeNodesOf(readArguments([]))).toBe(3);
+});
+
+test('real nodes replace the fake ones, unless both are asked for', () => {
+  expect(readArguments(['--real-nodes=2', '--kubernetes=1.29'])).toMatchObject({ realNodes: 2, kubernetes: '1.29' });
+  expect(fakeNodesOf(readArguments(['--real-nodes=2']))).toBe(0);
+  expect(fakeNodesOf(readArguments(['--real-nodes=2', '--nodes=1']))).toBe(1);
 });
 
 test('every argument is understood', () => {
@@ -32,6 +40,8 @@ test.each([
   [['--nodes', 'many'], '--nodes must be a whole number'],
   [['--nodes=-1'], '--nodes must be a whole number'],
   [['--components', 'kubelet'], 'no "kubelet"; there are etcd'],
+  [['--real-nodes=17'], '--real-nodes must be a whole number from 0 to 16'],
+  [['--kubernetes=1.28'], '--kubernetes must be one of 1.29,'],
   [['--frobnicate'], 'Unknown option'],
   [['extra'], 'Unexpected argument'],
 ])('%j is refused', (args, wantMessage) => {

@@ -1,15 +1,18 @@
 /** npm run devstack: starts the servers, prints their environment and stays in the foreground until told to stop. */
 import { parseArgs } from 'node:util';
-import { buildBinaries } from './build.ts';
+import { KUBERNETES_VERSIONS, type KubernetesVersion, parseKubernetesVersion } from './binaries.ts';
 import { type Environment, renderEnvironment, writeEnvironmentFile } from './environment.ts';
-import { COMPONENT_NAMES, type ComponentName, withNeeded } from './servers.ts';
-import { binariesFor, startDevstack } from './stack.ts';
+import { MAX_REAL_NODES } from './real-nodes/addresses.ts';
+import { COMPONENT_NAMES, type ComponentName } from './servers.ts';
+import { buildStack, startDevstack } from './stack.ts';
 
 const HELP = `Usage: npm run devstack -- [options]
 
 Builds what is missing, starts real servers on free ports and prints their environment. Ctrl-C stops them.
 
-  --nodes N          fake nodes to create (default 3)
+  --nodes N          fake nodes to create (default 3, or 0 with --real-nodes)
+  --real-nodes N     nodes with a real kubelet and containerd, plus a registry, DNS and volumes; needs root
+  --kubernetes V     ${KUBERNETES_VERSIONS.join(', ')} (default: 1.34 with micromamba on PATH, else 1.36 built from source)
   --components A,B   only these servers and what they need: ${COMPONENT_NAMES.join(', ')}
   --env-file F       write the environment to F, once all are ready, as lines a shell can source
   --dir D            keep data and logs in D instead of a temporary directory
@@ -18,7 +21,9 @@ Builds what is missing, starts real servers on free ports and prints their envir
 `;
 
 interface Arguments {
-  nodes: number;
+  nodes: number | undefined;
+  realNodes: number | undefined;
+  kubernetes: KubernetesVersion | undefined;
   components: readonly ComponentName[];
   envFile: string | undefined;
   dir: string | undefined;
@@ -31,7 +36,9 @@ export function readArguments(args: readonly string[]): Arguments {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      nodes: { type: 'string', default: '3' },
+      nodes: { type: 'string' },
+      'real-nodes': { type: 'string' },
+      kubernetes: { type: 'string' },
       components: { type: 'string' },
       'env-file': { type: 'string' },
       dir: { type: 'string' },
@@ -40,7 +47,9 @@ export function readArguments(args: readonly string[]): Arguments {
     },
   });
   return {
-    nodes: readNodes(values.nodes),
+    nodes: readCount('--nodes', values.nodes, 9999),
+    realNodes: readCount('--real-nodes', values['real-nodes'], MAX_REAL_NODES),
+    kubernetes: values.kubernetes === undefined ? undefined : parseKubernetesVersion(values.kubernetes, '--kubernetes'),
     components: readComponents(values.components),
     envFile: values['env-file'],
     dir: values.dir,
@@ -49,9 +58,10 @@ export function readArguments(args: readonly string[]): Arguments {
   };
 }
 
-function readNodes(text: string): number {
-  if (!/^\d{1,4}$/.test(text)) throw new Error(`--nodes must be a whole number from 0 to 9999, not "${text}"`);
-  return Number(text);
+function readCount(flag: string, text: string | undefined, maximum: number): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^\d+$/.test(text) && Number(text) <= maximum) return Number(text);
+  throw new Error(`${flag} must be a whole number from 0 to ${maximum}, not "${text}"`);
 }
 
 function readComponents(text: string | undefined): readonly ComponentName[] {
@@ -107,7 +117,7 @@ async function main(): Promise<void> {
   if (options.help) {
     process.stdout.write(HELP);
   } else if (options.buildOnly) {
-    await buildBinaries(binariesFor(withNeeded(options.components)), log, stopOnSignals());
+    await buildStack({ ...options, log, signal: stopOnSignals() });
   } else {
     await run(options, stopOnSignals());
   }

@@ -1,5 +1,5 @@
 /** Fake nodes that kwok plays the kubelet of, and how a test takes one down and brings it back. */
-import type { ApiCall } from './api.ts';
+import { type ApiCall, createIfAbsent } from './api.ts';
 import { waitFor } from './wait.ts';
 
 const LABEL_KEY = 'holdfast.dev/kwok';
@@ -30,10 +30,7 @@ export function makeNode(number: number): Record<string, unknown> {
 
 /** Creates nodes 1 to `count` (those that exist stay) and waits until kwok reports each Ready. */
 export async function createNodes(api: ApiCall, count: number): Promise<void> {
-  for (let number = 1; number <= count; number++) {
-    const { status, body } = await api('POST', '/api/v1/nodes', makeNode(number));
-    if (status !== 201 && status !== 409) throw new Error(`creating node-${number}: ${JSON.stringify(body)}`);
-  }
+  for (let number = 1; number <= count; number++) await createIfAbsent(api, '/api/v1/nodes', makeNode(number));
   for (let number = 1; number <= count; number++) await waitForNode(api, `node-${number}`, 'True');
 }
 
@@ -84,7 +81,7 @@ function readConditions(node: unknown): Condition[] {
   return (node as { status?: { conditions?: Condition[] } }).status?.conditions ?? [];
 }
 
-async function waitForNode(api: ApiCall, name: string, wanted: string): Promise<void> {
+export async function waitForNode(api: ApiCall, name: string, wanted: string): Promise<void> {
   const check = async () => {
     const { body } = await api('GET', `/api/v1/nodes/${name}`);
     const ready = readConditions(body).find((condition) => condition.type === 'Ready')?.status;

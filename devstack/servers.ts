@@ -8,6 +8,7 @@ import type { BinaryName } from './binaries.ts';
 import { childEnvironment } from './child-environment.ts';
 import type { Credentials } from './credentials.ts';
 import { NODE_LABEL } from './nodes.ts';
+import { CONTROL_PLANE_IP, SERVICE_CIDR } from './real-nodes/addresses.ts';
 
 /** In the order in which they start; each may need those before it. */
 export const COMPONENT_NAMES = [
@@ -21,7 +22,16 @@ export const COMPONENT_NAMES = [
 ] as const;
 export type ComponentName = (typeof COMPONENT_NAMES)[number];
 
-export const PORT_NAMES = ['etcd', 'etcdPeer', 'apiserver', 'kwok', 'temporal', 'temporalUi', 'prometheus'] as const;
+export const PORT_NAMES = [
+  'etcd',
+  'etcdPeer',
+  'apiserver',
+  'kwok',
+  'temporal',
+  'temporalUi',
+  'prometheus',
+  'registry',
+] as const;
 export type Ports = Record<(typeof PORT_NAMES)[number], number>;
 
 const NEEDS: Partial<Record<ComponentName, readonly ComponentName[]>> = {
@@ -49,6 +59,7 @@ export interface ServerContext {
   credentials: Credentials;
   api: ApiCall;
   components: readonly ComponentName[];
+  realNodes: number;
 }
 
 export interface ServerCommand {
@@ -91,10 +102,15 @@ function describeEtcd({ dir, ports }: ServerContext): ServerCommand {
   };
 }
 
-function describeApiserver({ dir, ports, credentials, api, components }: ServerContext): ServerCommand {
+function describeApiserver({ dir, ports, credentials, api, components, realNodes }: ServerContext): ServerCommand {
+  // With real nodes it runs in a private network namespace. Otherwise it is on loopback, which is not a valid endpoint.
+  const network =
+    realNodes > 0
+      ? ['--bind-address=0.0.0.0', `--advertise-address=${CONTROL_PLANE_IP}`]
+      : ['--bind-address=127.0.0.1', '--endpoint-reconciler-type=none'];
   const args = [
     `--etcd-servers=http://127.0.0.1:${ports.etcd}`,
-    '--bind-address=127.0.0.1',
+    ...network,
     `--secure-port=${ports.apiserver}`,
     `--cert-dir=${credentials.certDir}`,
     `--token-auth-file=${credentials.tokenFile}`,
@@ -102,10 +118,8 @@ function describeApiserver({ dir, ports, credentials, api, components }: ServerC
     `--service-account-key-file=${credentials.serviceAccountPublicKey}`,
     `--service-account-signing-key-file=${credentials.serviceAccountKey}`,
     '--authorization-mode=RBAC',
-    '--service-cluster-ip-range=10.0.0.0/16',
+    `--service-cluster-ip-range=${SERVICE_CIDR}`,
     '--allow-privileged',
-    // A loopback address may not be published as an endpoint.
-    '--endpoint-reconciler-type=none',
     '--kubelet-preferred-address-types=InternalIP',
     `--audit-policy-file=${auditPolicyPath(dir)}`,
     `--audit-log-path=${auditLogPath(dir)}`,
@@ -126,7 +140,7 @@ export function auditPolicyPath(dir: string): string {
   return join(dir, 'audit-policy.yaml');
 }
 
-function describeControllerManager({ credentials, api }: ServerContext): ServerCommand {
+function describeControllerManager({ dir, credentials, api }: ServerContext): ServerCommand {
   return {
     args: [
       `--kubeconfig=${credentials.kubeconfig}`,
@@ -134,6 +148,8 @@ function describeControllerManager({ credentials, api }: ServerContext): ServerC
       '--secure-port=0',
       `--service-account-private-key-file=${credentials.serviceAccountKey}`,
       `--root-ca-file=${credentials.caFile}`,
+      // It creates this folder, by default below /usr/libexec.
+      `--flex-volume-plugin-dir=${join(dir, 'volume-plugins')}`,
       '--controllers=*,-certificatesigningrequest-approving-controller,-certificatesigningrequest-cleaner-controller',
       '--kube-api-qps=500',
       '--kube-api-burst=1000',
@@ -231,7 +247,7 @@ export function prometheusConfigPath(dir: string): string {
   return join(dir, 'prometheus.yaml');
 }
 
-async function answers(url: string): Promise<boolean> {
+export async function answers(url: string): Promise<boolean> {
   const answer = await request(url, { headersTimeout: 5_000 });
   await answer.body.dump();
   return answer.statusCode === 200;

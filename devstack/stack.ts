@@ -2,19 +2,21 @@
  * Starts real servers on free ports under one directory and hands out the means to use and to break them. Development,
  * tests and the demo all start their servers here.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { type ApiCall, connectApi } from './api.ts';
 import { type AuditDetail, composeAuditPolicy } from './audit-policy.ts';
-import type { BinaryName } from './binaries.ts';
-import { buildBinaries, type Log } from './build.ts';
+import type { BinaryName, KubernetesVersion } from './binaries.ts';
+import { type Binaries, buildBinaries, type Log } from './build.ts';
 import { writeCredentials } from './credentials.ts';
 import { describeEnvironment, type Environment } from './environment.ts';
 import { createNodes } from './nodes.ts';
 import { findPorts } from './ports.ts';
 import { type CrashListener, ServerProcess } from './process.ts';
+import { RealCluster } from './real-nodes/cluster.ts';
+import { REAL_NODE_BINARIES, REAL_NODE_PREREQUISITES } from './real-nodes/prerequisites.ts';
 import {
   auditLogPath,
   auditPolicyPath,
@@ -32,8 +34,11 @@ import { composeStages } from './stages.ts';
 import { startWatchdog, type Watchdog } from './watchdog.ts';
 
 export interface DevstackOptions {
-  /** Fake nodes to create when kwok runs; 3 unless told. */
+  /** Fake nodes to create when kwok runs; by default 3, or none if there are real nodes. */
   nodes?: number;
+  /** Nodes with a real kubelet and containerd. Needs root. */
+  realNodes?: number;
+  kubernetes?: KubernetesVersion;
   /** The servers to start, with those they need; all unless told. */
   components?: readonly ComponentName[];
   /** Where everything is kept; unless told a temporary directory that `stop` removes. */
@@ -72,28 +77,34 @@ export interface Devstack {
 
 /** Builds what is missing, starts the servers and returns when all are ready. @throws Error that ends with the log that matters. */
 export async function startDevstack(options: DevstackOptions = {}): Promise<Devstack> {
-  const components = withNeeded(options.components ?? COMPONENT_NAMES);
-  const log = options.log ?? (() => {});
-  const binaries = await buildBinaries(binariesFor(components), log, options.signal);
-  const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'holdfast-devstack-'));
-  mkdirSync(dir, { recursive: true });
+  const { realNodes = 0, log = () => {}, onCrash = () => {} } = options;
+  const components = componentsOf(options);
+  const cached = await buildStack(options);
+  const dir = resolve(options.dir ?? mkdtempSync(join(tmpdir(), 'holdfast-devstack-')));
+  const binaries = linkBinaries(cached, join(dir, 'bin'));
   const ports = await findPorts(PORT_NAMES);
-  const credentials = writeCredentials(dir, ports.apiserver);
+  // An API server that listens on all addresses has "localhost" in its certificate instead of 127.0.0.1.
+  const credentials = writeCredentials(dir, ports.apiserver, realNodes > 0 ? 'localhost' : '127.0.0.1');
   const api = connectApi(credentials);
-  const context: ServerContext = { dir, ports, binaries, credentials, api: api.call, components };
+  const context: ServerContext = { dir, ports, binaries, credentials, api: api.call, components, realNodes };
   writeConfigurations(dir, ports, options.audit ?? 'bodies');
   const watchdog = startWatchdog();
-  const processes = makeProcesses(context, watchdog, options.onCrash ?? (() => {}));
+  const cluster =
+    realNodes > 0 ? new RealCluster(context, (spec) => new ServerProcess(spec, watchdog, onCrash)) : undefined;
+  const processes = makeProcesses(context, watchdog, onCrash, cluster);
   const isTemporary = options.dir === undefined;
   const end = async (keepDir: boolean) => {
     await endProcesses(processes);
+    await cluster?.stop();
     watchdog.close();
     await api.close();
     if (!keepDir) rmSync(dir, { recursive: true, force: true });
   };
   const start = async () => {
+    await cluster?.startNetwork();
     await startInOrder(processes, log);
-    if (processes.has('kwok')) await createNodes(api.call, options.nodes ?? 3);
+    await cluster?.startNodes(log);
+    if (processes.has('kwok')) await createNodes(api.call, fakeNodesOf(options));
   };
   try {
     await unlessAborted(start(), options.signal);
@@ -132,9 +143,34 @@ async function unlessAborted(work: Promise<void>, signal?: AbortSignal): Promise
   }
 }
 
-/** kubectl comes with every apiserver; the temporal CLI is the Temporal server. */
-export function binariesFor(components: readonly ComponentName[]): BinaryName[] {
-  return components.includes('kube-apiserver') ? ['kubectl', ...components] : [...components];
+/** Fake nodes would attract the pods that are meant for real ones. */
+export const fakeNodesOf = ({ nodes, realNodes }: DevstackOptions): number => nodes ?? (realNodes ? 0 : 3);
+
+function componentsOf(options: DevstackOptions): ComponentName[] {
+  const { components = COMPONENT_NAMES, realNodes } = options;
+  if (!realNodes) return withNeeded(components);
+  const wanted = components.filter((name) => name !== 'kwok' || fakeNodesOf(options) > 0);
+  return withNeeded([...wanted, 'kube-controller-manager', 'kube-scheduler']);
+}
+
+/** Checks the prerequisites of a stack and builds the programs that it needs. */
+export function buildStack(options: DevstackOptions): Promise<Binaries> {
+  const { realNodes, kubernetes, signal, log = () => {} } = options;
+  const wanted: BinaryName[] = [...componentsOf(options), ...(realNodes ? REAL_NODE_BINARIES : [])];
+  if (wanted.includes('kube-apiserver')) wanted.push('kubectl');
+  return buildBinaries(wanted, log, { kubernetes, signal, prerequisites: realNodes ? REAL_NODE_PREREQUISITES : [] });
+}
+
+/** Links the cached programs under their plain names, in a folder that can be put on PATH. */
+function linkBinaries(cached: Binaries, folder: string): Binaries {
+  mkdirSync(folder, { recursive: true });
+  const links = Object.entries(cached).map(([name, target]) => {
+    const link = join(folder, name);
+    rmSync(link, { force: true });
+    if (existsSync(target)) symlinkSync(target, link);
+    return [name, link];
+  });
+  return Object.fromEntries(links) as Binaries;
 }
 
 function targetsPath(dir: string): string {
@@ -158,11 +194,18 @@ function writeConfigurations(dir: string, ports: Ports, audit: AuditDetail): voi
 
 type Processes = Map<ComponentName, ServerProcess>;
 
-function makeProcesses(context: ServerContext, watchdog: Watchdog, onCrash: CrashListener): Processes {
+function makeProcesses(
+  context: ServerContext,
+  watchdog: Watchdog,
+  onCrash: CrashListener,
+  cluster?: RealCluster,
+): Processes {
   const processes: Processes = new Map();
   for (const name of context.components) {
     const logPath = join(context.dir, 'logs', `${name}.log`);
-    const spec = { name, command: context.binaries[name], logPath, ...describeServer(name, context) };
+    const onHost = { name, command: context.binaries[name], logPath, ...describeServer(name, context) };
+    // The API server must reach kubelets and be reached by pods.
+    const spec = cluster && (name === 'kube-apiserver' || name === 'etcd') ? cluster.network.wrap(onHost) : onHost;
     // kwok drops what it was doing when a write fails and has no resync, which a kubelet has.
     const afterRestart = async () => {
       const served = name === 'kube-apiserver' || (name === 'etcd' && processes.get('kube-apiserver')?.isRunning);

@@ -7,7 +7,7 @@ import { tellStory } from './story.ts';
 const HELP = `Usage: npm run demo -- [options]
 
 Starts real servers and the operator, brings up a lobby of 20 pods, changes its image and shows the rollout. At the pause it
-prints the commands that go on, and waits for you. Builds the servers first where they are missing (about ten minutes, once).
+prints the commands that go on, and waits for you. The first run downloads or builds the servers, which takes some minutes.
 
   --yes    send the signal that goes on, and end with 0 when the rollout is completed
   --help   show this text

@@ -1,0 +1,20 @@
+/** The controller's image: Node and the npm package, without a shell. The Dockerfile has the same settings. */
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { readVersion } from '../../workers/version.ts';
+import type { ImageDefinition } from './build.ts';
+import { installPackage } from './install-package.ts';
+
+export const holdfastImage: ImageDefinition = {
+  // coreutils has the /usr/bin/env that starts the `holdfast` command.
+  debianPackages: ['libstdc++6', 'coreutils'],
+  async addFiles(root, signal) {
+    copyFileSync(process.execPath, join(root, 'usr/local/bin/node'));
+    await installPackage(root, signal);
+  },
+  entrypoint: ['holdfast'],
+  cmd: ['controller'],
+  // See cli/main.ts. Some Node versions start the pool before that file runs.
+  env: { UV_THREADPOOL_SIZE: '64' },
+  labels: { 'org.opencontainers.image.title': 'holdfast', 'org.opencontainers.image.version': readVersion() },
+};

@@ -1,0 +1,47 @@
+/** Installs the npm package into an image's root file system. `npm run image` and the Dockerfile both use it. */
+import { copyFileSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { machine } from 'node:os';
+import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
+import { run } from '../../devstack/run.ts';
+import { withScratch } from '../../devstack/scratch.ts';
+import { readVersion } from '../../workers/version.ts';
+
+const CHECKOUT = join(import.meta.dirname, '..', '..');
+const PACKAGE_DIR = '/opt/holdfast';
+
+export async function installPackage(root: string, signal?: AbortSignal): Promise<void> {
+  const target = join(root, PACKAGE_DIR);
+  const bin = join(root, 'usr/local/bin');
+  const certificates = join(root, 'etc/ssl/certs');
+  for (const folder of [target, bin, certificates]) mkdirSync(folder, { recursive: true });
+  await withScratch(async (scratch) => {
+    await run('npm', ['pack', '--ignore-scripts=false', '--pack-destination', scratch], { cwd: CHECKOUT, signal });
+    const tarball = join(scratch, `holdfast-${readVersion()}.tgz`);
+    await run('tar', ['--extract', '--strip-components=1', '--file', tarball, '--directory', target], { signal });
+  });
+  await installDependencies(target, signal);
+  symlinkSync(`${PACKAGE_DIR}/dist/cli/main.js`, join(bin, 'holdfast'));
+  // Temporal's native library verifies servers against the system's CA bundle, not against the one built into Node.
+  writeFileSync(join(certificates, 'ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);
+}
+
+async function installDependencies(target: string, signal?: AbortSignal): Promise<void> {
+  // `npm ci` checks the lock file against every manifest, those of omitted packages included.
+  mkdirSync(join(target, 'devstack/node'), { recursive: true });
+  for (const file of ['package-lock.json', 'devstack/node/package.json'])
+    copyFileSync(join(CHECKOUT, file), join(target, file));
+  const flags = ['--omit=dev', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+  await run('npm', ['ci', ...flags], { cwd: target, signal });
+  rmSync(join(target, 'devstack'), { recursive: true });
+  // The SDK ships its native library for five platforms, about 30 MB each.
+  const releases = join(target, 'node_modules/@temporalio/core-bridge/releases');
+  const unused = readdirSync(releases).filter((platform) => platform !== `${machine()}-unknown-linux-gnu`);
+  for (const platform of unused) rmSync(join(releases, platform), { recursive: true });
+}
+
+if (import.meta.main) {
+  const [root] = process.argv.slice(2);
+  if (root === undefined) throw new Error('Usage: node install-package.ts ROOT');
+  await installPackage(root);
+}

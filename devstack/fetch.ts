@@ -1,0 +1,74 @@
+/** Downloads or compiles one program, for each kind of source. */
+import { copyFileSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { BinarySource } from './binaries.ts';
+import { cacheDirectory, fingerprint } from './cache.ts';
+import { unpackDebianPackages } from './debian.ts';
+import { go, onPath, type Prerequisite, pip } from './prerequisites.ts';
+import { findProgram, run } from './run.ts';
+
+export interface Program {
+  name: string;
+  source: BinarySource;
+}
+
+/** Changes whenever the source would give a different program. It is the same in every checkout. */
+export function versionKey(source: BinarySource): string {
+  if (source.kind !== 'go-build') return fingerprint(source);
+  const { moduleDir, ...settings } = source;
+  const files = readdirSync(moduleDir).filter((file) => /^go\.(mod|sum)$|\.go$/.test(file));
+  return fingerprint(settings, ...files.sort().map((file) => readFileSync(join(moduleDir, file), 'utf8')));
+}
+
+export function prerequisiteOf({ name, source }: Program): Prerequisite {
+  switch (source.kind) {
+    case 'conda':
+      return onPath('micromamba', source.spec);
+    case 'go-build':
+    case 'go-install':
+      return go(name);
+    case 'pypi':
+      return pip(name);
+    case 'debian':
+      return onPath(findProgram(name) === undefined ? 'apt-get' : name, name, `apt-get, or ${name} on PATH`);
+  }
+}
+
+/** Puts the program below the empty folder `scratch`, and returns its path. */
+export async function fetchProgram({ name, source }: Program, scratch: string, signal?: AbortSignal): Promise<string> {
+  const output = join(scratch, name);
+  // The compiler spends much of its time on garbage collection unless GOGC is raised.
+  const goEnv = { ...process.env, CGO_ENABLED: '0', GOGC: process.env.GOGC ?? '400', GOFLAGS: '', GOBIN: scratch };
+  switch (source.kind) {
+    case 'conda': {
+      // These are Go programs that need no library from their environment, so the file can be moved out of it.
+      const channel = ['--override-channels', '--channel', 'conda-forge'];
+      const folders = ['--root-prefix', cacheDirectory('conda'), '--prefix', output];
+      await run('micromamba', ['create', '--yes', '--quiet', ...channel, ...folders, source.spec], { signal });
+      return join(output, 'bin', name);
+    }
+    case 'go-build': {
+      const args = ['build', '-trimpath', '-ldflags', source.linkerFlags, '-o', output, source.package];
+      await run('go', args, { cwd: source.moduleDir, env: goEnv, signal });
+      return output;
+    }
+    case 'go-install':
+      await run('go', ['install', '-trimpath', '-ldflags', '-s -w', source.package], {
+        cwd: scratch,
+        env: goEnv,
+        signal,
+      });
+      return output;
+    case 'pypi': {
+      const install = ['-m', 'pip', 'install', '--quiet', '--no-deps', '--disable-pip-version-check'];
+      await run('python3', [...install, '--target', scratch, source.requirement], { cwd: scratch, signal });
+      return join(scratch, 'bin', name);
+    }
+    case 'debian': {
+      const installed = findProgram(name);
+      if (installed === undefined) await unpackDebianPackages([source.package], scratch, signal);
+      copyFileSync(installed ?? join(scratch, 'usr', 'bin', name), output);
+      return output;
+    }
+  }
+}

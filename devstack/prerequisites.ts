@@ -1,0 +1,46 @@
+/** What must be installed on the machine. It is checked before any long work, and all that is missing is reported at once. */
+import { spawnSync } from 'node:child_process';
+import { findProgram } from './run.ts';
+
+export interface Prerequisite {
+  /** What to install. */
+  name: string;
+  neededFor: string;
+  isMet: () => boolean;
+}
+
+export const onPath = (program: string, neededFor: string, name: string = program): Prerequisite => ({
+  name,
+  neededFor,
+  isMet: () => findProgram(program) !== undefined,
+});
+
+export const go = (neededFor: string): Prerequisite => ({
+  name: 'Go 1.26 or newer',
+  neededFor,
+  // Go 1.21 and later download the toolchain that go.mod asks for.
+  isMet: () => Number(/go1\.(\d+)/.exec(String(spawnSync('go', ['version']).stdout))?.[1]) >= 21,
+});
+
+export const pip = (neededFor: string): Prerequisite => ({
+  name: 'Python 3 with pip, or micromamba',
+  neededFor,
+  isMet: () => spawnSync('python3', ['-m', 'pip', '--version']).status === 0,
+});
+
+/** One entry for each missing prerequisite, with all that needs it. */
+export function missingPrerequisites(prerequisites: readonly Prerequisite[]): string[] {
+  const missing = Map.groupBy(
+    prerequisites.filter(({ isMet }) => !isMet()),
+    ({ name }) => name,
+  );
+  return [...missing].map(
+    ([name, uses]) => `${name} (for ${[...new Set(uses.map((use) => use.neededFor))].join(', ')})`,
+  );
+}
+
+/** @throws Error that lists all missing prerequisites. */
+export function checkPrerequisites(prerequisites: readonly Prerequisite[]): void {
+  const missing = missingPrerequisites(prerequisites);
+  if (missing.length > 0) throw new Error(['missing prerequisites:', ...missing].join('\n  - '));
+}

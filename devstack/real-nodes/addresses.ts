@@ -1,0 +1,21 @@
+/** The address plan of a cluster with real nodes. These addresses exist only in its network namespaces, so stacks share them. */
+
+export const MAX_REAL_NODES = 16;
+
+/** The API server, the registry, DNS, and the nodes' default gateway. */
+export const CONTROL_PLANE_IP = '10.200.0.1';
+export const SERVICE_CIDR = '10.0.0.0/16';
+export const POD_CIDR = '10.201.0.0/16';
+
+export interface NodeAddresses {
+  name: string;
+  ip: string;
+  podCidr: string;
+}
+
+/** Nodes are numbered from 1. */
+export const nodeAddresses = (number: number): NodeAddresses => ({
+  name: `real-${number}`,
+  ip: `10.200.0.${10 + number}`,
+  podCidr: `10.201.${number}.0/24`,
+});

@@ -1,0 +1,161 @@
+/**
+ * Real nodes, and what their pods need: a network, a registry, DNS and volumes. The control plane and each node run in
+ * namespaces of their own, joined by a bridge. No link leads to the host, so no cluster traffic can leave the machine.
+ */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { publishImage } from '../../deploy/images/build.ts';
+import type { Log } from '../build.ts';
+import { waitForNode } from '../nodes.ts';
+import type { ProcessSpec, ServerProcess } from '../process.ts';
+import { run } from '../run.ts';
+import { answers, type ServerContext } from '../servers.ts';
+import { CONTROL_PLANE_IP, type NodeAddresses, nodeAddresses, SERVICE_CIDR } from './addresses.ts';
+import { busyboxImage } from './busybox.ts';
+import { Namespaces } from './namespaces.ts';
+import { BUSYBOX_IMAGE, CONTAINERD_SOCKET, writeNodeConfig } from './node-config.ts';
+import { relayPorts } from './port-relay.ts';
+import { createVolumes } from './volumes.ts';
+
+const PORTS = { dns: 53, kubelet: 10250, kubeProxy: 10256 };
+
+export class RealCluster {
+  /** The control plane's namespaces. Nodes, pods and Services are reachable from there. */
+  readonly network: Namespaces;
+  readonly #context: ServerContext;
+  readonly #createProcess: (spec: ProcessSpec) => ServerProcess;
+  readonly #servers: ServerProcess[] = [];
+  readonly #machines: Namespaces[] = [];
+  readonly #stopped = new AbortController();
+
+  constructor(context: ServerContext, createProcess: (spec: ProcessSpec) => ServerProcess) {
+    this.#context = context;
+    this.#createProcess = createProcess;
+    this.network = this.#addMachine('in-cluster');
+  }
+
+  /** Call before etcd and the API server start. */
+  async startNetwork(): Promise<void> {
+    const { etcd, apiserver, registry } = this.#context.ports;
+    await this.network.open();
+    // Without a fixed MAC address, a bridge changes its address as nodes join.
+    await this.network.shell(`
+      ip link add nodes address 02:00:00:00:00:01 up type bridge
+      ip address add ${CONTROL_PLANE_IP}/24 dev nodes
+      ip route add ${SERVICE_CIDR} via ${nodeAddresses(1).ip}`);
+    await relayPorts(this.network, [etcd, apiserver, registry]);
+  }
+
+  /** Call when the API server is ready. Returns when all nodes are Ready. */
+  async startNodes(log: Log): Promise<void> {
+    const nodes = Array.from({ length: this.#context.realNodes }, (_, index) => nodeAddresses(index + 1));
+    await Promise.all([this.#startRegistry(), this.#startDns(), ...nodes.map((node) => this.#startNode(node))]);
+    log(`real nodes are ready: ${nodes.map(({ name }) => name).join(', ')}`);
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    await Promise.all(this.#servers.map((server) => server.kill()));
+    await Promise.all(this.#machines.map((machine) => machine.close()));
+  }
+
+  async #startRegistry(): Promise<void> {
+    const { dir, ports } = this.#context;
+    const address = `127.0.0.1:${ports.registry}`;
+    const config = join(dir, 'registry.json');
+    const storage = { filesystem: { rootdirectory: join(dir, 'registry') } };
+    writeFileSync(config, JSON.stringify({ version: '0.1', storage, http: { addr: `:${ports.registry}` } }));
+    await this.#start(this.network, 'registry', ['docker-registry', 'serve', config], () =>
+      answers(`http://${address}/v2/`),
+    );
+    await publishImage(busyboxImage, `${address}/${BUSYBOX_IMAGE}`, this.#stopped.signal);
+  }
+
+  async #startDns(): Promise<void> {
+    const { dir, binaries, credentials } = this.#context;
+    const config = join(dir, 'Corefile');
+    writeFileSync(
+      config,
+      `. {\n  kubernetes cluster.local {\n    kubeconfig "${credentials.kubeconfig}" devstack\n  }\n}\n`,
+    );
+    await this.#start(this.network, 'coredns', [binaries.coredns, '-conf', config], listensOn(this.network, PORTS.dns));
+  }
+
+  async #startNode(addresses: NodeAddresses): Promise<void> {
+    const { name, ip } = addresses;
+    const { binaries, api } = this.#context;
+    const machine = this.#addMachine(`on-${name}`);
+    const dir = join(this.#context.dir, 'nodes', name);
+    const node = { ...addresses, dir, cgroup: machine.cgroup };
+    writeNodeConfig(node, this.#context);
+    await machine.open();
+    await this.#connect(machine, addresses);
+    await machine.shell('sh "$1" "$2"', join(import.meta.dirname, 'node-mounts.sh'), dir);
+    const containerd = ['containerd', `--config=${dir}/containerd.toml`];
+    const kubelet = [
+      binaries.kubelet,
+      `--config=${dir}/kubelet.json`,
+      `--kubeconfig=${dir}/kubeconfig`,
+      `--node-ip=${ip}`,
+    ];
+    const kubeProxy = [binaries['kube-proxy'], `--config=${dir}/kube-proxy.json`];
+    await this.#start(machine, `${name}-containerd`, containerd, succeeds(machine, `test -S ${CONTAINERD_SOCKET}`));
+    await this.#start(machine, `${name}-kubelet`, kubelet, listensOn(machine, PORTS.kubelet));
+    await this.#start(machine, `${name}-kube-proxy`, kubeProxy, listensOn(machine, PORTS.kubeProxy));
+    await createVolumes(api, node);
+    await waitForNode(api, name, 'True');
+  }
+
+  async #connect(machine: Namespaces, { name, ip, podCidr }: NodeAddresses): Promise<void> {
+    // Created from the host, the only place where both PIDs are visible. Neither end is ever in the host's network.
+    await run('ip', [
+      'link',
+      'add',
+      name,
+      'netns',
+      this.network.pid,
+      'type',
+      'veth',
+      'peer',
+      'eth0',
+      'netns',
+      machine.pid,
+    ]);
+    await this.network.shell(`
+      ip link set ${name} master nodes up
+      ip route add ${podCidr} via ${ip}`);
+    await machine.shell(`
+      echo ${name} >/proc/sys/kernel/hostname
+      ip address add ${ip}/24 dev eth0
+      ip link set eth0 up
+      ip route add default via ${CONTROL_PLANE_IP}`);
+  }
+
+  #addMachine(enterCommand: string): Namespaces {
+    this.#stopped.signal.throwIfAborted();
+    const machine = new Namespaces(join(this.#context.dir, 'bin', enterCommand));
+    this.#machines.push(machine);
+    return machine;
+  }
+
+  async #start(
+    machine: Namespaces,
+    name: string,
+    [command = '', ...args]: string[],
+    isReady: ProcessSpec['isReady'],
+  ): Promise<void> {
+    this.#stopped.signal.throwIfAborted();
+    const logPath = join(this.#context.dir, 'logs', `${name}.log`);
+    const server = this.#createProcess(machine.wrap({ name, command, args, logPath, isReady }));
+    this.#servers.push(server);
+    await server.start();
+  }
+}
+
+const succeeds =
+  (machine: Namespaces, script: string): ProcessSpec['isReady'] =>
+  () =>
+    machine.shell(script).then(() => true);
+
+const listensOn = (machine: Namespaces, port: number): ProcessSpec['isReady'] =>
+  succeeds(machine, `ss --no-header --listening --tcp sport = :${port} | grep -q .`);
