@@ -2,7 +2,7 @@
 import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 
-interface PolicyRule {
+export interface PolicyRule {
   apiGroups: string[];
   resources: string[];
   verbs: string[];
@@ -16,7 +16,7 @@ const WATCH = ['get', 'list', 'watch'];
 export const WORKLOADS: readonly string[] = [GAME_DEPLOYMENT.plural, GAME_STATEFUL_SET.plural];
 
 /** No rule writes a spec that people own (decision 6); the one that does is installed only where it is asked for (decision 9). */
-const RULES: PolicyRule[] = [
+export const RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, HOOK_TEMPLATE.plural], WATCH),
   rule(API_GROUP, [HOOK_RUN.plural], [...WATCH, 'create', 'patch', 'delete']),
   rule(
@@ -64,12 +64,14 @@ export function rbacObjects(): KubernetesObject[] {
   ];
 }
 
+export const HOOK_KIND_VERBS: string[] = ['get', 'patch'];
+
 /** What hooks may do with kinds besides Pod, where the installation opens some (`--hook-kinds`). */
 export function hookKindObjects(kinds: readonly { group: string; plural: string }[]): KubernetesObject[] {
   if (kinds.length === 0) return [];
   return boundRole(
     `${NAME}-hook-kinds`,
-    kinds.map(({ group, plural }) => rule(group, [plural], ['get', 'patch'])),
+    kinds.map(({ group, plural }) => rule(group, [plural], HOOK_KIND_VERBS)),
   );
 }
 

@@ -4,8 +4,11 @@
  */
 import { API_GROUP } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
-import { boundRole, WORKLOADS } from './rbac.ts';
+import { boundRole, type PolicyRule, WORKLOADS } from './rbac.ts';
 
 /** RBAC knows no smaller right than to patch the whole object; the code writes nothing but `paused` and its mark. */
-export const writePausedObjects = (): KubernetesObject[] =>
-  boundRole('holdfast-write-paused', [{ apiGroups: [API_GROUP], resources: [...WORKLOADS], verbs: ['patch'] }]);
+export const WRITE_PAUSED_RULES: PolicyRule[] = [
+  { apiGroups: [API_GROUP], resources: [...WORKLOADS], verbs: ['patch'] },
+];
+
+export const writePausedObjects = (): KubernetesObject[] => boundRole('holdfast-write-paused', WRITE_PAUSED_RULES);

@@ -1,0 +1,51 @@
+# Prometheus alerting rules. The chart's PrometheusRule contains this file; plain Prometheus can load it as it is.
+groups:
+  - name: holdfast
+    rules:
+      - alert: HoldfastWithoutTemporal
+        expr: max(holdfast_temporal_up) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: No controller reaches Temporal. Rollouts are stopped and lost pods are not replaced.
+      - alert: HoldfastNoLeader
+        expr: sum(holdfast_doorbell_elected) < 1 or absent(holdfast_doorbell_elected)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: No controller is the leader, so changes to workloads are not reconciled.
+      - alert: HoldfastCacheStale
+        expr: min by (store) (holdfast_store_fresh) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A controller's cache of {{ $labels.store }} is stale. See holdfast_watch_failures_total.
+      - alert: HoldfastNeedsPerson
+        expr: >-
+          max by (kind, namespace, name, reason) (holdfast_workload_waiting_seconds{reason=~"WorkflowTaskFailed|RevisionRefused|GateFailed|PostInplaceHookFailed|PausedByStepBasedHook|PausedByLostRun|HookTemplateMissing|HookArgumentUnresolved|InvalidTemplate|PodCreateFailed|MoveRefused|RevisionMissing|FailedScale"})
+          > 600
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} is blocked: {{ $labels.reason }}."
+      - alert: HoldfastDeadlineExceeded
+        expr: max by (kind, namespace, name) (holdfast_workload_progress_deadline_exceeded_seconds) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} exceeded progressDeadlineSeconds."
+      - alert: HoldfastPauseForgotten
+        expr: max by (kind, namespace, name) (holdfast_workload_waiting_seconds{reason="PausedByCanaryPauseStep"}) > 86400
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} has been paused for more than a day."
+      - alert: HoldfastReconcileRequestsFail
+        expr: sum(increase(holdfast_bells_total{result="failed"}[15m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Temporal rejects reconcile requests, or does not answer them.
+      - alert: HoldfastWritesRefused
+        expr: sum by (act) (increase(holdfast_moves_total{result="refused"}[15m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The API server rejects pod writes ({{ $labels.act }}). Check quotas, webhooks and RBAC.

@@ -1,0 +1,52 @@
+{{/*
+Objects have fixed names, the same as `holdfast install` gives them. Two installations would manage the same pods,
+and fixed names make Helm reject the second one.
+*/}}
+
+{{/* Takes the component's name. */}}
+{{- define "holdfast.selector" -}}
+app.kubernetes.io/name: holdfast
+app.kubernetes.io/component: {{ . }}
+{{- end }}
+
+{{- define "holdfast.labels" -}}
+app.kubernetes.io/part-of: holdfast
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* The metadata of a namespaced object, after its name. It ends inside `labels`. */}}
+{{- define "holdfast.metadata" -}}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "holdfast.labels" . | nindent 2 }}
+{{- end }}
+
+{{/* What all containers share. Takes the values of an image. */}}
+{{- define "holdfast.container" -}}
+image: {{ ternary (printf "%s:%s" .repository .tag) (printf "%s@%s" .repository .digest) (empty .digest) | quote }}
+imagePullPolicy: {{ .pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* What all pods share. Service links are off because they would set HOLDFAST_* and TEMPORAL_* variables. */}}
+{{- define "holdfast.pod" -}}
+enableServiceLinks: false
+securityContext: {{ toJson (.Values.podSecurityContext | default dict) }}
+{{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- if $value }}
+{{ $field }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Not empty if the connection to Temporal uses TLS. */}}
+{{- define "holdfast.usesTls" -}}
+{{- with .Values.temporal }}
+{{- if or .tls.enabled .tls.serverName .tls.ca.secretName .tls.clientCertificate.secretName .apiKey.secretName }}true{{ end }}
+{{- end }}
+{{- end }}

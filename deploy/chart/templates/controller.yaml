@@ -1,0 +1,124 @@
+{{- $temporal := .Values.temporal }}
+{{- $tls := $temporal.tls }}
+{{- $mountsCertificates := or $tls.ca.secretName $tls.clientCertificate.secretName }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: holdfast
+  {{- include "holdfast.metadata" . | nindent 2 }}
+  {{- with $temporal.address }}
+  annotations:
+    holdfast.dev/temporal-address: {{ quote . }}
+  {{- end }}
+spec:
+  replicas: {{ .Values.replicas }}
+  # An old controller cannot run the workflows that a newer one starts, and would delay them.
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels:
+      {{- include "holdfast.selector" "controller" | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- merge (include "holdfast.selector" "controller" | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
+    spec:
+      serviceAccountName: holdfast
+      {{- include "holdfast.pod" . | nindent 6 }}
+      affinity:
+        {{- with .Values.affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    {{- include "holdfast.selector" "controller" | nindent 20 }}
+        {{- end }}
+      containers:
+        - name: controller
+          {{- include "holdfast.container" (merge (dict) .Values.image (dict "tag" .Chart.AppVersion)) | nindent 10 }}
+          args:
+            - controller
+            - --register-search-attributes
+            - --log-level={{ .Values.logLevel }}
+            {{- with .Values.hookKinds }}
+            - --hook-kinds={{ join "," . }}
+            {{- end }}
+            {{- range .Values.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: TEMPORAL_ADDRESS
+              value: {{ $temporal.address | default "holdfast-temporal:7233" | quote }}
+            - name: TEMPORAL_NAMESPACE
+              value: {{ quote $temporal.namespace }}
+            {{- if include "holdfast.usesTls" . }}
+            - name: TEMPORAL_TLS
+              value: "true"
+            {{- end }}
+            {{- with $temporal.apiKey.secretName }}
+            - name: TEMPORAL_API_KEY
+              valueFrom:
+                secretKeyRef: { name: {{ quote . }}, key: {{ quote $temporal.apiKey.key }} }
+            {{- end }}
+            {{- with $tls.serverName }}
+            - name: TEMPORAL_TLS_SERVER_NAME
+              value: {{ quote . }}
+            {{- end }}
+            {{- if $tls.ca.secretName }}
+            - name: TEMPORAL_TLS_SERVER_CA_CERT_PATH
+              value: /etc/temporal-tls/ca.crt
+            {{- end }}
+            {{- if $tls.clientCertificate.secretName }}
+            - name: TEMPORAL_TLS_CLIENT_CERT_PATH
+              value: /etc/temporal-tls/tls.crt
+            - name: TEMPORAL_TLS_CLIENT_KEY_PATH
+              value: /etc/temporal-tls/tls.key
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          ports:
+            - name: metrics
+              containerPort: 10251
+          startupProbe:
+            httpGet: { path: /healthz, port: metrics }
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 90
+          livenessProbe:
+            httpGet: { path: /healthz, port: metrics }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: metrics }
+            periodSeconds: 3
+            timeoutSeconds: 3
+          resources: {{ toJson (.Values.resources | default dict) }}
+      {{- if $mountsCertificates }}
+          volumeMounts:
+            - { name: temporal-tls, mountPath: /etc/temporal-tls, readOnly: true }
+      volumes:
+        - name: temporal-tls
+          projected:
+            sources:
+              {{- with $tls.ca.secretName }}
+              - secret:
+                  name: {{ quote . }}
+                  items: [{ key: {{ quote $tls.ca.key }}, path: ca.crt }]
+              {{- end }}
+              {{- with $tls.clientCertificate.secretName }}
+              - secret:
+                  name: {{ quote . }}
+                  items: [{ key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }]
+              {{- end }}
+      {{- end }}

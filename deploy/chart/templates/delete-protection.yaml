@@ -1,0 +1,3 @@
+{{- if .Values.deleteProtection }}
+{{ .Files.Get "generated/delete-protection.yaml" }}
+{{- end }}

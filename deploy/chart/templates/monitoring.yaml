@@ -1,0 +1,42 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: holdfast-metrics
+  {{- include "holdfast.metadata" . | nindent 2 }}
+    {{- include "holdfast.selector" "controller" | nindent 4 }}
+spec:
+  # The metrics of an unready controller say why it is unready.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "holdfast.selector" "controller" | nindent 4 }}
+  ports:
+    - { name: metrics, port: 10251, targetPort: metrics }
+{{- if .Values.serviceMonitor.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: holdfast
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ merge (dict) (.Values.serviceMonitor.labels | default dict) (include "holdfast.labels" . | fromYaml) | toJson }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "holdfast.selector" "controller" | nindent 6 }}
+  endpoints:
+    - port: metrics
+      interval: {{ .Values.serviceMonitor.interval }}
+      # Keeps the workload's namespace in the `namespace` label.
+      honorLabels: true
+{{- end }}
+{{- if .Values.prometheusRule.enabled }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: holdfast
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ merge (dict) (.Values.prometheusRule.labels | default dict) (include "holdfast.labels" . | fromYaml) | toJson }}
+spec:
+  {{- .Files.Get "alerts.yaml" | nindent 2 }}
+{{- end }}

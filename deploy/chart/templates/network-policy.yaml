@@ -1,0 +1,37 @@
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: holdfast
+  {{- include "holdfast.metadata" . | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "holdfast.selector" "controller" | nindent 6 }}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{ port: 10251, protocol: TCP }]
+      {{- with .Values.networkPolicy.metricsFrom }}
+      from: {{ toJson . }}
+      {{- end }}
+  egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
+{{- if not .Values.temporal.address }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: holdfast-temporal
+  {{- include "holdfast.metadata" . | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "holdfast.selector" "temporal" | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: 7233, protocol: TCP }]
+      from:
+        - podSelector:
+            matchLabels:
+              {{- include "holdfast.selector" "controller" | nindent 14 }}
+{{- end }}
+{{- end }}

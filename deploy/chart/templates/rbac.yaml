@@ -1,0 +1,44 @@
+{{- $generated := .Files.Get "generated/rules.yaml" | fromYaml }}
+{{- $roles := dict "holdfast" $generated.controller }}
+{{- if .Values.writePaused }}
+  {{- $_ := set $roles "holdfast-write-paused" $generated.writePaused }}
+{{- end }}
+{{- $hookRules := list }}
+{{- range .Values.hookKinds }}
+  {{- /* <plural>.<version>[.<group>]=<Kind> */}}
+  {{- $parts := splitList "=" . | first | splitList "." }}
+  {{- $group := rest (rest $parts) | join "." }}
+  {{- $hookRules = append $hookRules (dict "apiGroups" (list $group) "resources" (list (first $parts)) "verbs" $generated.hookKindVerbs) }}
+  {{- $_ := set $roles "holdfast-hook-kinds" $hookRules }}
+{{- end }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: holdfast
+  {{- include "holdfast.metadata" . | nindent 2 }}
+{{- range $name, $rules := $roles }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "holdfast.labels" $ | nindent 4 }}
+rules:
+  {{- toYaml $rules | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "holdfast.labels" $ | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $name }}
+subjects:
+  - kind: ServiceAccount
+    name: holdfast
+    namespace: {{ $.Release.Namespace | quote }}
+{{- end }}

@@ -1,0 +1,106 @@
+image:
+  # Required. No image is published: build one with the Dockerfile or `npm run image`.
+  repository: ""
+  # Defaults to the chart's version.
+  tag: ""
+  # sha256:..., used instead of the tag.
+  digest: ""
+  pullPolicy: IfNotPresent
+# For example: [{name: registry-login}]
+imagePullSecrets: []
+
+# The replicas share the work.
+replicas: 2
+logLevel: info
+# More flags of `holdfast controller`, for example [--write-qps=100].
+extraArgs: []
+extraEnv: []
+
+temporal:
+  # host:port of the Temporal frontend. If empty, the chart runs the trial Temporal below.
+  address: ""
+  # One Temporal namespace for each cluster. With an address given, it must exist.
+  namespace: default
+  # Secrets are in the release's namespace. The controller reads them when it starts.
+  apiKey:
+    secretName: ""
+    key: api-key
+  tls:
+    # An API key, or any setting below, also turns TLS on.
+    enabled: false
+    # The name in the server's certificate, if it differs from the address.
+    serverName: ""
+    # The CA of the server's certificate, if it is not a public one.
+    ca:
+      secretName: ""
+      key: ca.crt
+    # A Secret with tls.crt and tls.key, for mutual TLS.
+    clientCertificate:
+      secretName: ""
+
+# Temporal's development server: one pod, SQLite on a volume, no authentication. Not for production.
+trialTemporal:
+  image:
+    repository: docker.io/temporalio/temporal
+    tag: 1.9.1
+    digest: ""
+    pullPolicy: IfNotPresent
+  # Cannot be changed by an upgrade.
+  storage:
+    size: 5Gi
+    # Defaults to the cluster's default StorageClass.
+    className: ""
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+
+crds:
+  # The CRDs are upgraded with the chart and kept by `helm uninstall`. Turn this off if something else manages them.
+  install: true
+# Kinds besides Pod that hooks may read and annotate, for example [deployments.v1.apps=Deployment].
+hookKinds: []
+# Lets the controller set `paused: true` on workloads that have the annotation holdfast.dev/write-paused.
+writePaused: false
+# Rejects the deletion of workloads unless their label io.tencent.bcs.dev/deletion-allow permits it. Needs Kubernetes 1.30.
+deleteProtection: false
+
+# For the controller's pods. The requests suit a trial; start with 1 CPU and 1Gi in production.
+resources:
+  requests: { cpu: 250m, memory: 512Mi }
+  limits: { memory: 4Gi }
+podLabels: {}
+podAnnotations: {}
+# If empty, the replicas prefer different nodes.
+affinity: {}
+
+# For all pods of the chart.
+nodeSelector:
+  kubernetes.io/os: linux
+tolerations: []
+priorityClassName: ""
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  seccompProfile: { type: RuntimeDefault }
+
+podDisruptionBudget:
+  # At most one replica is evicted at a time.
+  enabled: true
+
+# These two need the Prometheus Operator. Set the labels that your Prometheus selects.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  interval: 30s
+prometheusRule:
+  enabled: false
+  labels: {}
+
+networkPolicy:
+  # Admits only metrics traffic to the controller, and only the controller to the trial Temporal.
+  enabled: false
+  # NetworkPolicy peers that may scrape metrics. If empty, all may.
+  metricsFrom: []
+  # Egress rules for the controller. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
+  egress: []
