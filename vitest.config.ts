@@ -1,5 +1,6 @@
 import { defineConfig } from 'vitest/config';
 import { SlowestFirst } from './test/slowest-first.ts';
+import { IS_FULL } from './test/support/tier.ts';
 
 /** Unit tests stand beside the code, stories in test/stories; what needs a real server stands in the rest of test/. */
 export default defineConfig({
@@ -12,7 +13,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: [
-            '{crds,core,workflows,activities,kubernetes,workers,cli,devstack,bench}/**/*.test.ts',
+            '{crds,core,workflows,activities,kubernetes,workers,cli,deploy,devstack,bench}/**/*.test.ts',
             'test/stories/**/*.test.ts',
           ],
           testTimeout: 120_000,
@@ -22,7 +23,7 @@ export default defineConfig({
         test: {
           name: 'integration',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/stories/**'],
+          exclude: ['test/stories/**', ...(IS_FULL ? [] : ['**/*.full.test.ts'])],
           testTimeout: 180_000,
           hookTimeout: 180_000,
           globalSetup: ['devstack/vitest-setup.ts'],

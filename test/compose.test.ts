@@ -40,19 +40,19 @@ async function whyNotAsked(error: unknown): Promise<string[]> {
   console.warn('docker compose is not on this machine: docker-compose.yml was checked against the specification only');
   return Object.keys(compose.services);
 }
-const readme = read('README.md');
+const guide = read('docs/installing.md');
 
 describe('docker-compose.yml', () => {
-  test.each(services)('%s: its image has a version, and README says which', (_, { image }) => {
+  test.each(services)('%s: its image has a version, and the guide says which', (_, { image }) => {
     expect(image).toMatch(/^[a-z/-]+:v?\d+(\.\d+)+$/);
-    expect(readme).toContain(`\`${image}\``);
+    expect(guide).toContain(`\`${image}\``);
   });
 
   const published = services.flatMap(([name, { ports = [] }]) => ports.map((port) => [name, port] as const));
-  test.each(published)('%s: port %s is for this machine only, and README says so', (_, port) => {
+  test.each(published)('%s: port %s is for this machine only, and the guide says so', (_, port) => {
     const [address, outside] = port.split(':');
     expect(address).toBe('127.0.0.1');
-    expect(readme).toContain(`\`127.0.0.1:${outside}\``);
+    expect(guide).toContain(`\`127.0.0.1:${outside}\``);
   });
 
   test('publishes what a controller and a person need', () => {

@@ -47,3 +47,9 @@ test('checks and runs add up to the last line', () => {
   expect(sentenceOf(total)).toBe('1 passed, 1 failed');
   expect(total.failures).toEqual(['lint']);
 });
+
+test('a test that lacks a prerequisite is counted as skipped', () => {
+  const assertionResults = [{ fullName: 'real nodes [needs root] start', status: 'skipped' }];
+  const tally = tallyReport('e2e', report(file('passed', ['passed']), { ...file('passed', []), assertionResults }), 0);
+  expect(sentenceOf(tally)).toBe('1 passed, 0 failed, 1 skipped');
+});

@@ -5,7 +5,12 @@ export interface Tally {
   failed: number;
   /** One line for each failure that a reader should find without scrolling. */
   failures: readonly string[];
+  /** The names of the tests that lack a prerequisite on this machine. */
+  skipped: readonly string[];
 }
+
+/** In the name of a test that was skipped for a missing prerequisite. */
+export const SKIP_MARK = '[needs';
 
 /** What is read of vitest's JSON report. */
 interface JsonReport {
@@ -17,23 +22,24 @@ interface JsonReport {
   }[];
 }
 
-export const EMPTY: Tally = { passed: 0, failed: 0, failures: [] };
+export const EMPTY: Tally = { passed: 0, failed: 0, failures: [], skipped: [] };
 
 export function addTallies(first: Tally, second: Tally): Tally {
   return {
     passed: first.passed + second.passed,
     failed: first.failed + second.failed,
     failures: [...first.failures, ...second.failures],
+    skipped: [...first.skipped, ...second.skipped],
   };
 }
 
 /** A check that is no vitest test counts as one. */
 export function tallyCheck(name: string, isPassed: boolean): Tally {
-  return isPassed ? { passed: 1, failed: 0, failures: [] } : failure(name);
+  return isPassed ? { ...EMPTY, passed: 1 } : failure(name);
 }
 
 /**
- * A file that could not be loaded, a skipped test and a run that failed for a reason outside its tests are failures too:
+ * A file that could not be loaded, a test skipped without a reason and a run that failed for a reason outside its tests are failures too:
  * nothing that did not run may look as if it had passed.
  */
 export function tallyReport(name: string, report: string | undefined, exitCode: number): Tally {
@@ -45,16 +51,20 @@ export function tallyReport(name: string, report: string | undefined, exitCode: 
 }
 
 function tallyFile(file: JsonReport['testResults'][number]): Tally {
-  const bad = file.assertionResults.filter(({ status }) => status !== 'passed');
-  const failures = bad.map(({ fullName, status }) => `${file.name}: ${fullName} (${status})`);
-  const passed = file.assertionResults.length - bad.length;
-  if (bad.length > 0 || file.status === 'passed') return { passed, failed: bad.length, failures };
-  return addTallies({ passed, failed: 0, failures: [] }, failure(`${file.name}: ${firstLine(file.message)}`));
+  const tallies = file.assertionResults.map(({ fullName, status }) =>
+    status === 'skipped' && fullName.includes(SKIP_MARK)
+      ? { ...EMPTY, skipped: [fullName] }
+      : tallyCheck(`${file.name}: ${fullName} (${status})`, status === 'passed'),
+  );
+  const tally = tallies.reduce(addTallies, EMPTY);
+  if (tally.failed > 0 || file.status === 'passed') return tally;
+  return addTallies(tally, failure(`${file.name}: ${firstLine(file.message)}`));
 }
 
 const firstLine = (message = 'failed outside its tests') => message.split('\n')[0] ?? '';
 
-const failure = (text: string): Tally => ({ passed: 0, failed: 1, failures: [text] });
+const failure = (text: string): Tally => ({ ...EMPTY, failed: 1, failures: [text] });
 
 /** The last line of a run. */
-export const sentenceOf = ({ passed, failed }: Tally): string => `${passed} passed, ${failed} failed`;
+export const sentenceOf = ({ passed, failed, skipped }: Tally): string =>
+  `${passed} passed, ${failed} failed${skipped.length > 0 ? `, ${skipped.length} skipped` : ''}`;

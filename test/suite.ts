@@ -1,13 +1,13 @@
 /**
  * npm test: builds the servers that tests need, then runs every check and every test and ends with "N passed, N failed".
- * Nothing stops it early: a reader wants all that is wrong, not the first of it.
+ * A failed test does not stop the run. Usage: suite.ts [--full] [unit | integration] [vitest arguments]
  */
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { BINARY_NAMES } from '../devstack/binaries.ts';
-import { buildBinaries, formatElapsed } from '../devstack/build.ts';
+import { formatElapsed } from '../devstack/build.ts';
+import { setup as buildServers } from '../devstack/vitest-setup.ts';
 import { addTallies, EMPTY, sentenceOf, type Tally, tallyCheck, tallyReport } from './suite-tally.ts';
 
 const ROOT = dirname(import.meta.dirname);
@@ -19,15 +19,10 @@ const CHECKS: readonly { name: string; command: readonly string[] }[] = [
   { name: 'format and lint', command: ['biome', 'check', '--diagnostic-level=error', '.'] },
   { name: 'import rule and promises', command: ['oxlint', '--type-aware'] },
   { name: 'generated CRDs are what the schemas say', command: ['node', 'crds/verify.ts'] },
-  { name: 'generated RBAC is what the code needs', command: ['node', 'deploy/generate.ts', '--verify'] },
+  { name: 'generated manifests and chart files are up to date', command: ['node', 'deploy/generate.ts', '--verify'] },
 ];
 
 type Part = () => Promise<Tally>;
-
-async function buildServers(): Promise<Tally> {
-  await buildBinaries(BINARY_NAMES, (line) => console.log(`devstack: ${line}`));
-  return EMPTY;
-}
 
 function checkPart({ name, command }: (typeof CHECKS)[number]): Part {
   return async () => tallyCheck(name, (await run(command)) === 0);
@@ -64,27 +59,38 @@ async function runPart(name: string, part: Part): Promise<Tally> {
 
 function partsFor(wanted: string | undefined, args: readonly string[]): Record<string, Part> {
   const all: Record<string, Part> = {
-    'servers for the tests': buildServers,
     ...Object.fromEntries(CHECKS.map((check) => [check.name, checkPart(check)])),
     unit: vitestPart('unit', args),
     integration: vitestPart('integration', args),
   };
   if (wanted === undefined) return all;
-  const names = wanted === 'integration' ? ['servers for the tests', wanted] : [wanted];
-  return Object.fromEntries(names.map((name) => [name, all[name] ?? noSuchPart(name)]));
+  return { [wanted]: all[wanted] ?? noSuchPart(wanted) };
 }
 
 const noSuchPart = (name: string): Part => {
   return async () => tallyCheck(`there is no part "${name}"`, false);
 };
 
-/** The report of every part, the failures once more, and the line that CI reads. */
-async function main([wanted, ...args]: readonly string[]): Promise<number> {
-  console.log(`Node ${process.version}, ${availableParallelism()} processors`);
+async function runParts([wanted, ...args]: readonly string[]): Promise<Tally> {
   let total = EMPTY;
+  // A missing prerequisite is reported at once, not after minutes of tests.
+  if (wanted === undefined) total = await runPart('servers for the tests', () => buildServers().then(() => EMPTY));
+  if (total.failed > 0) return total;
   for (const [name, part] of Object.entries(partsFor(wanted, args))) {
     total = addTallies(total, await runPart(name, part));
   }
+  return total;
+}
+
+/** The report of every part, the failures once more, and the line that CI reads. */
+async function main(args: readonly string[]): Promise<number> {
+  console.log(`Node ${process.version}, ${availableParallelism()} processors`);
+  if (args.includes('--full')) {
+    process.env.TEST_TIER = 'full';
+    process.env.HOLDFAST_CHAOS ??= 'full';
+  }
+  const total = await runParts(args.filter((arg) => arg !== '--full'));
+  for (const name of total.skipped) console.log(`skipped: ${name}`);
   for (const line of total.failures) console.log(`failed: ${line.replace(`${ROOT}/`, '')}`);
   console.log(`\n${sentenceOf(total)}`);
   return total.failed === 0 && total.passed > 0 ? 0 : 1;

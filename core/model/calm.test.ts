@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { seedCount } from '../../test/support/tier.ts';
 import { restlessWalks } from './calm-walks.ts';
 import { DEPLOYMENT, STATEFUL_SET } from './game.ts';
 
 const PARTS = 4;
-const SIZE = 500;
+const SIZE = seedCount(500);
 const KINDS = { GameDeployment: DEPLOYMENT, GameStatefulSet: STATEFUL_SET };
 const parts = Array.from({ length: PARTS }, (_, part) => part);
 

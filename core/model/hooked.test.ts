@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { seedCount } from '../../test/support/tier.ts';
 import { HOOKED_DEPLOYMENT, HOOKED_STATEFUL_SET } from './game.ts';
 import { brokenRollouts } from './walks.ts';
 
 const PARTS = 4;
-const SIZE = 250;
+const SIZE = seedCount(250);
 const KINDS = { GameDeployment: HOOKED_DEPLOYMENT, GameStatefulSet: HOOKED_STATEFUL_SET };
 const parts = Array.from({ length: PARTS }, (_, part) => part);
 

@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
+import { seedCount } from '../../test/support/tier.ts';
 import { brokenWalks, WALKS } from './walks.ts';
 
 const PARTS = 10;
-const SIZE = WALKS / 2 / PARTS;
+const SIZE = seedCount(WALKS / 2 / PARTS);
 const START = 1 + WALKS / 2;
 
 it.each(Array.from({ length: PARTS }, (_, part) => part))(

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { seedCount } from '../../test/support/tier.ts';
 import { STATEFUL_SET } from './game.ts';
 import { brokenWalks } from './walks.ts';
 
 const PARTS = 4;
-const SIZE = 1_000;
+const SIZE = seedCount(1_000);
 
 it.each(Array.from({ length: PARTS }, (_, part) => part))(
   'seeded walks of a GameStatefulSet, part %i, keep every promise: budgets, partition, order, places and claims',

@@ -12,7 +12,7 @@ export interface GameVariant {
   /** Of a GameStatefulSet. */
   podManagementPolicy?: GameStatefulSetSpec['podManagementPolicy'];
   replicas?: number;
-  /** Changes to the strategy of `../shared/inputs/gamedeployment.yaml`, shortened; of both kinds in the words of that one. */
+  /** Changes to the strategy of `test/game-deployment/inputs/gamedeployment.yaml`, shortened; of both kinds in the words of that one. */
   strategy?: Partial<Strategy>;
   /** Every pod asks a hook before it is deleted or changed. */
   gated?: boolean;

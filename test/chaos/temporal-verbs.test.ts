@@ -6,6 +6,7 @@ import { expect, test, vi } from 'vitest';
 import { rolloutState } from '../../workflows/rollout-query.ts';
 import type { WriteRecord } from '../faults/write-faults.ts';
 import { eventually } from '../support/eventually.ts';
+import { IS_FULL } from '../support/tier.ts';
 import { isOf, staffScene } from './chaos-scene.ts';
 import type { Game } from './game.ts';
 import { FIRST_PARTITION, type GameVariant, NAME } from './game-manifests.ts';
@@ -46,7 +47,7 @@ function inWave(game: Game, act: () => Promise<unknown>): Promise<void> {
 
 const assertEnd = (variant: GameVariant) => (variant === MADE_ANEW ? assertMadeAnew : assertWalked);
 
-const WORKLOADS = [DEPLOYMENT, SET, MADE_ANEW].flatMap((variant) =>
+const WORKLOADS = (IS_FULL ? [DEPLOYMENT, SET, MADE_ANEW] : [DEPLOYMENT]).flatMap((variant) =>
   Object.entries(VERBS).map(([verb, say]) => ({ verb, say, variant, kind: variant.kind ?? 'GameDeployment' })),
 );
 
@@ -189,5 +190,5 @@ test.concurrent.each(ABORTED)(
 );
 
 test('no write in any of these broke a promise', async () => {
-  expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(100);
+  expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(IS_FULL ? 100 : 40);
 });

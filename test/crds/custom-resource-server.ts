@@ -53,7 +53,7 @@ export async function startCustomResourceServer(): Promise<CustomResourceServer>
   };
 }
 
-function collectionOf({ kind }: Manifest): string {
+export function collectionOf({ kind }: Manifest): string {
   const plural = KIND_DEFINITIONS.find((definition) => definition.kind === kind)?.plural ?? kind;
   return `/apis/${API_GROUP}/${API_VERSION_NAME}/namespaces/default/${plural}`;
 }

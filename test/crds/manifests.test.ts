@@ -1,5 +1,5 @@
 /** Manifests as users write them: they apply without a warning, and what comes back holds everything that was written. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -18,10 +18,9 @@ interface Written {
   object: WithStatus;
 }
 
-/** Our own, and beside a checkout those that users of the existing operators wrote. */
-const OWN = resolve(import.meta.dirname, 'manifests');
-const EXISTING = resolve(import.meta.dirname, '../../../shared/inputs');
-const written = [OWN, EXISTING].filter(existsSync).flatMap(readManifests);
+/** Manifests that use every field, and manifests as users of the BCS operators write them. */
+const FOLDERS = ['manifests', '../game-deployment/inputs', '../game-stateful-set/inputs', '../hooks/inputs'];
+const written = FOLDERS.flatMap((folder) => readManifests(resolve(import.meta.dirname, folder)));
 
 function readManifests(folder: string): Written[] {
   const names = readdirSync(folder).filter((name) => name.endsWith('.yaml'));

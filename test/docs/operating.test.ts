@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { addControllerCommand } from '../../cli/controller.ts';
 import { addGetCommand } from '../../cli/get.ts';
@@ -11,9 +11,6 @@ import { addInstallCommand } from '../../cli/install.ts';
 import { addRollbackCommand } from '../../cli/rollback.ts';
 import { addVerbCommands } from '../../cli/verbs.ts';
 import { READY_REASONS } from '../../core/status/reasons.ts';
-import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { rbacObjects } from '../../deploy/rbac.ts';
-import { readConfig } from '../../workers/config.ts';
 import { DOORBELL_ID } from '../../workflows/doorbell-start.ts';
 import { HOOK_RUN_WORKFLOW } from '../../workflows/hook-run-start.ts';
 import { SEARCH_ATTRIBUTES } from '../../workflows/search-attributes.ts';
@@ -23,29 +20,10 @@ const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const OPERATING = read('docs/operating.md');
 const WAITING = read('docs/waiting.md');
 
-const blocks = (language: string): string[] =>
-  [...OPERATING.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$`, 'gm'))].map(([, text = '']) => text);
-
-interface Deployment {
-  metadata: { namespace: string };
-  spec: {
-    template: {
-      spec: {
-        serviceAccountName: string;
-        containers: {
-          args: string[];
-          ports: { containerPort: number }[];
-          livenessProbe: { httpGet: { path: string } };
-          readinessProbe: { httpGet: { path: string } };
-        }[];
-      };
-    };
-  };
-}
 interface Rules {
   groups: { rules: { alert: string; expr: string }[] }[];
 }
-const [deployment, rules] = blocks('yaml').map((text) => parse(text)) as [Deployment, Rules];
+const rules = parse(read('deploy/chart/alerts.yaml')) as Rules;
 
 /** Every command of `holdfast`, with its options. */
 function commands(): Command[] {
@@ -54,28 +32,6 @@ function commands(): Command[] {
   for (const add of [addHistoryCommand, addRollbackCommand]) add(program);
   return [...program.commands];
 }
-
-describe('the Deployment of docs/operating.md', () => {
-  const { serviceAccountName, containers } = deployment.spec.template.spec;
-  const [container] = containers;
-
-  test('runs as the ServiceAccount that holdfast install makes', () => {
-    const account = rbacObjects().find(({ kind }: KubernetesObject) => kind === 'ServiceAccount');
-    expect([deployment.metadata.namespace, serviceAccountName]).toEqual([
-      account?.metadata.namespace,
-      account?.metadata.name,
-    ]);
-  });
-
-  test('asks for health where the controller answers', () => {
-    const { port } = readConfig({}, {}).listen;
-    expect(container?.ports.map(({ containerPort }) => containerPort)).toEqual([port]);
-    const server = read('workers/health-server.ts');
-    for (const { httpGet } of [container!.livenessProbe, container!.readinessProbe])
-      expect(server).toContain(`case '${httpGet.path}':`);
-    expect(container?.args).toEqual(['controller']);
-  });
-});
 
 test('every metric of the alerts is one of docs/metrics.md, every reason one that Ready may have', () => {
   const expressions = rules.groups.flatMap((group) => group.rules).map(({ expr }) => expr);
@@ -98,7 +54,7 @@ test('docs/waiting.md explains each reason of Ready', () => {
 test('the search attributes and the doorbell have the names that it says', () => {
   for (const { name, type } of SEARCH_ATTRIBUTES) {
     const listed = new RegExp(`\`${name}\`[^()]*\\(${type}\\)`);
-    expect(OPERATING).toMatch(listed);
+    expect(read('docs/installing.md')).toMatch(listed);
   }
   expect(OPERATING).toContain(`temporal workflow terminate -w ${DOORBELL_ID}`);
   expect(OPERATING).toContain(`WorkflowType IN ('workload','rollout','${HOOK_RUN_WORKFLOW}')`);

@@ -1,5 +1,5 @@
 /** The story of the issue: the manifest of existing users, a canary, a person with the stock CLI. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { parse } from 'yaml';
@@ -10,11 +10,8 @@ import type { Stories } from './scene.ts';
 
 const NAME = 'test-gamedeployment';
 
-/** As existing users write it, where the inputs of the project stand beside the checkout; else our own of the same shape. */
 function readInput<T>(file: string): T {
-  const shared = join(import.meta.dirname, '..', '..', '..', 'shared', 'inputs', file);
-  const own = join(import.meta.dirname, 'inputs', file);
-  return parse(readFileSync(existsSync(shared) ? shared : own, 'utf8')) as T;
+  return parse(readFileSync(join(import.meta.dirname, 'inputs', file), 'utf8')) as T;
 }
 
 /** Waits of minutes become seconds; nothing else is changed. */

@@ -22,7 +22,7 @@ export interface Authority extends Certificate {
 
 const DAY_MS = 86_400_000;
 
-/** Good for localhost and 127.0.0.1, and an authority for others. */
+/** Good for localhost and 127.0.0.1. One without an issuer is an authority for others. */
 export function makeCertificate({ name, issuer, notAfter = new Date(Date.now() + DAY_MS) }: Order): Authority {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const signer = issuer?.privateKey ?? privateKey;
@@ -35,7 +35,7 @@ export function makeCertificate({ name, issuer, notAfter = new Date(Date.now() +
     sequence(time(new Date(notAfter.getTime() - 30 * DAY_MS)), time(notAfter)),
     nameOf(name),
     publicKey.export({ type: 'spki', format: 'der' }),
-    tagged(0xa3, sequence(IS_AUTHORITY, HOSTS)),
+    tagged(0xa3, issuer === undefined ? sequence(IS_AUTHORITY, HOSTS) : sequence(HOSTS)),
   );
   const signature = tagged(0x03, Buffer.from([0]), sign('sha256', content, signer));
   const cert = toPem('CERTIFICATE', sequence(content, ALGORITHM, signature));

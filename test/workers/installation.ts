@@ -2,6 +2,7 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import type { KubernetesVersion } from '../../devstack/binaries.ts';
 import { childEnvironment } from '../../devstack/child-environment.ts';
 import { findPorts } from '../../devstack/ports.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
@@ -24,8 +25,8 @@ export class Installation {
     this.stack = stack;
   }
 
-  static async open(): Promise<Installation> {
-    return new Installation(await startDevstack({ components: COMPONENTS, nodes: 1 }));
+  static async open(kubernetes?: KubernetesVersion): Promise<Installation> {
+    return new Installation(await startDevstack({ components: COMPONENTS, nodes: 1, kubernetes }));
   }
 
   close(): Promise<void> {

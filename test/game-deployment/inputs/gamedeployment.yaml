@@ -1,4 +1,4 @@
-# What the story tells where the inputs of the project are not at hand: the same steps, by other words.
+# A canary as users of the BCS operators write it.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment
 metadata:

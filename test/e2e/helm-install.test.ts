@@ -1,0 +1,132 @@
+/** From the sources to a finished canary: the image, the chart, and a game server on a real node. The tests run in order. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { parse } from 'yaml';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { publishImage } from '../../deploy/images/build.ts';
+import { temporalImage } from '../../deploy/images/temporal.ts';
+import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
+import { type Devstack, startDevstack } from '../../devstack/stack.ts';
+import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
+import { eventually } from '../support/eventually.ts';
+import { describeWith } from '../support/prerequisites.ts';
+import { publishGameServer } from './game-server.ts';
+
+vi.setConfig({ testTimeout: 420_000, hookTimeout: 900_000 });
+
+const SYSTEM = '--namespace=holdfast-system';
+const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=5m'];
+const CONTROLLERS = [SYSTEM, '--selector=app.kubernetes.io/component=controller'];
+const ARENA = 'gamedeployment/arena';
+
+let stack: Devstack;
+let cluster: Commands;
+
+const pods = async (...args: string[]): Promise<Pod[]> => (await cluster.get('pods', ...args)).items;
+const uids = async (...args: string[]) => (await pods(...args)).map(({ metadata }) => metadata.uid);
+
+/** Runs `temporal workflow <verb>` on the rollout, through the trial Temporal's Service. */
+async function rollout(verb: string, ...args: string[]) {
+  const { clusterIP } = (await cluster.get('service/holdfast-temporal', SYSTEM)).spec;
+  const target = [`--address=${clusterIP}:7233`, '--workflow-id=gamedeployment/default/arena/rollout'];
+  return cluster.exec('in-cluster', ['temporal', 'workflow', verb, ...target, ...args]);
+}
+
+const describeRollout = async () =>
+  JSON.parse(await eventually('Temporal answers', () => rollout('describe', '--output=json'))).workflowExecutionInfo;
+
+/** Sends a request to every game server, and returns each match with the identity of its pod. */
+async function matches(query = (_pod: string) => '') {
+  const request = async ({ metadata, status }: Pod) => {
+    const url = `http://${status?.podIP}:8080/cgi-bin/match?${query(metadata.name)}`;
+    const match = JSON.parse(await cluster.kubectl('exec', metadata.name, '--', 'wget', '-qO-', url));
+    return { ...match, uid: metadata.uid, ip: status?.podIP, restarts: status?.containerStatuses?.[0]?.restartCount };
+  };
+  return Promise.all((await pods()).map(request));
+}
+
+describeWith(REAL_NODE_PREREQUISITES, 'Holdfast installed with Helm on a real node', () => {
+  let original: Awaited<ReturnType<typeof matches>>;
+  let runId: string;
+
+  beforeAll(async () => {
+    stack = await startDevstack({ realNodes: 1, components: [] });
+    cluster = commandsFor(stack.env);
+    const { trialTemporal } = parse(readFileSync(join(ROOT, 'deploy/chart/values.yaml'), 'utf8'));
+    await Promise.all([
+      cluster.exec('npm', ['run', 'image', '--', 'holdfast', `--push=${stack.env.DEVSTACK_REGISTRY}`]),
+      // Under the chart's default name, because tests pull from no public registry.
+      publishImage(temporalImage, `${stack.env.DEVSTACK_REGISTRY}/temporalio/temporal:${trialTemporal.image.tag}`),
+      publishGameServer(stack, 1),
+      publishGameServer(stack, 2),
+    ]);
+  });
+  afterAll(() => stack?.stop());
+  beforeEach(({ onTestFailed }) =>
+    onTestFailed(async () => {
+      console.log(await cluster.kubectl('get', 'pods,events', '--all-namespaces'));
+      console.log(await cluster.kubectl('logs', SYSTEM, '--selector=app.kubernetes.io/name=holdfast', '--tail=30'));
+    }),
+  );
+
+  test('one helm install gives two ready controllers, non-root and read-only', async () => {
+    await cluster.kubectl('create', 'namespace', 'holdfast-system');
+    await cluster.kubectl('label', 'namespace/holdfast-system', 'pod-security.kubernetes.io/enforce=restricted');
+    await cluster.helm(['install', ...RELEASE, `--set=image.repository=${stack.env.DEVSTACK_REGISTRY}/holdfast`]);
+    const running = { status: { containerStatuses: [{ ready: true, restartCount: 0 }] } };
+    expect(await pods(...CONTROLLERS)).toMatchObject([running, running]);
+    const exec = (...command: string[]) => cluster.kubectl('exec', SYSTEM, 'deployment/holdfast', '--', ...command);
+    expect(await exec('id', '-u')).toBe('1000\n');
+    await expect(exec('touch', '/tmp/file')).rejects.toThrow('Read-only file system');
+  });
+
+  test('a canary updates one game server in place, and pauses', async () => {
+    await cluster.kubectl('apply', '-f', 'test/e2e/arena.yaml');
+    await cluster.waitFor(ARENA, 'Ready');
+    original = await matches((pod) => `move=${pod}`);
+    expect(original).toMatchObject(Array(3).fill({ version: 1, saves: 0, moves: expect.stringMatching(/^arena-/) }));
+    await cluster.setImage(ARENA, 'example/arena:2');
+    await cluster.waitFor(ARENA, 'Paused');
+    expect((await matches()).map(({ version }) => version).sort()).toEqual([1, 1, 2]);
+    runId = (await describeRollout()).execution.runId;
+  });
+
+  test('a helm upgrade that replaces the controllers and Temporal keeps the pause and the matches', async () => {
+    const before = { matches: await matches(), pods: await uids(SYSTEM) };
+    const changes = '--set=logLevel=debug,trialTemporal.resources.requests.memory=300Mi';
+    await cluster.helm(['upgrade', ...RELEASE, '--reset-then-reuse-values', changes]);
+    expect((await uids(SYSTEM)).filter((uid) => !before.pods.includes(uid))).toHaveLength(3);
+    expect(await describeRollout()).toMatchObject({
+      execution: { runId },
+      status: 'WORKFLOW_EXECUTION_STATUS_RUNNING',
+    });
+    const paused = { type: 'Paused', status: 'True', reason: 'PausedByCanaryPauseStep' };
+    expect((await cluster.get(ARENA)).status.conditions).toContainEqual(expect.objectContaining(paused));
+    expect(await matches()).toEqual(before.matches);
+  });
+
+  test('resumed with the temporal CLI, the same run completes, and /dev/shm survives', async () => {
+    await rollout('signal', '--name=resume');
+    await cluster.waitFor(ARENA, 'Ready');
+    const { result } = JSON.parse(await rollout('result', `--run-id=${runId}`, '--output=json'));
+    expect(result.outcome).toBe('Completed');
+    expect(await matches()).toEqual(original.map((match) => ({ ...match, version: 2, saves: 1, restarts: 1 })));
+  });
+
+  test('the controller wrote as its ServiceAccount, and no write was forbidden', () => {
+    const lines = readFileSync(stack.auditLogPath, 'utf8').split('\n').slice(0, -1);
+    const writes = lines.map((line) => JSON.parse(line)).filter(({ userAgent }) => userAgent?.startsWith('holdfast/'));
+    expect([...new Set(writes.map(({ user }) => user.username))]).toEqual([
+      'system:serviceaccount:holdfast-system:holdfast',
+    ]);
+    expect(writes.filter(({ responseStatus }) => responseStatus?.code === 403)).toEqual([]);
+  });
+
+  test('helm uninstall leaves the game servers running', async () => {
+    const before = await matches();
+    await cluster.helm(['uninstall', 'holdfast', SYSTEM, '--wait']);
+    expect((await cluster.get(ARENA)).metadata.deletionTimestamp).toBeUndefined();
+    expect(await matches()).toEqual(before);
+  });
+});

@@ -1,0 +1,13 @@
+/** Tests that need something which `npm test` cannot install, such as root. */
+import { describe } from 'vitest';
+import { missingPrerequisites, onPath, type Prerequisite } from '../../devstack/prerequisites.ts';
+import { SKIP_MARK } from '../suite-tally.ts';
+
+export const MICROMAMBA = onPath('micromamba', 'older Kubernetes versions');
+
+/** Skips the tests where a prerequisite is missing, and says which. In CI they always run, and fail without it. */
+export function describeWith(prerequisites: readonly Prerequisite[], name: string, tests: () => void): void {
+  const missing = process.env.CI ? [] : missingPrerequisites(prerequisites);
+  const reason = missing.length > 0 ? ` ${SKIP_MARK} ${missing.join(', ')}]` : '';
+  describe.skipIf(missing.length > 0)(name + reason, tests);
+}
