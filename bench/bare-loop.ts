@@ -2,6 +2,8 @@
  * The measure of the bench: the same writes by the same client, with nothing between them that thinks. Two writes create a
  * pod (POST, gate True), three update it in place (gate False, image, gate True). It waits for nothing and checks nothing.
  */
+
+import { sameImage } from '../core/images.ts';
 import { READINESS_GATE } from '../core/keys.ts';
 import type { Pod } from '../crds/kubernetes.ts';
 import { waitFor } from '../devstack/wait.ts';
@@ -85,7 +87,7 @@ const isTrue = ({ status }: Pod, condition: string): boolean =>
 /** Its kubelet runs what its spec says of now. */
 export function hasStarted(pod: Pod): boolean {
   const { metadata, spec, status } = pod;
-  const runsItsImage = status?.containerStatuses?.[0]?.image === spec.containers[0]?.image;
+  const runsItsImage = sameImage(status?.containerStatuses?.[0]?.image ?? '', spec.containers[0]?.image ?? '');
   return runsItsImage && status?.observedGeneration === metadata.generation && isTrue(pod, 'ContainersReady');
 }
 

@@ -3,6 +3,15 @@
 # The expressions before step.jq cost little and spare most pods the dear one.
 # A kubelet needs a moment to see a change of a pod, and answers what has come by then in one status: 100 ms here.
 # "@include F" stands for the text of file F beside this one.
+#
+# Images are reported as containerd reports them:
+#   spec image       status.image               status.imageID
+#   game:1           docker.io/library/game:1   docker.io/library/game@sha256:<digest>
+#   game:1-alias     docker.io/library/game:1   the same: "-alias" makes a second tag of the same image
+#   game@sha256:<d>  sha256:<image ID>          docker.io/library/game@sha256:<d>
+# A container restarts when the text of its spec image changes. kwok keeps no state, so the container ID ends in "#<spec image>".
+# A pod created with the annotation holdfast.dev/kwok-observed-generation: "false" gets no status.observedGeneration, as on a
+# kubelet before 1.34.
 ---
 # The kubelet has seen the pod: containers are being created.
 apiVersion: kwok.x-k8s.io/v1alpha1

@@ -1,8 +1,33 @@
 {{- /* The status a kubelet would report after $step. Every write carries the version it was derived from: a late one is refused. */}}
+
+{{- /* Takes a container status and a spec image, and sets image and imageID as containerd reports them. */}}
+{{- define "setImage" }}
+  {{- $status := index . 0 }}
+  {{- $reference := splitList "@" (index . 1) }}
+  {{- $name := trimPrefix "docker.io/" (first $reference) }}
+  {{- $host := first (splitList "/" $name) }}
+  {{- if eq $host $name }}
+    {{- $name = print "docker.io/library/" $name }}
+  {{- else if not (or (contains "." $host) (contains ":" $host) (eq $host "localhost")) }}
+    {{- $name = print "docker.io/" $name }}
+  {{- end }}
+  {{- if not (contains ":" (base $name)) }}{{ $name = print $name ":latest" }}{{ end }}
+  {{- $repository := join ":" (initial (splitList ":" $name)) }}
+  {{- if rest $reference }}
+    {{- $_ := set $status "image" (print "sha256:" (sha256sum (last $reference))) }}
+    {{- $_ := set $status "imageID" (print $repository "@" (last $reference)) }}
+  {{- else }}
+    {{- $firstTag := trimSuffix "-alias" $name }}
+    {{- $_ := set $status "image" $firstTag }}
+    {{- $_ := set $status "imageID" (print $repository "@sha256:" (sha256sum $firstTag)) }}
+  {{- end }}
+{{- end }}
+
 {{- $pod := . }}
 {{- $now := Now }}
 {{- $generation := int (toString (default 0 .metadata.generation)) }}
 {{- $annotations := default dict .metadata.annotations }}
+{{- if eq (get $annotations "holdfast.dev/kwok-observed-generation") "false" }}{{ $generation = 0 }}{{ end }}
 {{- $readyDelay := default "" (get $annotations "holdfast.dev/kwok-ready-delay") }}
 {{- $readyAtOnce := regexMatch "^(0|0m?s)?$" $readyDelay }}
 {{- $ends := or (eq $step "terminate") (eq $step "fail") }}
@@ -21,7 +46,7 @@
   {{- $runs := hasKey $state "running" }}
   {{- $reason := default "" (default dict $state.waiting).reason }}
   {{- $unpullable := regexMatch ":(404|nonexistent)$" $container.image }}
-  {{- $isOther := ne (default "" $status.image) $container.image }}
+  {{- $isOther := not (hasSuffix (print "#" $container.image) (default "" $status.containerID)) }}
 
   {{- if eq $step "admit" }}
     {{- $status = dict "name" $container.name "image" $container.image "imageID" "" "restartCount" 0 "ready" false "started" false }}
@@ -47,10 +72,8 @@
     {{- if $state.terminated }}{{ $_ := set $status "lastState" (dict "terminated" $state.terminated) }}{{ end }}
     {{- $count := int (toString $status.restartCount) }}
     {{- if $status.containerID }}{{ $count = add1 $count }}{{ end }}
-    {{- $repository := regexReplaceAll "(:[^/:]*|@.*)$" $container.image "" }}
-    {{- $_ := set $status "image" $container.image }}
-    {{- $_ := set $status "imageID" (printf "%s@sha256:%s" $repository (sha256sum $container.image)) }}
-    {{- $_ := set $status "containerID" (printf "containerd://%s" (sha256sum (printf "%s/%s/%d/%s" $pod.metadata.uid $container.name $count $now))) }}
+    {{- template "setImage" (list $status $container.image) }}
+    {{- $_ := set $status "containerID" (printf "containerd://%s#%s" (sha256sum (printf "%s/%s/%d/%s" $pod.metadata.uid $container.name $count $now)) $container.image) }}
     {{- $_ := set $status "restartCount" $count }}
     {{- $_ := set $status "state" (dict "running" (dict "startedAt" $now)) }}
     {{- $_ := set $status "started" true }}
@@ -100,7 +123,9 @@
 metadata:
   resourceVersion: {{ .metadata.resourceVersion | Quote }}
 status:
+  {{- if $generation }}
   observedGeneration: {{ $generation }}
+  {{- end }}
   {{- if eq $step "fail" }}
   phase: Failed
   reason: Evicted
@@ -128,7 +153,9 @@ status:
   {{- $exit := dict "exitCode" 0 "reason" "Completed" "startedAt" $now "finishedAt" $now "containerID" $id }}
   {{- $isSidecar := eq (default "" .restartPolicy) "Always" }}
   {{- $state := ternary (dict "running" (dict "startedAt" $now)) (dict "terminated" $exit) $isSidecar }}
-  - {{ dict "name" .name "image" .image "imageID" (printf "sha256:%s" (sha256sum .image)) "containerID" $id "restartCount" 0 "ready" true "started" $isSidecar "state" $state | toJson }}
+  {{- $status := dict "name" .name "containerID" $id "restartCount" 0 "ready" true "started" $isSidecar "state" $state }}
+  {{- template "setImage" (list $status .image) }}
+  - {{ toJson $status }}
   {{- end }}
   {{- end }}
   containerStatuses:
@@ -140,5 +167,6 @@ status:
   {{- $before := default dict (get $conditions $type) }}
   {{- $since := ternary $before.lastTransitionTime $now (eq (default "" $before.status) $condition.status) }}
   {{- $report := dict "type" $type "status" $condition.status "reason" $condition.reason "message" $condition.message }}
-  - {{ merge $report (dict "lastTransitionTime" $since "observedGeneration" $generation) | toJson }}
+  {{- if $generation }}{{ $_ := set $report "observedGeneration" $generation }}{{ end }}
+  - {{ merge $report (dict "lastTransitionTime" $since) | toJson }}
   {{- end }}

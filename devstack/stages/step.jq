@@ -1,6 +1,7 @@
 # The one thing a kubelet would do next about a pod, by name: the stages in pod.yaml carry it out, status.tpl writes it.
 def is_unpullable: test(":(404|nonexistent)$");
 
+# A container ID ends in the spec image that the container was started from.
 def action($container; $status):
   ($status.state.waiting.reason // "") as $waiting
   | ($status.state.running != null) as $runs
@@ -8,7 +9,7 @@ def action($container; $status):
   | if $unpullable and $runs then "stop"
     elif $unpullable and $waiting == "ErrImagePull" then "back-off"
     elif $unpullable and $waiting == "ImagePullBackOff" then "none"
-    elif $runs and $status.image != $container.image then "stop"
+    elif $runs and ($status.containerID // "" | endswith("#" + $container.image) | not) then "stop"
     elif $runs and $status.ready then "none"
     elif $runs then "ready"
     elif ($status.containerID // "") != "" then "restart"
@@ -25,9 +26,10 @@ def wanted_ready:
   | all((.status.containerStatuses // [])[]; .ready)
     and all((.spec.readinessGates // [])[]; .conditionType as $gate | $pod | condition($gate) == "True");
 
+# An absent observedGeneration is never stale: API servers before 1.34 drop the field.
 def is_stale:
   (condition("Ready") == "True") != wanted_ready
-  or (.status.observedGeneration // 0) != (.metadata.generation // 0);
+  or (.status.observedGeneration // .metadata.generation) != .metadata.generation;
 
 def step:
   if .metadata.deletionTimestamp then

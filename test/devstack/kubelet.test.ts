@@ -45,11 +45,25 @@ describe('a new pod', () => {
     expect(pod.status.hostIP).toMatch(/^10\.96\./);
     for (const name of ['c0', 'c1']) {
       expect(container(pod, name)).toMatchObject({ restartCount: 0, ready: true, started: true });
-      expect(container(pod, name).containerID).toMatch(/^containerd:\/\/[0-9a-f]{64}$/);
+      expect(container(pod, name).containerID).toMatch(/^containerd:\/\/[0-9a-f]{64}#/);
       expect(container(pod, name).state.running).toBeDefined();
     }
     expect(container(pod, 'c1').imageID).toMatch(/^registry:5000\/team\/side@sha256:[0-9a-f]{64}$/);
     expect(condition(pod, 'ContainersReady')).not.toHaveProperty('reason');
+  });
+
+  test('reports image names as containerd does', async () => {
+    const digest = `sha256:${'a'.repeat(64)}`;
+    const images = ['game', 'team/game:1', 'registry:5000/game', 'docker.io/game:1-alias', `game:1@${digest}`];
+    const pod = await createReadyPod('image-names', { images });
+    expect(pod.status.containerStatuses?.map(({ image }) => image)).toEqual([
+      'docker.io/library/game:latest',
+      'docker.io/team/game:1',
+      'registry:5000/game:latest',
+      'docker.io/library/game:1',
+      expect.stringMatching(/^sha256:[0-9a-f]{64}$/),
+    ]);
+    expect(container(pod, 'c4').imageID).toBe(`docker.io/library/game@${digest}`);
   });
 
   test('is first seen with its containers being created', async () => {
@@ -115,7 +129,7 @@ describe('an image change', () => {
       stack,
       'restarting',
       'restart',
-      (pod) => isReady(pod) && container(pod, 'c0').image === 'game:2',
+      (pod) => isReady(pod) && container(pod, 'c0').image === 'docker.io/library/game:2',
     );
     expect(container(after, 'c0').restartCount).toBe(1);
     expect(container(after, 'c0').containerID).not.toBe(container(before, 'c0').containerID);
@@ -131,7 +145,7 @@ describe('an image change', () => {
   test('takes as long as the annotation of the pod says', async () => {
     await createReadyPod('slow-restart', { annotations: { 'holdfast.dev/kwok-restart-delay': '1500ms' } });
     await setImage(stack, 'slow-restart', 'c0', 'game:2');
-    const isDone = (pod: Pod) => isReady(pod) && container(pod, 'c0').image === 'game:2';
+    const isDone = (pod: Pod) => isReady(pod) && container(pod, 'c0').image === 'docker.io/library/game:2';
     const after = await waitForPod(stack, 'slow-restart', 'restart', isDone);
     // The moment without service is short: whoever asks now and then may miss it.
     const stopped = readHistory(stack, 'slow-restart').find((pod) => pod.metadata.generation > 1 && !isReady(pod));
@@ -150,7 +164,7 @@ describe('an image change', () => {
       },
     });
     const runs = (pod: Pod) => pod.status.containerStatuses?.map(({ image }) => image).join(' ');
-    const isDone = (pod: Pod) => isReady(pod) && runs(pod) === 'game:2 side:2';
+    const isDone = (pod: Pod) => isReady(pod) && runs(pod) === 'docker.io/library/game:2 docker.io/library/side:2';
     const after = await waitForPod(stack, 'both', 'restart', isDone);
     expect(after.status.containerStatuses?.map((status) => status.restartCount)).toEqual([1, 1]);
   });
@@ -190,7 +204,10 @@ describe('an image that cannot be pulled', () => {
       ['ErrImagePull', 'ImagePullBackOff'].includes(waitingReason(pod, 'c0') ?? ''),
     );
     expect(broken.status.phase).toBe('Running');
-    expect(container(broken, 'c0')).toMatchObject({ image: 'game:1', imageID: container(before, 'c0').imageID });
+    expect(container(broken, 'c0')).toMatchObject({
+      image: 'docker.io/library/game:1',
+      imageID: container(before, 'c0').imageID,
+    });
     expect(container(broken, 'c0').restartCount).toBe(0);
     expect(condition(broken, 'ContainersReady')?.status).toBe('False');
     expect(container(broken, 'c1')).toEqual(container(before, 'c1'));
@@ -241,9 +258,9 @@ describe('a node', () => {
     await setImage(stack, 'stranded', 'c0', 'game:2');
     await createReadyPod('elsewhere', { nodeName: 'node-1' });
     const stranded = await readPod(stack, 'stranded');
-    expect(stranded && container(stranded, 'c0').image).toBe('game:1');
+    expect(stranded && container(stranded, 'c0').image).toBe('docker.io/library/game:1');
     await resumeNode(stack.api, 'node-2');
-    const isDone = (pod: Pod) => isReady(pod) && container(pod, 'c0').image === 'game:2';
+    const isDone = (pod: Pod) => isReady(pod) && container(pod, 'c0').image === 'docker.io/library/game:2';
     await waitForPod(stack, 'stranded', 'restart', isDone);
   });
 

@@ -25,7 +25,7 @@ describe('the apiserver', () => {
     await stack.process('kube-apiserver').restart('SIGKILL');
     expect(stack.process('kube-apiserver').pid).not.toBe(before);
     await setImage(stack, 'survivor', 'c0', 'game:2');
-    const isDone = (pod: Pod) => isReady(pod) && container(pod, 'c0').image === 'game:2';
+    const isDone = (pod: Pod) => isReady(pod) && container(pod, 'c0').image === 'docker.io/library/game:2';
     await waitForPod(stack, 'survivor', 'restart', isDone);
   });
 

@@ -1,5 +1,6 @@
 /** What the checker reads from one pod object (protocol.md §1). Pure predicates; they remember nothing. */
 import type { Pod } from '../../crds/kubernetes.ts';
+import { isStartedFrom } from '../support/container-images.ts';
 
 const GATE = 'InPlaceUpdateReady';
 
@@ -60,7 +61,7 @@ export function restartsAfter(before: Pod, after: Pod): PendingRestarts {
   for (const name of changedImages(before, after)) {
     const running = before.status?.containerStatuses?.find((status) => status.name === name);
     const wanted = after.spec.containers.find((container) => container.name === name)?.image;
-    if (running?.containerID && running.image !== wanted) pending[name] = running.containerID;
+    if (running?.containerID && !isStartedFrom(running, wanted)) pending[name] = running.containerID;
   }
   return pending;
 }

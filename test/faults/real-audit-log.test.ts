@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
+import { isStartedFrom } from '../support/container-images.ts';
 import { eventually } from '../support/eventually.ts';
 import { assertKept, judgeAuditLog } from './checker.ts';
 import { type FaultProxy, startFaultProxy } from './proxy.ts';
@@ -95,7 +96,7 @@ async function untilReady(name: string, image = 'game:1'): Promise<void> {
     `${name} is ready with ${image}`,
     async () => {
       const { status } = await readPod(name);
-      const runs = status?.containerStatuses?.[0]?.image === image;
+      const runs = isStartedFrom(status?.containerStatuses?.[0], image);
       return runs && status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
     },
     { timeoutMs: 20_000 },
@@ -109,7 +110,7 @@ test('judges a whole life: create, update in place, and then three broken promis
   await setImage('lobby-a', 'game:2');
   await eventually('the container has restarted', async () => {
     const [status] = (await readPod('lobby-a')).status?.containerStatuses ?? [];
-    return status?.image === 'game:2' && status.ready && status.restartCount === 1;
+    return isStartedFrom(status, 'game:2') && status?.ready && status.restartCount === 1;
   });
   await setGate('lobby-a', 'True');
   await untilReady('lobby-a', 'game:2');

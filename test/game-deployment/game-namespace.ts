@@ -5,6 +5,7 @@ import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Condition, KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import { isStartedFrom } from '../support/container-images.ts';
 import { eventually } from '../support/eventually.ts';
 import type { GameScene, Said } from './scene.ts';
 
@@ -248,7 +249,10 @@ const isPodReady = ({ status }: Pod): boolean =>
 const isServing = (pod: Pod): boolean => isPodReady(pod) && pod.spec.containers.every((each) => runs(pod, each));
 
 const runs = ({ status }: Pod, { name, image }: Pod['spec']['containers'][number]): boolean =>
-  status?.containerStatuses?.find((container) => container.name === name)?.image === image;
+  isStartedFrom(
+    status?.containerStatuses?.find((container) => container.name === name),
+    image,
+  );
 
 /** What a test that gives up shows. */
 interface Glimpse {
