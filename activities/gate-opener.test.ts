@@ -4,7 +4,7 @@ import type { Pod } from '../crds/kubernetes.ts';
 import { eventually } from '../test/support/eventually.ts';
 import { apiError } from '../test/support/fake-cluster.ts';
 import { PodScene } from '../test/support/pod-scene.ts';
-import { aPod } from '../test/support/pods.ts';
+import { aPod, iso, NOW } from '../test/support/pods.ts';
 import { type GateOpener, startGateOpener } from './gate-opener.ts';
 
 const openers: GateOpener[] = [];
@@ -87,7 +87,7 @@ describe('the gate opener', () => {
       aPod('r2', 'lobby-a')
         .with((pod) => {
           const lastContainerStatuses = { game: { containerID: 'c-1' } };
-          const state = JSON.stringify({ revision: 'r2', updateTimestamp: '', lastContainerStatuses });
+          const state = JSON.stringify({ revision: 'r2', updateTimestamp: iso(NOW), lastContainerStatuses });
           pod.metadata.annotations = { ...pod.metadata.annotations, 'inplace-update-state': state };
           pod.status!.conditions = [
             { type: 'InPlaceUpdateReady', status: 'False', reason: 'StartInPlaceUpdate', message: 'r2' },
@@ -104,6 +104,14 @@ describe('the gate opener', () => {
       const scene = new PodScene();
       scene.adopt(updated(containerID));
       expect(await isOpened(scene, isAlone)).toBe(want);
+    });
+
+    it('is opened at the completion deadline without a change to the pod', async () => {
+      const scene = new PodScene();
+      scene.adopt(updated('c-1'));
+      expect(await isOpened(scene, true)).toBe(false);
+      scene.nowMs += 60_000;
+      await eventually('the gate is open', () => gateOf(scene.cluster.pod('lobby-a')!) === 'open');
     });
 
     it('stays closed while the annotation suspend freezes every move', async () => {

@@ -114,8 +114,8 @@ class StoreGateOpener implements GateOpener {
   /** The workload itself opens the gates of its updates, as a wave, while it can. */
   #isOurTurn(pod: Pod): boolean {
     if (gateOf(pod) === 'absent') return true;
-    const { isAlone, stores } = this.#options;
-    return isAlone?.() === true && !isSuspended(ownerIn(stores, pod)?.metadata ?? {});
+    const { isAlone, stores, nowMs } = this.#options;
+    return isAlone?.() === true && mayOpenGate(pod, nowMs()) && !isSuspended(ownerIn(stores, pod)?.metadata ?? {});
   }
 
   async #open(pod: Pod): Promise<void> {
@@ -131,5 +131,6 @@ class StoreGateOpener implements GateOpener {
   }
 }
 
-/** A pod of ours whose gate is all that it waits for. */
-const isWaiting = (pod: Pod): boolean => ownerKeyOf(pod) !== undefined && isActive(pod) && mayOpenGate(pod);
+/** A pod of ours whose gate is all that it waits for, now or after its completion deadline. */
+const isWaiting = (pod: Pod): boolean =>
+  ownerKeyOf(pod) !== undefined && isActive(pod) && mayOpenGate(pod, Number.POSITIVE_INFINITY);

@@ -40,7 +40,7 @@ export async function restoreProven(
 
 /** By name, the pods that can tell: not those in the middle of an update, whose label and images may differ. */
 function lostRevisions(
-  { stores }: ReportPorts,
+  { stores, nowMs }: ReportPorts,
   workload: GameWorkload,
   owned: ControllerRevision[],
 ): Map<string, Pod[]> {
@@ -48,7 +48,7 @@ function lostRevisions(
   const lost = new Map<string, Pod[]>();
   for (const pod of belongingsInStores(stores, workload).pods) {
     const name = revisionOf(pod);
-    const canTell = isActive(pod) && inPlaceStageOf(pod).stage === 'none';
+    const canTell = isActive(pod) && inPlaceStageOf(pod, nowMs()).stage === 'none';
     if (canTell && isRevisionName(name) && !known.has(name)) lost.set(name, [...(lost.get(name) ?? []), pod]);
   }
   return lost;

@@ -4,7 +4,6 @@
  */
 import { newPod } from '../core/new-pod.ts';
 import { mayHarm } from '../core/plan/spending.ts';
-import { stillWanted } from '../core/plan/still-wanted.ts';
 import type { Move } from '../core/plan/types.ts';
 import { withIndex } from '../core/pod-index.ts';
 import type { Pod } from '../crds/kubernetes.ts';
@@ -287,7 +286,7 @@ async function meetPod(item: PatchMove, patch: PodPatch, scene: Scene): Promise<
   if (pod.metadata.resourceVersion === item.resourceVersion) return { pod };
   // A mark that is there already may still lack its HookRun.
   if (patch.isDone(pod)) return item.act === 'mark' ? { pod } : { result: 'done', pod };
-  return !patch.spends && stillWanted(pod, item) ? { pod } : { result: 'moved', pod };
+  return !patch.spends && patch.isStillWanted(pod) ? { pod } : { result: 'moved', pod };
 }
 
 async function readPod(item: PatchMove, { ports, namespace }: Scene): Promise<Pod | undefined | 'unreadable'> {

@@ -134,7 +134,7 @@ export class NewGates {
     const waiting = this.#waiting.get(uid);
     if (waiting === undefined || waiting.isQueued) return;
     const pod = this.#newestOf(waiting.created);
-    const isWanted = pod !== undefined && isActive(pod) && mayOpenGate(pod);
+    const isWanted = pod !== undefined && isActive(pod) && mayOpenGate(pod, this.#options.tools.nowMs());
     if (isWanted && !hasStarted(pod) && this.#options.ports.monotonicMs() < waiting.dueAt) return;
     if (isWanted) this.#queue(uid, waiting);
     else this.#drop(uid);

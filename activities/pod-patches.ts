@@ -44,7 +44,7 @@ export class RevisionMissing extends Error {
 
 /** The body function throws RevisionMissing where a revision is gone. */
 export function patchFor(item: PatchMove, context: PatchContext): PodPatch {
-  const isStillWanted = (pod: Pod) => stillWanted(pod, item);
+  const isStillWanted = (pod: Pod) => stillWanted(pod, item, context.nowMs());
   switch (item.act) {
     case 'close-gate':
       return { ...closeGate(item, context), isStillWanted };
@@ -91,7 +91,7 @@ function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, contex
       return patchImagesPatch(pod, { from, to, policy, isHot, hookAfter }, nowMs());
     },
     // The label is new before all images are: in the grace of the existing operators, and where containers change in order.
-    isDone: (pod) => revisionOf(pod) === revision && !['grace', 'next'].includes(inPlaceStageOf(pod).stage),
+    isDone: (pod) => revisionOf(pod) === revision && !['grace', 'next'].includes(inPlaceStageOf(pod, nowMs()).stage),
     spends,
   };
 }

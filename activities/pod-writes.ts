@@ -109,13 +109,13 @@ export async function createPod(tools: WriteTools, pod: Pod): Promise<Outcome> {
 
 /** Opens a gate that nobody has opened yet, or one behind an update in place that is proven; does nothing to any other. */
 export async function openGate(tools: WriteTools, pod: Pod): Promise<Outcome> {
-  if (!isActive(pod) || !mayOpenGate(pod)) return { result: 'moved' };
+  if (!isActive(pod) || !mayOpenGate(pod, tools.nowMs())) return { result: 'moved' };
   return patchPod(tools, pod, {
     body: (seen) => openGatePatch(seen, tools.nowMs()),
     subresource: 'status',
     isDone: (seen) => gateOf(seen) === 'open',
     spends: false,
-    isStillWanted: (seen) => isActive(seen) && mayOpenGate(seen),
+    isStillWanted: (seen) => isActive(seen) && mayOpenGate(seen, tools.nowMs()),
   });
 }
 

@@ -4,7 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { identityLabelOf, isNamedBy } from '../core/adoption.ts';
-import { isPatchPending, patchStageOf } from '../core/in-place.ts';
+import { patchStageOf } from '../core/in-place.ts';
 import { openGatePatch } from '../core/in-place-patches.ts';
 import { hasController } from '../core/ownership.ts';
 import { WITHOUT_MARKS } from '../core/plan/mark-annotations.ts';
@@ -49,7 +49,7 @@ export async function releasePods(
       if (held.length === 0) return;
       const isOver = ports.monotonicMs() >= endsAt;
       // A container whose turn had come keeps its image: nobody gives it another one.
-      const isReleased = (pod: Pod) => isOver || !isPatchPending(pod) || patchStageOf(pod).stage === 'next';
+      const isReleased = (pod: Pod) => isOver || patchStageOf(pod, ports.nowMs()).stage !== 'restarting';
       const due = held.filter(isReleased);
       const refusals = await Promise.all(due.map((pod) => release(ports, tools, pod)));
       if (isOver && refusals.some((why) => why !== null)) {

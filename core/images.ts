@@ -11,3 +11,6 @@ function normaliseImage(image: string): string {
 
 /** Equal after normalising registry, library prefix and the default tag. */
 export const sameImage = (a: string, b: string): boolean => a === b || normaliseImage(a) === normaliseImage(b);
+
+/** The digest of a reference such as `game@sha256:…`; undefined for a tag or a bare image ID. */
+export const digestOf = (reference: string): string | undefined => reference.split('@')[1];

@@ -66,7 +66,7 @@ const inPlaceStateOf = ({ metadata }: Pod): { operation?: string } =>
   JSON.parse(metadata.annotations?.[IN_PLACE_STATE_ANNOTATION] ?? '{}');
 /** As a store has it: another object for each version. */
 const seen = <T>(pods: T): T => structuredClone(pods);
-const stage = (pod: Pod) => inPlaceStageOf(seen(pod)).stage;
+const stage = (pod: Pod) => inPlaceStageOf(seen(pod), NOW).stage;
 const spec = { replicas: 2, updateStrategy: { type: 'InplaceUpdate' as const, maxUnavailable: 1 } };
 const planOf = (pod: Pod, { pods = [pod, r('r2')], ...more }: Parameters<typeof plan>[0] = {}) =>
   plan({ spec, revisions: [r1, r2, r3], pods: seen(pods), ...more });
@@ -164,7 +164,7 @@ describe('inPlaceUpdateStrategy.policy (game-workloads §1.1)', () => {
     const pod = threefold();
     write(pod, r2, 'OrderedReady');
     expect(write(pod, r1, undefined, r2)).toEqual(['game:1']);
-    expect(isPatchPending(pod)).toBe(true);
+    expect(isPatchPending(pod, NOW)).toBe(true);
   });
 
   it('a restart that an earlier patch still owes is waited for, also where the next one leaves its container alone', () => {

@@ -29,29 +29,31 @@ const pending = (containerID: string) =>
   withStatus(
     'r2',
     { image: 'game:r1', imageID: 'sha256:r1', containerID },
-    { revision: 'r2', lastContainerStatuses: { game: { containerID, imageID: 'sha256:r1' } } },
+    { revision: 'r2', lastContainerStatuses: { game: { containerID, imageID: 'sha256:r1', specImage: 'game:r1' } } },
   );
 
 describe('what a restart will be proven against', () => {
-  const whole = { imageID: 'sha256:r1', containerID: 'containerd://lobby-a-0', restartCount: 0 };
+  const whole = {
+    imageID: 'sha256:r1',
+    containerID: 'containerd://lobby-a-0',
+    restartCount: 0,
+    specImage: 'game:r1',
+    statusImage: 'game:r1',
+  };
 
   it('the container and image that run', () => {
     expect(recorded(withStatus('r1', {}))).toEqual(whole);
   });
 
   it('also where the runtime shows the new image under another name already: the kubelet restarts it all the same', () => {
-    expect(recorded(withStatus('r1', { image: 'docker.io/library/game:r2' }))).toEqual(whole);
-  });
-
-  it('nothing where a patch that may not have been carried out is taken back', () => {
-    expect(recorded(pending('containerd://x'), r2, r1)).toEqual({});
-  });
-
-  it('the container only where it is replaced: the image of between proves nothing', () => {
-    expect(recorded(pending('containerd://x'), r2, revision('r3', 3))).toEqual({
-      containerID: 'containerd://x',
-      restartCount: 0,
+    expect(recorded(withStatus('r1', { image: 'docker.io/library/game:r2' }))).toEqual({
+      ...whole,
+      statusImage: 'docker.io/library/game:r2',
     });
+  });
+
+  it.each([r1, revision('r3', 3)])('the original spec image when $name replaces a pending patch', (to) => {
+    expect(recorded(pending(whole.containerID), r2, to)).toEqual({ ...whole, replacedWhile: 'running' });
   });
 });
 
@@ -88,8 +90,8 @@ it('a container that a hot patch exchanges may keep its id, also where an update
         status!.containerStatuses!.push({ ...running, ...exchanged });
       })
       .build();
-  expect(isPatchPending(updated({}))).toBe(true);
-  expect(isPatchPending(updated({ image: 'side:2', imageID: 'sha256:2' }))).toBe(false);
+  expect(isPatchPending(updated({}), NOW)).toBe(true);
+  expect(isPatchPending(updated({ image: 'side:2', imageID: 'sha256:2' }), NOW)).toBe(false);
 });
 
 describe('the hook that is to follow', () => {

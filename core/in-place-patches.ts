@@ -2,15 +2,8 @@
 import type { Pod, PodTemplateSpec } from '../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../crds/update-strategy.ts';
 import { gateRunName } from './hooks/names.ts';
-import { sameImage } from './images.ts';
-import {
-  diffRevisions,
-  type ImagePatch,
-  type InPlaceState,
-  imagePatchOf,
-  isPatchPending,
-  type RecordedContainer,
-} from './in-place.ts';
+import { diffRevisions, type ImagePatch, type InPlaceState, imagePatchOf, isPatchPending } from './in-place.ts';
+import { type RecordedContainer, recordContainer } from './in-place-completion.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_ANNOTATION,
@@ -75,30 +68,17 @@ function metadataChanges(pod: Pod, from: PodTemplateSpec, to: PodTemplateSpec) {
   };
 }
 
-/**
- * What the restart will be proven against. Every patch restarts its containers, even where the image runs under another
- * name. Only a patch that replaces one which the kubelet may not have carried out can be without a restart, where the
- * image of before is wanted again: then the kubelet's word that it saw the patch is the proof, and nothing is recorded.
- * The image of the replaced patch may still come up for a moment, so a changed image proves nothing there.
- */
-function record(pod: Pod, container: string, image: string): RecordedContainer {
-  const status = pod.status?.containerStatuses?.find(({ name }) => name === container);
-  if (status === undefined) return {};
-  const { imageID, containerID, restartCount } = status;
-  const isReplaced = container in (pendingStateOf(pod)?.lastContainerStatuses ?? {});
-  if (!isReplaced) return { imageID, containerID, restartCount };
-  const isRunning = status.state?.running !== undefined && sameImage(status.image, image);
-  return isRunning ? {} : { containerID, restartCount };
-}
-
 /** The patch that the pod was given last, while its restart is not proven. */
-const pendingStateOf = (pod: Pod): ImagePatch | undefined => (isPatchPending(pod) ? imagePatchOf(pod) : undefined);
+const pendingStateOf = (pod: Pod, nowMs: number): ImagePatch | undefined =>
+  isPatchPending(pod, nowMs) ? imagePatchOf(pod) : undefined;
 
 /** A container that an earlier patch has yet to restart, or to exchange, is waited for as well. */
-function owedRecords(pod: Pod): Record<string, RecordedContainer> {
-  const { isHot, lastContainerStatuses = {} } = pendingStateOf(pod) ?? {};
+function owedRecords(pod: Pod, nowMs: number): Record<string, RecordedContainer> {
+  const { isHot, updateTimestamp, lastContainerStatuses = {} } = pendingStateOf(pod, nowMs) ?? {};
   const records = Object.entries(lastContainerStatuses);
-  return Object.fromEntries(records.map(([name, record]) => [name, isHot ? { ...record, isHot } : record]));
+  return Object.fromEntries(
+    records.map(([name, record]) => [name, { updateTimestamp, ...record, ...(isHot && { isHot }) }]),
+  );
 }
 
 /** How a pod becomes one of the revision `to` by new images. */
@@ -132,10 +112,10 @@ const imagesOf = (to: PodTemplateSpec): Images =>
  * Images that differ between the revisions, and those that an update which ends here still owed. A pod in a grace of the
  * existing operators carries the new label already: its own images tell what is left.
  */
-function imagesToWrite(pod: Pod, { from, to }: ImageChange): Images {
+function imagesToWrite(pod: Pod, { from, to }: ImageChange, nowMs: number): Images {
   const diff = diffRevisions(from, to.template);
   const differing = new Set('images' in diff ? Object.keys(diff.images) : []);
-  const owed = new Set(pendingStateOf(pod)?.pending);
+  const owed = new Set(pendingStateOf(pod, nowMs)?.pending);
   const isForeignGrace = isInForeignGrace(pod);
   const current = new Map(pod.spec.containers.map(({ name, image }) => [name, image]));
   return imagesOf(to.template).filter(
@@ -145,9 +125,9 @@ function imagesToWrite(pod: Pod, { from, to }: ImageChange): Images {
 }
 
 /** Ordered: one container at a time, as the template lists them. An update that has begun keeps its order. */
-function turnOf(pod: Pod, change: ImageChange): Turn {
-  const images = imagesToWrite(pod, change);
-  const before = pendingStateOf(pod);
+function turnOf(pod: Pod, change: ImageChange, nowMs: number): Turn {
+  const images = imagesToWrite(pod, change, nowMs);
+  const before = pendingStateOf(pod, nowMs);
   const isBegun = before?.revision === change.to.name && before.pending !== undefined;
   const policy = (isBegun ? before.policy : change.policy) ?? 'DisOrdered';
   if (policy === 'DisOrdered' || change.isHot) return { now: images, pending: [], policy };
@@ -157,13 +137,15 @@ function turnOf(pod: Pod, change: ImageChange): Turn {
 
 function stateOf(pod: Pod, revision: string, { now, pending, policy, operation }: Turn, nowMs: number): InPlaceState {
   const podGeneration = (pod.metadata.generation ?? 0) + (now.length > 0 ? 1 : 0);
-  const records = now.map(([name, image]) => [name, record(pod, name, image)]);
+  // During its grace period BCS has written the state annotation, but no images.
+  const previous = isInForeignGrace(pod) ? undefined : imagePatchOf(pod);
+  const records = now.map(([name]) => [name, recordContainer(pod, name, previous, nowMs)]);
   const isPolicyKept = pending.length > 0 && policy !== 'DisOrdered';
   return {
     revision,
     updateTimestamp: timestamp(nowMs),
     operation: operation ?? `${revision}/${podGeneration}`,
-    lastContainerStatuses: { ...owedRecords(pod), ...Object.fromEntries(records) },
+    lastContainerStatuses: { ...owedRecords(pod, nowMs), ...Object.fromEntries(records) },
     podGeneration,
     ...(isPolicyKept ? { pending, policy } : {}),
   };
@@ -192,8 +174,12 @@ const recordOf = (pod: Pod, state: InPlaceState, isHot = false): Record<string, 
  * What the pod owes once the update is completed, bound to the version that it is written on. The next containers of an update
  * that has begun change nothing about it; a mark that an earlier update left is void.
  */
-function hookAfter(pod: Pod, { to, isHot, hookAfter: templateName }: ImageChange): Record<string, string | null> {
-  if (pendingStateOf(pod)?.revision === to.name) return {};
+function hookAfter(
+  pod: Pod,
+  { to, isHot, hookAfter: templateName }: ImageChange,
+  nowMs: number,
+): Record<string, string | null> {
+  if (pendingStateOf(pod, nowMs)?.revision === to.name) return {};
   if (templateName === undefined || isHot === true) return withoutAnnotation(pod, UPDATED_ANNOTATION);
   const attempt = pod.metadata.resourceVersion ?? '';
   const instanceId = instanceIdOf(pod);
@@ -207,7 +193,7 @@ function hookAfter(pod: Pod, { to, isHot, hookAfter: templateName }: ImageChange
  */
 export function patchImagesPatch(pod: Pod, change: ImageChange, nowMs: number): object {
   const { from, to } = change;
-  const turn = turnOf(pod, change);
+  const turn = turnOf(pod, change, nowMs);
   const { labels, annotations } = metadataChanges(pod, from, to.template);
   const bookkeeping = {
     [IN_PLACE_GRACE_ANNOTATION]: null,
@@ -222,7 +208,7 @@ export function patchImagesPatch(pod: Pod, change: ImageChange, nowMs: number): 
       annotations: {
         ...recordOf(pod, stateOf(pod, to.name, turn, nowMs), change.isHot),
         ...annotations,
-        ...hookAfter(pod, change),
+        ...hookAfter(pod, change, nowMs),
         ...bookkeeping,
       },
     },

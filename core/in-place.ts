@@ -2,9 +2,9 @@
  * In-place updates as the pod itself tells them: what differs between two revisions, where a pod stands, and when its
  * restart is proven (protocol §3). Nothing here depends on memory: every kill point is readable from the pod.
  */
-import type { Condition, ContainerStatus, Pod, PodTemplateSpec } from '../crds/kubernetes.ts';
+import type { Condition, Pod, PodTemplateSpec } from '../crds/kubernetes.ts';
 import { canonicalJson } from './canonical-json.ts';
-import { sameImage } from './images.ts';
+import { APPLIED, appliedAtMs, containerStatusOf, NOT_APPLIED, type RecordedContainer } from './in-place-completion.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_STATE_ANNOTATION,
@@ -96,15 +96,6 @@ function compareTemplates(fromTemplate: PodTemplateSpec, toTemplate: PodTemplate
   return sameJson(from.metadata, to.metadata) ? { kind: 'none' } : { kind: 'metadata' };
 }
 
-/** What W2 records of one container, so that its restart can be proven later. The existing operators record `imageID` only. */
-export interface RecordedContainer {
-  imageID?: string;
-  containerID?: string;
-  restartCount?: number;
-  /** Given its image by a hot patch before this one: it may keep its id. */
-  isHot?: boolean;
-}
-
 /** Annotations `inplace-update-state` and `hotpatch-update-state`. */
 export interface InPlaceState {
   revision: string;
@@ -112,7 +103,7 @@ export interface InPlaceState {
   /** `<revision>/<generation>` of the first patch: the same for all containers of one update, another one for each update. */
   operation?: string;
   lastContainerStatuses: Record<string, RecordedContainer>;
-  /** metadata.generation that the patch brings about; the kubelet echoes it as status.observedGeneration. */
+  /** The expected metadata.generation after the patch; the kubelet echoes it as status.observedGeneration. */
   podGeneration?: number;
   /** Containers that get their image after those above, in this order; absent where all have theirs. */
   pending?: string[];
@@ -142,9 +133,14 @@ function stateIn({ metadata }: Pod, annotation: string): InPlaceState | undefine
   return { updateTimestamp: '', ...state, ...own } as unknown as InPlaceState;
 }
 
-/** One of a container that is no object records nothing. */
 const recordsIn = (records: unknown): Record<string, RecordedContainer> =>
-  Object.fromEntries(Object.entries(fieldsOf(records)).map(([name, recorded]) => [name, fieldsOf(recorded)]));
+  Object.fromEntries(Object.entries(fieldsOf(records)).map(([name, recorded]) => [name, parseRecord(recorded)]));
+
+/** Anyone can edit the annotation, and a malformed record must not make the planner throw. */
+function parseRecord(value: unknown): RecordedContainer {
+  const { statusImage, ...rest } = fieldsOf(value);
+  return typeof statusImage === 'string' ? { ...rest, statusImage } : rest;
+}
 
 /** What was recorded with images that the pod was given, for the restart or for the exchange (`isHot`) that they bring. */
 export interface ImagePatch extends InPlaceState {
@@ -165,8 +161,8 @@ export type InPlaceStage =
   | { stage: 'none' }
   /** Gate closed for `revision`, old label: the grace runs from `sinceMs`. */
   | { stage: 'grace'; revision: string; sinceMs: number }
-  /** Label and images are new; the restart is not proven. */
-  | { stage: 'restarting'; revision: string }
+  /** Label and images are new; the restart is not confirmed. With `untilMs`, the stage ends then unless the pod changes. */
+  | { stage: 'restarting'; revision: string; untilMs?: number }
   /** Containers change one after the other, and the turn of the next one has come. */
   | { stage: 'next'; revision: string }
   /** The restart is proven; only the gate is still closed (or there is none to open). */
@@ -180,27 +176,30 @@ function closedForUpdate(pod: Pod): Condition | undefined {
   return condition?.status === 'False' ? condition : undefined;
 }
 
-/**
- * Of pods that were updated in place: what was recorded has to be parsed and compared, and pods of a store are looked at in
- * every plan. A store gives the same object until its pod changes, and nobody changes an object that was observed: so this
- * answers nothing but what would be read again. Pods that were never updated are read faster than kept.
- */
-const stages = new WeakMap<Pod, InPlaceStage>();
+/** Caches each updated pod's stage before and after its completion deadline. Stores replace a pod object when it changes. */
+const stages = new WeakMap<Pod, { deadlineMs: number; before: InPlaceStage; after: InPlaceStage }>();
 
 /**
  * Where the pod stands in an update in place. The existing operators write the label and a grace annotation before the
  * images: such a pod is still in its grace (protocol §3).
  */
-export function inPlaceStageOf(pod: Pod): InPlaceStage {
-  if (pod.metadata.annotations?.[IN_PLACE_STATE_ANNOTATION] === undefined) return readStage(pod);
-  const before = stages.get(pod);
-  if (before !== undefined) return before;
-  const stage = readStage(pod);
-  stages.set(pod, stage);
-  return stage;
+export function inPlaceStageOf(pod: Pod, nowMs: number): InPlaceStage {
+  if (pod.metadata.annotations?.[IN_PLACE_STATE_ANNOTATION] === undefined) return readStage(pod, nowMs);
+  let cached = stages.get(pod);
+  if (cached === undefined) {
+    const before = readStage(pod, 0);
+    const deadlineMs = completionDeadlineMs(before) ?? 0;
+    cached = { deadlineMs, before, after: deadlineMs === 0 ? before : readStage(pod, deadlineMs) };
+    stages.set(pod, cached);
+  }
+  return nowMs < cached.deadlineMs ? cached.before : cached.after;
 }
 
-function readStage(pod: Pod): InPlaceStage {
+/** The time at which a pod with an ambiguous status counts as restarted; undefined for all other pods. */
+export const completionDeadlineMs = (stage: InPlaceStage): number | undefined =>
+  stage.stage === 'restarting' ? stage.untilMs : undefined;
+
+function readStage(pod: Pod, nowMs: number): InPlaceStage {
   const label = revisionOf(pod);
   const closed = closedForUpdate(pod);
   const foreignGrace = parseObject(pod.metadata.annotations?.[IN_PLACE_GRACE_ANNOTATION]);
@@ -216,18 +215,22 @@ function readStage(pod: Pod): InPlaceStage {
   ) {
     return { stage: 'grace', revision: closed.message, sinceMs: Date.parse(closed.lastTransitionTime ?? '') || 0 };
   }
-  return stageOfPatch(pod, closed);
+  return stageOfPatch(pod, closed, nowMs);
 }
 
 /** Where the patch stands that the pod was given last; a grace for another one that has begun since is left out. */
-export const patchStageOf = (pod: Pod): StageOfPatch => stageOfPatch(pod, closedForUpdate(pod));
+export const patchStageOf = (pod: Pod, nowMs: number): StageOfPatch => stageOfPatch(pod, closedForUpdate(pod), nowMs);
 
 type StageOfPatch = Exclude<InPlaceStage, { stage: 'grace' }>;
 
-function stageOfPatch(pod: Pod, closed: Condition | undefined): StageOfPatch {
+function stageOfPatch(pod: Pod, closed: Condition | undefined, nowMs: number): StageOfPatch {
   const patch = imagePatchOf(pod);
-  if (patch !== undefined && !isCarriedOut(pod, patch)) {
-    return { stage: isNextDue(pod, patch) ? 'next' : 'restarting', revision: revisionOf(pod) };
+  if (patch !== undefined) {
+    const { revision } = patch;
+    const untilMs = completesAtMs(pod, patch);
+    if (untilMs === NOT_APPLIED) return { stage: 'restarting', revision };
+    if (untilMs > nowMs) return { stage: 'restarting', revision, untilMs };
+    if (hasNextContainer(patch)) return { stage: 'next', revision };
   }
   return closed === undefined ? NO_STAGE : { stage: 'restarted', revision: revisionOf(pod) };
 }
@@ -235,52 +238,28 @@ function stageOfPatch(pod: Pod, closed: Condition | undefined): StageOfPatch {
 /** The existing operators leave the message empty or write prose; ours is one revision name. */
 const isRevisionText = (message: string): boolean => /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(message);
 
-/** False where the kubelet says that it has not seen the patch yet: what its status shows may be about to change. */
-const mayHaveSeen = (pod: Pod, { podGeneration = 0 }: InPlaceState): boolean =>
-  (pod.status?.observedGeneration ?? podGeneration) >= podGeneration;
+const hasNextContainer = ({ pending = [] }: ImagePatch): boolean => pending.length > 0;
 
-/** A restart gives the container another id. A hot patch may leave it: there the image alone can prove it. */
-function isProven(pod: Pod, recorded: RecordedContainer, status: ContainerStatus, patch: ImagePatch): boolean {
-  if (status.state?.running === undefined) return false;
-  const isSame = recorded.containerID !== undefined && status.containerID === recorded.containerID;
-  if (isSame && !patch.isHot && recorded.isHot !== true) return false;
-  const wanted = pod.spec.containers.find((container) => container.name === status.name)?.image;
-  const isWanted = wanted !== undefined && sameImage(status.image, wanted);
-  const isUnrecorded = recorded.containerID === undefined && recorded.imageID === undefined;
-  if (isUnrecorded) return isWanted && mayHaveSeen(pod, patch);
-  if (recorded.imageID !== undefined && status.imageID !== recorded.imageID) return true;
-  if (isWanted) return !isSame || mayHaveSeen(pod, patch);
-  const observed = pod.status?.observedGeneration ?? 0;
-  const isKnown = recorded.containerID !== undefined && !isSame;
-  return isKnown && patch.podGeneration !== undefined && observed >= patch.podGeneration;
-}
-
-/** Each recorded container runs and is provably another one than before; `ready`: and is ready. */
-function areProven(pod: Pod, patch: ImagePatch, when: 'ready' | 'running'): boolean {
-  const { lastContainerStatuses: recorded } = patch;
-  return Object.keys(recorded).every((name) => {
-    const status = pod.status?.containerStatuses?.find((candidate) => candidate.name === name);
-    if (status === undefined || (when === 'ready' && !status.ready)) return false;
-    return isProven(pod, recorded[name]!, status, patch);
+/** The time from which all containers patched so far count as updated. */
+function completesAtMs(pod: Pod, patch: ImagePatch): number {
+  const mustBeReady = !hasNextContainer(patch) || patch.policy !== 'OrderedUpdated';
+  const times = Object.keys(patch.lastContainerStatuses).map((name) => {
+    const status = containerStatusOf(pod, name);
+    const isUp = status?.state?.running !== undefined && (status.ready || !mustBeReady);
+    return isUp ? appliedAtMs(pod, name, patch) : NOT_APPLIED;
   });
+  return Math.max(APPLIED, ...times);
 }
-
-/** Evidence of protocol §3: every container that changes has changed, runs and is ready. */
-export const isCarriedOut = (pod: Pod, patch: ImagePatch): boolean =>
-  (patch.pending ?? []).length === 0 && areProven(pod, patch, 'ready');
-
-const isNextDue = (pod: Pod, patch: ImagePatch): boolean =>
-  (patch.pending ?? []).length > 0 && areProven(pod, patch, patch.policy === 'OrderedUpdated' ? 'running' : 'ready');
 
 /**
  * The images that the pod was given last are not proven to run: a restart may be under way or yet to come, whatever the gate
  * says by now. A gate that opened here would put a pod into service that is about to go down.
  */
-export function isPatchPending(pod: Pod): boolean {
-  const patch = imagePatchOf(pod);
-  return patch !== undefined && !isCarriedOut(pod, patch);
+export function isPatchPending(pod: Pod, nowMs: number): boolean {
+  const { stage } = patchStageOf(pod, nowMs);
+  return stage === 'restarting' || stage === 'next';
 }
 
 /** True where the gate of this pod may be opened now: its restart is proven, or no restart will come. */
-export const mayOpenGate = (pod: Pod): boolean =>
-  gateOf(pod) === 'absent' || (gateOf(pod) === 'closed' && inPlaceStageOf(pod).stage === 'restarted');
+export const mayOpenGate = (pod: Pod, nowMs: number): boolean =>
+  gateOf(pod) === 'absent' || (gateOf(pod) === 'closed' && inPlaceStageOf(pod, nowMs).stage === 'restarted');

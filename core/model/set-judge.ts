@@ -151,7 +151,7 @@ export class SetJudge extends Judge {
     const recent = this.recent(sentMs);
     const ordinal = ordinalIn(pod);
     // What was begun is finished, whose turn it may be: its next container.
-    const isBegun = patchStageOf(pod).stage === 'next';
+    const isBegun = patchStageOf(pod, this.api.nowMs).stage === 'next';
     const isUpdate = !isBegun && recent.every((spec) => isReplica(spec, ordinal) && spec.target !== revisionOf(pod));
     const isJudged = recent.every(({ places }) => places?.isOrdered && !places.isIncomplete);
     if (!isUpdate || !this.isAvailable(pod) || !isJudged) return;

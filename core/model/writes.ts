@@ -143,6 +143,6 @@ export function patchAfterGate(scene: WriteScene, move: Extract<Move, { act: 'cl
   const { uid, revision, reason } = move;
   const resourceVersion = pod?.metadata.resourceVersion ?? '';
   const next: Move = { act: 'patch-images', pod: move.pod, uid, resourceVersion, reason, revision, spends: false };
-  if (pod === undefined || !stillWanted(pod, next)) return 'conflict';
+  if (pod === undefined || !stillWanted(pod, next, scene.api.nowMs)) return 'conflict';
   return land(scene, next, next);
 }

@@ -1,9 +1,29 @@
 /** Why a plan waits, in sentences for people: one per kind of reason, about the pod that waits longest. */
+
+import { completionDeadlineMs } from '../in-place.ts';
 import { momentOf } from '../moments.ts';
 import { conditionOf, faultOf } from '../pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { Situation } from './situation.ts';
 import type { Blocker } from './types.ts';
+
+function describeCompletionWait({ stage }: PodView): string | undefined {
+  const deadline = new Date(completionDeadlineMs(stage) ?? Number.NaN);
+  if (Number.isNaN(deadline.getTime())) return undefined;
+  return `waiting until ${deadline.toISOString().replace('.000Z', 'Z')} in case the kubelet still restarts a container`;
+}
+
+/** A hot-patched pod, or one without a readiness gate, stays available while the rollout waits for its completion deadline. */
+export function unconfirmedUpdateBlocker({ unavailable, underWay }: Situation): Blocker[] {
+  if (unavailable.length > 0) return [];
+  return underWay.flatMap((view): Blocker[] => {
+    const wait = describeCompletionWait(view);
+    if (wait === undefined) return [];
+    return [
+      { reason: 'PodsNotReady', message: `The update of pod ${view.name} is not confirmed: ${wait}.`, pod: view.name },
+    ];
+  });
+}
 
 function whyUnavailable(view: PodView): string {
   const { pod } = view;
@@ -12,7 +32,8 @@ function whyUnavailable(view: PodView): string {
   if (fault !== undefined) return `container ${fault}`;
   if (!view.isNodeReady) return `its node ${pod.spec.nodeName} is not Ready`;
   if (view.stage.stage === 'grace') return 'its grace period runs';
-  if (view.stage.stage === 'restarting' || view.stage.stage === 'next') return 'its containers restart';
+  if (view.stage.stage === 'restarting' || view.stage.stage === 'next')
+    return describeCompletionWait(view) ?? 'its containers restart';
   if (view.isReady) return 'it is ready, but not yet for minReadySeconds';
   return conditionOf(pod, 'Ready')?.message || 'it is not ready';
 }

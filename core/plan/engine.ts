@@ -3,10 +3,11 @@
  * All counting rules live in this folder and nowhere else; what differs between kinds stands in their `Kind`.
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { completionDeadlineMs, patchStageOf } from '../in-place.ts';
 import { availableAtMs, BROKEN_AFTER_MS, conditionOf } from '../pods.ts';
 import { planAdoptions, planReleases } from './adoption.ts';
 import { isAwaited, planAfterUpdates } from './after-update.ts';
-import { refusals, summarise, unavailableBlocker, waitsForDeletion } from './blockers.ts';
+import { refusals, summarise, unavailableBlocker, unconfirmedUpdateBlocker, waitsForDeletion } from './blockers.ts';
 import { countPods } from './counts.ts';
 import { creationDeadline } from './creation-deadline.ts';
 import { type Extras, type Kind, NOTHING_MORE, type Planned } from './kind.ts';
@@ -79,7 +80,11 @@ function lookAgainAt(situation: Situation, others: number[]): number | undefined
   const { failures, nowMs } = situation.input;
   const restless = new Set([...situation.unavailable, ...situation.underWay]);
   const deadlines = [...restless].flatMap((view) => deadlinesOf(situation, view));
-  const upcoming = [...deadlines, ...others, failures?.untilMs ?? 0].filter((at) => at > nowMs);
+  const completions = situation.underWay.flatMap(
+    // A pod in its grace period may still be waiting for an earlier patch.
+    ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
+  );
+  const upcoming = [...deadlines, ...completions, ...others, failures?.untilMs ?? 0].filter((at) => at > nowMs);
   return upcoming.length === 0 ? undefined : Math.min(...upcoming);
 }
 
@@ -121,7 +126,13 @@ export function planWorkload<W extends GameWorkload, S extends Situation>(kind: 
     counts: countPods(situation),
     resolved: { replicas, partition, maxUnavailable, maxSurge },
     reached: !decision.moves.some(isAdoption) && kind.isReached(situation, decision.moves),
-    blockers: summarise([...creation.blockers, ...decision.blockers, ...unavailable, ...byHand]),
+    blockers: summarise([
+      ...creation.blockers,
+      ...decision.blockers,
+      ...unavailable,
+      ...unconfirmedUpdateBlocker(situation),
+      ...byHand,
+    ]),
     inTransition: unavailable.length > 0 || isMarked || decision.extras.isWaiting,
     freeBudget: Math.max(0, situation.budget.free),
     remaining: decision.update.chosen.size,

@@ -96,7 +96,8 @@ describe('HotPatchUpdate (decision 29)', () => {
     ],
     [
       'the container was restarted with the new image',
-      (pod) => Object.assign(status(pod), { image: 'game:r2', containerID: 'containerd://other' }),
+      (pod) =>
+        Object.assign(status(pod), { image: 'game:r2', imageID: 'sha256:r2', containerID: 'containerd://other' }),
       true,
     ],
     [
@@ -135,7 +136,7 @@ describe('HotPatchUpdate (decision 29)', () => {
   it('a pod that an update in place left with a closed gate gets it opened after the exchange', () => {
     const gate = { type: READINESS_GATE, status: 'False' as const, reason: 'StartInPlaceUpdate', message: 'r2' };
     const pod = patched((each) => {
-      Object.assign(status(each), { image: 'game:r2', containerID: 'containerd://other' });
+      Object.assign(status(each), { image: 'game:r2', imageID: 'sha256:r2', containerID: 'containerd://other' });
       each.status!.conditions = [{ ...gate, lastTransitionTime: iso(NOW - 60_000) }];
     });
     const p = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [pod, r('r2')] });

@@ -118,6 +118,7 @@ describe('the hook after an update in place (decision 37)', () => {
     const restarting = updated();
     restarting.metadata.annotations!['inplace-update-state'] = JSON.stringify({
       revision: 'r2',
+      updateTimestamp: iso(NOW),
       lastContainerStatuses: { game: { containerID: restarting.status!.containerStatuses![0]!.containerID } },
     });
     expect(acts(ask([restarting, r('r2')]), 'mark')).toEqual([]);

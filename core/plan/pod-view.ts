@@ -126,7 +126,7 @@ function viewPod(
     isNodeReady,
     createdAtMs: momentOf(pod.metadata.creationTimestamp) || 0,
     readySinceMs: readySince ?? 0,
-    stage: inPlaceStageOf(pod),
+    stage: inPlaceStageOf(pod, input.nowMs),
     mark: markOf(pod),
     owes: owedMarkOf(pod),
     isChosenBefore: isChosenBefore(pod, input.hookRuns),

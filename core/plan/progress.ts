@@ -55,7 +55,7 @@ function nextContainer(situation: Situation, view: PodView): Move[] {
 
 /** Back into service without a restart; where an earlier patch is still to restart it, once that is proven. */
 function giveBack(situation: Situation, view: PodView, unwanted: string): Move[] {
-  switch (patchStageOf(view.pod).stage) {
+  switch (patchStageOf(view.pod, situation.input.nowMs).stage) {
     case 'next':
       return nextContainer(situation, view);
     case 'restarting':

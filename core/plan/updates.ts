@@ -95,7 +95,7 @@ function updatePod(situation: Situation, view: PodView, diff: RevisionDiff): Ste
   const recreate = () => giveUp(situation, view, { kind: 'update', revision }, `${view.revision} becomes ${revision}`);
   // The label tells which restart is waited for: it stays until that one is proven.
   const relabel = (why: string): Step =>
-    isPatchPending(view.pod)
+    isPatchPending(view.pod, situation.input.nowMs)
       ? {}
       : { move: { act: 'patch-metadata', ...itemOf(view, why), revision: situation.target } };
   // Two recorded revisions may ask for the same pod, by the rules of a later release: no pod is moved for a name.

@@ -1,4 +1,6 @@
 /** What of an object rings a bell: two objects with the same projection are the same to a workflow. Pure. */
+
+import { patchStageOf } from '../../core/in-place.ts';
 import {
   HOT_PATCH_STATE_ANNOTATION,
   IN_PLACE_STATE_ANNOTATION,
@@ -43,7 +45,8 @@ export const isUnseen = ({ metadata, status }: GameWorkload): boolean =>
   seenGeneration(status) < (metadata.generation ?? 0);
 
 /** Readiness, phase, deletion, whose it is by labels and controller, and what proves that containers run their new images. */
-export function podProjection({ metadata, spec, status }: Pod): string {
+export function podProjection(pod: Pod): string {
+  const { metadata, spec, status } = pod;
   const { uid, deletionTimestamp, labels = {}, annotations, ownerReferences } = metadata;
   const conditions = (status?.conditions ?? [])
     .filter(({ type }) => POD_CONDITIONS.has(type))
@@ -66,6 +69,8 @@ export function podProjection({ metadata, spec, status }: Pod): string {
     conditions,
     containers,
     marks,
+    // Covers status.observedGeneration only when it completes a patch or sets its deadline. Time 0 keeps this pure.
+    patchStageOf(pod, 0),
   ]);
 }
 
