@@ -8,6 +8,7 @@ import { creation } from './creation.ts';
 import { gates } from './gates.ts';
 import { healing } from './healing.ts';
 import { hungWebhook } from './hung-webhook.ts';
+import { inPlaceCompletion } from './in-place-completion.ts';
 import { inPlaceHooks } from './in-place-hooks.ts';
 import { lifetimes } from './lifetimes.ts';
 import { notImplemented } from './not-implemented.ts';
@@ -35,7 +36,7 @@ afterAll(() => scene?.close());
 /** What takes longest goes first. */
 const THEMES = {
   ...{ hungWebhook, story, gates, inPlaceHooks, healing, updates, scaling, pauses, verbs, rollouts },
-  ...{ byHand, creation, writePaused, rollbacks, providers },
+  ...{ byHand, creation, writePaused, rollbacks, providers, inPlaceCompletion },
   ...{ brokenInput, refusedFirst, notImplemented, lifetimes, whatPeopleSee, costs },
 };
 
