@@ -176,7 +176,7 @@ describe('in place', () => {
       opens: false,
     },
     {
-      row: 'same digest under a new tag, after a graceful stop',
+      row: '106 same digest under a new tag, observed generation seen (peers 11, report 1)',
       change: (pod: Pod) => {
         Object.assign(status(pod), { imageID: 'sha256:r1', image: 'game:r1' });
         status(pod).lastState = { terminated: { exitCode: 0, finishedAt: iso(NOW - 4_000) } };
