@@ -41,7 +41,7 @@ for (const kubernetes of IS_FULL ? KUBERNETES_VERSIONS : [OLDEST_KUBERNETES, NEW
     let cluster: Commands;
 
     beforeAll(async () => {
-      installation = await Installation.open(kubernetes);
+      installation = await Installation.open({ kubernetes });
       cluster = commandsFor(installation.stack.env);
       await cluster.apply(LAX_CRD);
       const invalid = gameDeployment('legacy', 'game:1', { maxUnavailable: 0, maxSurge: 0 });

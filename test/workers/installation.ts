@@ -2,10 +2,9 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { KubernetesVersion } from '../../devstack/binaries.ts';
 import { childEnvironment } from '../../devstack/child-environment.ts';
 import { findPorts } from '../../devstack/ports.ts';
-import { type Devstack, startDevstack } from '../../devstack/stack.ts';
+import { type Devstack, type DevstackOptions, startDevstack } from '../../devstack/stack.ts';
 import { type ControllerOptions, ControllerProcess, startController } from '../faults/process.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -25,8 +24,8 @@ export class Installation {
     this.stack = stack;
   }
 
-  static async open(kubernetes?: KubernetesVersion): Promise<Installation> {
-    return new Installation(await startDevstack({ components: COMPONENTS, nodes: 1, kubernetes }));
+  static async open(options: DevstackOptions = {}): Promise<Installation> {
+    return new Installation(await startDevstack({ components: COMPONENTS, nodes: 1, ...options }));
   }
 
   close(): Promise<void> {
