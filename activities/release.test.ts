@@ -93,7 +93,10 @@ describe('releasePods', () => {
     await eventually('it has looked twice', () => scene.cluster.requests.filter((r) => r === 'list pods').length > 1);
     expect(gateOf(scene.cluster.pod('lobby-a')!)).toBe('closed');
     scene.cluster.touch('lobby-a', (pod) => {
-      Object.assign(pod.status!.containerStatuses![0]!, { containerID: 'containerd://new' });
+      Object.assign(pod.status!.containerStatuses![0]!, {
+        containerID: 'containerd://new',
+        imageID: 'game@sha256:new',
+      });
     });
     await releasing;
     expect(gateOf(scene.cluster.pod('lobby-a')!)).toBe('open');

@@ -3,7 +3,7 @@ import type { ContainerStatus, Pod } from '../crds/kubernetes.ts';
 import { acts, plan } from '../test/support/plans.ts';
 import { aPod, iso, NOW, templateOf } from '../test/support/pods.ts';
 import { completionDeadlineMs, inPlaceStageOf, mayOpenGate } from './in-place.ts';
-import { KUBELET_MARGIN_MS } from './in-place-completion.ts';
+import { APPLIED, appliedAtMs, KUBELET_MARGIN_MS } from './in-place-completion.ts';
 import { type ImageChange, patchImagesPatch } from './in-place-patches.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from './keys.ts';
 
@@ -171,10 +171,22 @@ const CASES: [name: string, first: Image, steps: Step[], want: Completion, witho
   ['revert of two patches', V1, [patch(V2), patch(V3), patch(V1), observe], 'now', 'deadline'],
   ['revert, replaced image starts', V1, [patch(V2), patch(V1), restart(V2), observe], 'deadline'],
   [
-    'revert, replaced tag of the same digest starts',
+    'revert of a mistyped tag while the container drains',
     V1,
-    [patch(V1_ALIAS), patch(V1), restart(V1), observe],
-    'deadline',
+    [patch(V2), observe, patch(V1), restart(V1), observe],
+    'now',
+  ],
+  [
+    'failed pull fixed with a second tag',
+    V3,
+    [patch(V2), waiting('ImagePullBackOff'), patch(V1_ALIAS), observe, crash(V1)],
+    'now',
+  ],
+  [
+    'first pull fixed with a second tag',
+    V2,
+    [report({ imageID: '', containerID: undefined }), waiting('ErrImagePull'), patch(V1_ALIAS), observe, crash(V1)],
+    'now',
   ],
   ['revert, both restarts done', V1, [patch(V2), patch(V1), restart(V2), observe, restart(V1)], 'now'],
   ['third image replaces a pending patch', V1, [patch(V2), patch(V3), observe, restart(V3)], 'now'],
@@ -204,6 +216,17 @@ describe.each(['1.29', '1.33', '1.36'])('completion on Kubernetes %s', (version)
     const completion = version === '1.36' ? want : withoutObservedGeneration;
     expect(TIMES.map((nowMs) => mayOpenGate(pod, nowMs))).toEqual(OPENS_AT_TIMES[completion]);
   });
+});
+
+it.each([
+  ['has a new image', V2, APPLIED],
+  ['was only retagged too', V1, DEADLINE_MS + GRACE_SECONDS * 1000],
+])('a retagged container that exits with 1, when another patched container %s', (_name, sibling, want) => {
+  const pod = podAfter(V1, [patch(V1_ALIAS), observe, crash(V1)]);
+  pod.status!.containerStatuses!.push({ ...statusOf(pod), ...sibling.reported, name: 'other' });
+  const recorded = { imageID, containerID: 'c0', specImage: V1.spec };
+  const state = { updateTimestamp: iso(NOW), isHot: false, lastContainerStatuses: { game: recorded, other: recorded } };
+  expect(appliedAtMs(pod, 'game', state)).toBe(want);
 });
 
 describe('the completion deadline', () => {

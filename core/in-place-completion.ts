@@ -12,6 +12,11 @@ export const KUBELET_MARGIN_MS = 30_000;
 const DEFAULT_TERMINATION_GRACE_SECONDS = 30;
 /** Exit codes of a process that handled SIGTERM or was terminated by it. */
 const GRACEFUL_EXIT_CODES: ReadonlySet<number | undefined> = new Set([0, 143]);
+const PULL_FAILURES: ReadonlySet<string | undefined> = new Set([
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'InvalidImageName',
+]);
 
 /** The completion time when the status is conclusive. */
 export const APPLIED = 0;
@@ -27,8 +32,10 @@ export interface RecordedContainer {
   specImage?: string;
   /** The image name that the runtime reported. */
   statusImage?: string;
-  /** Set if the patch replaced one that was not yet applied, whose image may still start. Holds the container's state. */
-  replacedWhile?: 'running' | 'stopped';
+  /** Set if the patch replaced one that was not yet applied, whose image may still start. */
+  replacesPatch?: true;
+  /** Set if the container's previous image could not be pulled, so that image is not about to start. */
+  pullFailed?: true;
   /** On a record carried over from an earlier patch: the time of that patch. */
   updateTimestamp?: string;
   /** On a record carried over from a hot patch, which may keep the container ID. */
@@ -73,7 +80,8 @@ export function recordContainer(
   nowMs: number,
 ): RecordedContainer {
   const { imageID, containerID, restartCount, image: statusImage, state } = containerStatusOf(pod, name) ?? {};
-  const current = { imageID, containerID, restartCount, statusImage };
+  const pullFailed = PULL_FAILURES.has(state?.waiting?.reason) || undefined;
+  const current = { imageID, containerID, restartCount, statusImage, pullFailed };
   const earlier = previous?.lastContainerStatuses[name];
   if (previous === undefined || earlier === undefined || appliedAtMs(pod, name, previous) <= nowMs) {
     return { ...current, specImage: specImageOf(pod, name) };
@@ -82,7 +90,7 @@ export function recordContainer(
   return {
     ...current,
     specImage: isUnchanged ? earlier.specImage : undefined,
-    replacedWhile: state?.running === undefined ? 'stopped' : 'running',
+    replacesPatch: true,
   };
 }
 
@@ -102,7 +110,7 @@ export function appliedAtMs(pod: Pod, name: string, patch: RecordedPatch): numbe
   if (isSameContainer(evidence)) {
     if (isRevertObserved(evidence)) return APPLIED;
     if (!mayNeedNoRestart(evidence)) return NOT_APPLIED;
-  } else if (wasStartedFromSpec(evidence)) {
+  } else if (wasStartedFromSpec(evidence) || hasUpdatedSibling(pod, patch, recorded)) {
     return APPLIED;
   }
   // By this time the kubelet would have stopped a container that does not match the spec.
@@ -121,7 +129,7 @@ function collectEvidence(pod: Pod, name: string, patch: RecordedPatch): Evidence
     status,
     image: specImageOf(pod, name) ?? '',
     isHot: patch.isHot || recorded.isHot === true,
-    replacesPatch: recorded.replacedWhile !== undefined || isLegacyReplacement,
+    replacesPatch: recorded.replacesPatch === true || isLegacyReplacement,
     isObserved: isPatchObserved(pod, patch),
     patchedAtMs: momentOf(recorded.updateTimestamp ?? patch.updateTimestamp) || 0,
     startedAtMs: momentOf(status.state?.running?.startedAt),
@@ -136,13 +144,21 @@ function isPatchObserved({ metadata: { generation }, status }: Pod, patch: Recor
 }
 
 /** The kubelet stops changed containers one at a time, and each may use the whole grace period. */
-function stopTimeMs({ spec }: Pod, patch: RecordedPatch, { updateTimestamp }: RecordedContainer): number {
-  const patchedTogether = Object.values(patch.lastContainerStatuses).filter(
-    (other) => other.updateTimestamp === updateTimestamp,
-  );
-  return (
-    Number(spec.terminationGracePeriodSeconds ?? DEFAULT_TERMINATION_GRACE_SECONDS) * 1000 * patchedTogether.length
-  );
+function stopTimeMs({ spec }: Pod, patch: RecordedPatch, recorded: RecordedContainer): number {
+  const graceSeconds = Number(spec.terminationGracePeriodSeconds ?? DEFAULT_TERMINATION_GRACE_SECONDS);
+  return graceSeconds * 1000 * patchedTogether(patch, recorded).length;
+}
+
+/** The names of the containers that were patched in the same write, including this one. */
+const patchedTogether = ({ lastContainerStatuses: all }: RecordedPatch, recorded: RecordedContainer): string[] =>
+  Object.keys(all).filter((name) => all[name]?.updateTimestamp === recorded.updateTimestamp);
+
+/** The kubelet stops all changed containers before it starts any. Once one has its new image, no outdated one still runs. */
+function hasUpdatedSibling(pod: Pod, patch: RecordedPatch, recorded: RecordedContainer): boolean {
+  return patchedTogether(patch, recorded).some((name) => {
+    const sibling = collectEvidence(pod, name, patch);
+    return sibling !== undefined && !sibling.isHot && !sibling.replacesPatch && hasNewImageID(sibling);
+  });
 }
 
 function isSameContainer({ recorded, status, startedAtMs, patchedAtMs }: Evidence): boolean {
@@ -190,12 +206,8 @@ function mayNeedNoRestart(evidence: Evidence): boolean {
 function wasStartedFromSpec(evidence: Evidence): boolean {
   const { recorded, status, replacesPatch, patchedAtMs, startedAtMs, stopMs } = evidence;
   const outdatedSpecUntilMs = patchedAtMs + KUBELET_MARGIN_MS + (replacesPatch ? stopMs : 0);
-  if (startedAtMs > outdatedSpecUntilMs) return true;
-  if (replacesPatch) {
-    // The replaced patch accounts for at most one restart.
-    const restarts = status.restartCount - (recorded.restartCount ?? status.restartCount);
-    return hasSpecContent(evidence) && (recorded.replacedWhile === 'stopped' || restarts > 1);
-  }
+  if (recorded.pullFailed || startedAtMs > outdatedSpecUntilMs) return true;
+  if (replacesPatch) return hasSpecContent(evidence);
   const exit = status.lastState?.terminated;
   return GRACEFUL_EXIT_CODES.has(exit?.exitCode) && momentOf(exit?.finishedAt) >= patchedAtMs;
 }

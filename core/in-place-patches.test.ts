@@ -53,7 +53,7 @@ describe('what a restart will be proven against', () => {
   });
 
   it.each([r1, revision('r3', 3)])('the original spec image when $name replaces a pending patch', (to) => {
-    expect(recorded(pending(whole.containerID), r2, to)).toEqual({ ...whole, replacedWhile: 'running' });
+    expect(recorded(pending(whole.containerID), r2, to)).toEqual({ ...whole, replacesPatch: true });
   });
 });
 
