@@ -44,6 +44,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   trialTemporal: z.strictObject({ image, storage: z.strictObject({ size: name, className: text }), resources: object }),
   crds: z.strictObject({ install: flag }),
   hookKinds: z.array(text.regex(HOOK_KIND)),
+  hookSecrets: flag,
   writePaused: flag,
   deleteProtection: flag,
   resources: object,

@@ -5,6 +5,7 @@ import { stringify } from 'yaml';
 import { z } from 'zod';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
 import { readVersion } from '../workers/version.ts';
+import { SEARCH_ATTRIBUTES } from '../workflows/search-attributes.ts';
 import { chartValuesSchema } from './chart-values.ts';
 import { deleteProtectionObjects } from './delete-protection.ts';
 import { HOOK_KIND_VERBS, RULES, rbacObjects } from './rbac.ts';
@@ -49,6 +50,7 @@ const FILES: Record<string, string> = {
   'chart/values.schema.json': `${JSON.stringify(z.toJSONSchema(chartValuesSchema, { target: 'draft-7' }), null, 2)}\n`,
   'chart/generated/crds.yaml': yamlFile('crds/', chartCrds),
   'chart/generated/rules.yaml': yamlFile('deploy/rbac.ts', [chartRules]),
+  'chart/generated/search-attributes.yaml': yamlFile('workflows/search-attributes.ts', [SEARCH_ATTRIBUTES]),
   'chart/generated/delete-protection.yaml': yamlFile('deploy/delete-protection.ts', deleteProtectionObjects()),
 };
 

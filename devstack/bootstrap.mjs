@@ -24,7 +24,16 @@ function install() {
   console.error('holdfast: installing the locked npm packages into node_modules (a minute or two)');
   // npm passes its flags on to scripts: `npm install --global` or `npm pack --dry-run` must not change this install.
   const scope = ['--global=false', '--dry-run=false', '--include=dev', `--prefix=${root}`];
-  const args = ['ci', ...scope, '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
+  // npm 9.0 to 9.4 would copy devstack/node, which the lock file has as a link.
+  const args = [
+    'ci',
+    ...scope,
+    '--install-links=false',
+    '--ignore-scripts',
+    '--no-audit',
+    '--no-fund',
+    '--loglevel=error',
+  ];
   // npm's own output would mix with what the entry point prints on stdout.
   const { status } = spawnSync('npm', args, { cwd: root, stdio: ['ignore', 2, 2] });
   if (status !== 0) process.exit(status ?? 1);

@@ -26,7 +26,7 @@ test('a switch is true when it is typed, or by its variable', () => {
 describe('addresses', () => {
   const cases: [string, { host: string; port: number }][] = [
     ['127.0.0.1:0', { host: '127.0.0.1', port: 0 }],
-    [':9090', { host: '0.0.0.0', port: 9_090 }],
+    [':9090', { host: '', port: 9_090 }],
     ['[::1]:9090', { host: '::1', port: 9_090 }],
   ];
   test.each(cases)('--listen %s', (text, want) => {

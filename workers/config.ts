@@ -87,7 +87,7 @@ const LISTEN = setting(
   'host:port',
   '0.0.0.0:10251',
   address,
-  'where /metrics, /healthz and /readyz answer; port 0 takes any free one',
+  'where /metrics, /healthz and /readyz answer; no host means all IPv4 and IPv6 addresses, port 0 any free port',
 );
 const IDENTITY = setting(
   '--identity',
@@ -190,6 +190,5 @@ function readSetting<T>({ flag, env: variable, fallback, schema }: Setting, flag
 const text = (value: string | boolean | undefined) => (typeof value === 'string' && value !== '' ? value : undefined);
 
 function hostOf(listen: string): string {
-  const host = listen.slice(0, listen.lastIndexOf(':')).replace(/^\[|\]$/g, '');
-  return host === '' ? '0.0.0.0' : host;
+  return listen.slice(0, listen.lastIndexOf(':')).replace(/^\[|\]$/g, '');
 }

@@ -22,7 +22,7 @@ import { createMetrics, exposeTemporal, type Metrics } from './metrics.ts';
 import { withPatience } from './patience.ts';
 import { reportRejectedStatus } from './rejected-status.ts';
 import { createRolloutRuns } from './rollout-runs.ts';
-import { checkSearchAttributes, registerSearchAttributes } from './search-attributes.ts';
+import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
 import { CannotStart, sayError } from './startup-error.ts';
 import { startWatching, type Watching } from './stores.ts';
 import { startTaskWorkers, type TaskWorkers } from './task-workers.ts';
@@ -162,7 +162,7 @@ interface Temporal extends TemporalConnections {
 async function openTemporal(config: ControllerConfig, clusterUid: string): Promise<Temporal> {
   const temporal = await connectTemporal(config);
   try {
-    if (config.registerSearchAttributes) await registerSearchAttributes(temporal);
+    if (config.registerSearchAttributes) await registerSearchAttributesWithJitter(temporal);
     else await checkSearchAttributes(temporal);
     await claimCluster(temporal.client, clusterUid);
     const native = await connectWorkers(config);

@@ -24,7 +24,7 @@ export async function startHealthServer(
     void answer(request.url ?? '/', response, source).catch((error: unknown) => say(response, 500, sayError(error)));
   });
   const { promise: listening, resolve, reject } = Promise.withResolvers<void>();
-  server.once('error', reject).listen(listen.port, listen.host, resolve);
+  server.once('error', reject).listen(listen.port, listen.host || undefined, resolve);
   try {
     await listening;
   } catch (cause) {
@@ -32,8 +32,9 @@ export async function startHealthServer(
   }
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : listen.port;
+  const host = listen.host || '0.0.0.0';
   return {
-    url: `http://${listen.host.includes(':') ? `[${listen.host}]` : listen.host}:${port}`,
+    url: `http://${host.includes(':') ? `[${host}]` : host}:${port}`,
     async stop() {
       server.closeAllConnections();
       await new Promise((closed) => server.close(closed));

@@ -19,6 +19,7 @@ const TYPES: Record<Attribute['type'], { number: number; literal: string }> = {
 };
 const GRPC = { invalidArgument: 3, permissionDenied: 7, unimplemented: 12, unauthenticated: 16 };
 const VISIBLE_WITHIN_MS = 30_000;
+const JITTER_MS = 5_000;
 const POLL_MS = 200;
 
 const hasCode = (error: unknown, ...codes: number[]): boolean =>
@@ -54,6 +55,13 @@ export async function registerSearchAttributes(target: Target): Promise<string[]
     await delay(POLL_MS);
   }
   return missing.map(({ name }) => name);
+}
+
+/** For replicas that start together: Temporal's SQL stores can map a name to two columns if it is registered twice at once. */
+export async function registerSearchAttributesWithJitter(target: Target): Promise<void> {
+  if ((await findMissing(target)).length === 0) return;
+  await delay(Math.random() * JITTER_MS);
+  await registerSearchAttributes(target);
 }
 
 /** The attributes that the Operator Service can still register. @throws CannotStart if some are missing and it is refused. */

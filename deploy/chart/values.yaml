@@ -1,7 +1,7 @@
 image:
   # Required. No image is published: build one with the Dockerfile or `npm run image`.
   repository: ""
-  # Defaults to the chart's version.
+  # Defaults to the chart's version. For a numeric tag, use quotes or --set-string.
   tag: ""
   # sha256:..., used instead of the tag.
   digest: ""
@@ -42,7 +42,7 @@ temporal:
 trialTemporal:
   image:
     repository: docker.io/temporalio/temporal
-    tag: 1.9.1
+    tag: 1.7.0
     digest: ""
     pullPolicy: IfNotPresent
   # Cannot be changed by an upgrade.
@@ -58,6 +58,8 @@ crds:
   install: true
 # Kinds besides Pod that hooks may read and annotate, for example [deployments.v1.apps=Deployment].
 hookKinds: []
+# Lets the controller read Secrets in all namespaces, because a HookTemplate may name one.
+hookSecrets: true
 # Lets the controller set `paused: true` on workloads that have the annotation holdfast.dev/write-paused.
 writePaused: false
 # Rejects the deletion of workloads unless their label io.tencent.bcs.dev/deletion-allow permits it. Needs Kubernetes 1.30.

@@ -31,7 +31,14 @@ async function installDependencies(target: string, signal?: AbortSignal): Promis
   mkdirSync(join(target, 'devstack/node'), { recursive: true });
   for (const file of ['package-lock.json', 'devstack/node/package.json'])
     copyFileSync(join(CHECKOUT, file), join(target, file));
-  const flags = ['--omit=dev', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+  const flags = [
+    '--omit=dev',
+    '--install-links=false',
+    '--ignore-scripts',
+    '--prefer-offline',
+    '--no-audit',
+    '--no-fund',
+  ];
   await run('npm', ['ci', ...flags], { cwd: target, signal });
   rmSync(join(target, 'devstack'), { recursive: true });
   // The SDK ships its native library for five platforms, about 30 MB each.

@@ -15,6 +15,12 @@ remove_cgroup() {
 }
 trap remove_cgroup EXIT
 for hierarchy in $hierarchies; do mkdir -p "$hierarchy/$cgroup"; done
+# On cgroup v2 the kubelet needs these controllers in its cgroup, and systemd does not delegate all of them.
+if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
+  for controller in cpu cpuset memory hugetlb pids; do
+    if grep -qw $controller /sys/fs/cgroup/cgroup.controllers; then echo +$controller >/sys/fs/cgroup/cgroup.subtree_control; fi
+  done
+fi
 
 # The shell is init, and reaps orphans while it waits for cat. Until it is remounted, /proc shows host PIDs.
 unshare --net --mount --uts --ipc --pid --fork --kill-child sh -ec '

@@ -3,6 +3,7 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { RULES } from '../../deploy/rbac.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
 import { readConfig } from '../../workers/config.ts';
 import { readVersion } from '../../workers/version.ts';
@@ -30,7 +31,7 @@ describe('rendering', () => {
     expect(template.spec.serviceAccountName).toBe('holdfast');
     expect(template.spec.containers[0]).toMatchObject({
       image: `${IMAGE.repository}:${readVersion()}`,
-      args: ['controller', '--register-search-attributes', '--log-level=info'],
+      args: ['controller', '--listen=:10251', '--register-search-attributes', '--log-level=info'],
       ports: [{ containerPort: readConfig({}, {}).listen.port }],
       livenessProbe: { httpGet: { path: '/healthz' } },
       readinessProbe: { httpGet: { path: '/readyz' } },
@@ -57,6 +58,12 @@ describe('rendering', () => {
     expect(wanted.length).toBeGreaterThan(10);
     for (const object of wanted) expect(objects[`${object.kind}/${object.metadata.name}`]).toMatchObject(object);
     expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].args).toContain(flags[0]);
+  });
+
+  test('hookSecrets: false removes only the permission to read Secrets', async () => {
+    const { rules } = (await renderChart(cluster, { hookSecrets: false }))['ClusterRole/holdfast'];
+    expect(JSON.stringify(rules)).not.toContain('secrets');
+    expect(rules).toHaveLength(RULES.length - 1);
   });
 
   test('the ServiceMonitor selects the metrics Service, and Prometheus accepts every alert expression', async () => {

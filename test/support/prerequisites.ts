@@ -5,9 +5,9 @@ import { SKIP_MARK } from '../suite-tally.ts';
 
 export const MICROMAMBA = onPath('micromamba', 'older Kubernetes versions');
 
-/** Skips the tests where a prerequisite is missing, and says which. In CI they always run, and fail without it. */
+/** Skips the tests where a prerequisite is missing, and says which. Under `.ci/run` they always run, and fail without it. */
 export function describeWith(prerequisites: readonly Prerequisite[], name: string, tests: () => void): void {
-  const missing = process.env.CI ? [] : missingPrerequisites(prerequisites);
+  const missing = process.env.TEST_NO_SKIP ? [] : missingPrerequisites(prerequisites);
   const reason = missing.length > 0 ? ` ${SKIP_MARK} ${missing.join(', ')}]` : '';
   describe.skipIf(missing.length > 0)(name + reason, tests);
 }

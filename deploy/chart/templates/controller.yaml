@@ -46,6 +46,8 @@ spec:
           {{- include "holdfast.container" (merge (dict) .Values.image (dict "tag" .Chart.AppVersion)) | nindent 10 }}
           args:
             - controller
+            # No host, so that probes work on IPv4 and IPv6 clusters.
+            - --listen=:10251
             - --register-search-attributes
             - --log-level={{ .Values.logLevel }}
             {{- with .Values.hookKinds }}

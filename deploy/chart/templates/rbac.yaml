@@ -1,5 +1,11 @@
 {{- $generated := .Files.Get "generated/rules.yaml" | fromYaml }}
-{{- $roles := dict "holdfast" $generated.controller }}
+{{- $controllerRules := list }}
+{{- range $generated.controller }}
+  {{- if or $.Values.hookSecrets (not (has "secrets" .resources)) }}
+    {{- $controllerRules = append $controllerRules . }}
+  {{- end }}
+{{- end }}
+{{- $roles := dict "holdfast" $controllerRules }}
 {{- if .Values.writePaused }}
   {{- $_ := set $roles "holdfast-write-paused" $generated.writePaused }}
 {{- end }}

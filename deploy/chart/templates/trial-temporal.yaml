@@ -41,6 +41,9 @@ spec:
             # The UI has no login. On loopback, only `kubectl port-forward` reaches it.
             - --ui-ip=127.0.0.1
             - {{ printf "--namespace=%s" .Values.temporal.namespace | quote }}
+            {{- range .Files.Get "generated/search-attributes.yaml" | fromYamlArray }}
+            - --search-attribute={{ .name }}={{ .type }}
+            {{- end }}
             - --db-filename=/data/temporal.db
             - --sqlite-pragma=journal_mode=WAL
             - --log-level=warn
