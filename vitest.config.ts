@@ -5,8 +5,8 @@ import { IS_FULL } from './test/support/tier.ts';
 /** Unit tests stand beside the code, stories in test/stories; what needs a real server stands in the rest of test/. */
 export default defineConfig({
   test: {
-    // Real servers mostly wait: two files at a time keep two cores busy.
-    maxWorkers: 2,
+    // Most integration tests wait for servers, so three files fill two cores. The kill sweeps are CPU-bound.
+    maxWorkers: IS_FULL ? 2 : 3,
     sequence: { sequencer: SlowestFirst },
     projects: [
       {

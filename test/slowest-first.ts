@@ -1,10 +1,20 @@
-/** Order of test files: the ones that wait longest begin first, so that nothing long is left for the end. */
+/** Long test files start first, so that none is left for the end. CPU-bound files alternate with those that mostly wait. */
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const SLOWEST_FIRST = ['test/chaos/sweep', 'test/chaos/', 'test/game-deployment/', 'test/'];
+const SLOWEST_FIRST = [
+  /chaos\/.*\.full/,
+  /game-deployment\.test/,
+  /workers\/(controller|blocked-runs)|hooks\/(hook-run|job-)/,
+  /e2e\/helm-install/,
+  /chaos\/(outages|kills)|cli\/holdfast/,
+  /other-tools/,
+  /demo|first-canary|write-paused|reflector/,
+  /game-stateful-set/,
+  /taking-over|cli\/|install\/|e2e\/|chaos\//,
+];
 
 const rank = ({ moduleId }: TestSpecification): number => {
-  const index = SLOWEST_FIRST.findIndex((part) => moduleId.includes(part));
+  const index = SLOWEST_FIRST.findIndex((pattern) => pattern.test(moduleId));
   return index < 0 ? SLOWEST_FIRST.length : index;
 };
 

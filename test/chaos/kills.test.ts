@@ -1,5 +1,6 @@
 /** Other ways than a canary in place, with a controller that is killed again and again at seeded writes. */
 import { beforeEach, expect, test } from 'vitest';
+import { IS_FULL } from '../support/tier.ts';
 import { isOf, staffScene } from './chaos-scene.ts';
 import { type Game, restartsOf } from './game.ts';
 import { seeded } from './seeded.ts';
@@ -39,25 +40,27 @@ test('a rolling update with surge', async () => {
   await chaos.scene.keepHistory(game.workloadId, 'workload-rolling-killed');
 }, 600_000);
 
-test('scale-in with a gate: no pod goes before its own hook has succeeded', async () => {
-  const game = await chaos.scene.startGame({ gated: true, replicas: 6 }, 'scale-in');
-  const count = killAtRandom(game, 'scale-in', 1 / 4, 4);
-  await game.scale(2);
-  await game.isUp(1);
-  expect(count.kills).toBeGreaterThan(0);
-  expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(4);
-}, 600_000);
+if (IS_FULL) {
+  test('scale-in with a gate: no pod goes before its own hook has succeeded', async () => {
+    const game = await chaos.scene.startGame({ gated: true, replicas: 6 }, 'scale-in');
+    const count = killAtRandom(game, 'scale-in', 1 / 4, 4);
+    await game.scale(2);
+    await game.isUp(1);
+    expect(count.kills).toBeGreaterThan(0);
+    expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(4);
+  }, 600_000);
 
-test('200 pods in place', async () => {
-  const game = await chaos.scene.startGame(
-    { replicas: 200, strategy: { maxUnavailable: '20%', canary: { steps: [] } } },
-    'many',
-  );
-  const count = killAtRandom(game, 'many', 1 / 120, 4);
-  await game.setImage(2);
-  expect((await game.result()).outcome).toBe('Completed');
-  const pods = await game.isUp(2);
-  expect(restartsOf(pods).filter((restarts) => restarts !== 1)).toEqual([]);
-  expect(count.kills).toBeGreaterThan(1);
-  expect((await chaos.scene.assertKept()).turns).toBeGreaterThanOrEqual(200);
-}, 600_000);
+  test('200 pods in place', async () => {
+    const game = await chaos.scene.startGame(
+      { replicas: 200, strategy: { maxUnavailable: '20%', canary: { steps: [] } } },
+      'many',
+    );
+    const count = killAtRandom(game, 'many', 1 / 120, 4);
+    await game.setImage(2);
+    expect((await game.result()).outcome).toBe('Completed');
+    const pods = await game.isUp(2);
+    expect(restartsOf(pods).filter((restarts) => restarts !== 1)).toEqual([]);
+    expect(count.kills).toBeGreaterThan(1);
+    expect((await chaos.scene.assertKept()).turns).toBeGreaterThanOrEqual(200);
+  }, 600_000);
+}

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { WriteRecord } from '../faults/write-faults.ts';
 import { eventually } from '../support/eventually.ts';
+import { variants } from '../support/tier.ts';
 import { isOf, staffScene } from './chaos-scene.ts';
 import type { Game } from './game.ts';
 import { assertRestartedOnce, assertWalked, resumeWhenPaused, storyOf, walkCanary } from './walk.ts';
@@ -28,7 +29,7 @@ const SPEAKERS: Record<string, (game: Game) => Promise<unknown>[]> = {
   'two updates that name no step': (game) => [ask(game), ask(game)],
 };
 
-test.each(Object.entries(SPEAKERS))(
+test.each(variants(Object.entries(SPEAKERS)))(
   'two resumes at once open one pause: %s',
   async (_, speak) => {
     const game = await chaos.scene.startGame(TWO_PAUSES, 'twice');

@@ -6,7 +6,7 @@ import { expect, test, vi } from 'vitest';
 import { rolloutState } from '../../workflows/rollout-query.ts';
 import type { WriteRecord } from '../faults/write-faults.ts';
 import { eventually } from '../support/eventually.ts';
-import { IS_FULL } from '../support/tier.ts';
+import { IS_FULL, variants } from '../support/tier.ts';
 import { isOf, staffScene } from './chaos-scene.ts';
 import type { Game } from './game.ts';
 import { FIRST_PARTITION, type GameVariant, NAME } from './game-manifests.ts';
@@ -47,7 +47,7 @@ function inWave(game: Game, act: () => Promise<unknown>): Promise<void> {
 
 const assertEnd = (variant: GameVariant) => (variant === MADE_ANEW ? assertMadeAnew : assertWalked);
 
-const WORKLOADS = (IS_FULL ? [DEPLOYMENT, SET, MADE_ANEW] : [DEPLOYMENT]).flatMap((variant) =>
+const WORKLOADS = variants([DEPLOYMENT, SET, MADE_ANEW]).flatMap((variant) =>
   Object.entries(VERBS).map(([verb, say]) => ({ verb, say, variant, kind: variant.kind ?? 'GameDeployment' })),
 );
 

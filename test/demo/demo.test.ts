@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
+import { IS_FULL } from '../support/tier.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const DEMO_MS = 480_000;
@@ -91,26 +92,28 @@ test('--yes goes on by itself and ends with 0 when the rollout is completed', { 
   expect([newPodsAt(demo, 1), newPodsAt(demo, 3), newPodsAt(demo, 5)]).toEqual([4, 10, 10]);
 });
 
-test('the signal that it prints goes on, and the summary tells who sent it', { timeout: DEMO_MS }, async () => {
-  const demo = new Demo();
-  await typed(await demo.says(' workflow signal '));
-  expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
-  const resumed = summaryOf(demo)[1] ?? '';
-  expect(resumed).toMatch(/^1 +pause until resumed +resumed +/);
-  expect(resumed.split(/ {3,}/)[3]).toBe(userInfo().username);
-});
+if (IS_FULL) {
+  test('the signal that it prints goes on, and the summary tells who sent it', { timeout: DEMO_MS }, async () => {
+    const demo = new Demo();
+    await typed(await demo.says(' workflow signal '));
+    expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
+    const resumed = summaryOf(demo)[1] ?? '';
+    expect(resumed).toMatch(/^1 +pause until resumed +resumed +/);
+    expect(resumed.split(/ {3,}/)[3]).toBe(userInfo().username);
+  });
 
-test('what it prints at the pause goes on, and Ctrl-C leaves nothing behind', { timeout: DEMO_MS }, async () => {
-  const demo = new Demo();
-  await demo.says('The canary waits for you');
-  const command = (await demo.says('npm run -s holdfast -- resume')).trim();
-  await typed(command);
-  await demo.says('step 3 of 5');
-  const manifest = /\S*hooktemplates.yaml/.exec(await demo.says('$ kubectl apply'))?.[0] ?? '';
-  demo.interrupt();
-  expect(await demo.exited).toBe(1);
-  expect(existsSync(dirname(manifest))).toBe(false);
-});
+  test('what it prints at the pause goes on, and Ctrl-C leaves nothing behind', { timeout: DEMO_MS }, async () => {
+    const demo = new Demo();
+    await demo.says('The canary waits for you');
+    const command = (await demo.says('npm run -s holdfast -- resume')).trim();
+    await typed(command);
+    await demo.says('step 3 of 5');
+    const manifest = /\S*hooktemplates.yaml/.exec(await demo.says('$ kubectl apply'))?.[0] ?? '';
+    demo.interrupt();
+    expect(await demo.exited).toBe(1);
+    expect(existsSync(dirname(manifest))).toBe(false);
+  });
+}
 
 test('--help says what it does', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ['--', 'devstack/demo/main.ts', '--help'], {

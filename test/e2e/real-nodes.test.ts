@@ -12,6 +12,7 @@ import { findProcesses } from '../devstack/programs.ts';
 import { commandsFor, ROOT } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { variants } from '../support/tier.ts';
 
 const hostState = () => ({
   links: readdirSync('/sys/class/net'),
@@ -24,60 +25,59 @@ const hostState = () => ({
 });
 
 describeWith(REAL_NODE_PREREQUISITES, 'real nodes', () => {
-  test.each([
-    { nodes: 2, signal: 'SIGINT' },
-    { nodes: 1, signal: 'SIGKILL' },
-  ] as const)(
-    '$nodes: a pod reaches a Service by name, and $signal leaves nothing behind',
-    async ({ nodes, signal }) => {
-      const before = hostState();
-      const scratch = mkdtempSync(join(tmpdir(), 'holdfast-real-'));
-      const envFile = join(scratch, 'env');
-      const args = ['--', 'devstack/main.ts', `--real-nodes=${nodes}`, '--components=etcd', `--env-file=${envFile}`];
-      const devstack = spawn(process.execPath, args, {
-        cwd: ROOT,
-        env: { ...process.env, TMPDIR: scratch },
-        stdio: ['ignore', 'ignore', 'inherit'],
-      });
-      const exited = once(devstack, 'exit');
-      onTestFinished(async () => {
-        devstack.kill();
-        await exited;
-        rmSync(scratch, { recursive: true });
-      });
-      await eventually('the stack is ready', () => existsSync(envFile) || devstack.exitCode !== null, {
-        timeoutMs: 120_000,
-      });
-      const env = parseEnv(readFileSync(envFile, 'utf8'));
-      const cluster = commandsFor(env);
-
-      // The scratch path in the command line lets findProcesses see the containers.
-      const containers = [
-        { name: 'web', image: BUSYBOX_IMAGE, command: ['httpd', '-f', '-p', '8080', '-h', '/etc', '-r', scratch] },
-      ];
-      for (const [name, nodeName] of Object.entries({ client: 'real-1', server: `real-${nodes}` })) {
-        await cluster.apply({
-          apiVersion: 'v1',
-          kind: 'Pod',
-          metadata: { name, labels: { name } },
-          spec: { nodeName, containers },
-        });
-      }
-      await cluster.kubectl('expose', 'pod/server', '--name=web', '--port=80', '--target-port=8080');
-      const request = () =>
-        cluster.kubectl('exec', 'client', '--', 'timeout', '3', 'wget', '-qO-', 'http://web/hostname');
-      expect(await eventually('the Service answers', request, { timeoutMs: 90_000, intervalMs: 500 })).toBe('server\n');
-
-      const { cgroupRoot } = JSON.parse(readFileSync(`${env.DEVSTACK_DIR}/nodes/real-1/kubelet.json`, 'utf8'));
-      const cgroups = () => globSync([`/sys/fs/cgroup${cgroupRoot}`, `/sys/fs/cgroup/*${cgroupRoot}`]);
-      expect(cgroups()).not.toEqual([]);
-      expect(findProcesses(`-r ${scratch}`)).not.toEqual([]);
-      devstack.kill(signal);
+  test.each(
+    variants([
+      { nodes: 2, signal: 'SIGINT' },
+      { nodes: 1, signal: 'SIGKILL' },
+    ] as const),
+  )('$nodes: a pod reaches a Service by name, and $signal leaves nothing behind', async ({ nodes, signal }) => {
+    const before = hostState();
+    const scratch = mkdtempSync(join(tmpdir(), 'holdfast-real-'));
+    const envFile = join(scratch, 'env');
+    const args = ['--', 'devstack/main.ts', `--real-nodes=${nodes}`, '--components=etcd', `--env-file=${envFile}`];
+    const devstack = spawn(process.execPath, args, {
+      cwd: ROOT,
+      env: { ...process.env, TMPDIR: scratch },
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
+    const exited = once(devstack, 'exit');
+    onTestFinished(async () => {
+      devstack.kill();
       await exited;
-      await expect.poll(() => [...findProcesses(scratch), ...cgroups()], { timeout: 30_000 }).toEqual([]);
-      expect(hostState()).toEqual(before);
-      // A stack that was killed keeps its logs.
-      expect(existsSync(env.DEVSTACK_DIR!)).toBe(signal === 'SIGKILL');
-    },
-  );
+      rmSync(scratch, { recursive: true });
+    });
+    await eventually('the stack is ready', () => existsSync(envFile) || devstack.exitCode !== null, {
+      timeoutMs: 120_000,
+    });
+    const env = parseEnv(readFileSync(envFile, 'utf8'));
+    const cluster = commandsFor(env);
+
+    // The scratch path in the command line lets findProcesses see the containers.
+    const containers = [
+      { name: 'web', image: BUSYBOX_IMAGE, command: ['httpd', '-f', '-p', '8080', '-h', '/etc', '-r', scratch] },
+    ];
+    for (const [name, nodeName] of Object.entries({ client: 'real-1', server: `real-${nodes}` })) {
+      await cluster.apply({
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { name, labels: { name } },
+        spec: { nodeName, containers },
+      });
+    }
+    await cluster.kubectl('expose', 'pod/server', '--name=web', '--port=80', '--target-port=8080');
+    const request = () =>
+      cluster.kubectl('exec', 'client', '--', 'timeout', '3', 'wget', '-qO-', 'http://web/hostname');
+    expect(await eventually('the Service answers', request, { timeoutMs: 90_000, intervalMs: 500 })).toBe('server\n');
+
+    const { cgroupRoot } = JSON.parse(readFileSync(`${env.DEVSTACK_DIR}/nodes/real-1/kubelet.json`, 'utf8'));
+    const cgroups = () => globSync([`/sys/fs/cgroup${cgroupRoot}`, `/sys/fs/cgroup/*${cgroupRoot}`]);
+    expect(cgroups()).not.toEqual([]);
+    expect(findProcesses(`-r ${scratch}`)).not.toEqual([]);
+    devstack.kill(signal);
+    await exited;
+    await expect.poll(() => [...findProcesses(scratch), ...cgroups()], { timeout: 30_000 }).toEqual([]);
+    expect(hostState()).toEqual(before);
+    // A stack that was killed keeps its logs.
+    expect(existsSync(env.DEVSTACK_DIR!)).toBe(signal === 'SIGKILL');
+  });
 });

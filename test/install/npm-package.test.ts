@@ -8,6 +8,7 @@ import { run } from '../../devstack/run.ts';
 import { readVersion } from '../../workers/version.ts';
 import { startController } from '../faults/process.ts';
 import { commandsFor, ROOT } from '../support/commands.ts';
+import { variants } from '../support/tier.ts';
 import { Installation } from '../workers/installation.ts';
 import { runCanary } from './canary.ts';
 
@@ -43,10 +44,12 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-describe.each([
-  { name: 'tarball', source: pack },
-  { name: 'git', source: async () => `git+file://${repository}` },
-])('installed from $name', ({ name, source }) => {
+describe.each(
+  variants([
+    { name: 'tarball', source: pack },
+    { name: 'git', source: async () => `git+file://${repository}` },
+  ]),
+)('installed from $name', ({ name, source }) => {
   const folder = join(scratch, name);
   const bin = join(folder, 'node_modules', '.bin');
   const holdfast = join(bin, 'holdfast');
