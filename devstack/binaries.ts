@@ -42,7 +42,10 @@ export const OLDEST_KUBERNETES: KubernetesVersion = '1.29';
 export const NEWEST_KUBERNETES: KubernetesVersion = '1.36';
 const NEWEST_PREBUILT_KUBERNETES: KubernetesVersion = '1.34';
 
-export const hasMicromamba = (): boolean => findProgram('micromamba') !== undefined;
+/** Whether this version and its etcd come from conda-forge. */
+export const isPrebuilt = (kubernetes: KubernetesVersion): boolean => kubernetes !== NEWEST_KUBERNETES;
+
+const hasMicromamba = (): boolean => findProgram('micromamba') !== undefined;
 
 /** @throws Error that names `setting` if there is no such version. */
 export function parseKubernetesVersion(text: string, setting: string): KubernetesVersion {
@@ -60,12 +63,11 @@ export function defaultKubernetesVersion(): KubernetesVersion {
 }
 
 export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName, BinarySource> {
-  const isPrebuilt = kubernetes !== NEWEST_KUBERNETES;
   const conda = (spec: string): BinarySource => ({ kind: 'conda', spec });
   const condaOr = (spec: string, fallback: BinarySource): BinarySource => (hasMicromamba() ? conda(spec) : fallback);
   const goInstall = (name: string): BinarySource => ({ kind: 'go-install', package: name });
   const component = (name: string): BinarySource =>
-    isPrebuilt
+    isPrebuilt(kubernetes)
       ? conda(`kubernetes-server=${KUBERNETES_RELEASES[kubernetes]}`)
       : fromGoMod(`k8s.io/kubernetes/cmd/${name}`);
   return {
@@ -77,7 +79,7 @@ export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName,
     umoci: { kind: 'debian', package: 'umoci' },
     coredns: condaOr('coredns=1.8.4', goInstall('github.com/coredns/coredns@v1.12.1')),
     // conda-forge's etcd is too old for watch-lists, so only the newest Kubernetes exercises them.
-    etcd: isPrebuilt ? conda('etcd=3.4.16') : fromGoMod('go.etcd.io/etcd/server/v3'),
+    etcd: isPrebuilt(kubernetes) ? conda('etcd=3.4.16') : fromGoMod('go.etcd.io/etcd/server/v3'),
     kwok: fromGoMod('sigs.k8s.io/kwok/cmd/kwok'),
     'kube-apiserver': component('kube-apiserver'),
     'kube-controller-manager': component('kube-controller-manager'),

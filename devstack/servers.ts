@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { request } from 'undici';
 import type { ApiCall } from './api.ts';
-import type { BinaryName } from './binaries.ts';
+import { type BinaryName, isPrebuilt, type KubernetesVersion } from './binaries.ts';
 import { childEnvironment } from './child-environment.ts';
 import type { Credentials } from './credentials.ts';
 import { NODE_LABEL } from './nodes.ts';
@@ -60,6 +60,7 @@ export interface ServerContext {
   api: ApiCall;
   components: readonly ComponentName[];
   realNodes: number;
+  kubernetes: KubernetesVersion;
 }
 
 export interface ServerCommand {
@@ -102,7 +103,15 @@ function describeEtcd({ dir, ports }: ServerContext): ServerCommand {
   };
 }
 
-function describeApiserver({ dir, ports, credentials, api, components, realNodes }: ServerContext): ServerCommand {
+function describeApiserver({
+  dir,
+  ports,
+  credentials,
+  api,
+  components,
+  realNodes,
+  kubernetes,
+}: ServerContext): ServerCommand {
   // With real nodes it runs in a private network namespace. Otherwise it is on loopback, which is not a valid endpoint.
   const network =
     realNodes > 0
@@ -128,6 +137,8 @@ function describeApiserver({ dir, ports, credentials, api, components, realNodes
   ];
   // Nobody creates the default ServiceAccount without the controller-manager, and pods would be refused.
   if (!components.includes('kube-controller-manager')) args.push('--disable-admission-plugins=ServiceAccount');
+  // On conda-forge's old etcd a watch-list fails inside the stream, and kwok does not fall back to a plain watch then.
+  if (components.includes('kwok') && isPrebuilt(kubernetes)) args.push('--feature-gates=WatchList=false');
   return { args, isReady: async () => (await api('GET', '/readyz')).status === 200 };
 }
 

@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { stringify } from 'yaml';
 import { type ApiCall, connectApi } from './api.ts';
 import { type AuditDetail, composeAuditPolicy } from './audit-policy.ts';
-import type { BinaryName, KubernetesVersion } from './binaries.ts';
+import { type BinaryName, defaultKubernetesVersion, type KubernetesVersion } from './binaries.ts';
 import { type Binaries, buildBinaries, type Log } from './build.ts';
 import { writeCredentials } from './credentials.ts';
 import { describeEnvironment, type Environment } from './environment.ts';
@@ -77,7 +77,7 @@ export interface Devstack {
 
 /** Builds what is missing, starts the servers and returns when all are ready. @throws Error that ends with the log that matters. */
 export async function startDevstack(options: DevstackOptions = {}): Promise<Devstack> {
-  const { realNodes = 0, log = () => {}, onCrash = () => {} } = options;
+  const { realNodes = 0, kubernetes = defaultKubernetesVersion(), log = () => {}, onCrash = () => {} } = options;
   const components = componentsOf(options);
   const cached = await buildStack(options);
   const dir = resolve(options.dir ?? mkdtempSync(join(tmpdir(), 'holdfast-devstack-')));
@@ -86,7 +86,16 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
   // An API server that listens on all addresses has "localhost" in its certificate instead of 127.0.0.1.
   const credentials = writeCredentials(dir, ports.apiserver, realNodes > 0 ? 'localhost' : '127.0.0.1');
   const api = connectApi(credentials);
-  const context: ServerContext = { dir, ports, binaries, credentials, api: api.call, components, realNodes };
+  const context: ServerContext = {
+    dir,
+    ports,
+    binaries,
+    credentials,
+    api: api.call,
+    components,
+    realNodes,
+    kubernetes,
+  };
   writeConfigurations(dir, ports, options.audit ?? 'bodies');
   const watchdog = startWatchdog();
   const cluster =

@@ -14,6 +14,8 @@ const DEMO_MS = 480_000;
 /** What somebody who works with another Temporal and another cluster has in the shell. */
 const SHELL = {
   ...process.env,
+  // The Kubernetes version that users get by default, not the one that the other tests choose.
+  DEVSTACK_KUBERNETES: '',
   TEMPORAL_ADDRESS: '127.0.0.1:1',
   TEMPORAL_NAMESPACE: 'work',
   TEMPORAL_API_KEY: 'none',
