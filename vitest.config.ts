@@ -1,8 +1,8 @@
 import { defineConfig } from 'vitest/config';
-import { SlowestFirst } from './test/slowest-first.ts';
+import { SlowestFirst } from './test/runner/slowest-first.ts';
 import { IS_FULL } from './test/support/tier.ts';
 
-/** Unit tests stand beside the code, stories in test/stories; what needs a real server stands in the rest of test/. */
+/** Unit tests stand beside the code, stories in test/model/scenarios; what needs a real server stands in the rest of test/. */
 export default defineConfig({
   test: {
     // Most integration tests wait for servers, so three files fill two cores. The kill sweeps are CPU-bound.
@@ -14,7 +14,7 @@ export default defineConfig({
           name: 'unit',
           include: [
             '{crds,core,workflows,activities,kubernetes,workers,cli,deploy,devstack,bench}/**/*.test.ts',
-            'test/stories/**/*.test.ts',
+            'test/model/**/*.test.ts',
           ],
           testTimeout: 120_000,
         },
@@ -23,7 +23,7 @@ export default defineConfig({
         test: {
           name: 'integration',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/stories/**', ...(IS_FULL ? [] : ['**/*.full.test.ts'])],
+          exclude: ['test/model/**', ...(IS_FULL ? [] : ['**/*.full.test.ts'])],
           testTimeout: 180_000,
           hookTimeout: 180_000,
           globalSetup: ['devstack/vitest-setup.ts'],

@@ -2,7 +2,7 @@
  * What activities are given: the only way they reach the cluster, the clock or the log. Constructed by workers/ and by
  * tests; nothing here is constructed by activities.
  */
-import { hasController } from '../core/ownership.ts';
+import { hasController } from '../core/util/ownership.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
 import type { HookRun } from '../crds/hook-run.ts';
@@ -12,9 +12,9 @@ import type { KubernetesClient } from '../kubernetes/client.ts';
 import { hookRuns, hookTemplates, type ResourceType } from '../kubernetes/resource-types.ts';
 import type { StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
-import type { Lanes } from './lanes.ts';
-import type { Outcome } from './outcome.ts';
-import type { WorkloadKey } from './types.ts';
+import type { Lanes } from './pods/write-limiter.ts';
+import type { Outcome } from './pods/write-outcome.ts';
+import type { WorkloadKey } from './workload/types.ts';
 
 /** Index of pods, revisions and HookRuns: the uid of their controller. */
 export const CONTROLLER_INDEX = 'controller';

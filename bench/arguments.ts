@@ -1,6 +1,6 @@
 /** What `npm run bench` is told. */
 import { parseArgs } from 'node:util';
-import { KINDS, type Kind } from './game.ts';
+import { KINDS, type Kind } from './workloads.ts';
 
 /** In the order in which they run. */
 export const PARTS = ['speed', 'slow', 'hooks', 'large', 'herd'] as const;

@@ -1,5 +1,5 @@
 /** When writes reached the API server, read from its audit log: measuring costs the measured nothing. */
-import { type AuditEvent, orderWrites, readAuditLog } from '../test/faults/audit-log.ts';
+import { type AuditEvent, orderWrites, readAuditLog } from '../test/support/audit/audit-log.ts';
 
 export interface WriteSpan {
   writes: number;

@@ -1,7 +1,7 @@
 /** What the rollouts cost in Temporal: events of a workload's histories, over all runs of its id. */
 import type { Operator } from '../devstack/operator.ts';
 import { rolloutId, workloadId } from '../workflows/ids.ts';
-import type { GameRef } from './game.ts';
+import type { GameRef } from './workloads.ts';
 
 export interface HistoryCost {
   /** Of the workload's own workflow. */

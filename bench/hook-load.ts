@@ -6,8 +6,8 @@ import type { HookRun } from '../crds/hook-run.ts';
 import type { Operator } from '../devstack/operator.ts';
 import { hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
 import { hookRunId } from '../workflows/ids.ts';
-import { inLanes } from './lanes.ts';
-import { Lateness } from './lateness.ts';
+import { inLanes } from './concurrency.ts';
+import { Lateness } from './poll-delay.ts';
 
 const NAMESPACE = 'default';
 const INTERVAL_MS = 1_000;

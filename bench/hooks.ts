@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Operator } from '../devstack/operator.ts';
 import { waitFor } from '../devstack/wait.ts';
+import { memoryMib, processorTime, timeEach } from './cpu-time.ts';
 import { createRuns, deleteRuns, eventsPerRun, HookTarget, namesOf } from './hook-load.ts';
-import type { LatenessSummary } from './lateness.ts';
-import { memoryMib, processorTime, timeEach } from './processor-time.ts';
+import type { LatenessSummary } from './poll-delay.ts';
 
 const STARTED_WITHIN_MS = 300_000;
 /** What is shown of a run for the first time is shown after ten seconds. */
@@ -68,7 +68,9 @@ async function watch(
   const load = timeEach(before, await processorTime(operator), seconds * 1000);
   const eventsPerHour = ((await eventsPerRun(operator, names)) - events) * (3600 / seconds);
   return {
-    ...{ lateness: summary, eventsPerHour, busy },
+    lateness: summary,
+    eventsPerHour,
+    busy,
     load: { controller: load.operator!, temporal: load.temporal!, apiserver: load['kube-apiserver']! },
   };
 }

@@ -1,9 +1,9 @@
 /** The history that slow pods cost, and what all measurements share. */
 import type { Operator } from '../devstack/operator.ts';
-import { applyGame, changeImage, type GameOptions, removeGame, slowDown, untilReady } from './game.ts';
+import { memoryMib } from './cpu-time.ts';
 import { costBetween, type HistoryCost, historyCost } from './history.ts';
-import { memoryMib } from './processor-time.ts';
 import type { Change } from './timing.ts';
+import { applyGame, changeImage, type GameOptions, removeGame, slowDown, untilReady } from './workloads.ts';
 
 export interface SlowRollout {
   pods: number;
@@ -17,7 +17,9 @@ export const PATIENCE_MS = 1_200_000;
 
 /** A change of one workload. */
 export const changeOf = (operator: Operator, game: GameOptions, make: () => Promise<void>): Change => ({
-  ...{ prefix: game.name, pods: game.pods, make },
+  prefix: game.name,
+  pods: game.pods,
+  make,
   untilSettled: () => untilReady(operator, game, PATIENCE_MS),
   cost: () => historyCost(operator, game),
 });

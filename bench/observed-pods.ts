@@ -3,13 +3,13 @@
  * records that a plan has to read, under many nodes and at many moments.
  */
 import { createHash } from 'node:crypto';
-import { patchImagesPatch } from '../core/in-place-patches.ts';
-import { READINESS_GATE } from '../core/keys.ts';
-import { isGameStatefulSet } from '../core/kinds.ts';
-import { newPod } from '../core/new-pod.ts';
-import { ordinalPodName } from '../core/ordinals.ts';
-import { newPodNames } from '../core/plan/names.ts';
-import type { NodeFacts, Revision } from '../core/plan/types.ts';
+import { patchImagesPatch } from '../core/pods/in-place/patches.ts';
+import { newPod } from '../core/pods/new-pod.ts';
+import { ordinalPodName } from '../core/pods/ordinals.ts';
+import { READINESS_GATE } from '../core/well-known-keys.ts';
+import { isGameStatefulSet } from '../core/workload/kinds.ts';
+import { newPodNames } from '../core/workload/plan/pod-names.ts';
+import type { NodeFacts, Revision } from '../core/workload/plan/types.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { Condition, ContainerStatus, Pod } from '../crds/kubernetes.ts';
 

@@ -1,13 +1,13 @@
 /** How long the planner takes for one plan of a large workload in the middle of an update in place; it needs no servers. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { planGameDeployment } from '../core/plan/game-deployment.ts';
-import { planGameStatefulSet } from '../core/plan/game-stateful-set.ts';
-import type { PlanInput } from '../core/plan/types.ts';
+import { planGameDeployment } from '../core/workload/plan/game-deployment/planner.ts';
+import { planGameStatefulSet } from '../core/workload/plan/game-stateful-set/planner.ts';
+import type { PlanInput } from '../core/workload/plan/types.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { Pod } from '../crds/kubernetes.ts';
-import { aWorkload, planInput, revision } from '../test/support/pods.ts';
-import { aSet } from '../test/support/sets.ts';
+import { aWorkload, planInput, revision } from '../test/support/fixtures/pods.ts';
+import { aSet } from '../test/support/fixtures/stateful-sets.ts';
 import { nodesOf, observedPods } from './observed-pods.ts';
 
 /** Of processor time, in milliseconds. */
@@ -31,7 +31,8 @@ export function measurePlanner(count: number): PlannerTime[] {
   const deployment = aWorkload({ replicas: count, updateStrategy: { ...strategy, maxUnavailable: '10%' } });
   const rollingUpdate = { maxUnavailable: '10%' };
   const set = aSet({
-    ...{ replicas: count, podManagementPolicy: 'Parallel' },
+    replicas: count,
+    podManagementPolicy: 'Parallel',
     updateStrategy: { ...strategy, rollingUpdate },
   });
   return [timeOf(deployment, planGameDeployment), timeOf(set, planGameStatefulSet)];

@@ -2,8 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Operator } from '../devstack/operator.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { createBare, deleteBare, untilBareGone, untilBareSettled, updateBare } from './bare-loop.ts';
-import { applyGame, barePod, changeImage, type GameOptions, removeGame, scaleToZero } from './game.ts';
+import { createBare, deleteBare, untilBareGone, untilBareSettled, updateBare } from './baseline.ts';
 import {
   changeHerdImage,
   createHerd,
@@ -13,10 +12,11 @@ import {
   herdEvents,
   scaleHerdToZero,
   untilHerdReady,
-} from './herd.ts';
+} from './many-workloads.ts';
 import { changeOf, PATIENCE_MS } from './measurements.ts';
-import { createPaced, updatePaced } from './paced-loop.ts';
+import { createPaced, updatePaced } from './paced-baseline.ts';
 import { type Change, type Compared, measureSpeed, type Speed } from './timing.ts';
+import { applyGame, barePod, changeImage, type GameOptions, removeGame, scaleToZero } from './workloads.ts';
 
 type Say = (line: string) => void;
 
@@ -121,7 +121,9 @@ export async function measureHerd(
 }
 
 const changeOfHerd = (operator: Operator, herd: Herd, make: Change['make']): Change => ({
-  ...{ prefix: HERD_PREFIX, pods: herd.workloads * herd.podsEach, make },
+  prefix: HERD_PREFIX,
+  pods: herd.workloads * herd.podsEach,
+  make,
   untilSettled: () => untilHerdReady(operator, herd, PATIENCE_MS),
   cost: () => herdCost(operator, herd),
 });

@@ -1,8 +1,8 @@
 /** One change and all that the operator does about it, as the API server, Temporal and the kernel saw it. */
 import type { Operator } from '../devstack/operator.ts';
 import { firstEdit, podWrites } from './audit-span.ts';
+import { type ProcessorTime, processorTime, timeEach } from './cpu-time.ts';
 import { costBetween, type HistoryCost } from './history.ts';
-import { type ProcessorTime, processorTime, timeEach } from './processor-time.ts';
 
 export interface Change {
   /** Names of the workloads concerned begin so, and those of their pods with it. */
@@ -40,7 +40,11 @@ async function timed(operator: Operator, change: Change): Promise<Timed> {
   const editedAt = await firstEdit(auditLogPath, change.prefix, startedAt);
   const { firstMs, lastMs, writes } = await podWrites(auditLogPath, change.prefix, editedAt);
   return {
-    ...{ spanMs: lastMs - firstMs, firstWriteMs: firstMs - editedAt, readyMs: readyAt - editedAt, writes, processor },
+    spanMs: lastMs - firstMs,
+    firstWriteMs: firstMs - editedAt,
+    readyMs: readyAt - editedAt,
+    writes,
+    processor,
     history: costBetween(costBefore, await change.cost()),
   };
 }

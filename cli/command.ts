@@ -7,7 +7,7 @@ import { addGetCommand } from './get.ts';
 import { addHistoryCommand } from './history.ts';
 import { addInstallCommand } from './install.ts';
 import { addRollbackCommand } from './rollback.ts';
-import { addVerbCommands } from './verbs.ts';
+import { addVerbCommands } from './rollout-commands.ts';
 
 const ENDING = `
 Exit codes: 0 done, 1 refused or failed (standard error says why), 2 wrong arguments.

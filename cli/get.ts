@@ -1,7 +1,7 @@
 /** `holdfast get`: one rollout as a page, or a list of objects; `--watch` shows it again when it changes. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { WorkloadKey } from '../activities/types.ts';
+import type { WorkloadKey } from '../activities/workload/types.ts';
 import { HOOK_RUN } from '../crds/api.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { sayError } from '../workers/startup-error.ts';
@@ -15,7 +15,7 @@ import {
   typedWords,
 } from './options.ts';
 import { addOutputOption, type Format, type OutputFlags, printed, readFormat, type Shown } from './output.ts';
-import { readRolloutFacts } from './rollout-facts.ts';
+import { readRolloutFacts } from './rollout-data.ts';
 import { rolloutPage } from './rollout-page.ts';
 import { Screen } from './screen.ts';
 import { readTarget } from './targets.ts';

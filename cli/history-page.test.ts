@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { findEntry } from './history-facts.ts';
+import { aHistory, inTheMiddle } from '../test/support/fixtures/revision-history.ts';
+import { findEntry } from './history-data.ts';
 import { historyPage, revisionPage } from './history-page.ts';
-import { aHistory, inTheMiddle } from './history-scene.ts';
 
 const NOW = Date.parse('2030-01-01T01:00:00Z');
 

@@ -1,7 +1,7 @@
 /** The revisions of a workload as text and as data. Pure: all it shows is in the history. */
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { diffLines } from './diff.ts';
-import { type History, type HistoryEntry, nameOf, rolesOf, sayEntry } from './history-facts.ts';
+import { type History, type HistoryEntry, nameOf, rolesOf, sayEntry } from './history-data.ts';
 import { rolloutWords } from './lists.ts';
 import { type Shown, yamlOf } from './output.ts';
 import { ageOf, table } from './table.ts';

@@ -1,7 +1,7 @@
 /** `holdfast history`: the revisions of a workload, who brought them about and how it went; one of them with its template. */
 import type { Command } from 'commander';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
-import { findEntry, readHistory } from './history-facts.ts';
+import { findEntry, readHistory } from './history-data.ts';
 import { historyPage, revisionPage } from './history-page.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadArguments, typedWords } from './options.ts';
 import { addOutputOption, type OutputFlags, printed, readFormat } from './output.ts';

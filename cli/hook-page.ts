@@ -1,6 +1,6 @@
 /** The metrics and last measurements of one HookRun as text. Pure. */
 
-import { measurementsMade } from '../core/hooks/verdict.ts';
+import { measurementsMade } from '../core/hooks/metric-result.ts';
 import type { HookRun, MetricResult } from '../crds/hook-run.ts';
 import { ageOf, table } from './table.ts';
 

@@ -15,7 +15,7 @@ import { customResourceDefinitions, namespaces, type ResourceType } from '../kub
 import { readConfig } from '../workers/config.ts';
 import { CannotStart, sayError } from '../workers/startup-error.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
-import { untilTrue } from './until.ts';
+import { untilTrue } from './poll.ts';
 
 interface InstallFlags extends ClusterFlags, TemporalFlags {
   deleteProtection?: boolean;
@@ -28,7 +28,11 @@ interface InstallFlags extends ClusterFlags, TemporalFlags {
 const ESTABLISHED_WITHIN_MS = 30_000;
 
 const ofCluster = (group: string, plural: string, kind: string): ResourceType => ({
-  ...{ group, version: 'v1', plural, kind, namespaced: false },
+  group,
+  version: 'v1',
+  plural,
+  kind,
+  namespaced: false,
 });
 const RBAC = 'rbac.authorization.k8s.io';
 const ADMISSION = 'admissionregistration.k8s.io';
@@ -131,8 +135,8 @@ async function whenEstablished(client: KubernetesClient, name: string): Promise<
 
 async function installTemporal(flags: TemporalFlags): Promise<void> {
   const [{ connectTemporal }, { registerSearchAttributes }] = await Promise.all([
-    import('../workers/temporal.ts'),
-    import('../workers/search-attributes.ts'),
+    import('../workers/temporal/connection.ts'),
+    import('../workers/temporal/search-attributes.ts'),
   ]);
   const temporal = await connectTemporal({ ...flags, identity: 'holdfast install' });
   try {

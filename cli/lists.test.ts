@@ -1,8 +1,8 @@
-/** Lists of HookRuns as people see them; those of workloads are seen in test/cli. */
+/** Lists of HookRuns as people see them; those of workloads are seen in test/integration/cli. */
 import { expect, test } from 'vitest';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { HookRun } from '../crds/hook-run.ts';
-import { FakeCluster } from '../test/support/fake-cluster.ts';
+import { FakeCluster } from '../test/support/fixtures/fake-cluster.ts';
 import { readList, updatedWords } from './lists.ts';
 
 const run = (name: string, status?: HookRun['status']): HookRun => ({

@@ -1,8 +1,8 @@
 /** Objects of one kind as a table: one line each. */
 
-import { workloadTypeOf } from '../activities/kinds.ts';
-import { measurementsMade } from '../core/hooks/verdict.ts';
-import { HOOK_RUN_TYPE_LABEL } from '../core/keys.ts';
+import { workloadTypeOf } from '../activities/workload/kinds.ts';
+import { measurementsMade } from '../core/hooks/metric-result.ts';
+import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
 import { HOOK_RUN } from '../crds/api.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { HookRun } from '../crds/hook-run.ts';

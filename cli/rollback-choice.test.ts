@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { aHistory, inTheMiddle, templateOf } from './history-scene.ts';
+import { aHistory, inTheMiddle, templateOf } from '../test/support/fixtures/revision-history.ts';
 import { chooseEntry, consequencesOf } from './rollback-choice.ts';
 
 const chosen = (history = aHistory(), wanted?: string) => chooseEntry(history, wanted).number;

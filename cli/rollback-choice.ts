@@ -1,12 +1,12 @@
 /** To which revision a workload goes back, why it does not, and what comes of it. Pure. */
-import { diffRevisions } from '../core/in-place.ts';
-import { SUSPEND_ANNOTATION } from '../core/keys.ts';
-import { equalTemplates } from '../core/normalise.ts';
+import { diffRevisions } from '../core/pods/in-place/state.ts';
+import { equalTemplates } from '../core/revisions/normalize-template.ts';
 import { stepsOf } from '../core/rollout/steps-hash.ts';
-import { isSuspended } from '../core/suspension.ts';
+import { SUSPEND_ANNOTATION } from '../core/well-known-keys.ts';
+import { isSuspended } from '../core/workload/suspension.ts';
 import type { PodTemplateSpec } from '../crds/kubernetes.ts';
 import { CannotStart } from '../workers/startup-error.ts';
-import { findEntry, type History, type HistoryEntry, nameOf, sayEntry } from './history-facts.ts';
+import { findEntry, type History, type HistoryEntry, nameOf, sayEntry } from './history-data.ts';
 
 /**
  * The revision that was named; else the stable one where the spec asks for another, else the one before. @throws CannotStart with

@@ -3,19 +3,19 @@
  * template). What then happens to the pods is the rollout's (decision 12).
  */
 import type { Command } from 'commander';
-import { workloadTypeOf } from '../activities/kinds.ts';
-import type { WorkloadKey } from '../activities/types.ts';
+import { workloadTypeOf } from '../activities/workload/kinds.ts';
+import type { WorkloadKey } from '../activities/workload/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import type { Patch } from '../kubernetes/patches.ts';
 import { CannotStart, sayError } from '../workers/startup-error.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { diffLines } from './diff.ts';
-import { type History, type HistoryEntry, nameOf, readHistory, sayEntry } from './history-facts.ts';
+import { type History, type HistoryEntry, nameOf, readHistory, sayEntry } from './history-data.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadArguments, typedWords } from './options.ts';
 import { yamlOf } from './output.ts';
 import { chooseEntry, consequencesOf } from './rollback-choice.ts';
-import { readWorkload } from './rollout-facts.ts';
+import { readWorkload } from './rollout-data.ts';
 import { readWorkloadTarget } from './targets.ts';
 
 interface RollbackFlags extends NamespaceFlags {

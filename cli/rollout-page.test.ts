@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { GameDeployment } from '../crds/game-deployment.ts';
-import type { RolloutReport } from '../workflows/rollout-query.ts';
-import type { RolloutFacts, RolloutSeen } from './rollout-facts.ts';
+import type { RolloutReport } from '../workflows/rollout/query.ts';
+import type { RolloutFacts, RolloutSeen } from './rollout-data.ts';
 import { rolloutPage } from './rollout-page.ts';
 import { age, table } from './table.ts';
 

@@ -1,13 +1,13 @@
 /** One workload and its rollout as a page of text. Pure: all it shows is in the facts. */
 
-import { holdfastCommand, inTemporalNamespace } from '../core/command-text.ts';
-import { RESUME_ANNOTATION } from '../core/keys.ts';
+import { holdfastCommand, inTemporalNamespace } from '../core/rollout/command-text.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
-import { resumeToken, signalCommand } from '../core/status/resume.ts';
+import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
+import { resumeToken, signalCommand } from '../core/workload/status/resume-hint.ts';
 import type { Condition } from '../crds/kubernetes.ts';
 import { updatedWords } from './lists.ts';
-import { type RevisionCount, type RolloutFacts, targetOf } from './rollout-facts.ts';
+import { type RevisionCount, type RolloutFacts, targetOf } from './rollout-data.ts';
 import { age, ageOf, table } from './table.ts';
 
 /** The page, without a line feed at its end. */

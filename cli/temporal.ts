@@ -9,7 +9,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 
 /** Runs `use` with a client, or with the sentence that says why there is none. */
 export async function withTemporal<T>(flags: TemporalFlags, use: (client: Client | string) => Promise<T>): Promise<T> {
-  const { connectTemporal } = await import('../workers/temporal.ts');
+  const { connectTemporal } = await import('../workers/temporal/connection.ts');
   const temporal = await connectTemporal({ ...flags, identity: IDENTITY, connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch(
     (error: unknown) => sayError(error),
   );

@@ -1,9 +1,9 @@
-/** zod judges the same tables as the API server does in test/crds: the same fields and the same sentences. */
+/** zod judges the same tables as the API server does in test/integration/crds: the same fields and the same sentences. */
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { NONSENSE } from '../test/crds/nonsense.ts';
-import { change, type Manifest } from '../test/crds/objects.ts';
-import { SENSE } from '../test/crds/sense.ts';
+import { NONSENSE } from '../test/integration/crds/invalid.ts';
+import { change, type Manifest } from '../test/integration/crds/objects.ts';
+import { SENSE } from '../test/integration/crds/valid.ts';
 import { KIND_DEFINITIONS } from './definition.ts';
 
 /** A path as the API server writes it, such as `spec.metrics[0].name`. */

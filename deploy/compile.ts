@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DefaultLogger } from '@temporalio/worker';
-import { bundleWorkflows, PREBUILT_BUNDLE } from '../workers/workflow-bundle.ts';
+import { bundleWorkflows, PREBUILT_BUNDLE } from '../workers/temporal/workflow-bundle.ts';
 
 const ROOT = dirname(import.meta.dirname);
 const DIST = join(ROOT, 'dist');

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Client } from '@temporalio/client';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
-import { connectTemporal } from '../workers/temporal.ts';
+import { connectTemporal } from '../workers/temporal/connection.ts';
 import type { Log } from './build.ts';
 import { childEnvironment } from './child-environment.ts';
 import { findPorts } from './ports.ts';
@@ -66,7 +66,9 @@ type End = () => Promise<void> | void;
 
 /** Whatever this machine says of another Temporal does not count. */
 const temporalOf = ({ env }: Devstack) => ({
-  ...{ temporalAddress: env.TEMPORAL_ADDRESS ?? '', temporalNamespace: 'default', isAlone: true },
+  temporalAddress: env.TEMPORAL_ADDRESS ?? '',
+  temporalNamespace: 'default',
+  isAlone: true,
 });
 
 async function startController(stack: Devstack, ends: End[], onCrash: CrashListener): Promise<ServerProcess> {
@@ -78,7 +80,9 @@ async function startController(stack: Devstack, ends: End[], onCrash: CrashListe
   const { metrics } = await findPorts(['metrics']);
   const listen = `127.0.0.1:${metrics}`;
   const spec = {
-    ...{ name: 'controller', command: process.execPath, env: stack.env },
+    name: 'controller',
+    command: process.execPath,
+    env: stack.env,
     args: ['--', ENTRY, 'controller', ...connection, '--listen', listen],
     logPath: join(stack.dir, 'logs', 'controller.log'),
     isReady: async () => (await fetch(`http://${listen}/readyz`)).ok,

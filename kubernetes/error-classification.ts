@@ -2,7 +2,7 @@
  * Turns an HTTP answer or a failed connection into an ApiError. The only place that looks at status codes, Status
  * objects and undici's error codes.
  */
-import { errorCode, isRefusedHere, sayConnectionProblem } from './connection-problems.ts';
+import { errorCode, isRefusedHere, sayConnectionProblem } from './connection-errors.ts';
 import type { Ending } from './deadline.ts';
 import { ApiError, type ApiErrorDetails, type ApiErrorReason } from './errors.ts';
 

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { ApiError, type ApiErrorReason } from './errors.ts';
-import { cutBytes, type EventNote, eventSuffix, microTime } from './event-notes.ts';
+import { cutBytes, type EventNote, eventSuffix, microTime } from './event-format.ts';
 import { createEventRecorder } from './event-recorder.ts';
 
 const note: EventNote = {

@@ -7,7 +7,7 @@ import { Backoff } from './backoff.ts';
 import type { KubernetesClient } from './client.ts';
 import { pause } from './deadline.ts';
 import { isApiError, isOutcomeUnknown } from './errors.ts';
-import { type EventNote, type EventReporter, eventObject, eventSuffix, eventTimes } from './event-notes.ts';
+import { type EventNote, type EventReporter, eventObject, eventSuffix, eventTimes } from './event-format.ts';
 import { EventSeries, type Series, type SeriesClock } from './event-series.ts';
 import { events } from './resource-types.ts';
 

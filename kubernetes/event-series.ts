@@ -2,7 +2,7 @@
  * Remembers which events were told lately, so that the same thing happening again raises a count instead of making a
  * new object, and says which of them still have to be written. Bounded in memory; no I/O.
  */
-import { type EventNote, keyOfNote } from './event-notes.ts';
+import { type EventNote, keyOfNote } from './event-format.ts';
 
 /** The same event within this time is one series. */
 const SERIES_WINDOW_MS = 10 * 60_000;

@@ -1,11 +1,11 @@
-/** What a real apiserver does not do on demand; test/kubernetes/reflector.test.ts has the rest. */
+/** What a real apiserver does not do on demand; test/integration/kubernetes/reflector.test.ts has the rest. */
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient, WatchOptions } from './client.ts';
 import { ApiError } from './errors.ts';
 import { type ReflectorOptions, startReflector } from './reflector.ts';
 import { pods } from './resource-types.ts';
-import { ServerPulse } from './server-pulse.ts';
+import { ServerPulse } from './server-health.ts';
 import { ObjectStore } from './store.ts';
 import type { WatchEvent } from './watch-stream.ts';
 

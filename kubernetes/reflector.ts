@@ -10,7 +10,7 @@ import { ApiError, isApiError } from './errors.ts';
 import { InitialObjects } from './initial-objects.ts';
 import type { ResourceType } from './resource-types.ts';
 import { compareResourceVersions } from './resource-versions.ts';
-import type { Beat, ServerPulse } from './server-pulse.ts';
+import type { Beat, ServerPulse } from './server-health.ts';
 import type { ObjectStore } from './store.ts';
 import { UNANSWERED_AFTER_MS } from './watch-health.ts';
 import type { WatchEvent } from './watch-stream.ts';

@@ -5,38 +5,38 @@
 import { randomBytes } from 'node:crypto';
 import type { NativeConnection } from '@temporalio/worker';
 import type { Logger } from 'pino';
-import { startGateOpener } from '../activities/gate-opener.ts';
 import { createHookResources } from '../activities/hooks/resources.ts';
-import { Lanes } from '../activities/lanes.ts';
+import { startGateOpener } from '../activities/pods/readiness-gate-opener.ts';
+import { Lanes } from '../activities/pods/write-limiter.ts';
 import type { Ports } from '../activities/ports.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
-import { checkKinds, checkLeaderLocks, readClusterUid } from './cluster.ts';
-import { claimCluster, keepClaim } from './cluster-identity.ts';
+import { checkKinds, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
 import type { ControllerConfig } from './config.ts';
-import { createDoorbellActivity } from './doorbell-election.ts';
 import { type HealthSource, startHealthServer } from './health-server.ts';
 import { temporalLogger } from './log.ts';
-import { createMessenger } from './messenger.ts';
-import { createMetrics, exposeTemporal, type Metrics } from './metrics.ts';
-import { withPatience } from './patience.ts';
+import { createMetrics, exposeTemporal, type Metrics } from './metrics/registry.ts';
+import { withWriteTimer } from './metrics/write-timer.ts';
 import { reportRejectedStatus } from './rejected-status.ts';
-import { createRolloutRuns } from './rollout-runs.ts';
-import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
 import { CannotStart, sayError } from './startup-error.ts';
+import { withPatience } from './startup-retry.ts';
 import { startWatching, type Watching } from './stores.ts';
-import { startTaskWorkers, type TaskWorkers } from './task-workers.ts';
-import { connectTemporal, connectWorkers, type TemporalConnections } from './temporal.ts';
-import { TemporalPulse } from './temporal-pulse.ts';
+import { claimCluster, keepClaim } from './temporal/cluster-identity.ts';
+import { connectTemporal, connectWorkers, type TemporalConnections } from './temporal/connection.ts';
+import { TemporalPulse } from './temporal/health-check.ts';
+import { createDoorbellActivity } from './temporal/leader-election.ts';
+import { createRolloutRuns } from './temporal/rollout-runs.ts';
+import { checkSearchAttributes, registerSearchAttributesWithJitter } from './temporal/search-attributes.ts';
+import { createMessenger } from './temporal/signal-sender.ts';
+import { startTaskWorkers, type TaskWorkers } from './temporal/task-workers.ts';
+import { prepareWorkflowBundle } from './temporal/workflow-bundle.ts';
 import { readVersion } from './version.ts';
-import { tellBlockedRuns } from './watchers/blocked-runs.ts';
-import { startDoorbell } from './watchers/doorbell.ts';
-import { followLostRuns } from './watchers/lost-runs.ts';
-import { createRinger } from './watchers/ringer.ts';
+import { startDoorbell } from './watchers/dispatcher.ts';
+import { createRinger } from './watchers/reconcile-sender.ts';
 import { whatIsStale } from './watchers/staleness.ts';
-import { unmatchedRuns } from './watchers/unmatched-runs.ts';
-import { prepareWorkflowBundle } from './workflow-bundle.ts';
-import { withWriteTimer } from './write-timer.ts';
+import { tellBlockedRuns } from './watchers/stuck-workflows.ts';
+import { followLostRuns } from './watchers/terminated-workflows.ts';
+import { unmatchedRuns } from './watchers/unmatched-workflows.ts';
 
 export interface Controller {
   /** Where /metrics, /healthz and /readyz answer. */
@@ -201,7 +201,10 @@ async function startWork(work: Work): Promise<TaskWorkers> {
   const ring = createRinger({ client: temporal.client, stores });
   const open = () =>
     startDoorbell({
-      ...{ stores, ring, log, onRung: metrics.bellRung },
+      stores,
+      ring,
+      log,
+      onRung: metrics.bellRung,
       stale: () => whatIsStale(ports),
       tellBlocked: () => tellBlockedRuns({ ...ports, temporal: temporal.client }),
       unmatched: () => unmatchedRuns({ temporal: temporal.client, stores }),
@@ -226,7 +229,11 @@ function makePorts({ config, log, client, temporal, watching, metrics, shared, u
   const recorder = createEventRecorder({ client, controller: 'holdfast', instance: config.identity, onProblem });
   undo.push(() => recorder.flush());
   return {
-    ...{ log, metrics, recorder, ...hooks, stores: watching.stores },
+    log,
+    metrics,
+    recorder,
+    ...hooks,
+    stores: watching.stores,
     client: withWriteTimer(client, [(write) => reportRejectedStatus(recorder, write)]),
     temporalNamespace: temporal.namespace,
     nowMs: Date.now,

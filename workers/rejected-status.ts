@@ -3,9 +3,9 @@
  * then gets no status at all, and an event is the only place left to name the invalid field.
  */
 import { isApiError } from '../kubernetes/errors.ts';
-import { referenceTo } from '../kubernetes/event-notes.ts';
+import { referenceTo } from '../kubernetes/event-format.ts';
 import type { EventRecorder } from '../kubernetes/event-recorder.ts';
-import type { TimedWrite } from './write-timer.ts';
+import type { TimedWrite } from './metrics/write-timer.ts';
 
 /** Records a Warning event if `write` is a status write that failed validation. */
 export function reportRejectedStatus(recorder: Pick<EventRecorder, 'record'>, write: TimedWrite): void {

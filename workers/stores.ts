@@ -1,8 +1,8 @@
 /** The process-wide stores and what keeps them current: one watch per resource, for every activity and the doorbell. */
 
 import { controllerIndex, namespaceIndex, podIndexes, type Stores } from '../activities/ports.ts';
-import { REVISION_LABEL } from '../core/keys.ts';
-import { controllerOf } from '../core/ownership.ts';
+import { controllerOf } from '../core/util/ownership.ts';
+import { REVISION_LABEL } from '../core/well-known-keys.ts';
 import { API_GROUP } from '../crds/api.ts';
 import type { ControllerRevision, KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
@@ -19,7 +19,7 @@ import {
   pods,
   type ResourceType,
 } from '../kubernetes/resource-types.ts';
-import { ServerPulse } from '../kubernetes/server-pulse.ts';
+import { ServerPulse } from '../kubernetes/server-health.ts';
 import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 

@@ -1,8 +1,8 @@
 /** Every message that workflows take, and the shapes that travel: one definition each, with what it is for. */
 
 import { defineSignal, defineUpdate } from '@temporalio/workflow';
-import type { Allowance, Counts } from '../core/plan/types.ts';
 import type { HumanMessage, HumanVerb, RolloutView, Step } from '../core/rollout/types.ts';
+import type { Allowance, Counts } from '../core/workload/plan/types.ts';
 import type { IntOrString } from '../crds/kubernetes.ts';
 
 export { HUMAN_VERBS, type HumanVerb } from '../core/rollout/types.ts';

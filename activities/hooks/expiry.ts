@@ -3,7 +3,7 @@ import { expiresAtMs } from '../../core/hooks/expiry.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { hookRuns } from '../../kubernetes/resource-types.ts';
-import { holderOf } from './holders.ts';
+import { holderOf } from './dependents.ts';
 import { findRun } from './stored-run.ts';
 import type { HookRunGone, HookRunRequest } from './types.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { FinishedMeasurement } from '../../core/hooks/verdict.ts';
+import type { FinishedMeasurement } from '../../core/hooks/metric-result.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { InFlight } from './in-flight.ts';
 

@@ -1,5 +1,5 @@
 /** The measurements of one run that go on side by side. Whoever waits is woken by the first that comes back. */
-import type { FinishedMeasurement, OpenMeasurement } from '../../core/hooks/verdict.ts';
+import type { FinishedMeasurement, OpenMeasurement } from '../../core/hooks/metric-result.ts';
 import type { Metric } from '../../crds/metric.ts';
 
 export interface Made {

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { buildHookRun } from '../../core/hooks/hook-run.ts';
+import { buildHookRun } from '../../core/hooks/new-hook-run.ts';
 import { validateHookTemplate } from '../../core/hooks/validation.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
-import { MeasuringScene } from './measuring-scene.ts';
+import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
 
 let scene: MeasuringScene;
 
@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => scene.close());
 
-const INPUTS = new URL('../../test/hooks/inputs/', import.meta.url);
+const INPUTS = new URL('../../test/integration/hooks/inputs/', import.meta.url);
 
 /** The template with the server's address in place of the one that stands there. */
 function readTemplate(file: string): HookTemplate {

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { HookRunStatus } from '../../crds/hook-run.ts';
 import { eventually } from '../../test/support/eventually.ts';
-import { MeasuringScene } from './measuring-scene.ts';
+import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
 
 let scene: MeasuringScene;
 

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { ApiError, type ApiErrorReason } from '../../kubernetes/errors.ts';
-import { MeasuringScene } from './measuring-scene.ts';
+import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
 
 let scene: MeasuringScene;
 /** Names of the Jobs whose deletion was asked for. */

@@ -1,8 +1,8 @@
 /** Ends the Jobs that a run with a verdict has left. Where that is refused, people are told: the verdict is not held up by it. */
-import { describeFault, traceFault } from '../../core/hooks/fault.ts';
+import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-notes.ts';
+import { referenceTo } from '../../kubernetes/event-format.ts';
 import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
 import type { Logger } from '../ports.ts';
 import { endJobs } from './providers/job.ts';

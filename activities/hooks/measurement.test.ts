@@ -2,8 +2,8 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ProviderScene } from '../../test/support/fixtures/provider.ts';
 import { makeMeasurement } from './measurement.ts';
-import { ProviderScene } from './providers/provider-scene.ts';
 import { SecretReader } from './secrets.ts';
 
 const TOKEN = 'this-token-is-told-to-the-server-and-to-nobody-else';

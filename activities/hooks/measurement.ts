@@ -1,9 +1,10 @@
 /** Makes one measurement of one metric: a provider is asked, its answer judged, and everything that is told freed of secrets. */
-import { cutText } from '../../core/cut-text.ts';
+
 import { type Assessment, assess } from '../../core/hooks/condition.ts';
-import { describeFault, traceFault } from '../../core/hooks/fault.ts';
+import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
+import type { FinishedMeasurement, OpenMeasurement } from '../../core/hooks/metric-result.ts';
 import { TemplateError } from '../../core/hooks/template.ts';
-import type { FinishedMeasurement, OpenMeasurement } from '../../core/hooks/verdict.ts';
+import { cutText } from '../../core/util/truncate.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { askProvider } from './providers/registry.ts';
 import { type ProviderAnswer, type ProviderContext, type ProviderPorts, ProviderProblem } from './providers/types.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { ApiError } from '../../kubernetes/errors.ts';
 import type { ObjectRef, ResourceType } from '../../kubernetes/resource-types.ts';
-import { problemOf } from './providers/provider-scene.ts';
+import { problemOf } from '../../test/support/fixtures/provider.ts';
 import { SecretReader } from './secrets.ts';
 
 const encode = (text: string) => Buffer.from(text).toString('base64');

@@ -2,7 +2,7 @@
  * The HookRun in the API server: read, and its status written by compare-and-swap. A status that knows less never
  * replaces one that knows more, whoever wrote it (decision 39).
  */
-import { beginRun, isFurther, takeUp } from '../../core/hooks/run.ts';
+import { beginRun, isFurther, takeUp } from '../../core/hooks/run-status.ts';
 import type { HookRun, HookRunStatus } from '../../crds/hook-run.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';

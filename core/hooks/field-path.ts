@@ -3,7 +3,7 @@
  * follows, dots and slashes included; to be read, any other field as `status.containerStatuses[0].ready`. Pure.
  */
 
-import { cutText } from '../cut-text.ts';
+import { cutText } from '../util/truncate.ts';
 import {
   HOT_PATCH_STATE_ANNOTATION,
   IN_PLACE_GRACE_ANNOTATION,
@@ -14,7 +14,7 @@ import {
   POD_ORDINAL_LABEL,
   REVISION_HASH_LABEL,
   REVISION_LABEL,
-} from '../keys.ts';
+} from '../well-known-keys.ts';
 import { type JsonPath, JsonPathError, parseJsonPath } from './json-path.ts';
 
 export type FieldPath =

@@ -1,6 +1,6 @@
 /** Names of HookRuns. They only need to be unique and readable; what a run is for stands in its labels. Pure. */
 
-import { shortHash } from '../hash.ts';
+import { shortHash } from '../util/hash.ts';
 
 /** Object names are DNS subdomains. */
 const MAX_NAME_LENGTH = 253;

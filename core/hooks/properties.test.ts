@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
-import { Random } from '../model/random.ts';
+import { Random } from '../../test/model/random.ts';
+import { applyMeasurement, type FinishedMeasurement } from './metric-result.ts';
 import { isTerminal } from './phases.ts';
-import { addMeasurement, beginRun, briefStatus, isFurther, settleRun, takeUp } from './run.ts';
+import { addMeasurement, beginRun, briefStatus, isFurther, settleRun, takeUp } from './run-status.ts';
 import { planMeasurements, resultOf } from './schedule.ts';
-import { applyMeasurement, type FinishedMeasurement } from './verdict.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const PHASES = ['Successful', 'Failed', 'Error', 'Inconclusive'] as const;

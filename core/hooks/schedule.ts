@@ -3,7 +3,7 @@
 import type { HookRun, HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { expiresAtMs } from './expiry.ts';
-import { metricRules } from './metric-rules.ts';
+import { metricRules } from './metric-defaults.ts';
 import { isTerminal } from './phases.ts';
 
 /** What is due so long and not done has nobody who does it. A status is written every 10 s. */

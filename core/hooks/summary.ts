@@ -1,7 +1,7 @@
 /** A run at a glance, for `kubectl get` and `holdfast get`: the metric that matters, its value, when it is asked next. Pure. */
 
 import type { HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
-import { cutText } from '../cut-text.ts';
+import { cutText } from '../util/truncate.ts';
 import { isBroken, isTerminal } from './phases.ts';
 import { planMeasurements, resultOf } from './schedule.ts';
 

@@ -1,6 +1,6 @@
 /** Searching in texts: the same answers as the engine's own search, also where a text repeats itself. */
 import { expect, it } from 'vitest';
-import { Random } from '../model/random.ts';
+import { Random } from '../../test/model/random.ts';
 import { containsText, replaceText } from './text-search.ts';
 
 it.each([1, 2, 3])('finds and replaces as the engine does (seed %i)', (seed) => {

@@ -6,10 +6,10 @@ import { describe, expect, it } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRunSpec, HookRunStatus } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
-import { addMeasurement, beginRun, settleRun } from './run.ts';
+import type { FinishedMeasurement } from './metric-result.ts';
+import { addMeasurement, beginRun, settleRun } from './run-status.ts';
 import { planMeasurements, resultOf } from './schedule.ts';
 import { validateHookRun } from './validation.ts';
-import type { FinishedMeasurement } from './verdict.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const LETTERS = { S: 'Successful', F: 'Failed', E: 'Error', I: 'Inconclusive' } as const;

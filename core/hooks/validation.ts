@@ -10,9 +10,9 @@ import { isBuiltInArgument } from './arguments.ts';
 import { CONDITION_VARIABLES } from './condition.ts';
 import { parseDurationMs } from './duration.ts';
 import { parseExpression } from './expression/parser.ts';
-import { describeFault } from './fault.ts';
-import { attempt, type Complain, type HookProblem, type Knowledge } from './problems.ts';
-import { checkProvider } from './provider-rules.ts';
+import { attempt, type Complain, type HookProblem, type Knowledge } from './field-errors.ts';
+import { describeFault } from './internal-error.ts';
+import { checkProvider } from './provider-validation.ts';
 import { argumentNames, templateRenderer } from './template.ts';
 
 /** Beyond it there is no time to wait for, and far beyond it no date that could be written. */

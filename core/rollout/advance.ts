@@ -3,9 +3,9 @@
  * Changes the draft it is given; every change of a rollout ends with `settle`.
  */
 import { allowanceOf, isSameAllowance } from './allowance.ts';
+import { goBack } from './exit-steps.ts';
 import { wantHook } from './hook-step.ts';
-import { goBack } from './leave-steps.ts';
-import { resetClock, runClock } from './progress-clock.ts';
+import { resetClock, runClock } from './progress-deadline.ts';
 import { currentStep, isHalted, type Part, type RolloutState, type StepHook } from './state.ts';
 import { closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import type { Step } from './types.ts';

@@ -1,5 +1,5 @@
 /** How far pods may move at a step. The counting itself belongs to the planner. */
-import type { Allowance } from '../plan/types.ts';
+import type { Allowance } from '../workload/plan/types.ts';
 import { isPaused, type RolloutState } from './state.ts';
 import type { Step } from './types.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { RolloutStory, STORY_BEGAN_MS } from '../../test/support/rollout-story.ts';
-import { applySent, applyTick, applyUndelivered } from './reports.ts';
+import { RolloutStory, STORY_BEGAN_MS } from '../../test/support/fixtures/rollout.ts';
+import { applySent, applyTick, applyUndelivered } from './events.ts';
+import { wants } from './next-action.ts';
 import type { RolloutState } from './state.ts';
-import { wants } from './wants.ts';
 
 /** A rollout whose first allowance found nobody. */
 const unheard = (): RolloutState => {

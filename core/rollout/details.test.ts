@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { RolloutStory } from '../../test/support/rollout-story.ts';
+import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
+import { noteRefusal } from './commands.ts';
 import { detailsOf } from './details.ts';
-import { noteRefusal } from './human.ts';
 
 const STEPS = [{ partition: 3 }, { pause: {} }, { hook: { templateName: 'check' }, pause: { durationSeconds: 60 } }];
 

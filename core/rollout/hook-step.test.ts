@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type HookAnswer, RolloutStory } from '../../test/support/rollout-story.ts';
+import { type HookAnswer, RolloutStory } from '../../test/support/fixtures/rollout.ts';
 import type { Step } from './types.ts';
 
 const STEPS: Step[] = [{ hook: { templateName: 'check' } }, { partition: 1 }];

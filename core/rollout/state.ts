@@ -3,7 +3,7 @@
  * Holds the shape and the questions asked of it; how it changes stands in the modules beside.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { Allowance } from '../plan/types.ts';
+import type { Allowance } from '../workload/plan/types.ts';
 import type { HumanMessage, PauseReason, ResumePoint, RolloutPhase, RolloutView, Step, StepLogEntry } from './types.ts';
 
 /**

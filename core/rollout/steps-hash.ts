@@ -1,8 +1,8 @@
 /** Canary steps as the rollout knows them, and a hash by which an edit of them is seen (game-workloads §5, 9). */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { CanaryStep } from '../../crds/update-strategy.ts';
-import { canonicalJson } from '../canonical-json.ts';
-import { shortHash } from '../hash.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import { shortHash } from '../util/hash.ts';
 import type { Step } from './types.ts';
 
 /** The steps of a spec; empty where it has none. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { RolloutStory } from '../../test/support/rollout-story.ts';
+import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
 import { effectivePartition } from './allowance.ts';
 import type { Step } from './types.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { RolloutStory } from '../../test/support/rollout-story.ts';
+import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
 import { detailsOf } from './details.ts';
 import { withoutWays } from './view.ts';
 

@@ -1,5 +1,5 @@
 /** What is shown of a rollout: phase, pause and one sentence that says what it waits for and what would end that. */
-import { namedNamespace, signalText } from '../command-text.ts';
+import { namedNamespace, signalText } from './command-text.ts';
 import { currentStep, isoSeconds, partitionPath, type RolloutState, resumeToken } from './state.ts';
 import type { RolloutPhase, RolloutView } from './types.ts';
 

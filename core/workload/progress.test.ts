@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import { takeProgress } from './progress.ts';
+import { askedOf, isAnswerDue, takeNews } from './rollout-notifications.ts';
 import { newWorkloadState } from './state.ts';
-import { askedOf, isAnswerDue, takeNews } from './telling.ts';
 
 interface Pods {
   updated: number;

@@ -1,9 +1,9 @@
 /** Progress that a rollout hears of, so that its deadline counts from the last one (decision 17). Pure. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { Counts } from '../plan/types.ts';
-import { restMsOf } from '../rollout/progress-clock.ts';
+import { restMsOf } from '../rollout/progress-deadline.ts';
+import type { Counts } from './plan/types.ts';
+import { type Asked, answeredText } from './rollout-notifications.ts';
 import type { WorkloadState } from './state.ts';
-import { type Asked, answeredText } from './telling.ts';
 
 /** How far the pods had come at most under one word of the rollout. */
 export interface ProgressMark {

@@ -1,5 +1,5 @@
 /** Whether a report would say anything new: the facts that a status is made of, in one text. */
-import type { Blocker, Counts } from '../plan/types.ts';
+import type { Blocker, Counts } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
 interface Seen {

@@ -1,7 +1,7 @@
 /** Whether a rollout starts, and between which revisions (decision 12). */
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { PlanInput } from '../plan/types.ts';
-import { isReady, isTerminal } from '../pods.ts';
+import { isReady, isTerminal } from '../pods/predicates.ts';
+import type { PlanInput } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
 export interface RolloutChoice {

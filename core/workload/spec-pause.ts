@@ -4,8 +4,8 @@
  * written for, so a late write stands for a pause that is over and is taken back, and no other pause is ended by it. Pure.
  */
 import type { PauseReason } from '../rollout/types.ts';
-import { sentence } from '../status/sentence.ts';
 import type { RolloutLink, WorkloadState } from './state.ts';
+import { sentence } from './status/message.ts';
 
 /** What an observation says of the pause in the spec. */
 export interface SpecPause {

@@ -1,10 +1,10 @@
 /** What one workload's workflow knows: plain JSON, passed whole to continue-as-new. Every flag a handler sets is in here. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { Allowance, BackOff, GateDecisions, Issued, Unresolved } from '../plan/types.ts';
 import type { RolloutView } from '../rollout/types.ts';
-import type { FirstMoments } from '../status/since.ts';
+import type { Allowance, BackOff, GateDecisions, Issued, Unresolved } from './plan/types.ts';
 import type { ProgressMark } from './progress.ts';
 import type { OwnPause } from './spec-pause.ts';
+import type { FirstMoments } from './status/blocked-since.ts';
 
 /** The rollout that this workload listens to. */
 export interface RolloutLink {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Mark, Move, Unresolved } from '../plan/types.ts';
+import type { Mark, Move, Unresolved } from './plan/types.ts';
 import { waveEvents } from './wave-events.ts';
 
 const item = (pod: string) => ({ pod, uid: `uid-${pod}`, resourceVersion: '1', reason: 'test' });

@@ -2,7 +2,7 @@
  * What people hear of a wave, as events of the workload, under the names that the existing operators gave such events (game-workloads
  * §4). Pure.
  */
-import type { Act, Move, Unresolved } from '../plan/types.ts';
+import type { Act, Move, Unresolved } from './plan/types.ts';
 import type { EventNote } from './state.ts';
 
 const NAMES_IN_EVENT = 5;

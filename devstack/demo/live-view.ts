@@ -1,10 +1,10 @@
 /** The rollout as a person watches it: a page drawn in place on a terminal, one line per change where the output is kept. */
-import { type RolloutFacts, readRolloutFacts, targetOf } from '../../cli/rollout-facts.ts';
+import { type RolloutFacts, readRolloutFacts, targetOf } from '../../cli/rollout-data.ts';
 import { rolloutPage } from '../../cli/rollout-page.ts';
 import { Screen } from '../../cli/screen.ts';
-import type { RolloutReport } from '../../workflows/rollout-query.ts';
+import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { waitFor } from '../wait.ts';
-import type { Stage } from './stage.ts';
+import type { Stage } from './environment.ts';
 
 const LOOK_EVERY_MS = 500;
 

@@ -1,8 +1,8 @@
 /** npm run demo: a canary rollout on real servers, from nothing to the end, with a pause for whoever watches. */
 import { parseArgs } from 'node:util';
 import { interruption } from '../interruption.ts';
-import { onStage } from './stage.ts';
-import { tellStory } from './story.ts';
+import { onStage } from './environment.ts';
+import { tellStory } from './scenario.ts';
 
 const HELP = `Usage: npm run demo -- [options]
 

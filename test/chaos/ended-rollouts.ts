@@ -1,7 +1,7 @@
 /** The results of all rollouts that have come to their end, each read once. */
 import type { Client } from '@temporalio/client';
 import type { RolloutResult } from '../../core/rollout/types.ts';
-import type { EndedRollout } from '../faults/rollout-log.ts';
+import type { EndedRollout } from '../support/audit/rollout-log.ts';
 
 const QUERY = 'WorkflowType = "rollout"';
 /** `gamedeployment/<namespace>/<name>/rollout` */

@@ -4,15 +4,15 @@
  * `HOLDFAST_CHAOS=full`: 200 and 40 pods, and 20 kills.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { HOOK_RUN_TYPE_LABEL, POD_UID_LABEL } from '../../core/keys.ts';
+import { HOOK_RUN_TYPE_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { type CommittedWrite, orderWrites, readAuditLog } from '../faults/audit-log.ts';
+import { type CommittedWrite, orderWrites, readAuditLog } from '../support/audit/audit-log.ts';
 import { eventually } from '../support/eventually.ts';
-import { isOf, staffScene } from './chaos-scene.ts';
-import { type Game, restartsOf } from './game.ts';
+import { isOf, staffScene } from './fixture.ts';
+import { StubbornHooks } from './flaky-hook-server.ts';
 import { seeded } from './seeded.ts';
-import { StubbornHooks } from './stubborn-hooks.ts';
+import { type Game, restartsOf } from './workload.ts';
 
 const [REPLICAS, IN_PLACE, KILLS] = process.env.HOLDFAST_CHAOS === 'full' ? [200, 40, 20] : [30, 10, 5];
 /** Of the writes of the updates, one in so many is followed by a kill. */

@@ -2,9 +2,9 @@
  * One kill for many kill points: each game is stopped right after its n-th write is committed and before that is answered,
  * and waits there with all its later writes until the others have come to their points; then the controller dies once.
  */
-import type { WriteRecord } from '../faults/write-faults.ts';
-import { isOf, type Operator } from './chaos-scene.ts';
-import type { Game } from './game.ts';
+import type { WriteRecord } from '../support/faults/write-faults.ts';
+import { isOf, type Operator } from './fixture.ts';
+import type { Game } from './workload.ts';
 
 /** The client gives up on a write after 12 s; by then it must be dead. */
 const WAIT_FOR_OTHERS_MS = 8_000;

@@ -1,9 +1,9 @@
 /** Other ways than a canary in place, with a controller that is killed again and again at seeded writes. */
 import { beforeEach, expect, test } from 'vitest';
 import { IS_FULL } from '../support/tier.ts';
-import { isOf, staffScene } from './chaos-scene.ts';
-import { type Game, restartsOf } from './game.ts';
+import { isOf, staffScene } from './fixture.ts';
 import { seeded } from './seeded.ts';
+import { type Game, restartsOf } from './workload.ts';
 
 const chaos = staffScene();
 beforeEach(() => chaos.operator.proxy.reset());

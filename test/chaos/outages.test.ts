@@ -1,11 +1,11 @@
 /** Temporal and the API server go away in the middle, and people speak at once: no step is lost and none is passed twice. */
 import { expect, test } from 'vitest';
-import type { WriteRecord } from '../faults/write-faults.ts';
 import { eventually } from '../support/eventually.ts';
+import type { WriteRecord } from '../support/faults/write-faults.ts';
 import { variants } from '../support/tier.ts';
-import { isOf, staffScene } from './chaos-scene.ts';
-import type { Game } from './game.ts';
-import { assertRestartedOnce, assertWalked, resumeWhenPaused, storyOf, walkCanary } from './walk.ts';
+import { assertRestartedOnce, assertWalked, resumeWhenPaused, storyOf, walkCanary } from './canary.ts';
+import { isOf, staffScene } from './fixture.ts';
+import type { Game } from './workload.ts';
 
 const chaos = staffScene();
 

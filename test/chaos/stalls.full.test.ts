@@ -1,10 +1,10 @@
 /** What does not die but stands still: a watch that brings nothing, a controller that is frozen and wakes as a zombie. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { WriteRecord } from '../faults/write-faults.ts';
 import { eventually } from '../support/eventually.ts';
-import { ChaosScene, isOf, type Operator } from './chaos-scene.ts';
-import type { Game } from './game.ts';
-import { assertRestartedOnce, walkCanary } from './walk.ts';
+import type { WriteRecord } from '../support/faults/write-faults.ts';
+import { assertRestartedOnce, walkCanary } from './canary.ts';
+import { ChaosScene, isOf, type Operator } from './fixture.ts';
+import type { Game } from './workload.ts';
 
 const STALL_MS = 20_000;
 /** Twelve pods, two at a time, nobody to wait for: waves follow each other. */

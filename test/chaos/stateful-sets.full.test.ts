@@ -4,16 +4,16 @@
  * until there is no such write any more.
  */
 import { afterEach, expect, test } from 'vitest';
-import type { WriteRecord } from '../faults/write-faults.ts';
 import { eventually } from '../support/eventually.ts';
-import { DEPLOYMENT, IN_PLACE, inOneGo, ORDERED, PARALLEL, SURGE, scaleIn, type Word, wordsOf } from './acts.ts';
-import { isOf, staffScene } from './chaos-scene.ts';
-import { dropAnswers } from './drop-answers.ts';
-import type { Game } from './game.ts';
-import type { GameVariant } from './game-manifests.ts';
-import { type Deed, inBatches, killAll, killedAt, killedAtAll, spread } from './killed.ts';
+import type { WriteRecord } from '../support/faults/write-faults.ts';
+import { DEPLOYMENT, IN_PLACE, inOneGo, ORDERED, PARALLEL, SURGE, scaleIn, type Word, wordsOf } from './actions.ts';
+import { assertMadeAnew, assertWalked, walkCanary } from './canary.ts';
+import { dropAnswers } from './drop-responses.ts';
+import { isOf, staffScene } from './fixture.ts';
+import { type Deed, inBatches, killAll, killedAt, killedAtAll, spread } from './kill-points.ts';
+import type { GameVariant } from './manifests.ts';
 import { seeded } from './seeded.ts';
-import { assertMadeAnew, assertWalked, walkCanary } from './walk.ts';
+import type { Game } from './workload.ts';
 
 const chaos = staffScene();
 afterEach(() => chaos.operator.proxy.reset());

@@ -4,10 +4,10 @@
  * walk go on until there is no such write. HOLDFAST_CHAOS=full adds the same canary without gates.
  */
 import { expect, test } from 'vitest';
-import { staffScene } from './chaos-scene.ts';
-import type { Game } from './game.ts';
+import { walkCanary } from './canary.ts';
+import { staffScene } from './fixture.ts';
 import { KillBarrier } from './kill-barrier.ts';
-import { walkCanary } from './walk.ts';
+import type { Game } from './workload.ts';
 
 interface Batch {
   what: string;

@@ -1,12 +1,12 @@
 /** Pauses that are written into the spec, with a controller that dies around that one write (decision 9). */
 import { beforeEach, expect, test } from 'vitest';
-import { PAUSED_AT_ANNOTATION, WRITE_PAUSED_ANNOTATION } from '../../core/keys.ts';
+import { PAUSED_AT_ANNOTATION, WRITE_PAUSED_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { WriteRecord } from '../faults/write-faults.ts';
 import { eventually } from '../support/eventually.ts';
-import { isOf, staffScene } from './chaos-scene.ts';
-import type { Game } from './game.ts';
-import { storyOf } from './walk.ts';
+import type { WriteRecord } from '../support/faults/write-faults.ts';
+import { storyOf } from './canary.ts';
+import { isOf, staffScene } from './fixture.ts';
+import type { Game } from './workload.ts';
 
 const chaos = staffScene();
 beforeEach(() => chaos.operator.proxy.reset());

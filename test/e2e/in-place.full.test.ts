@@ -2,11 +2,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NEWEST_KUBERNETES, OLDEST_KUBERNETES } from '../../devstack/binaries.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
-import type { ControllerProcess } from '../faults/process.ts';
+import { gameDeployment, Installation } from '../integration/workers/installation.ts';
 import { type Commands, commandsFor } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
+import type { ControllerProcess } from '../support/faults/process.ts';
 import { describeWith, MICROMAMBA } from '../support/prerequisites.ts';
-import { gameDeployment, Installation } from '../workers/installation.ts';
 import { publishGameServer } from './game-server.ts';
 
 for (const kubernetes of [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {

@@ -8,7 +8,7 @@ import { parseEnv } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { BUSYBOX_IMAGE } from '../../devstack/real-nodes/node-config.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
-import { findProcesses } from '../devstack/programs.ts';
+import { findProcesses } from '../integration/devstack/programs.ts';
 import { commandsFor, ROOT } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';

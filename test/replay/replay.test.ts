@@ -1,12 +1,12 @@
-/** Histories of real runs, kept in test/histories, replayed with today's code: no release may lose a run in its middle. */
+/** Histories of real runs, kept in test/replay/histories, replayed with today's code: no release may lose a run in its middle. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { DefaultLogger, Runtime, Worker, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
 import { beforeAll, expect, test } from 'vitest';
-import { bundleWorkflows } from '../../workers/workflow-bundle.ts';
+import { bundleWorkflows } from '../../workers/temporal/workflow-bundle.ts';
 import { insertSignal } from './inserted-signal.ts';
 
-const HISTORIES = new URL('../histories/', import.meta.url);
+const HISTORIES = new URL('./histories/', import.meta.url);
 const files = readdirSync(HISTORIES).filter((name) => name.endsWith('.json'));
 
 let workflowBundle: WorkflowBundleWithSourceMap;

@@ -1,5 +1,5 @@
 /** Tells tests which spec image a container runs. `status.image` does not: it is the runtime's name for the image. */
-import { sameImage } from '../../core/images.ts';
+import { sameImage } from '../../core/pods/images.ts';
 
 /** Exact on kwok nodes, whose container IDs end in `#<spec image>`. Elsewhere it compares the reported names. */
 export function isStartedFrom(

@@ -1,7 +1,7 @@
 /** Tests that need something which `npm test` cannot install, such as root. */
 import { describe } from 'vitest';
 import { missingPrerequisites, onPath, type Prerequisite } from '../../devstack/prerequisites.ts';
-import { SKIP_MARK } from '../suite-tally.ts';
+import { SKIP_MARK } from '../runner/tally.ts';
 
 export const MICROMAMBA = onPath('micromamba', 'older Kubernetes versions');
 

@@ -1,7 +1,8 @@
 /** How the workloads stand that the existing operators leave, each with what its status says (game-workloads §2). */
-import { canary, gameDeployment } from '../game-deployment/manifests.ts';
-import { gameStatefulSet } from '../game-stateful-set/manifests.ts';
-import { type LeftWorkload, withDefaults } from './left-behind.ts';
+
+import { type LeftWorkload, withDefaults } from '../integration/bcs-migration/bcs-objects.ts';
+import { canary, gameDeployment } from '../integration/game-deployment/manifests.ts';
+import { gameStatefulSet } from '../integration/game-stateful-set/manifests.ts';
 
 const annotations = { 'example.com/team': 'arcade' };
 /** Paused for a person at step index 3, two of four pods updated. Their operator wrote `paused: true` itself. */

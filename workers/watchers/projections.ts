@@ -1,6 +1,6 @@
 /** What of an object rings a bell: two objects with the same projection are the same to a workflow. Pure. */
 
-import { patchStageOf } from '../../core/in-place.ts';
+import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import {
   HOT_PATCH_STATE_ANNOTATION,
   IN_PLACE_STATE_ANNOTATION,
@@ -12,8 +12,8 @@ import {
   POD_DELETION_COST_ANNOTATION,
   READINESS_GATE,
   UPDATED_ANNOTATION,
-} from '../../core/keys.ts';
-import { seenGeneration } from '../../core/status/stalled.ts';
+} from '../../core/well-known-keys.ts';
+import { seenGeneration } from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';

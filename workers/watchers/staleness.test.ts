@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { factsInStores, planOf } from '../../activities/observation.ts';
-import { POD_UID_LABEL, SUSPEND_ANNOTATION } from '../../core/keys.ts';
-import type { FirstMoments } from '../../core/status/since.ts';
-import { computeStatus } from '../../core/status/status.ts';
+import { factsInStores, planOf } from '../../activities/workload/plan-input.ts';
+import { POD_UID_LABEL, SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
+import type { FirstMoments } from '../../core/workload/status/blocked-since.ts';
+import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameDeployment, GameDeploymentStatus } from '../../crds/game-deployment.ts';
-import { KEY, PodScene } from '../../test/support/pod-scene.ts';
-import { aPod } from '../../test/support/pods.ts';
-import { aSet } from '../../test/support/sets.ts';
+import { KEY, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { aPod } from '../../test/support/fixtures/pods.ts';
+import { aSet } from '../../test/support/fixtures/stateful-sets.ts';
 import { whatIsStale } from './staleness.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';

@@ -3,19 +3,19 @@
  * 0007). Reads the stores only; a run that is gone is found by unmatched-runs.ts.
  */
 import { setImmediate } from 'node:timers/promises';
-import { workloadsIn } from '../../activities/kinds.ts';
-import { type Facts, factsInStores, planOf } from '../../activities/observation.ts';
 import type { Ports } from '../../activities/ports.ts';
+import { workloadsIn } from '../../activities/workload/kinds.ts';
+import { type Facts, factsInStores, planOf } from '../../activities/workload/plan-input.ts';
 import { isLeftAlone } from '../../core/hooks/schedule.ts';
-import { strayRuns } from '../../core/plan/stray-runs.ts';
-import type { Plan } from '../../core/plan/types.ts';
-import { momentsToldBy } from '../../core/status/since.ts';
-import { computeStatus, equalStatus } from '../../core/status/status.ts';
+import { strayRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
+import type { Plan } from '../../core/workload/plan/types.ts';
+import { momentsToldBy } from '../../core/workload/status/blocked-since.ts';
+import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { hookRunKey, workloadKey } from './bell-keys.ts';
-import { leftBehind } from './left-behind.ts';
+import { leftBehind } from './orphaned-pods.ts';
 import { isUnseen } from './projections.ts';
-import { unheardStepRuns } from './step-runs.ts';
+import { hookRunKey, workloadKey } from './queue-keys.ts';
+import { unheardStepRuns } from './step-hook-runs.ts';
 
 /** A thousand workloads take a second to judge: heartbeats and watches must not wait for that. */
 const SLICE_MS = 20;

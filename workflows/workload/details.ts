@@ -1,7 +1,7 @@
 /** The current details of a workload: what a person sees first in the Temporal UI. */
-import type { Observation, WorkloadKey } from '../../activities/types.ts';
-import { dated, sinceWhen } from '../../core/status/since.ts';
+import type { Observation, WorkloadKey } from '../../activities/workload/types.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
+import { dated, sinceWhen } from '../../core/workload/status/blocked-since.ts';
 
 const pods = (counts: Observation['counts']): string =>
   Object.entries(counts.perRevision)

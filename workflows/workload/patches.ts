@@ -1,6 +1,6 @@
 /** Where runs of before are replayed by the rules of their time (`temporal workflow show` tells by its marker which are meant). */
 import { patched, workflowInfo } from '@temporalio/workflow';
-import { RULES_MEMO, WORKLOAD_RULES } from '../rules.ts';
+import { RULES_MEMO, WORKLOAD_RULES } from './version.ts';
 
 const rules = (): number => Number(workflowInfo().memo?.[RULES_MEMO] ?? 1);
 

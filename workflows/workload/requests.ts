@@ -1,7 +1,7 @@
 /** What a workload's activities are told of its state: what the planner needs of it, and what a look is about. */
-import type { ObserveRequest, PlanContext, WorkloadKey } from '../../activities/types.ts';
+import type { ObserveRequest, PlanContext, WorkloadKey } from '../../activities/workload/types.ts';
+import { type Asked, isReachedTold } from '../../core/workload/rollout-notifications.ts';
 import { allowanceInForce, type WorkloadState } from '../../core/workload/state.ts';
-import { type Asked, isReachedTold } from '../../core/workload/telling.ts';
 
 export function contextOf(state: WorkloadState): PlanContext {
   const { stableRevision, invalid, unresolved, issued, backOff, failures, gates } = state;
@@ -24,9 +24,13 @@ export function lookRequest(
   return {
     key,
     ...(uid === '' ? {} : { uid }),
-    ...{ context: contextOf(state), fence, quorum },
+    context: contextOf(state),
+    fence,
+    quorum,
     handled,
-    ...{ toldReached, toldBlocked: told.blockers, shown },
+    toldReached,
+    toldBlocked: told.blockers,
+    shown,
     ...(told.progress && { progress: { stages: told.progress.stages, fromMs: told.progress.saidUntilMs } }),
   };
 }

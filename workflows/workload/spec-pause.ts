@@ -6,8 +6,7 @@ import type {
   WorkloadKey,
   WritePausedRequest,
   WritePausedResult,
-} from '../../activities/types.ts';
-import { raiseFence } from '../../core/workload/bookkeeping.ts';
+} from '../../activities/workload/types.ts';
 import {
   endPauseTrouble,
   isPauseWriteDue,
@@ -18,6 +17,7 @@ import {
   takePauseWritten,
 } from '../../core/workload/spec-pause.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
+import { raiseFence } from '../../core/workload/state-updates.ts';
 import { MOVE_QUEUE } from '../queues.ts';
 import { writesPauses } from './patches.ts';
 

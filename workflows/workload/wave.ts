@@ -2,24 +2,26 @@
  * Carries out the moves of one observation: at most 200 items an activity, all activities at once, none abandoned. Another
  * word of the rollout (a pause, an abort) ends the wave early: nothing more is sent, and what was sent is waited for.
  */
+
 import { ActivityCancellationType, ActivityFailure, CancellationScope, proxyActivities } from '@temporalio/workflow';
-import type { MoveRequest, MoveResult, Observation, WorkloadActivities, WorkloadKey } from '../../activities/types.ts';
-import { spends } from '../../core/plan/spending.ts';
-import type { Act, Move } from '../../core/plan/types.ts';
-import { unresolvedItem } from '../../core/plan/unresolved.ts';
-import { issueNames, takeEfforts, takeOutcomes } from '../../core/workload/bookkeeping.ts';
+import type { MoveRequest, MoveResult, PodActivities } from '../../activities/pods/types.ts';
+import type { Observation, WorkloadKey } from '../../activities/workload/types.ts';
+import { spends } from '../../core/workload/plan/disruption.ts';
+import type { Act, Move } from '../../core/workload/plan/types.ts';
+import { unresolvedItem } from '../../core/workload/plan/unresolved-writes.ts';
+import { type Asked, forbidsMore } from '../../core/workload/rollout-notifications.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
-import { type Asked, forbidsMore } from '../../core/workload/telling.ts';
+import { issueNames, takeEfforts, takeOutcomes } from '../../core/workload/state-updates.ts';
 import { waveEvents } from '../../core/workload/wave-events.ts';
 import { MOVE_QUEUE } from '../queues.ts';
-import type { WorkloadBox } from './inbox.ts';
+import type { WorkloadBox } from './handlers.ts';
 import { wavesEndEarly } from './patches.ts';
 import { contextOf } from './requests.ts';
 
 const ITEMS_PER_ACTIVITY = 200;
 
 /** A move is never abandoned: what it did must be known before the next plan (protocol §2, rules 3 and 8). */
-const moves = proxyActivities<WorkloadActivities>({
+const moves = proxyActivities<PodActivities>({
   taskQueue: MOVE_QUEUE,
   startToCloseTimeout: '60 seconds',
   heartbeatTimeout: '10 seconds',
@@ -132,7 +134,11 @@ async function sendBatch(
 
 /** The wave was ended while nobody carried the batch out: an attempt before may have sent anything of it. */
 const unheardOf = ({ items }: Batch): MoveResult => ({
-  ...{ done: 0, moved: 0, written: {}, gone: [], quorum: true },
+  done: 0,
+  moved: 0,
+  written: {},
+  gone: [],
+  quorum: true,
   unresolved: items.map((item) => unresolvedItem(item, 'unknown')),
 });
 

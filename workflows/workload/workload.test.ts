@@ -1,7 +1,7 @@
 /** What a workload's loop does between two looks. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Observation, ObserveRequest } from '../../activities/types.ts';
-import { shownKey } from '../../core/plan/wave.ts';
+import type { Observation, ObserveRequest } from '../../activities/workload/types.ts';
+import { shownKey } from '../../core/workload/plan/wave.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import {
   ActivityFailure,
@@ -16,7 +16,7 @@ import {
   spec,
   stage,
   told,
-} from '../../test/support/workload-stage.ts';
+} from '../../test/support/fixtures/workload-workflow.ts';
 
 describe('a rollout that speaks while a look is on its way', () => {
   it('hears what was reached of the allowance that it was reached under', async () => {

@@ -3,10 +3,9 @@
  * rules stand in core; this is the loop that carries them out.
  */
 import { condition, makeContinueAsNewFunc, setCurrentDetails, sleep, workflowInfo } from '@temporalio/workflow';
-import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/types.ts';
-import { hasNewVerdict } from '../../core/plan/wave.ts';
-import { calmDown, restMs, takeSight } from '../../core/workload/bookkeeping.ts';
-import { takeSpecRetry } from '../../core/workload/gate-words.ts';
+import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/workload/types.ts';
+import { takeSpecRetry } from '../../core/workload/hook-commands.ts';
+import { hasNewVerdict } from '../../core/workload/plan/wave.ts';
 import {
   chooseRollout,
   hasNothingToRoll,
@@ -15,13 +14,19 @@ import {
   isSettledAtOnce,
   settleTemplate,
 } from '../../core/workload/rollout-choice.ts';
+import {
+  type Asked,
+  areCreatesEarly,
+  askedOf,
+  isAwaited,
+  isStillAllowed,
+} from '../../core/workload/rollout-notifications.ts';
 import { takeSpecPause } from '../../core/workload/spec-pause.ts';
 import { newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
-import { type Asked, areCreatesEarly, askedOf, isAwaited, isStillAllowed } from '../../core/workload/telling.ts';
-import { rulesMemo } from '../rules.ts';
+import { calmDown, restMs, takeSight } from '../../core/workload/state-updates.ts';
 import { detailsOf } from './details.ts';
-import { listen, type WorkloadBox } from './inbox.ts';
-import { letGoOfPods } from './letting-go.ts';
+import { listen, type WorkloadBox } from './handlers.ts';
+import { Sight } from './observer.ts';
 import {
   isThrifty,
   provesAgain,
@@ -31,12 +36,13 @@ import {
   settlesAnew,
   waitsForFirstWord,
 } from './patches.ts';
-import { recordTemplate } from './recording.ts';
-import { Reporting } from './reporting.ts';
+import { recordTemplate } from './record-revision.ts';
+import { letGoOfPods } from './release-pods.ts';
 import { lookRequest } from './requests.ts';
-import { beginRollout, endRollout, reviveRollout, tellProgress, tellSpec } from './rollout-link.ts';
-import { Sight } from './sight.ts';
+import { beginRollout, endRollout, reviveRollout, tellProgress, tellSpec } from './rollout-client.ts';
 import { keepSpecPause } from './spec-pause.ts';
+import { Reporting } from './status-reporter.ts';
+import { rulesMemo } from './version.ts';
 import { carryOut } from './wave.ts';
 
 /** Well under the server's limits, so that a cold replay takes a second (design §4). */

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ProviderTls } from '../../../crds/provider.ts';
 import { makeCertificate } from '../../../test/support/certificates.ts';
 import { eventually } from '../../../test/support/eventually.ts';
-import { ProviderScene, problemOf } from '../providers/provider-scene.ts';
+import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
 import { measureWeb } from '../providers/web.ts';
 import { HookAgents } from './agents.ts';
 

@@ -2,8 +2,8 @@
 import type { ProviderTls } from '../../../crds/provider.ts';
 import { startDeadline } from '../../../kubernetes/deadline.ts';
 import { exchange, type HttpQuestion, type HttpReply } from '../http/exchange.ts';
-import { describeTransportError } from '../http/transport-problem.ts';
-import { trustOf } from '../http/trust.ts';
+import { trustOf } from '../http/tls.ts';
+import { describeTransportError } from '../http/transport-errors.ts';
 import { type ProviderContext, ProviderProblem } from './types.ts';
 
 const MAX_TYPE_LENGTH = 60;

@@ -1,8 +1,8 @@
 /** What is told of a Job's log: its last lines, and no part of a Secret, wherever the server cut it. */
 import { afterAll, expect, it } from 'vitest';
+import { ProviderScene } from '../../../test/support/fixtures/provider.ts';
 import type { Job } from './job.ts';
 import { describeJobEnd } from './job-log.ts';
-import { ProviderScene } from './provider-scene.ts';
 import type { ProviderPorts } from './types.ts';
 
 const scene = new ProviderScene();

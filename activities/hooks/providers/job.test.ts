@@ -1,9 +1,9 @@
-/** What the provider job says while the API server cannot, or will not, do what it is asked; test/hooks has a real one. */
+/** What the provider job says while the API server cannot, or will not, do what it is asked; test/integration/hooks has a real one. */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { JobProvider } from '../../../crds/provider.ts';
 import { ApiError, type ApiErrorReason } from '../../../kubernetes/errors.ts';
+import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
 import { measureJob } from './job.ts';
-import { ProviderScene, problemOf } from './provider-scene.ts';
 import type { ProviderPorts } from './types.ts';
 
 const scene = new ProviderScene();

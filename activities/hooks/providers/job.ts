@@ -2,9 +2,10 @@
  * The provider `job`: runs a Job in the HookRun's namespace and takes its end for the verdict. Each measurement has one Job of a
  * name of its own, so that whoever looks after a crash finds the Job that runs instead of making another one.
  */
-import { shortHash } from '../../../core/hash.ts';
+
 import { renderJobSpec } from '../../../core/hooks/job-spec.ts';
-import { KEPT_MEASUREMENTS } from '../../../core/hooks/verdict.ts';
+import { KEPT_MEASUREMENTS } from '../../../core/hooks/metric-result.ts';
+import { shortHash } from '../../../core/util/hash.ts';
 import { API_VERSION, HOOK_RUN } from '../../../crds/api.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { JobProvider } from '../../../crds/provider.ts';
@@ -132,7 +133,9 @@ async function createJob(provider: JobProvider, context: ProviderContext): Promi
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
-      ...{ name, namespace: run.namespace, annotations: { ...annotations, [HELD_ANNOTATION]: 'true' } },
+      name,
+      namespace: run.namespace,
+      annotations: { ...annotations, [HELD_ANNOTATION]: 'true' },
       labels: { ...labels, [HOOK_RUN_UID_LABEL]: run.uid },
       ownerReferences: [
         { apiVersion: API_VERSION, kind: HOOK_RUN.kind, name: run.name, uid: run.uid, controller: true },

@@ -1,10 +1,10 @@
-/** The prometheus provider against servers that answer as Prometheus does, wrongly, or not at all; test/hooks has a real one. */
+/** The prometheus provider against servers that answer as Prometheus does, wrongly, or not at all; test/integration/hooks has a real one. */
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
+import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
 import { measurePrometheus } from './prometheus.ts';
-import { ProviderScene, problemOf } from './provider-scene.ts';
 
 let server: Server;
 let origin: string;

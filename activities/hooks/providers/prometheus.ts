@@ -47,7 +47,10 @@ async function makeQuestion(prometheus: PrometheusProvider, context: ProviderCon
   const timeoutSeconds = prometheus.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS;
   const query = render(prometheus.query ?? '');
   return {
-    ...{ method: 'POST', url, isSafe: true, wantsBody: (status) => ANSWERED.has(status) },
+    method: 'POST',
+    url,
+    isSafe: true,
+    wantsBody: (status) => ANSWERED.has(status),
     headers: ['content-type', 'application/x-www-form-urlencoded', ...(await authorization(prometheus, context))],
     body: new URLSearchParams({ query, timeout: `${timeoutSeconds}s` }).toString(),
   };
@@ -110,7 +113,10 @@ function masked({ data, ...answer }: QueryAnswer, { redact }: Pick<SecretValues,
   const { error, errorType, warnings, infos } = answer;
   return {
     ...answer,
-    ...{ error: one(error), errorType: one(errorType), warnings: all(warnings), infos: all(infos) },
+    error: one(error),
+    errorType: one(errorType),
+    warnings: all(warnings),
+    infos: all(infos),
     ...(data !== undefined &&
       data !== null && { data: { result: data.result, resultType: one(data.resultType) ?? '' } }),
   };

@@ -3,7 +3,7 @@ import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { WebProvider } from '../../../crds/provider.ts';
-import { ProviderScene, problemOf } from './provider-scene.ts';
+import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
 import { measureWeb } from './web.ts';
 
 interface Received {

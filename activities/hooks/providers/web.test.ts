@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { connect, createServer as createTcpServer, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { WebProvider } from '../../../crds/provider.ts';
-import { ProviderScene, problemOf } from './provider-scene.ts';
+import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
 import { measureWeb } from './web.ts';
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;

@@ -34,7 +34,10 @@ async function makeQuestion(web: WebProvider, { args, secrets }: ProviderContext
   const { method = 'GET', headers = [], body } = web;
   const pairs = await Promise.all(headers.map((header, index) => headerOf(header, index, { render, secrets })));
   return {
-    ...{ method, url, headers: pairs.flat(), isSafe: SAFE_METHODS.has(method) },
+    method,
+    url,
+    headers: pairs.flat(),
+    isSafe: SAFE_METHODS.has(method),
     ...(body !== undefined && { body: render(body) }),
     wantsBody: (status) => wantsBody(web) && isExpected(web, status),
   };

@@ -1,6 +1,6 @@
 /** Random expressions: nothing but plain data and our own errors comes out, and no work is without a bound. */
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../model/random.ts';
+import { Random } from '../../../test/model/random.ts';
 import { ExpressionError } from './errors.ts';
 import { evaluate } from './evaluator.ts';
 import { parseExpression } from './parser.ts';

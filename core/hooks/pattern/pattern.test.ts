@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../model/random.ts';
+import { Random } from '../../../test/model/random.ts';
 import { compilePattern, matchesPattern } from './pattern.ts';
 import { PatternError } from './syntax.ts';
 

@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest';
+import { shownKey } from '../../core/workload/plan/wave.ts';
+import type { HookPhase } from '../../crds/hook-phase.ts';
+import { anAttempt, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { observe, triggersOf } from './observe.ts';
+import type { Observation, ObserveRequest } from './types.ts';
+
+const API_VERSION = 'tkex.tencent.com/v1alpha1';
+
+/** A pod that is to be updated in place waits for its hook, whose run is new. */
+function aPodThatIsAsked() {
+  const scene = new PodScene({
+    ...{ replicas: 1, updateStrategy: { type: 'InplaceUpdate' } },
+    preInplaceUpdateStrategy: { hook: { templateName: 'drain' } },
+  });
+  const template = { apiVersion: API_VERSION, kind: 'HookTemplate', spec: { metrics: [] } };
+  scene.cluster.put('hooktemplates', { ...template, metadata: { name: 'drain', namespace: 'default' } });
+  const mark = JSON.stringify({ kind: 'update', gate: 'preinplace', attempt: '1', hookRun: 'run' });
+  const pod = scene.adopt(aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': mark }).build());
+  const labels = { 'hookrun-type': 'pre-inplace-step', 'holdfast.dev/pod-uid': pod.metadata.uid ?? '' };
+  const metadata = {
+    ...{ name: 'run', namespace: 'default', creationTimestamp: iso(NOW), ownerReferences: [scene.owner] },
+    labels: { ...labels, 'holdfast.dev/attempt': '1' },
+  };
+  const putRun = (status: { phase?: HookPhase }) =>
+    scene.cluster.put('hookruns', {
+      apiVersion: API_VERSION,
+      kind: 'HookRun',
+      spec: { metrics: [] },
+      metadata,
+      status,
+    });
+  putRun({});
+  const handled = { generation: 1, triggers: triggersOf(scene.workload) };
+  const look = (changes: Partial<ObserveRequest>): Promise<Observation> =>
+    observe(scene.ports, scene.observeRequest({ handled, ...changes }), anAttempt());
+  return { look, putRun };
+}
+
+it('a hook that has begun is shown, though nothing else has changed', async () => {
+  const { look, putRun } = aPodThatIsAsked();
+  const pending = await look({ shown: { key: '', againAtMs: 0 } });
+  const next = look({ shown: { key: shownKey(pending), againAtMs: 0 } });
+  putRun({ phase: 'Running' });
+  const running = await next;
+  expect(running.hooks).not.toBe(pending.hooks);
+  expect({ ...running, hooks: '', fence: {} }).toEqual({ ...pending, hooks: '', fence: {} });
+});

@@ -1,0 +1,154 @@
+/** The Helm chart against a real API server. test/e2e runs its pods. */
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import { RULES } from '../../../deploy/rbac.ts';
+import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import { readConfig } from '../../../workers/config.ts';
+import { readVersion } from '../../../workers/version.ts';
+import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
+import { gameDeployment } from '../workers/installation.ts';
+import { IMAGE, renderChart } from './render-chart.ts';
+
+const CHART = join(ROOT, 'deploy/chart');
+const NAMESPACE = '--namespace=holdfast-system';
+const HOOK_KINDS = ['deployments.v1.apps=Deployment', 'configmaps.v1=ConfigMap', 'fleets.v1.example.com=Fleet'];
+
+let stack: Devstack;
+let cluster: Commands;
+beforeAll(async () => {
+  stack = await startDevstack({ components: ['kube-apiserver', 'prometheus'] });
+  cluster = commandsFor(stack.env);
+});
+afterAll(() => stack?.stop());
+
+describe('rendering', () => {
+  test('the defaults are two controllers with probes and a PDB, and a trial Temporal', async () => {
+    const objects = await renderChart(cluster);
+    const { replicas, template } = objects['Deployment/holdfast'].spec;
+    expect(replicas).toBe(2);
+    expect(template.spec.serviceAccountName).toBe('holdfast');
+    expect(template.spec.containers[0]).toMatchObject({
+      image: `${IMAGE.repository}:${readVersion()}`,
+      args: ['controller', '--listen=:10251', '--register-search-attributes', '--log-level=info'],
+      ports: [{ containerPort: readConfig({}, {}).listen.port }],
+      livenessProbe: { httpGet: { path: '/healthz' } },
+      readinessProbe: { httpGet: { path: '/readyz' } },
+    });
+    expect(objects['PodDisruptionBudget/holdfast'].spec.selector.matchLabels).toEqual(template.metadata.labels);
+    expect(Object.keys(objects)).toContain('StatefulSet/holdfast-temporal');
+    expect(Object.keys(objects).join()).not.toMatch(/ServiceMonitor|PrometheusRule|NetworkPolicy|Admission|paused/);
+  });
+
+  test('an address turns the trial Temporal off, and crds.install the CRDs', async () => {
+    const values = {
+      temporal: { address: 'temporal:7233' },
+      crds: { install: false },
+      networkPolicy: { enabled: true },
+    };
+    expect(Object.keys(await renderChart(cluster, values)).join()).not.toMatch(/temporal|CustomResourceDefinition/);
+  });
+
+  test('CRDs, RBAC and policies equal those of holdfast install', async () => {
+    const objects = await renderChart(cluster, { hookKinds: HOOK_KINDS, writePaused: true, deleteProtection: true });
+    const flags = [`--hook-kinds=${HOOK_KINDS}`, '--write-paused', '--delete-protection'];
+    const documents = parseAllDocuments(await cluster.holdfast('install', '--dry-run', ...flags));
+    const wanted = documents.map((document) => document.toJS()).filter(({ kind }) => kind !== 'Namespace');
+    expect(wanted.length).toBeGreaterThan(10);
+    for (const object of wanted) expect(objects[`${object.kind}/${object.metadata.name}`]).toMatchObject(object);
+    expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].args).toContain(flags[0]);
+  });
+
+  test('hookSecrets: false removes only the permission to read Secrets', async () => {
+    const { rules } = (await renderChart(cluster, { hookSecrets: false }))['ClusterRole/holdfast'];
+    expect(JSON.stringify(rules)).not.toContain('secrets');
+    expect(rules).toHaveLength(RULES.length - 1);
+  });
+
+  test('the ServiceMonitor selects the metrics Service, and Prometheus accepts every alert expression', async () => {
+    const on = { enabled: true, labels: { release: 'monitoring' } };
+    const objects = await renderChart(cluster, { serviceMonitor: on, prometheusRule: on });
+    const { selector, endpoints } = objects['ServiceMonitor/holdfast'].spec;
+    expect(objects['Service/holdfast-metrics']).toMatchObject({
+      metadata: { labels: selector.matchLabels },
+      spec: { ports: [{ name: endpoints[0].port }] },
+    });
+    const spec = parse(readFileSync(join(CHART, 'alerts.yaml'), 'utf8'));
+    expect(objects['PrometheusRule/holdfast']).toMatchObject({ metadata: { labels: on.labels }, spec });
+    for (const { alert, expr } of spec.groups[0].rules) {
+      const response = await fetch(`${stack.env.PROMETHEUS_URL}/api/v1/query?query=${encodeURIComponent(expr)}`);
+      expect(await response.json(), alert).toMatchObject({ status: 'success' });
+    }
+  });
+
+  test('the values in the installation guide are valid', async () => {
+    const blocks = [...readFileSync(join(ROOT, 'docs/installing.md'), 'utf8').matchAll(/```yaml\n(.*?)```/gs)];
+    expect(blocks).not.toEqual([]);
+    for (const [, text = ''] of blocks) {
+      const { containers } = (await renderChart(cluster, parse(text)))['Deployment/holdfast'].spec.template.spec;
+      expect(containers[0].env).toContainEqual({ name: 'TEMPORAL_TLS', value: 'true' });
+    }
+  });
+
+  test('text from values stays text', async () => {
+    const text = 'a: "b" #{{ c }}\n- d';
+    const values = { extraArgs: [text], podAnnotations: { text }, temporal: { namespace: text } };
+    const { metadata, spec } = (await renderChart(cluster, values))['Deployment/holdfast'].spec.template;
+    expect([metadata.annotations.text, spec.containers[0].args.at(-1)]).toEqual([text, text]);
+    expect(spec.containers[0].env).toContainEqual({ name: 'TEMPORAL_NAMESPACE', value: text });
+  });
+
+  test.each([
+    [{ image: {} }, 'image.repository is required'],
+    [{ replica: 3 }, "'replica' not allowed"],
+    [{ replicas: -1 }, '/replicas'],
+    [{ temporal: { address: 'https://temporal' } }, '/temporal/address'],
+    [{ temporal: { apiKey: { secretName: 'key' } } }, 'need temporal.address'],
+    [{ hookKinds: ['deployments'] }, '/hookKinds/0'],
+    [{ hookKinds: ['secrets.v1=Secret'] }, 'hookKinds may not include Secrets'],
+    [{ deleteProtection: true }, 'deleteProtection needs Kubernetes 1.30'],
+  ])('%j is rejected', async (values, message) => {
+    await expect(renderChart(cluster, values, '--kube-version=1.29.4-eks-1')).rejects.toThrow(message);
+  });
+});
+
+describe('a release', () => {
+  const upgrade = (chart: string, values: object, ...flags: string[]) =>
+    cluster.helm(['upgrade', '--install', 'holdfast', chart, NAMESPACE, ...flags], { image: IMAGE, ...values });
+
+  test('takes over from holdfast install, and its notes say what production needs', async () => {
+    await cluster.holdfast('install', '--no-temporal');
+    await cluster.apply(gameDeployment('arena', 'game:1'));
+    const notes = await upgrade(CHART, { networkPolicy: { enabled: true } }, '--take-ownership', '--server-side=false');
+    expect(notes).toContain('Production needs');
+    expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(2);
+  });
+
+  test('upgrades the CRDs', async () => {
+    const next = join(stack.dir, 'next-chart');
+    cpSync(CHART, next, { recursive: true });
+    const crds = join(next, 'generated/crds.yaml');
+    writeFileSync(crds, readFileSync(crds, 'utf8').replaceAll('How many pods', 'NEXT VERSION'));
+    await upgrade(next, { temporal: { address: 'temporal:7233', tls: { ca: { secretName: 'ca' } } } });
+    expect(JSON.stringify(await cluster.get('crd/gamedeployments.tkex.tencent.com'))).toContain('NEXT VERSION');
+  });
+
+  test('does not fall back to the trial Temporal when an upgrade omits the address', async () => {
+    await expect(upgrade(CHART, {})).rejects.toThrow('this release uses the Temporal at temporal:7233');
+  });
+
+  test('is the only one in its cluster', async () => {
+    const values = { image: IMAGE, crds: { install: false } };
+    await expect(cluster.helm(['install', 'second', CHART], values)).rejects.toThrow('ClusterRole "holdfast"');
+  });
+
+  test('leaves CRDs and workloads when it is uninstalled, and can be installed again', async () => {
+    const before = await cluster.get('gamedeployment/arena');
+    await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
+    expect((await cluster.get('deployments', NAMESPACE)).items).toEqual([]);
+    expect((await cluster.get('crds')).items).toHaveLength(4);
+    await upgrade(CHART, {});
+    expect(await cluster.get('gamedeployment/arena')).toEqual(before);
+  });
+});

@@ -1,0 +1,66 @@
+/** A gRPC proxy that acts like Temporal Cloud: it requires a client certificate and an API key, and refuses the Operator Service. */
+import { once } from 'node:events';
+import {
+  type ClientHttp2Session,
+  connect,
+  constants,
+  createSecureServer,
+  type IncomingHttpHeaders,
+  type ServerHttp2Stream,
+} from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { makeCertificate } from '../../support/certificates.ts';
+
+const PERMISSION_DENIED = 7;
+const UNAUTHENTICATED = 16;
+
+export async function startCloudProxy(temporalAddress: string) {
+  const authority = makeCertificate({ name: 'authority' });
+  const { cert, key } = makeCertificate({ name: 'server', issuer: authority });
+  const apiKey = 'test-api-key';
+  const refused: string[] = [];
+  const upstream = connect(`http://${temporalAddress}`).on('error', () => {});
+  const server = createSecureServer({ cert, key, ca: authority.cert, requestCert: true });
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
+    stream.on('error', () => {});
+    const path = headers[':path'] ?? '';
+    if (headers.authorization !== `Bearer ${apiKey}`) return refuse(stream, UNAUTHENTICATED);
+    if (!path.includes('.OperatorService/')) return forward(stream, headers, upstream);
+    refused.push(path);
+    refuse(stream, PERMISSION_DENIED);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return {
+    address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    ca: authority.cert,
+    client: makeCertificate({ name: 'client', issuer: authority }),
+    apiKey,
+    refused,
+    close() {
+      server.close();
+      upstream.destroy();
+    },
+  };
+}
+
+function refuse(stream: ServerHttp2Stream, code: number) {
+  const headers = { 'content-type': 'application/grpc', 'grpc-status': code, 'grpc-message': 'Request unauthorized.' };
+  stream.resume().respond(headers, { endStream: true });
+}
+
+function forward(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, upstream: ClientHttp2Session) {
+  const request = upstream.request({ ...headers, ':scheme': 'http' });
+  let trailers = {};
+  request.on('error', () => stream.destroy());
+  request.on('trailers', (received) => (trailers = received));
+  request.on('response', (response) => {
+    if (stream.destroyed || stream.closed) return;
+    // A gRPC error has its status in the headers, and no body.
+    if ('grpc-status' in response) return stream.respond(response, { endStream: true });
+    stream.respond(response, { waitForTrailers: true });
+    request.pipe(stream);
+  });
+  stream.on('wantTrailers', () => stream.sendTrailers(trailers));
+  stream.on('close', () => request.close(constants.NGHTTP2_CANCEL));
+  stream.pipe(request);
+}

@@ -1,0 +1,109 @@
+/** The npm package, installed into an empty folder from a tarball and from a git URL. */
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { findPorts } from '../../../devstack/ports.ts';
+import { run } from '../../../devstack/run.ts';
+import { readVersion } from '../../../workers/version.ts';
+import { commandsFor, ROOT } from '../../support/commands.ts';
+import { startController } from '../../support/faults/process.ts';
+import { variants } from '../../support/tier.ts';
+import { Installation } from '../workers/installation.ts';
+import { runCanary } from './canary.ts';
+
+const scratch = mkdtempSync(join(tmpdir(), 'holdfast-package-'));
+const repository = join(scratch, 'repository');
+let installation: Installation;
+
+/** A repository with the working tree as its only commit, so that uncommitted changes are tested too. */
+async function commitWorkingTree() {
+  const files = await run('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { cwd: ROOT });
+  for (const file of files.trim().split('\n')) {
+    if (existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(repository, file));
+  }
+  const env = { PATH: process.env.PATH, GIT_CONFIG_GLOBAL: '/dev/null' };
+  const commit = 'git init && git add . && git -c user.name=test -c user.email=test@example.com commit -m test';
+  await run('sh', ['-c', commit], { cwd: repository, env });
+}
+
+async function pack() {
+  symlinkSync(join(ROOT, 'node_modules'), join(repository, 'node_modules'));
+  await run('npm', ['pack'], { cwd: repository });
+  return join(repository, `holdfast-${readVersion()}.tgz`);
+}
+
+const preload = (code: string) => `--import=data:text/javascript,${encodeURIComponent(code)}`;
+
+beforeAll(async () => {
+  await commitWorkingTree();
+  installation = await Installation.open();
+});
+afterAll(async () => {
+  await installation?.close();
+  rmSync(scratch, { recursive: true, force: true });
+});
+
+describe.each(
+  variants([
+    { name: 'tarball', source: pack },
+    { name: 'git', source: async () => `git+file://${repository}` },
+  ]),
+)('installed from $name', ({ name, source }) => {
+  const folder = join(scratch, name);
+  const bin = join(folder, 'node_modules', '.bin');
+  const holdfast = join(bin, 'holdfast');
+
+  beforeAll(async () => {
+    mkdirSync(folder);
+    const flags = ['--prefer-offline', '--no-audit', '--no-fund'];
+    await run('npm', ['install', '--prefix=.', ...flags, await source()], { cwd: folder });
+  }, 600_000);
+
+  test('has JavaScript, the workflow bundle, the CRDs and the chart, and no sources or Node of its own', () => {
+    const files = readdirSync(join(folder, 'node_modules', 'holdfast'), { recursive: true, encoding: 'utf8' });
+    const wanted = ['dist/workflows.bundle.js', 'crds/generated/gamedeployments.yaml', 'deploy/chart/Chart.yaml'];
+    expect(files).toEqual(expect.arrayContaining(wanted));
+    const own = files.filter((file) => !file.startsWith('node_modules'));
+    expect(own.filter((file) => /\.ts$|\btest\b|devstack/.test(file))).toEqual([]);
+    expect(readdirSync(bin)).not.toContain('node');
+  });
+
+  test('runs install, the controller and a rollout, also as a kubectl plugin', async () => {
+    const { env, binaries } = installation.stack;
+    const cluster = commandsFor(env);
+    expect(await cluster.exec(holdfast, ['install'])).toContain('are established');
+    const listen = `127.0.0.1:${(await findPorts(['metrics'])).metrics}`;
+    const cache = join(folder, 'cache');
+    const controller = await startController({
+      command: holdfast,
+      args: ['controller', '--listen', listen],
+      cwd: folder,
+      env: { ...env, XDG_CACHE_HOME: cache },
+      readyUrl: `http://${listen}/readyz`,
+    });
+    onTestFinished(async () => void (await controller.stop()));
+    const plugin = [`PATH=${bin}:${process.env.PATH}`, binaries.kubectl, 'holdfast'];
+    await runCanary(cluster, name, (workload) => cluster.exec('env', [...plugin, 'resume', workload]));
+    expect(existsSync(cache), 'no workflow bundle is built at run time').toBe(false);
+  });
+
+  test('client commands do not load the worker, and --version loads no client', async () => {
+    const printModules = preload(`
+      import { registerHooks } from 'node:module';
+      registerHooks({ resolve(specifier, context, next) { console.log(specifier); return next(specifier, context); } });`);
+    const modulesOf = (...args: string[]) =>
+      commandsFor(installation.stack.env).exec(process.execPath, [printModules, holdfast, ...args]);
+    const get = await modulesOf('get', `gd/${name}`);
+    expect(get).toContain('@temporalio/client');
+    expect(get).not.toContain('@temporalio/worker');
+    expect(await modulesOf('--version')).not.toMatch(/@temporalio|@kubernetes|undici/);
+  });
+
+  test('an old Node gets one line', async () => {
+    const oldNode = preload(`Object.defineProperty(process.versions, 'node', { value: '22.18.0' });`);
+    await expect(run(process.execPath, [oldNode, holdfast, '--version'])).rejects.toThrow(
+      /ended with 1:\nholdfast needs Node 22.19 or newer, this is 22.18.0.$/,
+    );
+  });
+});

@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { seedCount } from '../support/tier.ts';
+import { restlessWalks } from './convergence.ts';
+import { DEPLOYMENT, STATEFUL_SET } from './kinds.ts';
+
+const PARTS = 4;
+const SIZE = seedCount(500);
+const KINDS = { GameDeployment: DEPLOYMENT, GameStatefulSet: STATEFUL_SET };
+const parts = Array.from({ length: PARTS }, (_, part) => part);
+
+it.each(parts.flatMap((part) => (['GameDeployment', 'GameStatefulSet'] as const).map((kind) => ({ kind, part }))))(
+  'plans of a $kind come to their end, whatever was before, and then plan nothing, part $part',
+  ({ kind, part }) => {
+    expect(restlessWalks(1 + part * SIZE, 1 + (part + 1) * SIZE, KINDS[kind])).toEqual([]);
+  },
+);

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest';
+import { seedCount } from '../support/tier.ts';
+import { brokenWalks, WALKS } from './run-seeds.ts';
+
+const PARTS = 10;
+const SIZE = seedCount(WALKS / 2 / PARTS);
+const START = 1;
+
+it.each(Array.from({ length: PARTS }, (_, part) => part))(
+  'seeded walks, part %i of the first half, keep every promise',
+  (part) => {
+    expect(brokenWalks(START + part * SIZE, START + (part + 1) * SIZE)).toEqual([]);
+  },
+);

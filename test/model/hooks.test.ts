@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { seedCount } from '../support/tier.ts';
+import { HOOKED_DEPLOYMENT, HOOKED_STATEFUL_SET } from './kinds.ts';
+import { brokenRollouts } from './run-seeds.ts';
+
+const PARTS = 4;
+const SIZE = seedCount(250);
+const KINDS = { GameDeployment: HOOKED_DEPLOYMENT, GameStatefulSet: HOOKED_STATEFUL_SET };
+const parts = Array.from({ length: PARTS }, (_, part) => part);
+
+it.each(parts.flatMap((part) => (['GameDeployment', 'GameStatefulSet'] as const).map((kind) => ({ kind, part }))))(
+  'rollouts of a $kind keep every promise while hooks after updates fail, pods go and people speak, part $part',
+  ({ kind, part }) => {
+    expect(brokenRollouts(1 + part * SIZE, 1 + (part + 1) * SIZE, KINDS[kind])).toEqual([]);
+  },
+);

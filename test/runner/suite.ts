@@ -1,0 +1,99 @@
+/**
+ * npm test: builds the servers that tests need, then runs every check and every test and ends with "N passed, N failed".
+ * A failed test does not stop the run. Usage: suite.ts [--full] [unit | integration] [vitest arguments]
+ */
+import { spawn } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { formatElapsed } from '../../devstack/build.ts';
+import { setup as buildServers } from '../../devstack/vitest-setup.ts';
+import { addTallies, EMPTY, sentenceOf, type Tally, tallyCheck, tallyReport } from './tally.ts';
+
+const ROOT = join(import.meta.dirname, '..', '..');
+const say = (line: string) => console.log(`\n== ${line}`);
+
+/** Checks that are no vitest tests; each counts as one. */
+const CHECKS: readonly { name: string; command: readonly string[] }[] = [
+  { name: 'types', command: ['tsc', '-p', '.'] },
+  { name: 'format and lint', command: ['biome', 'check', '--diagnostic-level=error', '.'] },
+  { name: 'import rule and promises', command: ['oxlint', '--type-aware'] },
+  { name: 'generated CRDs are what the schemas say', command: ['node', 'crds/verify.ts'] },
+  { name: 'generated manifests and chart files are up to date', command: ['node', 'deploy/generate.ts', '--verify'] },
+];
+
+type Part = () => Promise<Tally>;
+
+function checkPart({ name, command }: (typeof CHECKS)[number]): Part {
+  return async () => tallyCheck(name, (await run(command)) === 0);
+}
+
+/** Files of one project; extra arguments are vitest's, such as a file filter. */
+function vitestPart(project: string, args: readonly string[]): Part {
+  return async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'holdfast-report-'));
+    const path = join(folder, 'report.json');
+    const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${path}`];
+    const exitCode = await run(['vitest', 'run', '--project', project, ...reporters, ...args]);
+    const report = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
+    rmSync(folder, { recursive: true, force: true });
+    return tallyReport(project, report, exitCode);
+  };
+}
+
+function run([program = '', ...args]: readonly string[]): Promise<number> {
+  const child = spawn(program, args, { cwd: ROOT, stdio: 'inherit' });
+  return new Promise((resolve, reject) => {
+    child.once('error', reject);
+    child.once('exit', (code) => resolve(code ?? 1));
+  });
+}
+
+async function runPart(name: string, part: Part): Promise<Tally> {
+  say(name);
+  const started = performance.now();
+  const tally = await part().catch((error: unknown) => tallyCheck(`${name}: ${String(error)}`, false));
+  say(`${name}: ${sentenceOf(tally)} in ${formatElapsed(performance.now() - started)}`);
+  return tally;
+}
+
+function partsFor(wanted: string | undefined, args: readonly string[]): Record<string, Part> {
+  const all: Record<string, Part> = {
+    ...Object.fromEntries(CHECKS.map((check) => [check.name, checkPart(check)])),
+    unit: vitestPart('unit', args),
+    integration: vitestPart('integration', args),
+  };
+  if (wanted === undefined) return all;
+  return { [wanted]: all[wanted] ?? noSuchPart(wanted) };
+}
+
+const noSuchPart = (name: string): Part => {
+  return async () => tallyCheck(`there is no part "${name}"`, false);
+};
+
+async function runParts([wanted, ...args]: readonly string[]): Promise<Tally> {
+  let total = EMPTY;
+  // A missing prerequisite is reported at once, not after minutes of tests.
+  if (wanted === undefined) total = await runPart('servers for the tests', () => buildServers().then(() => EMPTY));
+  if (total.failed > 0) return total;
+  for (const [name, part] of Object.entries(partsFor(wanted, args))) {
+    total = addTallies(total, await runPart(name, part));
+  }
+  return total;
+}
+
+/** The report of every part, the failures once more, and the line that CI reads. */
+async function main(args: readonly string[]): Promise<number> {
+  console.log(`Node ${process.version}, ${availableParallelism()} processors`);
+  if (args.includes('--full')) {
+    process.env.TEST_TIER = 'full';
+    process.env.HOLDFAST_CHAOS ??= 'full';
+  }
+  const total = await runParts(args.filter((arg) => arg !== '--full'));
+  for (const name of total.skipped) console.log(`skipped: ${name}`);
+  for (const line of total.failures) console.log(`failed: ${line.replace(`${ROOT}/`, '')}`);
+  console.log(`\n${sentenceOf(total)}`);
+  return total.failed === 0 && total.passed > 0 ? 0 : 1;
+}
+
+process.exitCode = await main(process.argv.slice(2));

@@ -1,0 +1,111 @@
+/**
+ * An unregistered search attribute blocks every workflow that sets it, so the attributes are checked before a worker starts.
+ * Temporal Cloud refuses the Operator Service: there they are checked with list queries, and an administrator registers them.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { isGrpcServiceError } from '@temporalio/client';
+import { SEARCH_ATTRIBUTES } from '../../workflows/search-attributes.ts';
+import { CannotStart } from '../startup-error.ts';
+import type { TemporalConnections } from './connection.ts';
+
+type Target = Pick<TemporalConnections, 'connection' | 'namespace'>;
+type Attribute = (typeof SEARCH_ATTRIBUTES)[number];
+
+/** `number` is the `temporal.api.enums.v1.IndexedValueType`; `literal` is a value of the type in a list query. */
+const TYPES: Record<Attribute['type'], { number: number; literal: string }> = {
+  Keyword: { number: 2, literal: "'none'" },
+  Int: { number: 3, literal: '0' },
+  Bool: { number: 5, literal: 'true' },
+};
+const GRPC = { invalidArgument: 3, permissionDenied: 7, unimplemented: 12, unauthenticated: 16 };
+const VISIBLE_WITHIN_MS = 30_000;
+const JITTER_MS = 5_000;
+const POLL_MS = 200;
+
+const hasCode = (error: unknown, ...codes: number[]): boolean =>
+  isGrpcServiceError(error) && codes.includes(error.code);
+
+const isRefused = (error: unknown): boolean =>
+  hasCode(error, GRPC.permissionDenied, GRPC.unimplemented, GRPC.unauthenticated);
+
+/** @throws CannotStart that says how to register the missing attributes, or names one that has another type. */
+export async function checkSearchAttributes(target: Target): Promise<void> {
+  const missing = await findMissing(target);
+  if (missing.length === 0) return;
+  const create = `temporal operator search-attribute create --namespace ${target.namespace}`;
+  const commands = missing.map(({ name, type }) => `  ${create} --name ${name} --type ${type}`).join('\n');
+  throw new CannotStart(`Temporal lacks search attributes of Holdfast: run \`holdfast install\`, or:\n${commands}`);
+}
+
+/** Registers the missing attributes, waits until they are visible and returns their names. */
+export async function registerSearchAttributes(target: Target): Promise<string[]> {
+  const missing = await findMissing(target);
+  if (missing.length === 0) return [];
+  const { connection, namespace } = target;
+  const searchAttributes = Object.fromEntries(missing.map(({ name, type }) => [name, TYPES[type].number]));
+  try {
+    await connection.operatorService.addSearchAttributes({ namespace, searchAttributes });
+  } catch (error) {
+    throw isRefused(error) ? needsAdministrator(namespace, missing) : error;
+  }
+  const deadline = performance.now() + VISIBLE_WITHIN_MS;
+  while ((await findMissing(target)).length > 0) {
+    if (performance.now() > deadline)
+      throw new CannotStart('Temporal does not show yet the search attributes that it registered: run it again');
+    await delay(POLL_MS);
+  }
+  return missing.map(({ name }) => name);
+}
+
+/** For replicas that start together: Temporal's SQL stores can map a name to two columns if it is registered twice at once. */
+export async function registerSearchAttributesWithJitter(target: Target): Promise<void> {
+  if ((await findMissing(target)).length === 0) return;
+  await delay(Math.random() * JITTER_MS);
+  await registerSearchAttributes(target);
+}
+
+/** The attributes that the Operator Service can still register. @throws CannotStart if some are missing and it is refused. */
+async function findMissing(target: Target): Promise<Attribute[]> {
+  try {
+    return await findUnlisted(target);
+  } catch (error) {
+    if (!isRefused(error)) throw error;
+  }
+  const isUsable = await Promise.all(SEARCH_ATTRIBUTES.map((attribute) => isQueryable(target, attribute)));
+  const missing = SEARCH_ATTRIBUTES.filter((_, index) => !isUsable[index]);
+  if (missing.length > 0) throw needsAdministrator(target.namespace, missing);
+  return [];
+}
+
+async function findUnlisted({ connection, namespace }: Target): Promise<Attribute[]> {
+  const { customAttributes } = await connection.operatorService.listSearchAttributes({ namespace });
+  const wrong = SEARCH_ATTRIBUTES.find(({ name, type }) => {
+    const found = customAttributes?.[name];
+    return found !== undefined && found !== TYPES[type].number;
+  });
+  if (wrong) {
+    const remove = `temporal operator search-attribute remove --namespace ${namespace} --name ${wrong.name}`;
+    throw new CannotStart(
+      `Temporal's search attribute ${wrong.name} is not of type ${wrong.type}: use another namespace, or, where nothing else needs it, \`${remove}\``,
+    );
+  }
+  return SEARCH_ATTRIBUTES.filter(({ name }) => customAttributes?.[name] === undefined);
+}
+
+async function isQueryable({ connection, namespace }: Target, { name, type }: Attribute): Promise<boolean> {
+  const query = `${name} = ${TYPES[type].literal}`;
+  try {
+    await connection.workflowService.listWorkflowExecutions({ namespace, query, pageSize: 1 });
+    return true;
+  } catch (error) {
+    if (hasCode(error, GRPC.invalidArgument)) return false;
+    throw error;
+  }
+}
+
+function needsAdministrator(namespace: string, missing: readonly Attribute[]): CannotStart {
+  const names = missing.map(({ name, type }) => `${name} (${type})`).join(', ');
+  return new CannotStart(
+    `Temporal namespace ${namespace} lacks the search attributes ${names}, and this connection may not register them. Add them as an administrator; on Temporal Cloud, in the namespace's settings or with tcld.`,
+  );
+}
