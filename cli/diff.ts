@@ -1,52 +1,30 @@
-/** Which lines of a text became others, as `diff -u` shows it. Pure. */
+/** Line diffs of pod templates. The format is part of the output of `holdfast history --diff -o json`. */
+// Every command loads this module at startup, so import one algorithm instead of the whole package.
+import { diffArrays } from 'diff/lib/diff/array.js';
 
-const CONTEXT = 3;
+const CONTEXT_LINES = 3;
+const GAP = '…';
 
 interface Line {
   sign: ' ' | '-' | '+';
   text: string;
 }
 
-/** Empty where the texts are equal. Lines far from a change are left out. */
+/** Returns a diff like that of `diff -u`, without headers and with `…` between hunks. Empty if the texts are equal. */
 export function diffLines(before: string, after: string): string {
-  if (before === after) return '';
-  const lines = compared(before.trimEnd().split('\n'), after.trimEnd().split('\n'));
-  const isNear = (at: number) =>
-    lines.slice(Math.max(0, at - CONTEXT), at + CONTEXT + 1).some(({ sign }) => sign !== ' ');
-  const shown = lines.flatMap((line, at) => {
-    if (isNear(at)) return [line.sign + line.text];
-    return at > 0 && isNear(at - 1) ? ['…'] : [];
+  const lines = compareLines(before.trimEnd().split('\n'), after.trimEnd().split('\n'));
+  const isNearChange = (index: number) =>
+    lines.slice(Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1).some(({ sign }) => sign !== ' ');
+  const output = lines.flatMap((line, index) => {
+    if (isNearChange(index)) return [line.sign + line.text];
+    return index > 0 && isNearChange(index - 1) ? [GAP] : [];
   });
-  return (shown.at(-1) === '…' ? shown.slice(0, -1) : shown).join('\n');
+  return (output.at(-1) === GAP ? output.slice(0, -1) : output).join('\n');
 }
 
-/** The longest common lines stay; templates are short enough for the whole table. */
-function compared(before: string[], after: string[]): Line[] {
-  const common = commonLengths(before, after);
-  const lines: Line[] = [];
-  let [i, j] = [0, 0];
-  while (i < before.length || j < after.length) {
-    if (i < before.length && j < after.length && before[i] === after[j]) {
-      lines.push({ sign: ' ', text: before[i]! });
-      i += 1;
-      j += 1;
-    } else if (j === after.length || (i < before.length && common[i + 1]![j]! >= common[i]![j + 1]!)) {
-      lines.push({ sign: '-', text: before[i++]! });
-    } else {
-      lines.push({ sign: '+', text: after[j++]! });
-    }
-  }
-  return lines;
-}
-
-/** How many lines the ends of both have in common, from each pair of places on. */
-function commonLengths(before: string[], after: string[]): number[][] {
-  const lengths = Array.from({ length: before.length + 1 }, () => new Array<number>(after.length + 1).fill(0));
-  for (let i = before.length - 1; i >= 0; i -= 1) {
-    for (let j = after.length - 1; j >= 0; j -= 1) {
-      const isSame = before[i] === after[j];
-      lengths[i]![j] = isSame ? lengths[i + 1]![j + 1]! + 1 : Math.max(lengths[i + 1]![j]!, lengths[i]![j + 1]!);
-    }
-  }
-  return lengths;
+function compareLines(before: string[], after: string[]): Line[] {
+  return diffArrays(before, after).flatMap(({ added, removed, value }) => {
+    const changeSign = added ? '+' : '-';
+    return value.map((text): Line => ({ sign: added || removed ? changeSign : ' ', text }));
+  });
 }
