@@ -1,6 +1,6 @@
-/** Image references as the container runtime reports them: `docker.io/library/redis:7` is `redis:7`. */
+/** Compares image references. The container runtime reports `redis:7` as `docker.io/library/redis:7`. */
 
-function normaliseImage(image: string): string {
+function normalizeImage(image: string): string {
   let rest = image.replace(/^docker:\/\//, '').replace(/^docker-pullable:\/\//, '');
   rest = rest.replace(/^(index\.)?docker\.io\//, '').replace(/^library\//, '');
   const [name = '', digest] = rest.split('@');
@@ -9,8 +9,8 @@ function normaliseImage(image: string): string {
   return hasTag ? name : `${name}:latest`;
 }
 
-/** Equal after normalising registry, library prefix and the default tag. */
-export const sameImage = (a: string, b: string): boolean => a === b || normaliseImage(a) === normaliseImage(b);
+/** Compares after normalizing the registry, the library prefix and the default tag. */
+export const sameImage = (a: string, b: string): boolean => a === b || normalizeImage(a) === normalizeImage(b);
 
 /** The digest of a reference such as `game@sha256:…`; undefined for a tag or a bare image ID. */
 export const digestOf = (reference: string): string | undefined => reference.split('@')[1];

@@ -27,7 +27,7 @@ const revision = (readinessGates?: { conditionType: string }[]): Revision => ({
 });
 
 describe('newPod', () => {
-  it('carries the template, the revision, the instance id and the owner', () => {
+  it('sets the template fields, revision, instance ID and owner', () => {
     const pod = newPod(workload(), revision(), 'lobby-x7k2p');
     expect(pod.metadata).toEqual({
       name: 'lobby-x7k2p',
@@ -54,14 +54,19 @@ describe('newPod', () => {
   });
 
   it.each([
-    ['a pod gets our gate', undefined, undefined, ['InPlaceUpdateReady']],
-    ['gates of the user are kept', undefined, ['example.com/ready'], ['example.com/ready', 'InPlaceUpdateReady']],
-    ['a gate that is there already is not added twice', undefined, ['InPlaceUpdateReady'], ['InPlaceUpdateReady']],
-    ['disableReadinessGate leaves our gate out', true, ['example.com/ready'], ['example.com/ready']],
-  ])('%s', (_sentence, disabled, given, wanted) => {
+    ['adds the readiness gate', undefined, undefined, ['InPlaceUpdateReady']],
+    [
+      'keeps the readiness gates of the template',
+      undefined,
+      ['example.com/ready'],
+      ['example.com/ready', 'InPlaceUpdateReady'],
+    ],
+    ['does not add the readiness gate twice', undefined, ['InPlaceUpdateReady'], ['InPlaceUpdateReady']],
+    ['omits the readiness gate with disableReadinessGate', true, ['example.com/ready'], ['example.com/ready']],
+  ])('%s', (_title, disabled, given, expected) => {
     const gates = given?.map((conditionType) => ({ conditionType }));
     const pod = newPod(workload(disabled), revision(gates), 'lobby-a');
-    expect(pod.spec.readinessGates?.map((gate) => gate.conditionType)).toEqual(wanted);
+    expect(pod.spec.readinessGates?.map((gate) => gate.conditionType)).toEqual(expected);
   });
 
   it('does not share objects with the template', () => {
@@ -71,7 +76,7 @@ describe('newPod', () => {
   });
 });
 
-describe('newPod of a GameStatefulSet', () => {
+describe('newPod for a GameStatefulSet', () => {
   const volumes = [
     { name: 'config', configMap: { name: 'game' } },
     { name: 'data', emptyDir: {} },
@@ -87,7 +92,7 @@ describe('newPod of a GameStatefulSet', () => {
     template: { spec: { containers: [{ name: 'game', image: 'game:1' }], volumes, hostname: 'other' } },
   });
 
-  it('has its identity in labels, a name under the service, and an owner of its kind (in-place-peers 32)', () => {
+  it('sets the identity labels, hostname, subdomain and owner', () => {
     const pod = newPod(set, template(), 'lobby-12');
     expect(pod.metadata.labels).toEqual({
       'controller-revision-hash': 'lobby-5f6',
@@ -98,7 +103,7 @@ describe('newPod of a GameStatefulSet', () => {
     expect(pod.metadata.ownerReferences).toMatchObject([{ kind: 'GameStatefulSet', name: 'lobby', controller: true }]);
   });
 
-  it('mounts its own claims, also where the template has a volume of that name', () => {
+  it('mounts its claims, replacing template volumes of the same name', () => {
     expect(newPod(set, template(), 'lobby-0').spec.volumes).toEqual([
       { name: 'data', persistentVolumeClaim: { claimName: 'data-lobby-0' } },
       volumes[0],
@@ -106,14 +111,14 @@ describe('newPod of a GameStatefulSet', () => {
     expect(newPod(aSet({ serviceName: '' }), revision(), 'lobby-0').spec).not.toHaveProperty('volumes');
   });
 
-  it('a long name loses the end of its set, never its ordinal, and a host name has no dots', () => {
+  it('truncates a long name before the ordinal and replaces dots in the hostname', () => {
     const long = { ...set, metadata: { ...set.metadata, name: `arena.eu-${'x'.repeat(70)}` } };
     const pod = newPod(long, template(), `${long.metadata.name}-12`);
     expect(pod.spec.hostname).toMatch(/^arena-eu-x{51}-12$/);
     expect(pod.metadata.labels?.['gamestatefulset.kubernetes.io/pod-name']).toMatch(/^arena\.eu-x{51}-12$/);
   });
 
-  it('its claims carry the labels of their template and of the selector, and belong to nobody', () => {
+  it('builds claims with the template and selector labels and no owner', () => {
     expect(newClaim(set, 'lobby-0', 'data-lobby-0')).toEqual({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',

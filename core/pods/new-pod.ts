@@ -1,6 +1,6 @@
 /**
- * The pod that is posted for one revision of a workload. Copies the revision's template as it is and adds what
- * makes the pod ours; decides neither names nor revisions.
+ * Builds a pod from a revision's template, adding the workload's labels, owner reference and readiness gate. The caller
+ * chooses the name and the revision.
  */
 import { API_VERSION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -20,7 +20,6 @@ const labelsOf = (workload: GameWorkload, name: string): Record<string, string> 
     ? identityLabels(workload, name)
     : { [INSTANCE_ID_LABEL]: name.slice(name.lastIndexOf('-') + 1) };
 
-/** The pod `name` of `workload` at `revision`. */
 export function newPod(workload: GameWorkload, revision: Revision, name: string): Pod {
   const { template } = revision;
   const metadata: PodMeta = {
@@ -45,7 +44,7 @@ export function newPod(workload: GameWorkload, revision: Revision, name: string)
   };
 }
 
-/** What says that a pod is controlled by this workload. */
+/** The controller reference to the workload. */
 export function ownerReference({ kind, metadata }: GameWorkload): OwnerReference {
   return {
     apiVersion: API_VERSION,
@@ -57,10 +56,10 @@ export function ownerReference({ kind, metadata }: GameWorkload): OwnerReference
   };
 }
 
-/** Decision 30: `disableReadinessGate` leaves our gate out; one that the user wrote stays. */
+/** With `disableReadinessGate` the readiness gate is not added, but it is kept if the template lists it. */
 function withReadinessGate(workload: GameWorkload, spec: PodSpec): PodSpec {
   const gates = spec.readinessGates ?? [];
-  const isThere = gates.some((gate) => gate.conditionType === READINESS_GATE);
-  if (workload.spec.disableReadinessGate === true || isThere) return spec;
+  const isListed = gates.some((gate) => gate.conditionType === READINESS_GATE);
+  if (workload.spec.disableReadinessGate === true || isListed) return spec;
   return { ...spec, readinessGates: [...gates, { conditionType: READINESS_GATE }] };
 }

@@ -15,20 +15,20 @@ describe('ordinalOf', () => {
     expect(ordinalOf('lobby', name)).toBe(ordinal);
   });
 
-  it('reads what ordinalPodName writes, also where the set itself ends in a number', () => {
+  it('reverses ordinalPodName, even if the GameStatefulSet name ends in a number', () => {
     expect(ordinalOf('lobby-2', ordinalPodName('lobby-2', 3))).toBe(3);
     expect(ordinalOf('lobby', 'lobby-2-3')).toBeUndefined();
   });
 });
 
-describe('firstOrdinals (reserveOrders, game-workloads §1.2)', () => {
+describe('firstOrdinals', () => {
   it.each([
     [3, [], [0, 1, 2]],
     [3, [1], [0, 2, 3]],
     [2, [1], [0, 2]],
     [2, [0, 1, 9], [2, 3]],
     [0, [0], []],
-  ])('%i without %j are %j', (count, reserved, wanted) => {
-    expect(firstOrdinals(count, new Set(reserved))).toEqual(wanted);
+  ])('%i replicas with %j reserved use %j', (count, reserved, expected) => {
+    expect(firstOrdinals(count, new Set(reserved))).toEqual(expected);
   });
 });

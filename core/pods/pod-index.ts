@@ -1,6 +1,6 @@
 /**
- * Unique numbers of a GameDeployment's pods, where its annotations ask for them (game-workloads §1.5): what is asked for,
- * what a pod has, and how a new pod is told. Who gets which number is for the planner.
+ * Unique pod indexes, which a GameDeployment enables by annotation. This module parses the range, and reads and sets a
+ * pod's index. The planner assigns the indexes.
  */
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { isFields } from '../util/plain-json.ts';
@@ -14,7 +14,7 @@ import type { Numbering } from '../workload/plan/types.ts';
 
 export const INDEX_VARIABLE = 'POD_INDEX';
 
-/** From `start` up to, not including, `end`. */
+/** `start` is inclusive and `end` is exclusive. */
 export interface IndexRange {
   start: number;
   end: number;
@@ -23,23 +23,26 @@ export interface IndexRange {
 export type IndexRequest =
   | { kind: 'none' }
   | { kind: 'range'; range: IndexRange }
-  /** Asked for in a way that cannot be done: one sentence. */
+  /** The range is malformed or too small. */
   | { kind: 'refused'; message: string };
 
-/** What the workload asks for; `replicas` pods need as many numbers. */
+/** Parses the workload's index annotations. The range must contain at least `replicas` indexes. */
 export function indexRequestOf({ metadata: { annotations = {} } }: KubernetesObject, replicas: number): IndexRequest {
   if (annotations[INDEX_ON_ANNOTATION] !== 'true') return { kind: 'none' };
   const range = parseRange(annotations[INDEX_RANGE_ANNOTATION]);
   if (range === undefined)
-    return refused('must be JSON such as {"podStartIndex":0,"podEndIndex":100}, from 0 up and the start below the end');
+    return invalidRange(
+      'must be JSON such as {"podStartIndex":0,"podEndIndex":100}, from 0 up and the start below the end',
+    );
   const size = range.end - range.start;
-  if (size < replicas) return refused(`has ${size} indexes, which is less than replicas (${replicas})`);
+  if (size < replicas) return invalidRange(`has ${size} indexes, which is less than replicas (${replicas})`);
   return { kind: 'range', range };
 }
 
-const refused = (why: string): IndexRequest => ({
+/** Before rewording the message, see the note in core/workload/status/conditions.ts. */
+const invalidRange = (detail: string): IndexRequest => ({
   kind: 'refused',
-  message: `No pod can be created, because metadata.annotations["${INDEX_RANGE_ANNOTATION}"] ${why}.`,
+  message: `No pod can be created, because metadata.annotations["${INDEX_RANGE_ANNOTATION}"] ${detail}.`,
 });
 
 function parseRange(text = ''): IndexRange | undefined {
@@ -47,8 +50,8 @@ function parseRange(text = ''): IndexRange | undefined {
     const value: unknown = JSON.parse(text);
     if (!isFields(value)) return undefined;
     const { podStartIndex: start = 0, podEndIndex: end = 0 } = value;
-    const isGood = Number.isSafeInteger(start) && Number.isSafeInteger(end);
-    return isGood && Number(start) >= 0 && Number(start) < Number(end)
+    const areIntegers = Number.isSafeInteger(start) && Number.isSafeInteger(end);
+    return areIntegers && Number(start) >= 0 && Number(start) < Number(end)
       ? { start: Number(start), end: Number(end) }
       : undefined;
   } catch {
@@ -56,30 +59,31 @@ function parseRange(text = ''): IndexRange | undefined {
   }
 }
 
-/** Undefined where the pod has none, or something that is no number. */
+/** Undefined if the index annotation is missing or not a number. */
 export function indexOf({ metadata }: Pod): number | undefined {
   const text = metadata.annotations?.[INDEX_ID_ANNOTATION] ?? '';
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
 
-/** It was made beyond the range, for as long as an update needs it: a pod with an index is to take its place. */
+/** Whether this is a surge pod created when no index was free. A pod with an index replaces it later. */
 export const isUnnumbered = ({ metadata }: Pod): boolean => metadata.annotations?.[UNNUMBERED_ANNOTATION] === 'true';
 
-const annotated = (pod: Pod, annotations: Record<string, string>): Pod => ({
+const withAnnotations = (pod: Pod, annotations: Record<string, string>): Pod => ({
   ...pod,
   metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, ...annotations } },
 });
 
-/** The pod with its number, in its annotation and as POD_INDEX first in every container, so that other variables may use it. */
+/** Sets the index annotation and POD_INDEX. The variable comes first, so that other variables can reference it. */
 export function withIndex(pod: Pod, numbering: Numbering): Pod {
   const { index } = numbering;
-  if (index === undefined) return numbering.isUnnumbered ? annotated(pod, { [UNNUMBERED_ANNOTATION]: 'true' }) : pod;
+  if (index === undefined)
+    return numbering.isUnnumbered ? withAnnotations(pod, { [UNNUMBERED_ANNOTATION]: 'true' }) : pod;
   const variable = { name: INDEX_VARIABLE, value: String(index) };
   const containers = pod.spec.containers.map((container) => ({
     ...container,
     env: [variable, ...variablesOf(container.env).filter(({ name }) => name !== INDEX_VARIABLE)],
   }));
-  return annotated({ ...pod, spec: { ...pod.spec, containers } }, { [INDEX_ID_ANNOTATION]: String(index) });
+  return withAnnotations({ ...pod, spec: { ...pod.spec, containers } }, { [INDEX_ID_ANNOTATION]: String(index) });
 }
 
 const variablesOf = (env: unknown): { name?: unknown }[] => (Array.isArray(env) ? env.filter(isFields) : []);

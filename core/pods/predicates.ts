@@ -1,12 +1,12 @@
-/** Predicates over one pod: the vocabulary of every planner (protocol §1 and §4). */
+/** Pod predicates and accessors shared by the planners. */
 import type { Condition, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { momentOf } from '../util/timestamps.ts';
 import { INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
 
-/** A pod counts as broken when it was not ready for this long on a healthy node (protocol §4). */
+/** A pod counts as broken after it has been unready for this long on a Ready node. */
 export const BROKEN_AFTER_MS = 10_000;
 
-const BROKEN_WAITING = new Set([
+const FAILURE_WAITING_REASONS = new Set([
   'CrashLoopBackOff',
   'ErrImagePull',
   'ImagePullBackOff',
@@ -24,7 +24,7 @@ export const revisionOf = (pod: Pod): string => pod.metadata.labels?.[REVISION_L
 
 export const isTerminating = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
 
-/** Failed or Succeeded: it will never run again. */
+/** Whether the pod will never run again. */
 export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded';
 
 export const isActive = (pod: Pod): boolean => !isTerminating(pod) && !isTerminal(pod);
@@ -36,13 +36,13 @@ export const isReady = (pod: Pod): boolean => conditionOf(pod, 'Ready')?.status 
 export const hasGate = (pod: Pod): boolean =>
   pod.spec.readinessGates?.some((gate) => gate.conditionType === READINESS_GATE) ?? false;
 
-/** The condition is asked first: it is open on most pods, and `spec` says nothing more then. */
-function isGateClosed(pod: Pod): boolean {
+/** Checks the condition first: it is True on most pods, which saves the scan of `spec.readinessGates`. */
+function isReadinessGateClosed(pod: Pod): boolean {
   const gate = conditionOf(pod, READINESS_GATE);
   return gate !== undefined && gate.status !== 'True' && hasGate(pod);
 }
 
-/** `absent` only for pods that carry the gate: it is to be opened; without a gate the answer is `none`. */
+/** `none`: the pod has no readiness gate. `absent`: it has one, but the condition has not been set yet. */
 export function gateOf(pod: Pod): 'none' | 'absent' | 'open' | 'closed' {
   if (!hasGate(pod)) return 'none';
   const condition = conditionOf(pod, READINESS_GATE);
@@ -50,53 +50,61 @@ export function gateOf(pod: Pod): 'none' | 'absent' | 'open' | 'closed' {
   return condition.status === 'True' ? 'open' : 'closed';
 }
 
-/** The kubelet has told that all containers are there. While a new pod comes up, scheduler and kubelet write to it one after the other. */
+/**
+ * Whether the kubelet has reported all containers as created. Until then, the scheduler and the kubelet write to the
+ * pod in quick succession.
+ */
 export const hasStarted = (pod: Pod): boolean => pod.status?.phase === 'Running';
 
-/** Somebody is about to write to it: the scheduler has not tried to place it yet, or its kubelet has not taken it on. */
+/** Whether the scheduler or the kubelet has yet to process the pod, and is therefore about to write to it. */
 export const isComingUp = (pod: Pod): boolean =>
   isScheduled(pod) ? pod.status?.containerStatuses === undefined : conditionOf(pod, 'PodScheduled') === undefined;
 
-/** Epoch milliseconds since which the pod is ready; undefined while it is not. */
+/** When the pod became Ready, in epoch milliseconds. Undefined if it is not Ready. */
 export function readySinceMs(pod: Pod, ready = conditionOf(pod, 'Ready')): number | undefined {
   if (ready?.status !== 'True') return undefined;
   return momentOf(ready.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 }
 
-/** Epoch milliseconds since which it serves: active, Ready, gate not closed. Undefined while it does not. */
+/**
+ * When the pod started serving, in epoch milliseconds. Undefined unless it is active and Ready and its readiness gate
+ * is not closed.
+ */
 export function servingSinceMs(pod: Pod, since = readySinceMs(pod)): number | undefined {
-  return since === undefined || !isActive(pod) || isGateClosed(pod) ? undefined : since;
+  return since === undefined || !isActive(pod) || isReadinessGateClosed(pod) ? undefined : since;
 }
 
-/** Long enough to be available (protocol §1). */
 export const servesLongEnough = (sinceMs: number | undefined, minReadySeconds: number, nowMs: number): boolean =>
   sinceMs !== undefined && sinceMs + minReadySeconds * 1000 <= nowMs;
 
 export const isAvailable = (pod: Pod, minReadySeconds: number, nowMs: number): boolean =>
   servesLongEnough(servingSinceMs(pod), minReadySeconds, nowMs);
 
-/** Epoch milliseconds at which a ready pod becomes available by time alone; undefined if it is not ready. */
+/** When a Ready pod reaches minReadySeconds, in epoch milliseconds. Undefined if it is not Ready. */
 export function availableAtMs(pod: Pod, minReadySeconds: number): number | undefined {
   const since = readySinceMs(pod);
   return since === undefined ? undefined : since + minReadySeconds * 1000;
 }
 
-const containerFault = ({ state }: ContainerStatus): string | undefined => {
+const getFailureReason = ({ state }: ContainerStatus): string | undefined => {
   const waiting = state?.waiting?.reason;
-  if (waiting !== undefined && BROKEN_WAITING.has(waiting)) return waiting;
+  if (waiting !== undefined && FAILURE_WAITING_REASONS.has(waiting)) return waiting;
   return state?.terminated === undefined ? undefined : (state.terminated.reason ?? 'Terminated');
 };
 
-/** Why a container of the pod does not run, e.g. `game: ImagePullBackOff`; undefined if none is at fault. */
+/** Describes the first failing container, if any, e.g. `game: ImagePullBackOff`. */
 export function faultOf(pod: Pod): string | undefined {
   for (const status of pod.status?.containerStatuses ?? []) {
-    const fault = containerFault(status);
-    if (fault !== undefined) return `${status.name}: ${fault}`;
+    const reason = getFailureReason(status);
+    if (reason !== undefined) return `${status.name}: ${reason}`;
   }
   return undefined;
 }
 
-/** The fault is the pod's own, so moving it needs no budget (protocol §4). Pods on nodes that are not Ready never are. */
+/**
+ * Whether the pod itself is failing, so that disrupting it does not count against maxUnavailable. A pod on a node that
+ * is not Ready never counts as broken.
+ */
 export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready = conditionOf(pod, 'Ready')): boolean {
   if (!isScheduled(pod)) return true;
   if (!isNodeReady) return false;
@@ -105,6 +113,6 @@ export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready = 
   return momentOf(ready.lastTransitionTime) + BROKEN_AFTER_MS <= nowMs;
 }
 
-/** The part of a GameDeployment pod's name that tells it from its siblings. */
+/** The name suffix that identifies a pod within its GameDeployment. */
 export const instanceIdOf = (pod: Pod): string =>
   pod.metadata.labels?.[INSTANCE_ID_LABEL] ?? pod.metadata.name.slice(pod.metadata.name.lastIndexOf('-') + 1);

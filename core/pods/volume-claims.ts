@@ -1,6 +1,6 @@
 /**
- * The PersistentVolumeClaims of a GameStatefulSet: made before the pod that mounts them, never changed, never deleted and
- * owned by nobody, so that a pod that comes back finds its data (game-workloads §1.2, kubernetes-controllers §3.4).
+ * The PersistentVolumeClaims of a GameStatefulSet. They are created before the pod that mounts them. They have no owner
+ * and are never updated or deleted, so that a recreated pod keeps its data.
  */
 import type { ClaimTemplate } from '../../crds/claim-template.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
@@ -26,14 +26,14 @@ const templatesOf = ({ spec }: GameStatefulSet): ClaimTemplate[] => spec.volumeC
 export const claimNames = (set: GameStatefulSet, pod: string): string[] =>
   templatesOf(set).map((template) => claimName(template, pod));
 
-/** A pod of the set mounts, or once mounted, the claim of this name. */
+/** Whether `name` is the claim name for some ordinal of this GameStatefulSet, even one that no longer has a pod. */
 export const isClaimOf = (set: GameStatefulSet, name: string): boolean =>
   templatesOf(set).some(({ metadata }) => {
     const pod = name.startsWith(`${metadata.name}-`) ? name.slice(metadata.name.length + 1) : '';
     return ordinalOf(set.metadata.name, pod) !== undefined;
   });
 
-/** The claim `name` of the pod; undefined where no template makes it. Labels are those of the template and the selector. */
+/** Builds the pod's claim `name`. Undefined if no claim template produces that name. */
 export function newClaim(set: GameStatefulSet, pod: string, name: string): PersistentVolumeClaim | undefined {
   const template = templatesOf(set).find((candidate) => claimName(candidate, pod) === name);
   if (template === undefined) return undefined;
@@ -53,7 +53,7 @@ export function newClaim(set: GameStatefulSet, pod: string, name: string): Persi
 
 const volumesOf = ({ volumes }: PodSpec): Volume[] => (Array.isArray(volumes) ? (volumes as Volume[]) : []);
 
-/** The volumes of a new pod: its claims under the names of their templates, and what the pod template has beside them. */
+/** The volumes of a new pod: one per claim template, followed by the pod template's volumes with other names. */
 export function volumesWithClaims(set: GameStatefulSet, pod: string, spec: PodSpec): Volume[] {
   const claims = templatesOf(set).map((template) => ({
     name: template.metadata.name,
@@ -63,7 +63,7 @@ export function volumesWithClaims(set: GameStatefulSet, pod: string, spec: PodSp
   return [...claims, ...volumesOf(spec).filter(({ name }) => !names.has(name))];
 }
 
-/** Which of its own claims the pod mounts: one from before a claim template was added mounts fewer. */
+/** The pod's own claims that it mounts. A pod created before a claim template was added lacks that claim. */
 export function mountedClaims(set: GameStatefulSet, pod: Pod): string[] {
   const mounted = new Set(volumesOf(pod.spec).map((volume) => volume.persistentVolumeClaim?.claimName));
   return claimNames(set, pod.metadata.name).filter((name) => mounted.has(name));

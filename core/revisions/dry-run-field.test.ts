@@ -23,11 +23,11 @@ it.each([
   ['spec.volumes[2].name', 'spec.template.spec.volumes[0].name'],
   ['spec.volumes[3].emptyDir.sizeLimit', 'spec.template.spec.volumes[2].emptyDir.sizeLimit'],
   ['spec.volumes', 'spec.template.spec.volumes'],
-])('of a set %j is %s', (field, want) => {
+])('GameStatefulSet: maps pod field %j to %s', (field, want) => {
   expect(sourceOf(set, field)).toBe(want);
 });
 
-it('the volumes that it counts are those of a new pod', () => {
+it('assumes the same volume order as newPod', () => {
   const pod = newPod(set, { name: 'r1', number: 1, template: set.spec.template }, 'lobby-0');
   expect((pod.spec.volumes as { name: string }[]).map(({ name }) => name)).toEqual([
     'saves',
@@ -37,7 +37,7 @@ it('the volumes that it counts are those of a new pod', () => {
   ]);
 });
 
-it('a set without a service name has the subdomain of its template', () => {
+it('maps the subdomain to the template if serviceName is empty', () => {
   expect(sourceOf(aSet({ serviceName: '' }), 'spec.subdomain')).toBe('spec.template.spec.subdomain');
 });
 
@@ -45,6 +45,6 @@ it.each([
   ['metadata.name', 'metadata.name'],
   ['spec.subdomain', 'spec.template.spec.subdomain'],
   ['spec.volumes[0].name', 'spec.template.spec.volumes[0].name'],
-])('of a GameDeployment %s is %s', (field, want) => {
+])('GameDeployment: maps pod field %s to %s', (field, want) => {
   expect(sourceOf(aWorkload({}), field)).toBe(want);
 });

@@ -5,7 +5,7 @@ import { aSet, aSetPod } from '../../test/support/fixtures/stateful-sets.ts';
 import { newPod } from '../pods/new-pod.ts';
 import { isContradicted, isProven } from './match-pod-template.ts';
 
-const RICH: PodTemplateSpec = {
+const TEMPLATE: PodTemplateSpec = {
   metadata: { labels: { app: 'lobby' }, annotations: { team: 'red' } },
   spec: {
     containers: [
@@ -19,8 +19,8 @@ const RICH: PodTemplateSpec = {
   },
 };
 
-/** A pod as the API would have stored it: with defaults, a token, a node, an index and what admission adds. */
-function stored(template: PodTemplateSpec, change: (pod: Pod) => void = () => undefined): Pod {
+/** Builds a pod as the API server would store it, with defaults, a token volume, a node and an index. */
+function buildStoredPod(template: PodTemplateSpec, change: (pod: Pod) => void = () => undefined): Pod {
   const workload = aWorkload({ template });
   const pod = structuredClone(newPod(workload, { name: 'lost', number: 1, template }, 'lobby-a'));
   Object.assign(pod.spec, { nodeName: 'node-1', dnsPolicy: 'ClusterFirst', enableServiceLinks: true });
@@ -34,53 +34,65 @@ function stored(template: PodTemplateSpec, change: (pod: Pod) => void = () => un
 
 const game = (pod: Pod) => pod.spec.containers[0]! as unknown as Record<string, unknown>;
 
-describe('a pod contradicts the template', () => {
-  const contradicts = (pod: Pod, template = RICH) =>
+describe('conflictsWithRevision', () => {
+  const conflicts = (pod: Pod, template = TEMPLATE) =>
     isContradicted(aWorkload({ template }), { name: 'r2', number: 2, template }, pod);
 
   it.each<[string, (pod: Pod) => void, boolean]>([
-    ['not as the API stores it', () => undefined, false],
-    ['by another image', (pod) => Object.assign(game(pod), { image: 'game:r1' }), true],
-    ['by other arguments', (pod) => Object.assign(game(pod), { args: ['--port'] }), true],
+    ['ignores fields added by the API server', () => undefined, false],
+    ['detects a different image', (pod) => Object.assign(game(pod), { image: 'game:r1' }), true],
+    ['detects different arguments', (pod) => Object.assign(game(pod), { args: ['--port'] }), true],
     [
-      'by another value of a variable',
+      'detects a different environment variable value',
       (pod) => Object.assign(game(pod), { env: [{ name: 'MODE', value: 'x' }] }),
       true,
     ],
-    ['by a container that is not there', (pod) => Object.assign(pod.spec, { containers: [] }), true],
-    ['by an annotation, such as one that asks for a restart', (pod) => (pod.metadata.annotations = {}), true],
-    ['not by a container that something added', (pod) => pod.spec.containers.push({ name: 'mesh', image: 'm' }), false],
-    ['not by a variable more', (pod) => (game(pod).env as object[]).push({ name: 'X', value: '1' }), false],
-    ['not by another spelling', (pod) => Object.assign(game(pod), { resources: { requests: { cpu: '0.5' } } }), false],
+    ['detects a missing container', (pod) => Object.assign(pod.spec, { containers: [] }), true],
+    ['detects a missing annotation, such as restartedAt', (pod) => (pod.metadata.annotations = {}), true],
+    ['ignores an injected container', (pod) => pod.spec.containers.push({ name: 'mesh', image: 'm' }), false],
     [
-      'not by a default that admission changed',
+      'ignores an extra environment variable',
+      (pod) => (game(pod).env as object[]).push({ name: 'X', value: '1' }),
+      false,
+    ],
+    [
+      'ignores the notation of a quantity',
+      (pod) => Object.assign(game(pod), { resources: { requests: { cpu: '0.5' } } }),
+      false,
+    ],
+    [
+      'ignores a default that admission changed',
       (pod) => Object.assign(game(pod), { imagePullPolicy: 'Always' }),
       false,
     ],
-    ['not by a gate that is asked for since', (pod) => Object.assign(pod.spec, { readinessGates: [] }), false],
-  ])('%s', (_how, change, want) => {
-    expect(contradicts(stored(RICH, change))).toBe(want);
+    [
+      'ignores a readiness gate that was enabled later',
+      (pod) => Object.assign(pod.spec, { readinessGates: [] }),
+      false,
+    ],
+  ])('%s', (_title, change, want) => {
+    expect(conflicts(buildStoredPod(TEMPLATE, change))).toBe(want);
   });
 });
 
-describe('a pod is proven to run the template', () => {
-  const workload = aWorkload({ template: RICH });
-  const example = stored(RICH, (pod) => {
+describe('matchesDryRunPod', () => {
+  const workload = aWorkload({ template: TEMPLATE });
+  const dryRunPod = buildStoredPod(TEMPLATE, (pod) => {
     Object.assign(pod.spec, { nodeName: undefined, volumes: [{ name: 'kube-api-access-other', projected: {} }] });
     Object.assign(game(pod), { volumeMounts: [{ name: 'kube-api-access-other' }] });
   });
 
   it.each<[string, (pod: Pod) => void, boolean]>([
-    ['where the API would make the same one', () => undefined, true],
-    ['also where defaults are written out', (pod) => Object.assign(pod.spec, { restartPolicy: 'Always' }), true],
-    ['not where something was added', (pod) => pod.spec.containers.push({ name: 'mesh', image: 'm' }), false],
-    ['not with another image', (pod) => Object.assign(game(pod), { image: 'game:r1' }), false],
-    ['not without an annotation of the template', (pod) => (pod.metadata.annotations = {}), false],
-  ])('%s', (_where, change, want) => {
-    expect(isProven(workload, example, stored(RICH, change))).toBe(want);
+    ['accepts a pod that equals the dry-run result', () => undefined, true],
+    ['accepts explicit defaults', (pod) => Object.assign(pod.spec, { restartPolicy: 'Always' }), true],
+    ['rejects an extra container', (pod) => pod.spec.containers.push({ name: 'mesh', image: 'm' }), false],
+    ['rejects a different image', (pod) => Object.assign(game(pod), { image: 'game:r1' }), false],
+    ['rejects a pod that lacks a template annotation', (pod) => (pod.metadata.annotations = {}), false],
+  ])('%s', (_title, change, want) => {
+    expect(isProven(workload, dryRunPod, buildStoredPod(TEMPLATE, change))).toBe(want);
   });
 
-  it('whichever of the pods of a set it is, each with claims and a host name of its own', () => {
+  it('ignores the per-pod claims and hostname of a GameStatefulSet', () => {
     const set = aSet({ serviceName: 'lobby', volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] });
     const podOf = (ordinal: number) =>
       newPod(set, { name: 'r2', number: 2, template: set.spec.template }, `lobby-${ordinal}`);
@@ -89,15 +101,15 @@ describe('a pod is proven to run the template', () => {
   });
 });
 
-it('a template with fewer fields than the pod proves nothing either way', () => {
+it('a pod with more fields than the template neither conflicts nor matches', () => {
   const template = templateOf('game:r2');
   const workload = aWorkload({ template });
   const pod = aPod('r2', 'lobby-a')
     .with(({ spec }) => spec.containers.push({ name: 'mesh', image: 'm' }))
     .build();
-  const example = newPod(workload, { name: 'r2', number: 2, template }, 'lobby-x');
+  const dryRunPod = newPod(workload, { name: 'r2', number: 2, template }, 'lobby-x');
   expect([
     isContradicted(workload, { name: 'r2', number: 2, template }, pod),
-    isProven(workload, example, pod),
+    isProven(workload, dryRunPod, pod),
   ]).toEqual([false, false]);
 });

@@ -1,7 +1,7 @@
 /**
- * What a pod tells of the template that it was made from, where its revision is gone (docs/adr/0017). Admission, the kubelet and
- * people write on pods, too. So a field that the template sets and the pod has otherwise shows that the pod was made from another
- * one, and anything else shows nothing; only a pod that the API itself would make alike proves that the template is the same.
+ * Compares a pod with a template when the pod's revision no longer exists (docs/adr/0017). Admission, the kubelet and
+ * users also modify pods, so only two results are conclusive. If a field set by the template differs in the pod, the
+ * pod came from another template. If the pod equals the result of a dry run, it came from this template.
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
@@ -16,48 +16,49 @@ import type { Revision } from '../workload/plan/types.ts';
 import { withoutUnset } from './normalize-template.ts';
 import { withPodDefaults } from './pod-defaults.ts';
 
-/** Of one pod and not of its template: who it is, where it runs, and what is written when it runs already. */
-const OF_THE_POD = ['nodeName', 'hostname', 'subdomain', 'schedulingGates', 'ephemeralContainers'];
-/** Volumes that admission adds under a name of its own for each pod. */
-const TOKEN_VOLUME = 'kube-api-access-';
+/** Spec fields that do not come from the template: identity, placement and fields written after creation. */
+const PER_POD_FIELDS = ['nodeName', 'hostname', 'subdomain', 'schedulingGates', 'ephemeralContainers'];
+/** Admission adds a service account token volume with a different suffix for each pod. */
+const TOKEN_VOLUME_PREFIX = 'kube-api-access-';
 
-/** The pod was made from another template than the revision's: a field that this one sets is another one there. */
+/** Whether the pod differs in a field that the revision's template sets. */
 export function isContradicted(workload: GameWorkload, revision: Revision, pod: Pod): boolean {
-  const wanted = ofTemplate(workload, newPod(workload, revision, pod.metadata.name));
-  return !hasMetadataOf(revision.template, pod) || !isWithin(wanted, ofTemplate(workload, pod));
+  const expected = toComparableSpec(workload, newPod(workload, revision, pod.metadata.name));
+  return !hasMetadataOf(revision.template, pod) || !isSubset(expected, toComparableSpec(workload, pod));
 }
 
-/** The pod is one that the API would make from the template today; `example` is what it answered to a dry run. */
-export function isProven(workload: GameWorkload, example: Pod, pod: Pod): boolean {
-  const text = (of: Pod) => canonicalJson(withPodDefaults(ofTemplate(workload, of)));
-  return hasMetadataOf(workload.spec.template, pod) && text(example) === text(pod);
+/** Whether the pod equals `dryRunPod`, the API server's response to a dry run of the current template. */
+export function isProven(workload: GameWorkload, dryRunPod: Pod, pod: Pod): boolean {
+  const serialize = (candidate: Pod) => canonicalJson(withPodDefaults(toComparableSpec(workload, candidate)));
+  return hasMetadataOf(workload.spec.template, pod) && serialize(dryRunPod) === serialize(pod);
 }
 
 function hasMetadataOf({ metadata }: PodTemplateSpec, pod: Pod): boolean {
   const { labels, annotations } = pod.metadata;
   return (
-    isWithin(fieldsOf(metadata?.labels), labels ?? {}) && isWithin(fieldsOf(metadata?.annotations), annotations ?? {})
+    isSubset(fieldsOf(metadata?.labels), labels ?? {}) && isSubset(fieldsOf(metadata?.annotations), annotations ?? {})
   );
 }
 
-function isWithin(wanted: unknown, found: unknown): boolean {
-  if (isFields(wanted)) return isFields(found) && Object.keys(wanted).every((key) => isWithin(wanted[key], found[key]));
-  if (!Array.isArray(wanted) || !wanted.every(isFields)) return canonicalJson(wanted) === canonicalJson(found);
-  return Array.isArray(found) && wanted.every((item) => found.some((other) => isSameItem(item, other)));
+function isSubset(expected: unknown, actual: unknown): boolean {
+  if (isFields(expected))
+    return isFields(actual) && Object.keys(expected).every((key) => isSubset(expected[key], actual[key]));
+  if (!Array.isArray(expected) || !expected.every(isFields)) return canonicalJson(expected) === canonicalJson(actual);
+  return Array.isArray(actual) && expected.every((item) => actual.some((other) => isSameItem(item, other)));
 }
 
-const isSameItem = (wanted: Fields, found: unknown): boolean =>
-  wanted.name === fieldsOf(found).name && isWithin(wanted, found);
+const isSameItem = (expected: Fields, actual: unknown): boolean =>
+  expected.name === fieldsOf(actual).name && isSubset(expected, actual);
 
-/** The spec without what differs between pods of one template. */
-function ofTemplate(workload: GameWorkload, { spec }: Pod): Fields {
-  const own = Object.fromEntries(
-    Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !OF_THE_POD.includes(key)),
+/** Removes the fields that differ between pods of the same template. */
+function toComparableSpec(workload: GameWorkload, { spec }: Pod): Fields {
+  const templateFields = Object.fromEntries(
+    Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !PER_POD_FIELDS.includes(key)),
   );
   const shared = ['containers', 'initContainers'].reduce(
-    (fields: Fields, key) => mapField(fields, key, mapItems(withoutOwnFields)),
+    (fields: Fields, key) => mapField(fields, key, mapItems(withoutPerPodFields)),
     mapField(
-      own,
+      templateFields,
       'readinessGates',
       without('conditionType', (type) => type === READINESS_GATE),
     ),
@@ -66,17 +67,17 @@ function ofTemplate(workload: GameWorkload, { spec }: Pod): Fields {
   return withoutUnset(mapField(volumes, 'volumes', mapItems(withoutClaimName(workload))));
 }
 
-const withoutOwnFields = (container: Fields): Fields =>
+const withoutPerPodFields = (container: Fields): Fields =>
   mapField(mapField(container, 'volumeMounts', without('name', isTokenVolume)), 'env', without('name', isIndex));
 
-const isTokenVolume = (name: unknown): boolean => String(name).startsWith(TOKEN_VOLUME);
+const isTokenVolume = (name: unknown): boolean => String(name).startsWith(TOKEN_VOLUME_PREFIX);
 
 const isIndex = (name: unknown): boolean => name === INDEX_VARIABLE;
 
-const without = (key: string, isLeftOut: (value: unknown) => boolean) => (value: unknown) =>
-  Array.isArray(value) ? value.filter((item) => !isLeftOut(fieldsOf(item)[key])) : value;
+const without = (key: string, isExcluded: (value: unknown) => boolean) => (value: unknown) =>
+  Array.isArray(value) ? value.filter((item) => !isExcluded(fieldsOf(item)[key])) : value;
 
-/** Each pod of a set has claims of its own. */
+/** The claim names of a GameStatefulSet differ for each pod. */
 const withoutClaimName = (workload: GameWorkload) => (volume: Fields) =>
   mapField(
     volume,

@@ -17,25 +17,25 @@ const volume = (source: Loose) => template({}, { volumes: [{ name: 'v', ...sourc
 type Pair = [string, PodTemplateSpec, PodTemplateSpec];
 
 const EQUAL: Pair[] = [
-  ['nulls are absent', template({ command: null }, {}, { creationTimestamp: null }), template()],
-  ['a $patch directive is absent', { ...template(), $patch: 'replace' } as PodTemplateSpec, template()],
-  ['empty resources are absent', template({ resources: {} }), template()],
-  ['resources without amounts are absent', template({ resources: { limits: {}, requests: {} } }), template()],
-  ['an empty list is absent', template({ args: [], env: [] }, { tolerations: [] }), template()],
-  ['an empty text is absent', template({ env: [{ name: 'A', value: '' }] }), template({ env: [{ name: 'A' }] })],
-  ['false in a field of two states is absent', template({ tty: false }, { hostNetwork: false }), template()],
+  ['ignores nulls', template({ command: null }, {}, { creationTimestamp: null }), template()],
+  ['ignores a $patch directive', { ...template(), $patch: 'replace' } as PodTemplateSpec, template()],
+  ['ignores empty resources', template({ resources: {} }), template()],
+  ['ignores empty limits and requests', template({ resources: { limits: {}, requests: {} } }), template()],
+  ['ignores an empty list', template({ args: [], env: [] }, { tolerations: [] }), template()],
+  ['ignores an empty string', template({ env: [{ name: 'A', value: '' }] }), template({ env: [{ name: 'A' }] })],
+  ['ignores false in a non-pointer boolean field', template({ tty: false }, { hostNetwork: false }), template()],
   [
-    'quantities have many spellings',
+    'compares quantities by value',
     template({ resources: { limits: { cpu: 1, memory: '1Gi' } } }),
     template({ resources: { limits: { cpu: '1000m', memory: '1024Mi' } } }),
   ],
   [
-    'a limit is its own request',
+    'defaults requests to limits',
     template({ resources: { limits: { cpu: '1' } } }),
     template({ resources: { limits: { cpu: '1' }, requests: { cpu: '1000m' } } }),
   ],
   [
-    'the defaults of a pod',
+    'applies pod defaults',
     template(
       {},
       {
@@ -49,7 +49,7 @@ const EQUAL: Pair[] = [
     template(),
   ],
   [
-    'the defaults of a container',
+    'applies container defaults',
     template({
       terminationMessagePath: '/dev/termination-log',
       terminationMessagePolicy: 'File',
@@ -58,12 +58,12 @@ const EQUAL: Pair[] = [
     template(),
   ],
   [
-    'the protocol of a port',
+    'defaults the port protocol',
     template({ ports: [{ containerPort: 80, protocol: 'TCP' }] }),
     template({ ports: [{ containerPort: 80 }] }),
   ],
   [
-    'the defaults of a probe',
+    'applies probe defaults',
     template({
       readinessProbe: {
         httpGet: { port: 80, path: '/', scheme: 'HTTP' },
@@ -77,67 +77,67 @@ const EQUAL: Pair[] = [
     template({ readinessProbe: { httpGet: { port: 80 } } }),
   ],
   [
-    'the version of a field reference',
+    'defaults the apiVersion of a fieldRef',
     template({ env: [{ name: 'IP', valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath: 'status.podIP' } } }] }),
     template({ env: [{ name: 'IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } }] }),
   ],
-  ['a volume without a source is an empty directory', volume({}), volume({ emptyDir: {} })],
+  ['defaults a volume without a source to emptyDir', volume({}), volume({ emptyDir: {} })],
   [
-    'the mode of a secret volume',
+    'defaults the mode of a secret volume',
     volume({ secret: { secretName: 's' } }),
     volume({ secret: { secretName: 's', defaultMode: 420 } }),
   ],
-  ['the type of a host path', volume({ hostPath: { path: '/x' } }), volume({ hostPath: { path: '/x', type: '' } })],
+  ['defaults the hostPath type', volume({ hostPath: { path: '/x' } }), volume({ hostPath: { path: '/x', type: '' } })],
   [
-    'the lifetime of a projected token',
+    'defaults the expiration of a projected token',
     volume({ projected: { sources: [{ serviceAccountToken: { path: 't' } }] } }),
     volume({
       projected: { defaultMode: 420, sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 3600 } }] },
     }),
   ],
   [
-    'the old name of the service account',
+    'treats serviceAccount as an alias of serviceAccountName',
     template({}, { serviceAccount: 'sa', serviceAccountName: 'sa' }),
     template({}, { serviceAccountName: 'sa' }),
   ],
   [
-    'a container port on the host network (peers 1)',
+    'defaults hostPort to containerPort with hostNetwork',
     template({ ports: [{ containerPort: 80 }] }, { hostNetwork: true }),
     template({ ports: [{ containerPort: 80, hostPort: 80 }] }, { hostNetwork: true }),
   ],
-  ['no metadata at all', { spec: template().spec }, { metadata: {}, spec: template().spec }],
+  ['ignores empty metadata', { spec: template().spec }, { metadata: {}, spec: template().spec }],
   [
-    'init containers have the same defaults',
+    'applies container defaults to init containers',
     template({}, { initContainers: [{ name: 'i', image: 'i', imagePullPolicy: 'Always', resources: {} }] }),
     template({}, { initContainers: [{ name: 'i', image: 'i' }] }),
   ],
 ];
 
 const DIFFERENT: Pair[] = [
-  ['another image', template({ image: 'game:2' }), template()],
-  ['another label', template({}, {}, { labels: { app: 'other' } }), template()],
+  ['a different image', template({ image: 'game:2' }), template()],
+  ['a different label', template({}, {}, { labels: { app: 'other' } }), template()],
   ['an empty annotation value', template({}, {}, { annotations: { a: '' } }), template()],
-  ['an empty object that means something', template({ securityContext: {} }), template()],
-  ['an empty directory beside a sized one', volume({ emptyDir: {} }), volume({ emptyDir: { sizeLimit: '1Gi' } })],
-  ['a third state that is false', template({}, { automountServiceAccountToken: false }), template()],
-  ['a third state that is zero', template({ securityContext: { runAsUser: 0 } }), template({ securityContext: {} })],
-  ['no grace at all', template({}, { terminationGracePeriodSeconds: 0 }), template()],
+  ['an empty container securityContext', template({ securityContext: {} }), template()],
+  ['an emptyDir size limit', volume({ emptyDir: {} }), volume({ emptyDir: { sizeLimit: '1Gi' } })],
+  ['false in a pointer field', template({}, { automountServiceAccountToken: false }), template()],
+  ['zero in a pointer field', template({ securityContext: { runAsUser: 0 } }), template({ securityContext: {} })],
+  ['a grace period of zero', template({}, { terminationGracePeriodSeconds: 0 }), template()],
   [
-    'the order of containers',
+    'a different container order',
     template({}, { containers: [{ name: 'a' }, { name: 'b' }] }),
     template({}, { containers: [{ name: 'b' }, { name: 'a' }] }),
   ],
-  ['a field that this release does not know', template({ futureField: true }), template()],
-  ['the class of a claim that is empty', claim({ storageClassName: '' }), claim({})],
+  ['an unknown field', template({ futureField: true }), template()],
+  ['an empty storageClassName', claim({ storageClassName: '' }), claim({})],
 ];
 
-describe('equal templates', () => {
+describe('equalTemplates', () => {
   it.each(EQUAL)('%s', (_name, left, right) => {
     expect(equalTemplates(left, right)).toBe(true);
     expect(equalTemplates(right, left)).toBe(true);
   });
 
-  it.each(DIFFERENT)('differ by %s', (_name, left, right) => {
+  it.each(DIFFERENT)('detects %s', (_name, left, right) => {
     expect(equalTemplates(left, right)).toBe(false);
   });
 });
@@ -155,7 +155,7 @@ describe('pullPolicyOf', () => {
     ['host:5000/game:1', 'IfNotPresent'],
     ['game@sha256:00', 'IfNotPresent'],
     ['game:latest@sha256:00', 'Always'],
-  ])('%s is pulled %s', (image, policy) => {
+  ])('%s defaults to %s', (image, policy) => {
     expect(pullPolicyOf(image)).toBe(policy);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * The defaults that the API gives to every pod, whatever the cluster (protocol §5): a template that spells them out asks
- * for the same pod. Defaults that admission plugins or the cluster's settings add are none of ours.
+ * The pod defaults that every API server applies. A template that sets them explicitly describes the same pod. Defaults
+ * from admission plugins or cluster configuration are not covered.
  */
 import { type Fields, fieldsOf, isFields, mapField, mapItems, mapObject } from '../util/plain-json.ts';
 
@@ -32,7 +32,7 @@ const VOLUME_SOURCES: Record<string, Fields> = {
   scaleIO: { storageMode: 'ThinProvisioned', fsType: 'xfs' },
 };
 
-/** The spec with the API's static defaults filled in. Expects a cleaned spec: no nulls, no values that mean "unset". */
+/** Fills in the static defaults. `spec` must have passed through `withoutUnset`. */
 export function withPodDefaults(spec: Fields): Fields {
   const { serviceAccount, ...rest } = spec;
   const named = serviceAccount === undefined ? rest : { serviceAccountName: serviceAccount, ...rest };
@@ -55,7 +55,7 @@ const containerDefaults =
     return { ...CONTAINER, imagePullPolicy: pullPolicyOf(container.image), ...filled };
   };
 
-/** No tag, or `latest`, is pulled at every start; a digest without a tag is not. */
+/** The default imagePullPolicy: Always for the tag `latest`, or if the image has neither a tag nor a digest. */
 export function pullPolicyOf(image: unknown): 'Always' | 'IfNotPresent' {
   const [name = '', digest] = String(image ?? '').split('@');
   const tag = /:([^/:]+)$/.exec(name)?.[1];
@@ -63,7 +63,7 @@ export function pullPolicyOf(image: unknown): 'Always' | 'IfNotPresent' {
   return isLatest ? 'Always' : 'IfNotPresent';
 }
 
-/** On the host's network a port of the container is a port of the host. */
+/** With hostNetwork, hostPort defaults to containerPort. */
 const portDefaults = (hostNetwork: boolean) => (port: Fields) => ({
   protocol: 'TCP',
   ...(hostNetwork ? { hostPort: port.containerPort } : {}),
@@ -72,7 +72,7 @@ const portDefaults = (hostNetwork: boolean) => (port: Fields) => ({
 
 const envDefaults = (variable: Fields) => mapField(variable, 'valueFrom', mapObject(fieldSourceDefaults));
 
-/** Of an environment variable and of a downward-API item alike. */
+/** Applies to both environment variables and downward API items. */
 function fieldSourceDefaults(source: Fields): Fields {
   const withField = mapField(
     source,
@@ -86,7 +86,7 @@ function fieldSourceDefaults(source: Fields): Fields {
   );
 }
 
-/** A limit without a request is its own request. */
+/** A missing request defaults to the limit. */
 function requestsFromLimits(resources: Fields): Fields {
   if (!isFields(resources.limits)) return resources;
   return { ...resources, requests: { ...resources.limits, ...fieldsOf(resources.requests) } };

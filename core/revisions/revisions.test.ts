@@ -44,19 +44,19 @@ const recorded = (
   createdAt,
 });
 
-/** Being deleted, and held by somebody's finalizer. */
-const leaving = (revision: RecordedRevision): RecordedRevision => ({
+/** Returns the revision as deleted but held by a finalizer. */
+const terminating = (revision: RecordedRevision): RecordedRevision => ({
   ...revision,
   leaving: { finalizers: ['example.com/backup'] },
 });
 
-const NOTHING: ReadonlySet<string> = new Set();
+const NO_NAMES: ReadonlySet<string> = new Set();
 
-const numbers = (list: number[]): RecordedRevision[] =>
+const buildRevisions = (list: number[]): RecordedRevision[] =>
   list.map((number) => recorded(`r${number}`, number, `game:${number}`));
 
-/** As a Go operator writes it: every struct field that is no pointer, a patch directive, a creationTimestamp of null. */
-const existingEncoding = {
+/** The encoding of a BCS operator: all non-pointer struct fields, a patch directive and a null creationTimestamp. */
+const bcsEncoding = {
   spec: {
     template: {
       $patch: 'replace',
@@ -67,18 +67,18 @@ const existingEncoding = {
 };
 
 describe('templateOf', () => {
-  it('reads our own encoding', () => {
+  it('reads the Holdfast encoding', () => {
     expect(templateOf(object('a', 1, { spec: { template: template('game:1') } }))).toEqual(template('game:1'));
   });
 
-  it('reads an existing operator without its directive, as object and as text', () => {
-    const { $patch: _, ...rest } = existingEncoding.spec.template;
-    expect(templateOf(object('a', 1, existingEncoding))).toEqual(rest);
-    expect(templateOf(object('a', 1, JSON.stringify(existingEncoding)))).toEqual(rest);
+  it('reads the BCS encoding as an object or a string, and drops the patch directive', () => {
+    const { $patch: _, ...rest } = bcsEncoding.spec.template;
+    expect(templateOf(object('a', 1, bcsEncoding))).toEqual(rest);
+    expect(templateOf(object('a', 1, JSON.stringify(bcsEncoding)))).toEqual(rest);
   });
 
   it.each([[undefined], [null], ['{'], [{ spec: {} }], [{ spec: { template: { spec: {} } } }]])(
-    'answers null where there is none: %j',
+    'returns null for data without a template: %j',
     (data) => {
       expect(templateOf(object('a', 1, data))).toBeNull();
       expect(toRevisions([object('a', 1, data)])).toEqual([]);
@@ -86,114 +86,114 @@ describe('templateOf', () => {
   );
 });
 
-describe('finding the revision of a template', () => {
-  it("taking over: an existing operator's revision equals the template it was made from", () => {
-    const [taken] = toRevisions([object('lobby-abc', 3, existingEncoding)]);
-    expect(findEqualRevision([taken!], template('game:1'), NOTHING)).toBe(taken);
+describe('findEqualRevision', () => {
+  it('matches a BCS revision to the template it was created from', () => {
+    const [adopted] = toRevisions([object('lobby-abc', 3, bcsEncoding)]);
+    expect(findEqualRevision([adopted!], template('game:1'), NO_NAMES)).toBe(adopted);
   });
 
   it.each([
-    ['row 47: the newest is reused', [1, 2, 3], 'game:3', 'r3'],
-    ['row 47: an older one is found again', [1, 2, 3], 'game:1', 'r1'],
-    ['row 47: a new template has none', [1, 2, 3], 'game:4', undefined],
-    ['row 47: the first ever has none', [], 'game:1', undefined],
+    ['finds the newest revision', [1, 2, 3], 'game:3', 'r3'],
+    ['finds an older revision', [1, 2, 3], 'game:1', 'r1'],
+    ['finds nothing for a new template', [1, 2, 3], 'game:4', undefined],
+    ['finds nothing in an empty history', [], 'game:1', undefined],
   ])('%s', (_name, list, image, want) => {
-    expect(findEqualRevision(numbers(list), template(image), NOTHING)?.name).toBe(want);
+    expect(findEqualRevision(buildRevisions(list), template(image), NO_NAMES)?.name).toBe(want);
   });
 
-  it('the oldest of several equal ones wins, even after it or another got a higher number', () => {
+  it('prefers the earliest created of several equal revisions, regardless of their numbers', () => {
     const old = recorded('old', 4, 'game:1', '2026-01-01T00:00:00Z');
     const young = recorded('young', 2, 'game:1', '2026-01-02T00:00:00Z');
     const revisions = [young, recorded('x', 5, 'game:2'), old];
-    expect(findEqualRevision(revisions, template('game:1'), NOTHING)).toBe(old);
+    expect(findEqualRevision(revisions, template('game:1'), NO_NAMES)).toBe(old);
   });
 
-  it('pods stay where they are when a release learns that the newest equals an older one', () => {
+  it('prefers the newest revision to an equal older one, so that no pod is updated', () => {
     const newest = recorded('b', 2, 'game:1', '2026-01-02T00:00:00Z');
-    expect(findEqualRevision([recorded('a', 1, 'game:1'), newest], template('game:1'), NOTHING)).toBe(newest);
+    expect(findEqualRevision([recorded('a', 1, 'game:1'), newest], template('game:1'), NO_NAMES)).toBe(newest);
   });
 });
 
 describe('a revision that is being deleted', () => {
   const kept = new Set(['r1']);
-  const [one, two, three] = numbers([1, 2, 3]) as [RecordedRevision, RecordedRevision, RecordedRevision];
+  const [one, two, three] = buildRevisions([1, 2, 3]) as [RecordedRevision, RecordedRevision, RecordedRevision];
 
-  it('is known by its timestamp, with the finalizers that hold it', () => {
+  it('is detected by its deletionTimestamp and lists its finalizers', () => {
     const metadata = { deletionTimestamp: '2026-01-02T00:00:00Z', finalizers: ['example.com/backup'] };
     const [read] = toRevisions([object('a', 1, { spec: { template: template('game:1') } }, metadata)]);
     expect(read?.leaving).toEqual({ finalizers: ['example.com/backup'] });
   });
 
   it.each<[string, RecordedRevision[], ReadonlySet<string>, string | undefined]>([
-    ['stands for its template where the workload stands on it', [leaving(one), two], kept, 'r1'],
-    ['stands for nothing else: the template gets another one', [leaving(one), two], NOTHING, undefined],
-    ['gives way to an equal one that stays', [leaving(one), recorded('x', 2, 'game:1')], kept, 'x'],
-  ])('%s', (_name, revisions, standing, want) => {
-    expect(findEqualRevision(revisions, template('game:1'), standing)?.name).toBe(want);
+    ['matches its template if the workload references it', [terminating(one), two], kept, 'r1'],
+    ['does not match if the workload does not reference it', [terminating(one), two], NO_NAMES, undefined],
+    ['loses to an equal revision that is not being deleted', [terminating(one), recorded('x', 2, 'game:1')], kept, 'x'],
+  ])('%s', (_name, revisions, referenced, want) => {
+    expect(findEqualRevision(revisions, template('game:1'), referenced)?.name).toBe(want);
   });
 
   it.each<[string, RecordedRevision[], RecordedRevision, boolean]>([
-    ['is let be, since it cannot become the newest', [leaving(one), two], leaving(one), true],
-    ['is not the newest that another one would have to pass', [one, two, leaving(three)], two, true],
-    ['does not make the newest of those that stay another one', [one, two, leaving(three)], one, false],
+    ['counts as recorded, since it cannot be renumbered', [terminating(one), two], terminating(one), true],
+    ['is ignored when finding the newest revision', [one, two, terminating(three)], two, true],
+    ['does not exempt an older revision from renumbering', [one, two, terminating(three)], one, false],
   ])('%s', (_name, revisions, revision, want) => {
     expect(isRecorded(revisions, revision)).toBe(want);
   });
 
-  it('holds what moves to it, with one sentence; the stable one holds nothing', () => {
+  it('blocks updates to it, unless it is the stable revision', () => {
     expect(leavingBlocker(two, 'r1')).toBeNull();
-    expect(leavingBlocker(leaving(two), 'r2')).toBeNull();
-    expect(leavingBlocker(leaving(two), 'r1')?.message).toBe(
+    expect(leavingBlocker(terminating(two), 'r2')).toBeNull();
+    expect(leavingBlocker(terminating(two), 'r1')?.message).toBe(
       'Revision r2 is being deleted and held by example.com/backup: no more pods move to it until it is gone and recorded again.',
     );
     expect(leavingBlocker({ ...two, leaving: { finalizers: [] } }, 'r1')?.message).toMatch(/ being deleted: no more /);
   });
 
-  it('names that a workload stands on are those of its status and the stable one', () => {
+  it('is referenced if it is in the status or is the stable revision', () => {
     const status = { currentRevision: 'a', updateRevision: 'b', canary: { revision: 'a' } };
     expect(standingNames(status, 'c')).toEqual(new Set(['a', 'b', 'c']));
     expect(standingNames(undefined)).toEqual(new Set());
   });
 });
 
-describe('numbers', () => {
+describe('revision numbers', () => {
   it.each([
-    ['the newest', 'r3', true],
-    ['an older one: it is to be renumbered', 'r1', false],
+    ['the newest revision', 'r3', true],
+    ['an older revision, which needs renumbering', 'r1', false],
     ['none', '', false],
-  ])('recorded is %s', (_name, name, want) => {
-    const revisions = numbers([1, 2, 3]);
+  ])('isRecorded for %s', (_name, name, want) => {
+    const revisions = buildRevisions([1, 2, 3]);
     expect(isRecorded(revisions, revisions.find((revision) => revision.name === name) ?? null)).toBe(want);
   });
 
-  it('a revision that is to be the newest gets the highest number plus one', () => {
+  it('the next number is the highest number plus one', () => {
     expect(nextRevisionNumber([])).toBe(1);
     expect(nextRevisionNumber([{ revision: 7 }, { revision: 2 }])).toBe(8);
   });
 
-  it('row 48: pods carry rev 1 and rev 2: the lowest number is the current one', () => {
-    expect(oldestLiveRevision(numbers([3, 2, 1]), new Set(['r2', 'r1']))?.name).toBe('r1');
-    expect(oldestLiveRevision(numbers([1]), new Set())).toBeUndefined();
+  it('the oldest live revision is the lowest-numbered one that pods run', () => {
+    expect(oldestLiveRevision(buildRevisions([3, 2, 1]), new Set(['r2', 'r1']))?.name).toBe('r1');
+    expect(oldestLiveRevision(buildRevisions([1]), new Set())).toBeUndefined();
   });
 
   it.each([
-    ['row 49: limit 1, revisions 1 to 3, live 2', [1, 2, 3], ['r2'], 1, ['r1']],
+    ['prunes r1 of 3 revisions with limit 1 and r2 live', [1, 2, 3], ['r2'], 1, ['r1']],
     [
-      'row 51: limit 2, revisions 1 to 7, live 1, 2, 3 and 6',
+      'prunes r4 of 7 revisions with limit 2 and r1, r2, r3 and r6 live',
       [7, 6, 5, 4, 3, 2, 1],
       ['r1', 'r2', 'r3', 'r6'],
       2,
       ['r4'],
     ],
-    ['limit 0 keeps the live ones only', [1, 2, 3], ['r3'], 0, ['r1', 'r2']],
-    ['below the limit nothing goes', [1, 2], ['r2'], 10, []],
+    ['keeps only live revisions with limit 0', [1, 2, 3], ['r3'], 0, ['r1', 'r2']],
+    ['prunes nothing below the limit', [1, 2], ['r2'], 10, []],
   ])('%s', (_name, list, live, limit, want) => {
-    expect(revisionsToDelete(numbers(list), new Set(live), limit).map(({ name }) => name)).toEqual(want);
+    expect(revisionsToDelete(buildRevisions(list), new Set(live), limit).map(({ name }) => name)).toEqual(want);
   });
 });
 
 describe('the name of a revision', () => {
-  it('is the workload and a hash', () => {
+  it('is the workload name and a hash', () => {
     expect(revisionName('lobby', template('game:1'), 0)).toMatch(/^lobby-[b-z2-9]{1,7}$/);
   });
 
@@ -213,7 +213,7 @@ describe('the name of a revision', () => {
     expect(name).toMatch(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);
   });
 
-  it('differs for two long workload names that begin alike', () => {
+  it('differs for two long workload names with a common prefix', () => {
     const [one, two] = ['x', 'y'].map((end) => revisionName(`${'a'.repeat(80)}${end}`, template('game:1'), 0));
     expect(one).not.toBe(two);
   });

@@ -1,6 +1,6 @@
 /**
- * Revisions: the versions of a workload's template, as ControllerRevisions (protocol §5, game-workloads §1.5). Names are
- * made once and never recomputed; which revision a template equals is always computed by the code of today.
+ * A workload's template history, stored as ControllerRevisions. A revision's name is generated once and never
+ * recomputed. Templates are matched to revisions by content, using the running release's comparison.
  */
 import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
@@ -11,37 +11,40 @@ import { REVISION_HASH_LABEL, REVISION_KIND_ANNOTATION } from '../well-known-key
 import type { Blocker, Revision } from '../workload/plan/types.ts';
 import { comparableTemplate } from './normalize-template.ts';
 
-/** A revision name is the value of a pod's label (decision 5). */
-const NAME_LENGTH = 63;
-/** Of the workload's annotations, those that are about the workload itself and not about its revision. */
+/** A revision name must fit in a pod's label value. */
+const MAX_NAME_LENGTH = 63;
+/** These annotations describe the workload itself, so they are not copied to its revisions. */
 const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
-const OUR_PREFIX = 'holdfast.dev/';
+const HOLDFAST_PREFIX = 'holdfast.dev/';
 
-/** A revision with what tells the older of two equal ones, and whether it stays. */
+/** A revision with the creation and deletion state of its ControllerRevision. */
 export interface RecordedRevision extends Revision {
   /** RFC 3339, whole seconds. */
   createdAt: string;
-  /** Set while it is being deleted: the finalizers that hold it. It is readable until it is gone, and nothing brings it back. */
+  /**
+   * Set while the revision is being deleted. It stays readable until its finalizers are removed, but the deletion
+   * cannot be undone.
+   */
   leaving?: { finalizers: string[] };
 }
 
-/** What a revision is made from. */
+/** An object with a pod template. */
 export interface Templated extends KubernetesObject {
   spec: { template: PodTemplateSpec };
 }
 
 /**
- * The template that a ControllerRevision holds: ours, or an existing operator's with `$patch: replace`, as an object or as
- * its JSON text. null where none can be read.
+ * Reads a ControllerRevision's template, without the `$patch` directive. Accepts Holdfast and BCS data, as an object or
+ * as a JSON string. Returns null if there is no readable template.
  */
 export function templateOf(revision: ControllerRevision): PodTemplateSpec | null {
-  const template = fieldsOf(fieldsOf(dataOf(revision.data)).spec).template;
+  const template = fieldsOf(fieldsOf(parseData(revision.data)).spec).template;
   if (!isFields(template) || !isFields(template.spec) || !Array.isArray(template.spec.containers)) return null;
   const { $patch: _directive, ...rest } = template;
   return rest as Fields & PodTemplateSpec;
 }
 
-function dataOf(data: unknown): unknown {
+function parseData(data: unknown): unknown {
   if (typeof data !== 'string') return data;
   try {
     return JSON.parse(data);
@@ -50,58 +53,58 @@ function dataOf(data: unknown): unknown {
   }
 }
 
-/** The readable ones among the objects, lowest number first. */
+/** Parses the objects, skips unreadable ones and sorts by ascending revision number. */
 export function toRevisions(objects: ControllerRevision[]): RecordedRevision[] {
   const revisions = objects.flatMap((object) => {
     const template = templateOf(object);
     if (template === null) return [];
     const { name, creationTimestamp: createdAt = '', deletionTimestamp, finalizers = [] } = object.metadata;
-    const leaving = deletionTimestamp === undefined ? {} : { leaving: { finalizers } };
-    return [{ name, number: object.revision, template, createdAt, ...leaving }];
+    const deletion: Partial<RecordedRevision> = deletionTimestamp === undefined ? {} : { leaving: { finalizers } };
+    return [{ name, number: object.revision, template, createdAt, ...deletion }];
   });
   return revisions.sort(byNumber);
 }
 
-/** The name breaks a tie, so that every process sees one order. */
+/** The name breaks ties, so that the order is the same in every process. */
 const byNumber = (left: Revision, right: Revision) => left.number - right.number || (left.name < right.name ? -1 : 1);
 
 const byAge = (left: RecordedRevision, right: RecordedRevision) =>
   left.createdAt === right.createdAt ? (left.name < right.name ? -1 : 1) : left.createdAt < right.createdAt ? -1 : 1;
 
 /**
- * The recorded revision that asks for the same pod. Of several the newest number wins where it is among them, so that a
- * release which learns that two revisions are equal moves no pod; else the oldest object, whatever its number became.
- * One that is being deleted stands for its template only where no other does and `standing` names it: pods then keep its
- * name, under which it is recorded again when it is gone.
+ * Finds the revision whose template equals `template`. If several do, the order of preference is:
+ * 1. The newest revision, so that no pod is updated when a release starts to treat two revisions as equal.
+ * 2. The earliest created, regardless of its current number.
+ * 3. A terminating revision in `referenced`. Pods keep its name, and it is recreated under that name later.
  */
 export function findEqualRevision<R extends RecordedRevision>(
   revisions: R[],
   template: PodTemplateSpec,
-  standing: ReadonlySet<string>,
+  referenced: ReadonlySet<string>,
 ): R | null {
-  const wanted = comparableTemplate(template);
-  const equal = revisions.filter((revision) => comparableTemplate(revision.template) === wanted);
-  const newest = newestStaying(revisions);
-  const [oldest] = equal.filter(isStaying).sort(byAge);
+  const desired = comparableTemplate(template);
+  const equal = revisions.filter((revision) => comparableTemplate(revision.template) === desired);
+  const newest = findNewestActive(revisions);
+  const [oldest] = equal.filter(isActive).sort(byAge);
   return (
-    equal.find((revision) => revision === newest) ?? oldest ?? equal.find(({ name }) => standing.has(name)) ?? null
+    equal.find((revision) => revision === newest) ?? oldest ?? equal.find(({ name }) => referenced.has(name)) ?? null
   );
 }
 
-const isStaying = ({ leaving }: RecordedRevision): boolean => leaving === undefined;
+const isActive = ({ leaving }: RecordedRevision): boolean => leaving === undefined;
 
-/** The revision with the highest number, of those that stay. */
-const newestStaying = <R extends RecordedRevision>(revisions: R[]): R | undefined =>
-  revisions.filter(isStaying).sort(byNumber).at(-1);
+/** The highest-numbered revision that is not being deleted. */
+const findNewestActive = <R extends RecordedRevision>(revisions: R[]): R | undefined =>
+  revisions.filter(isActive).sort(byNumber).at(-1);
 
 /**
- * The template asked for is recorded, and as the newest: an older one that is asked for again is to be renumbered. One that is
- * being deleted is let be: it cannot become the newest, and to wait for that would never end.
+ * Whether the revision exists and is the newest. An older revision that is reused must be renumbered first. A
+ * terminating revision counts as recorded: it cannot become the newest, so waiting for that would never end.
  */
 export const isRecorded = (revisions: RecordedRevision[], revision: RecordedRevision | null): boolean =>
-  revision !== null && (!isStaying(revision) || newestStaying(revisions)?.name === revision.name);
+  revision !== null && (!isActive(revision) || findNewestActive(revisions)?.name === revision.name);
 
-/** Names of the revisions that a workload stands on: its pods run them, or a rollout goes from one to the other. */
+/** The names of the revisions that the workload references: the stable revision and those in its status. */
 export function standingNames(status: GameWorkloadStatus | undefined, stableRevision?: string): Set<string> {
   const { currentRevision, updateRevision, canary } = status ?? {};
   const names = [stableRevision, currentRevision, updateRevision, canary?.revision];
@@ -109,28 +112,28 @@ export function standingNames(status: GameWorkloadStatus | undefined, stableRevi
 }
 
 /**
- * Why no more pods move to the update revision: it is being deleted. The stable one is no reason: pods that are lost meanwhile
- * are replaced at it, since they would be at that template anyway.
+ * Blocks pod updates while the update revision is being deleted. A terminating stable revision does not block, because
+ * replacement pods would use its template in any case.
  */
 export function leavingBlocker(update: RecordedRevision | null, stableRevision: string): Blocker | null {
   if (update?.leaving === undefined || update.name === stableRevision) return null;
   const { finalizers } = update.leaving;
   const held = finalizers.length === 0 ? '' : ` and held by ${finalizers.join(', ')}`;
+  // Keep the wording: blocker messages are part of the status key that workflows store and compare.
   const message = `Revision ${update.name} is being deleted${held}: no more pods move to it until it is gone and recorded again.`;
   return { reason: 'RevisionMissing', message };
 }
 
-/** Number of a revision that is to be the newest. */
 export const nextRevisionNumber = (revisions: { revision: number }[]): number =>
   revisions.reduce((highest, { revision }) => Math.max(highest, revision), 0) + 1;
 
-/** Row 48: of the revisions that pods carry, the one with the lowest number. */
-export const oldestLiveRevision = <R extends Revision>(revisions: R[], carried: ReadonlySet<string>): R | undefined =>
-  [...revisions].sort(byNumber).find((revision) => carried.has(revision.name));
+/** The lowest-numbered revision that a pod runs. */
+export const oldestLiveRevision = <R extends Revision>(revisions: R[], inUse: ReadonlySet<string>): R | undefined =>
+  [...revisions].sort(byNumber).find((revision) => inUse.has(revision.name));
 
 /**
- * Rows 49 and 51: revisions beyond the history limit, the oldest first. Live ones (carried by a pod, stable, update) are
- * kept whatever the limit, and do not count against it.
+ * Returns the revisions beyond the history limit, oldest first. Live revisions (stable, update or used by a pod) are
+ * always kept and do not count against the limit.
  */
 export function revisionsToDelete<R extends { name: string; number: number }>(
   revisions: R[],
@@ -142,21 +145,25 @@ export function revisionsToDelete<R extends { name: string; number: number }>(
 }
 
 /**
- * Name of a new revision, `<workload>-<hash>`, cut to fit a label value. `collisions` is how many names were found taken by
- * something else; it gives another name each time.
+ * Generates `<workload>-<hash>`, truncated to fit a label value. `collisions` is the number of name collisions so far.
+ * It is part of the hash, so that each retry gets a new name.
  */
 export function revisionName(workload: string, template: PodTemplateSpec, collisions: number): string {
   const seed = collisions === 0 ? '' : String(collisions);
   const hash = shortHash(`${workload}\n${comparableTemplate(template)}${seed}`);
-  const prefix = workload.slice(0, NAME_LENGTH - hash.length - 1).replace(/[-.]+$/, '');
+  const prefix = workload.slice(0, MAX_NAME_LENGTH - hash.length - 1).replace(/[-.]+$/, '');
   return `${prefix}-${hash}`;
 }
 
 /**
- * The object to create. Its labels are the template's, so that the workload's selector finds it after an orphan delete; but for
- * those that the API takes from nobody, so that a template with one can be recorded, proven and told of. Its data is the patch that replaces the template, as the existing operators and tools that roll back apply it (game-workloads
- * §1.5). Its keys are sorted, those of the template as the API gave them: bytes in another order are another text for the API,
- * which would then let nobody patch the revision (see kubernetes/json-text.ts).
+ * Builds the ControllerRevision for the workload's template.
+ *
+ * It has the template's labels, so that the selector finds it after an orphaning delete. Invalid labels are dropped, so
+ * that an invalid template can still be recorded, validated and reported.
+ *
+ * `data` is a patch that replaces the template, as BCS operators and rollback tools expect. Its keys must be sorted,
+ * and the template's keys stay in the API server's order. Otherwise the API server would see every later patch of the
+ * revision as a change to immutable data (see kubernetes/json-text.ts).
  */
 export function newControllerRevision(workload: Templated, number: number, name: string): ControllerRevision {
   const { template } = workload.spec;
@@ -175,18 +182,18 @@ export function newControllerRevision(workload: Templated, number: number, name:
         ...revisionAnnotations(workload.metadata.annotations),
         [REVISION_KIND_ANNOTATION]: workload.kind ?? '',
       },
-      ownerReferences: [ownerOf(workload, owner, uid)],
+      ownerReferences: [buildOwnerReference(workload, owner, uid)],
     },
     revision: number,
     data: { spec: { template: { $patch: 'replace', ...template } } },
   };
 }
 
-/** Was it made for a workload of this kind? One that an existing operator made does not say. */
+/** Revisions created by BCS operators have no kind annotation and match every kind. */
 export const isRevisionOfKind = ({ metadata }: ControllerRevision, kind: string): boolean =>
   (metadata.annotations?.[REVISION_KIND_ANNOTATION] ?? kind) === kind;
 
-const ownerOf = ({ apiVersion = '', kind = '' }: KubernetesObject, name: string, uid: string) => ({
+const buildOwnerReference = ({ apiVersion = '', kind = '' }: KubernetesObject, name: string, uid: string) => ({
   apiVersion,
   kind,
   name,
@@ -197,5 +204,5 @@ const ownerOf = ({ apiVersion = '', kind = '' }: KubernetesObject, name: string,
 
 const revisionAnnotations = (annotations: Record<string, string> = {}): Record<string, string> =>
   Object.fromEntries(
-    Object.entries(annotations).filter(([key]) => key !== LAST_APPLIED_ANNOTATION && !key.startsWith(OUR_PREFIX)),
+    Object.entries(annotations).filter(([key]) => key !== LAST_APPLIED_ANNOTATION && !key.startsWith(HOLDFAST_PREFIX)),
   );

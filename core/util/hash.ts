@@ -1,8 +1,8 @@
-/** A short, stable name for a text. Not for security: whoever uses it handles two texts with one hash. */
+/** Short, stable string hashes. They are not cryptographic, and callers must handle collisions. */
 
 const OFFSET = 0x811c9dc5;
 const PRIME = 0x01000193;
-/** Letters and digits without vowels and look-alikes: no word comes out, and none needs quoting in a label or a name. */
+/** Safe in labels and object names. Omits vowels and digits that resemble them, so that hashes do not spell words. */
 export const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 
 /** FNV-1a, 32 bits, over the UTF-16 code units of the text (low byte first). */
@@ -16,7 +16,7 @@ export function fnv32(text: string): number {
   return hash >>> 0;
 }
 
-/** Up to 7 characters that may stand in a label value or an object name. */
+/** Returns up to 7 characters that are valid in a label value or an object name. */
 export function shortHash(text: string): string {
   let rest = fnv32(text);
   let encoded = '';

@@ -1,4 +1,4 @@
-/** Counts that may be written as percentages, and how each of them is rounded (decision 19). */
+/** Resolves IntOrString fields such as maxSurge and maxUnavailable. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 
 export type Rounding = 'up' | 'down';
@@ -8,8 +8,8 @@ const PERCENT = /^(\d+)%$/;
 export const isPercent = (value: IntOrString): boolean => typeof value === 'string' && PERCENT.test(value);
 
 /**
- * Resolves a count or a percentage of `total`. Text that is neither reads as `undefined`: the API refuses it at apply,
- * so only objects older than the rule can hold it.
+ * Resolves a count or a percentage of `total`. Returns undefined for any other string. The CRDs reject such strings,
+ * but objects stored under an older CRD may contain them.
  */
 export function resolveIntOrPercent(
   value: IntOrString | undefined,

@@ -24,26 +24,32 @@ const cases: [string, LabelSelector, string][] = [
   ],
 ];
 
-describe('selectorText', () => {
-  it.each(cases)('%s', (_sentence, selector, want) => {
+describe('formatLabelSelector', () => {
+  it.each(cases)('%s', (_title, selector, want) => {
     expect(selectorText(selector)).toBe(want);
   });
 });
 
-describe('isSelected', () => {
+describe('matchesLabelSelector', () => {
   const expression = (operator: 'In' | 'NotIn' | 'Exists' | 'DoesNotExist', values?: string[]): LabelSelector => ({
     matchExpressions: [{ key: 'tier', operator, values }],
   });
   it.each<[string, LabelSelector, boolean, boolean, boolean]>([
-    ['an equality', { matchLabels: { tier: 'x' } }, true, false, false],
+    ['matchLabels', { matchLabels: { tier: 'x' } }, true, false, false],
     ['In', expression('In', ['x', 'z']), true, false, false],
     ['NotIn', expression('NotIn', ['x', 'z']), false, true, true],
     ['Exists', expression('Exists'), true, true, false],
     ['DoesNotExist', expression('DoesNotExist'), false, false, true],
-    ['both parts', { matchLabels: { tier: 'y' }, ...expression('In', ['x', 'y']) }, false, true, false],
+    [
+      'matchLabels and matchExpressions',
+      { matchLabels: { tier: 'y' }, ...expression('In', ['x', 'y']) },
+      false,
+      true,
+      false,
+    ],
     ['an empty selector', {}, true, true, true],
-  ])('%s: asked of tier=x, of tier=y and of no tier', (_sentence, selector, x, y, none) => {
-    const answers = [{ tier: 'x' }, { tier: 'y' }, undefined].map((labels) => isSelected(selector, labels));
-    expect(answers).toEqual([x, y, none]);
+  ])('%s: evaluates tier=x, tier=y and a missing label', (_title, selector, x, y, none) => {
+    const results = [{ tier: 'x' }, { tier: 'y' }, undefined].map((labels) => isSelected(selector, labels));
+    expect(results).toEqual([x, y, none]);
   });
 });

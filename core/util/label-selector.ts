@@ -1,14 +1,17 @@
-/** Label selectors: as text, the way the API takes them in `labelSelector` and status shows them for `scale`, and as a question. */
+/** Formats and evaluates label selectors. */
 import type { LabelSelector, LabelSelectorRequirement } from '../../crds/kubernetes.ts';
 
-/** Complete and sorted, so that equal selectors give one text; an empty selector gives an empty text. */
+/**
+ * Formats a selector for the `labelSelector` query parameter and the scale subresource. Terms are sorted, so that equal
+ * selectors produce the same string. An empty selector produces an empty string.
+ */
 export function selectorText(selector: LabelSelector): string {
   const equalities = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
-  const requirements = (selector.matchExpressions ?? []).map(requirementText);
+  const requirements = (selector.matchExpressions ?? []).map(formatRequirement);
   return [...equalities.sort(), ...requirements.sort()].join(',');
 }
 
-function requirementText({ key, operator, values = [] }: LabelSelectorRequirement): string {
+function formatRequirement({ key, operator, values = [] }: LabelSelectorRequirement): string {
   const list = `(${[...values].sort().join(',')})`;
   switch (operator) {
     case 'In':
@@ -22,15 +25,17 @@ function requirementText({ key, operator, values = [] }: LabelSelectorRequiremen
   }
 }
 
-/** Does an object with these labels match? As the API answers it: `NotIn` is true of a label that is not there. */
+/** As in Kubernetes, `NotIn` also matches if the label is absent. */
 export function isSelected({ matchLabels = {}, matchExpressions = [] }: LabelSelector, labels: Labels = {}): boolean {
   const isEqual = ([key, value]: [string, string]) => labels[key] === value;
-  return Object.entries(matchLabels).every(isEqual) && matchExpressions.every((each) => isMet(each, labels));
+  return (
+    Object.entries(matchLabels).every(isEqual) && matchExpressions.every((each) => matchesRequirement(each, labels))
+  );
 }
 
 type Labels = Readonly<Record<string, string>>;
 
-function isMet({ key, operator, values = [] }: LabelSelectorRequirement, labels: Labels): boolean {
+function matchesRequirement({ key, operator, values = [] }: LabelSelectorRequirement, labels: Labels): boolean {
   const value = labels[key];
   switch (operator) {
     case 'In':

@@ -1,9 +1,9 @@
-/** The same samples judge the schemas of the CRDs, which go by the same patterns. */
+/** The same cases also check the CRD schemas, which use the same patterns. */
 import { describe, expect, it } from 'vitest';
 import { labelKey, labelMap, labelValue } from '../../crds/label.ts';
 import { isLabelKey, isLabelValue, isRevisionName, validLabels } from './label-syntax.ts';
 
-const KEYS: [key: string, isGood: boolean][] = [
+const KEYS: [key: string, isValid: boolean][] = [
   ['app', true],
   ['App_2.x-y', true],
   ['example.com/app', true],
@@ -22,7 +22,7 @@ const KEYS: [key: string, isGood: boolean][] = [
   ['app\n', false],
 ];
 
-const VALUES: [value: string, isGood: boolean][] = [
+const VALUES: [value: string, isValid: boolean][] = [
   ['', true],
   ['v1', true],
   ['V1.2_3-x', true],
@@ -38,19 +38,19 @@ const VALUES: [value: string, isGood: boolean][] = [
 ];
 
 describe('a label', () => {
-  it.each(KEYS)('key %j: %s', (key, isGood) => {
-    expect(isLabelKey(key)).toBe(isGood);
-    expect(labelKey.safeParse(key).success).toBe(isGood);
-    expect(labelMap.safeParse({ [key]: 'x' }).success).toBe(isGood);
+  it.each(KEYS)('key %j: %s', (key, isValid) => {
+    expect(isLabelKey(key)).toBe(isValid);
+    expect(labelKey.safeParse(key).success).toBe(isValid);
+    expect(labelMap.safeParse({ [key]: 'x' }).success).toBe(isValid);
   });
 
-  it.each(VALUES)('value %j: %s', (value, isGood) => {
-    expect(isLabelValue(value)).toBe(isGood);
-    expect(labelValue.safeParse(value).success).toBe(isGood);
-    expect(labelMap.safeParse({ app: value }).success).toBe(isGood);
+  it.each(VALUES)('value %j: %s', (value, isValid) => {
+    expect(isLabelValue(value)).toBe(isValid);
+    expect(labelValue.safeParse(value).success).toBe(isValid);
+    expect(labelMap.safeParse({ app: value }).success).toBe(isValid);
   });
 
-  it('is left out where the API would not take it', () => {
+  it('is dropped by validLabels if it is invalid', () => {
     expect(validLabels({ app: 'lobby', version: 'v1+build', 'a b': 'x', number: 1, none: null })).toEqual({
       app: 'lobby',
     });
@@ -66,6 +66,6 @@ it.each([
   ['lobby-.x', false],
   ['', false],
   ['a'.repeat(254), false],
-])('%j is the name of a revision: %s', (name, isGood) => {
-  expect(isRevisionName(name)).toBe(isGood);
+])('%j is a valid revision name: %s', (name, isValid) => {
+  expect(isRevisionName(name)).toBe(isValid);
 });

@@ -1,4 +1,4 @@
-/** Who controls an object: at most one of its owners does. Pure. */
+/** Controller references. At most one of an object's owners is its controller. */
 import type { KubernetesObject, OwnerReference } from '../../crds/kubernetes.ts';
 
 export const controllerOf = ({ metadata }: Pick<KubernetesObject, 'metadata'>): OwnerReference | undefined =>

@@ -1,25 +1,25 @@
-/** The smallest words for walking JSON of unknown shape. */
+/** Helpers for traversing JSON of unknown shape. */
 
 export type Fields = Record<string, unknown>;
 
 export const isFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** The value as an object; anything else reads as an empty one. */
+/** Returns the value if it is an object, and an empty object otherwise. */
 export const fieldsOf = (value: unknown): Fields => (isFields(value) ? value : {});
 
-/** The same object with one field replaced where it is present. */
+/** Returns a copy with `change` applied to one field, or `fields` itself if the field is absent. */
 export function mapField(fields: Fields, key: string, change: (value: unknown) => unknown): Fields {
   return fields[key] === undefined ? fields : { ...fields, [key]: change(fields[key]) };
 }
 
-/** Changes each object of a list; anything else stays as it is. */
+/** Maps each object in an array. Other values pass through unchanged. */
 export const mapItems =
   (change: (item: Fields) => Fields) =>
   (value: unknown): unknown =>
     Array.isArray(value) ? value.map((item) => (isFields(item) ? change(item) : item)) : value;
 
-/** Changes an object; anything else stays as it is. */
+/** Maps an object. Other values pass through unchanged. */
 export const mapObject =
   (change: (fields: Fields) => Fields) =>
   (value: unknown): unknown =>

@@ -30,7 +30,10 @@ describe('canonicalQuantity', () => {
     expect(canonicalQuantity(left)).not.toBe(canonicalQuantity(right));
   });
 
-  it.each([['much'], [''], ['.'], ['1e999'], ['1 Gi'], [true]])('%s is no quantity and stays as it is', (value) => {
-    expect(canonicalQuantity(value)).toBe(value);
-  });
+  it.each([['much'], [''], ['.'], ['1e999'], ['1 Gi'], [true]])(
+    'returns the invalid quantity %s unchanged',
+    (value) => {
+      expect(canonicalQuantity(value)).toBe(value);
+    },
+  );
 });

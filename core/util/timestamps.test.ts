@@ -29,6 +29,6 @@ test.each([
   '2026-01-01 00:00:00Z',
   '2026-01-01T00:00:00z',
   '2026-01-01T00:00:00.123456Z',
-])('%s means what Date.parse says', (text) => {
+])('agrees with Date.parse on %s', (text) => {
   expect(momentOf(text)).toBe(Date.parse(text));
 });

@@ -1,13 +1,13 @@
-/** Timestamps of the API as epoch milliseconds. */
+/** Parses Kubernetes timestamps to epoch milliseconds. */
 
-/** NaN where the text is missing or no timestamp; a time that nobody has set is null in what the API answers. */
+/** Returns NaN for a missing or invalid timestamp. The API server serializes an unset time as null. */
 export function momentOf(text: string | null | undefined): number {
   if (text === undefined || text === null) return Number.NaN;
-  return hasPlainForm(text) ? plainMoment(text) : Date.parse(text);
+  return isUtcSecondsFormat(text) ? parseUtcSeconds(text) : Date.parse(text);
 }
 
-/** `2026-11-30T12:00:00Z`: the API writes nearly all of them so. */
-const hasPlainForm = (text: string): boolean =>
+/** Matches `2026-11-30T12:00:00Z`, the format of nearly all Kubernetes timestamps. */
+const isUtcSecondsFormat = (text: string): boolean =>
   text.length === 20 &&
   text[4] === '-' &&
   text[7] === '-' &&
@@ -16,31 +16,31 @@ const hasPlainForm = (text: string): boolean =>
   text[16] === ':' &&
   text[19] === 'Z';
 
-/** A plan reads thousands of them, and Date.parse takes several times as long. */
-function plainMoment(text: string): number {
-  const year = pairAt(text, 0) * 100 + pairAt(text, 2);
-  const month = pairAt(text, 5);
-  const day = pairAt(text, 8);
-  const hour = pairAt(text, 11);
-  const minute = pairAt(text, 14);
-  const second = pairAt(text, 17);
+/** Fast path: one plan parses thousands of timestamps, and Date.parse is several times slower. */
+function parseUtcSeconds(text: string): number {
+  const year = parseTwoDigits(text, 0) * 100 + parseTwoDigits(text, 2);
+  const month = parseTwoDigits(text, 5);
+  const day = parseTwoDigits(text, 8);
+  const hour = parseTwoDigits(text, 11);
+  const minute = parseTwoDigits(text, 14);
+  const second = parseTwoDigits(text, 17);
   const isDate = year >= 0 && month >= 1 && month <= 12 && day >= 1 && day <= 31;
   const isTime = hour < 24 && minute < 60 && second < 60;
   if (!isDate || !isTime) return Date.parse(text);
-  return (((daysUntil(year, month, day) * 24 + hour) * 60 + minute) * 60 + second) * 1000;
+  return (((daysSinceEpoch(year, month, day) * 24 + hour) * 60 + minute) * 60 + second) * 1000;
 }
 
-/** Since 1970; years are counted from March on, so that the leap day is the last one of its year. */
-function daysUntil(year: number, month: number, day: number): number {
-  const full = month > 2 ? year : year - 1;
+/** Counts years from March, so that the leap day is the last day of its year. */
+function daysSinceEpoch(year: number, month: number, day: number): number {
+  const fullYears = month > 2 ? year : year - 1;
   const monthsSinceMarch = month > 2 ? month - 3 : month + 9;
-  const leapDays = Math.floor(full / 4) - Math.floor(full / 100) + Math.floor(full / 400);
-  return full * 365 + leapDays + Math.floor((monthsSinceMarch * 153 + 2) / 5) + day - 719_469;
+  const leapDays = Math.floor(fullYears / 4) - Math.floor(fullYears / 100) + Math.floor(fullYears / 400);
+  return fullYears * 365 + leapDays + Math.floor((monthsSinceMarch * 153 + 2) / 5) + day - 719_469;
 }
 
-/** The number that two digits are; NaN where they are none. */
-function pairAt(text: string, at: number): number {
-  const tens = text.charCodeAt(at) - 48;
-  const ones = text.charCodeAt(at + 1) - 48;
+/** Returns NaN unless both characters are digits. */
+function parseTwoDigits(text: string, offset: number): number {
+  const tens = text.charCodeAt(offset) - 48;
+  const ones = text.charCodeAt(offset + 1) - 48;
   return tens >= 0 && tens <= 9 && ones >= 0 && ones <= 9 ? tens * 10 + ones : Number.NaN;
 }

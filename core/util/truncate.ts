@@ -1,8 +1,6 @@
-/** Text for people, cut to fit. Pure. */
-
 /**
- * At most `length` characters of `text`, the last one a … where something is missing. Never half a character, whatever came in: a
- * lone surrogate has no UTF-8, so a message with one could not be sent to Temporal at all.
+ * Truncates `text` to at most `length` UTF-16 code units, ending in an ellipsis if anything was removed. The result
+ * never contains a lone surrogate, which cannot be encoded as UTF-8 and therefore cannot be sent to Temporal.
  */
 export function cutText(text: string, length: number): string {
   if (text.length <= length) return text.toWellFormed();

@@ -14,24 +14,24 @@ const hook = { hook: { templateName: 'drain' } };
 
 describe('notImplementedField', () => {
   it.each<[string, GameDeployment]>([
-    ['nothing but replicas', make()],
+    ['a minimal spec', make()],
     ['a rolling update', make({ updateStrategy: { type: 'RollingUpdate' } })],
     [
-      'an in-place update with grace',
+      'an in-place update with a grace period',
       make({ updateStrategy: { type: 'InplaceUpdate', inPlaceUpdateStrategy: { gracePeriodSeconds: 3 } } }),
     ],
-    ['containers in order', make({ updateStrategy: { inPlaceUpdateStrategy: { policy: 'OrderedReady' } } })],
-    ['an update by those who delete pods', make({ updateStrategy: { type: 'OnDelete' } })],
+    ['ordered container updates', make({ updateStrategy: { inPlaceUpdateStrategy: { policy: 'OrderedReady' } } })],
+    ['an OnDelete update', make({ updateStrategy: { type: 'OnDelete' } })],
     ['a hot patch', make({ updateStrategy: { type: 'HotPatchUpdate' } })],
-    ['a gate before deletion', make({ preDeleteUpdateStrategy: hook })],
-    [
-      'pods to delete by name, pods created in batches',
-      make({ scaleStrategy: { podsToDelete: ['lobby-abcde'], createBatch: '50%' } }),
-    ],
+    ['a pre-delete hook', make({ preDeleteUpdateStrategy: hook })],
+    ['podsToDelete and createBatch', make({ scaleStrategy: { podsToDelete: ['lobby-abcde'], createBatch: '50%' } })],
     ['indexes', make({}, { 'tkex.bkbcs.tencent.com/gamedeployment-index-on': 'true' })],
-    ['hooks around an update in place', make({ preInplaceUpdateStrategy: hook, postInplaceUpdateStrategy: hook })],
-    ['a gate without its hook', make({ preInplaceUpdateStrategy: { retry: false } })],
-  ])('%s is done', (_name, workload) => {
+    [
+      'hooks before and after an in-place update',
+      make({ preInplaceUpdateStrategy: hook, postInplaceUpdateStrategy: hook }),
+    ],
+    ['a lifecycle hook strategy without a hook', make({ preInplaceUpdateStrategy: { retry: false } })],
+  ])('accepts %s', (_name, workload) => {
     expect(notImplementedField(workload)).toBeNull();
   });
 
@@ -40,7 +40,7 @@ describe('notImplementedField', () => {
       'metadata.annotations["imageloader.webhook.bkbcs.tencent.com"]',
       make({}, { 'imageloader.webhook.bkbcs.tencent.com': '1' }),
     ],
-  ])('%s is not', (path, workload) => {
+  ])('reports %s', (path, workload) => {
     expect(notImplementedField(workload)).toEqual({ path, message: expect.stringMatching(/^This version .*\.$/) });
   });
 });
@@ -52,14 +52,14 @@ describe('notImplementedHook', () => {
   const exec = { drain: template({ exec: { command: ['true'] } }) };
 
   it.each<[string, GameDeployment, Record<string, HookTemplate>]>([
-    ['a template that is not there', step, {}],
-    ['a web server', step, { drain: template({ web: { url: 'http://w' } }) }],
+    ['a missing template', step, {}],
+    ['the web provider', step, { drain: template({ web: { url: 'http://w' } }) }],
     ['Prometheus', step, { drain: template({ prometheus: { address: 'http://p', query: 'up' } }) }],
-    ['an object of the cluster', step, { drain: template({ kubernetes: { function: 'get', fields: [] } }) }],
-    ['a Job', step, { drain: template({ job: { spec: {} } }) }],
-    ['no provider at all, which is another fault', step, { drain: template({}) }],
-    ['a template that nobody uses', make(), exec],
-  ])('%s is no matter', (_name, workload, templates) => {
+    ['the kubernetes provider', step, { drain: template({ kubernetes: { function: 'get', fields: [] } }) }],
+    ['the job provider', step, { drain: template({ job: { spec: {} } }) }],
+    ['a missing provider, which is a different error', step, { drain: template({}) }],
+    ['an unused template', make(), exec],
+  ])('does not report %s', (_name, workload, templates) => {
     expect(notImplementedHook(workload, templates)).toBeNull();
   });
 
@@ -68,7 +68,7 @@ describe('notImplementedHook', () => {
     ['spec.preDeleteUpdateStrategy.hook', make({ preDeleteUpdateStrategy: hook })],
     ['spec.preInplaceUpdateStrategy.hook', make({ preInplaceUpdateStrategy: hook })],
     ['spec.postInplaceUpdateStrategy.hook', make({ postInplaceUpdateStrategy: hook })],
-  ])('%s is named with the provider', (path, workload) => {
+  ])('reports the exec provider used by %s', (path, workload) => {
     const found = notImplementedHook(workload, exec);
     expect(found?.path).toBe(path);
     expect(found?.message).toContain('HookTemplate drain has spec.metrics[0].provider.exec');

@@ -1,6 +1,6 @@
 /**
- * What a manifest may ask for and this release does not do. Such an object is accepted and told so in its Ready condition;
- * pretending would be worse: a person relies on what the spec says. Shrinks with each release.
+ * Detects features that the CRDs accept but this release does not implement. They are reported in the Ready condition
+ * rather than ignored, because users rely on the spec taking effect.
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
@@ -9,18 +9,18 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 
 const PREWARM_ANNOTATION = 'imageloader.webhook.bkbcs.tencent.com';
 
-/** The field that asks for too much, and the sentence that says so. */
+/** The path of an unimplemented field and the message to report. */
 export interface NotImplemented {
   path: string;
   message: string;
 }
 
-/** The first field or annotation that asks for something that no planner does. */
+/** Returns the first field or annotation that no planner implements. */
 export function notImplementedField(workload: GameWorkload): NotImplemented | null {
-  return annotationOf(workload);
+  return checkAnnotations(workload);
 }
 
-/** The first hook of the spec whose template has a provider that is not there; it is never run. */
+/** Returns the first hook whose template uses an unimplemented provider. Such a hook is never run. */
 export function notImplementedHook(
   { spec }: GameWorkload,
   templates: Record<string, HookTemplate>,
@@ -35,10 +35,10 @@ export function notImplementedHook(
       hook,
     ]),
   ];
-  return uses.map(([path, hook]) => providerOf(path, hook, templates)).find((found) => found !== null) ?? null;
+  return uses.map(([path, hook]) => checkProviders(path, hook, templates)).find((found) => found !== null) ?? null;
 }
 
-function providerOf(
+function checkProviders(
   path: string,
   hook: HookStep | undefined,
   templates: Record<string, HookTemplate>,
@@ -46,16 +46,18 @@ function providerOf(
   const metrics = templates[hook?.templateName ?? '']?.spec.metrics ?? [];
   const index = metrics.findIndex(({ provider }) => provider.exec !== undefined);
   if (index < 0) return null;
-  return refusal(path, `HookTemplate ${hook?.templateName} has spec.metrics[${index}].provider.exec`);
+  return buildNotImplemented(path, `HookTemplate ${hook?.templateName} has spec.metrics[${index}].provider.exec`);
 }
 
-const refusal = (path: string, value?: unknown): NotImplemented => ({
+/** Before rewording the message, see the note in core/workload/status/conditions.ts. */
+const buildNotImplemented = (path: string, value?: unknown): NotImplemented => ({
   path,
   message: `This version of Holdfast does not implement ${path}${value === undefined ? '' : `: ${value}`}; nothing is updated until it is taken out.`,
 });
 
-const unless = (isDone: boolean, path: string, value?: unknown) => (isDone ? null : refusal(path, value));
+const reportUnless = (isSupported: boolean, path: string, value?: unknown) =>
+  isSupported ? null : buildNotImplemented(path, value);
 
-function annotationOf({ metadata: { annotations = {} } }: KubernetesObject): NotImplemented | null {
-  return unless(annotations[PREWARM_ANNOTATION] === undefined, `metadata.annotations["${PREWARM_ANNOTATION}"]`);
+function checkAnnotations({ metadata: { annotations = {} } }: KubernetesObject): NotImplemented | null {
+  return reportUnless(annotations[PREWARM_ANNOTATION] === undefined, `metadata.annotations["${PREWARM_ANNOTATION}"]`);
 }

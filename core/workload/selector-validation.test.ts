@@ -3,9 +3,9 @@ import type { LabelSelector, LabelSelectorRequirement } from '../../crds/kuberne
 import { aWorkload, templateOf } from '../../test/support/fixtures/pods.ts';
 import { selectorFault } from './selector-validation.ts';
 
-const LABELS = 'spec.template.metadata.labels: the selector would not match a pod, it wants';
+const MISMATCH = 'spec.template.metadata.labels: the selector would not match a pod, it requires';
 
-const wanted = (
+const expression = (
   operator: LabelSelectorRequirement['operator'],
   values?: string[],
   key = 'tier',
@@ -13,54 +13,59 @@ const wanted = (
 
 it.each<[string, LabelSelector, Record<string, string> | undefined, string | undefined]>([
   ['matches', { matchLabels: { app: 'lobby' } }, { app: 'lobby' }, undefined],
-  ['has another value', { matchLabels: { app: 'lobby' } }, { app: 'x' }, `${LABELS} the label app=lobby`],
-  ['has no labels', { matchLabels: { app: 'lobby' } }, undefined, `${LABELS} the label app=lobby`],
-  ['meets In', { matchExpressions: wanted('In', ['a', 'b']) }, { tier: 'b' }, undefined],
+  ['has a different label value', { matchLabels: { app: 'lobby' } }, { app: 'x' }, `${MISMATCH} the label app=lobby`],
+  ['has no labels', { matchLabels: { app: 'lobby' } }, undefined, `${MISMATCH} the label app=lobby`],
+  ['meets In', { matchExpressions: expression('In', ['a', 'b']) }, { tier: 'b' }, undefined],
   [
     'does not meet In',
-    { matchExpressions: wanted('In', ['a', 'b']) },
+    { matchExpressions: expression('In', ['a', 'b']) },
     { tier: 'c' },
-    `${LABELS} a label tier that is one of a, b`,
+    `${MISMATCH} a label tier that is one of a, b`,
   ],
   [
     'does not meet NotIn',
-    { matchExpressions: wanted('NotIn', ['a']) },
+    { matchExpressions: expression('NotIn', ['a']) },
     { tier: 'a' },
-    `${LABELS} no label tier that is one of a`,
+    `${MISMATCH} no label tier that is one of a`,
   ],
-  ['does not meet Exists', { matchExpressions: wanted('Exists') }, { app: 'x' }, `${LABELS} a label tier`],
-  ['does not meet DoesNotExist', { matchExpressions: wanted('DoesNotExist') }, { tier: '' }, `${LABELS} no label tier`],
+  ['does not meet Exists', { matchExpressions: expression('Exists') }, { app: 'x' }, `${MISMATCH} a label tier`],
   [
-    'of a selector with a bad label',
+    'does not meet DoesNotExist',
+    { matchExpressions: expression('DoesNotExist') },
+    { tier: '' },
+    `${MISMATCH} no label tier`,
+  ],
+  [
+    'is selected by an invalid label',
     { matchLabels: { version: 'v1+build' } },
     { version: 'v1+build' },
-    'spec.selector.matchLabels: version=v1+build is no label that the API takes',
+    'spec.selector.matchLabels: version=v1+build is not a valid label',
   ],
   [
-    'of a requirement with a bad key',
-    { matchLabels: { app: 'lobby' }, matchExpressions: wanted('DoesNotExist', undefined, 'a b') },
+    'is selected by an expression with an invalid key',
+    { matchLabels: { app: 'lobby' }, matchExpressions: expression('DoesNotExist', undefined, 'a b') },
     { app: 'lobby' },
-    'spec.selector.matchExpressions[0].key: a b is no key of a label',
+    'spec.selector.matchExpressions[0].key: a b is not a valid label key',
   ],
   [
-    'of a requirement with a bad value',
-    { matchExpressions: wanted('NotIn', ['a', 'b+']) },
+    'is selected by an expression with an invalid value',
+    { matchExpressions: expression('NotIn', ['a', 'b+']) },
     {},
-    'spec.selector.matchExpressions[0].values: b+ is no value of a label',
+    'spec.selector.matchExpressions[0].values: b+ is not a valid label value',
   ],
   [
-    'of NotIn without values',
-    { matchExpressions: wanted('NotIn', []) },
+    'is selected by NotIn without values',
+    { matchExpressions: expression('NotIn', []) },
     {},
     'spec.selector.matchExpressions[0].values: NotIn needs at least one',
   ],
   [
-    'of Exists with values',
-    { matchExpressions: [...wanted('NotIn', ['a']), ...wanted('Exists', ['a'])] },
+    'is selected by Exists with values',
+    { matchExpressions: [...expression('NotIn', ['a']), ...expression('Exists', ['a'])] },
     { tier: 'b' },
     'spec.selector.matchExpressions[1].values: Exists takes none',
   ],
-])('a template that %s', (_sentence, selector, labels, want) => {
+])('a template that %s', (_title, selector, labels, want) => {
   const template = { ...templateOf('game:1'), metadata: labels === undefined ? {} : { labels } };
   expect(selectorFault(aWorkload({ selector, template }))).toBe(want);
 });

@@ -1,6 +1,6 @@
 /**
- * What is wrong with the selector of a workload, in words. The CRDs refuse all of it (crds/selector.ts); objects that are stored
- * already, under a laxer CRD, are told by the proof of their template. Pure.
+ * Validates a workload's selector. The CRDs reject the same errors (crds/selector.ts). For objects stored under a less
+ * strict CRD, dry-run validation reports them.
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { LabelSelector, LabelSelectorRequirement } from '../../crds/kubernetes.ts';
@@ -9,58 +9,69 @@ import { isLabelKey, isLabelValue } from '../util/label-syntax.ts';
 
 const SELECTOR = 'spec.selector';
 
-/** One sentence without its full stop, with the path of the field; undefined where the selector matches the template. */
+/**
+ * Returns an error message that starts with the field path and has no final period. Returns undefined if the selector
+ * is valid and matches the template.
+ */
 export function selectorFault({ spec: { selector, template } }: Pick<GameWorkload, 'spec'>): string | undefined {
-  return labelFault(selector) ?? requirementFault(selector) ?? mismatch(selector, template.metadata?.labels);
+  return (
+    validateMatchLabels(selector) ??
+    validateMatchExpressions(selector) ??
+    validateTemplateLabels(selector, template.metadata?.labels)
+  );
 }
 
-function labelFault({ matchLabels = {} }: LabelSelector): string | undefined {
-  const bad = Object.entries(matchLabels).find(([key, value]) => !isLabelKey(key) || !isLabelValue(value));
-  return bad && `${SELECTOR}.matchLabels: ${bad[0]}=${bad[1]} is no label that the API takes`;
+function validateMatchLabels({ matchLabels = {} }: LabelSelector): string | undefined {
+  const invalid = Object.entries(matchLabels).find(([key, value]) => !isLabelKey(key) || !isLabelValue(value));
+  return invalid && `${SELECTOR}.matchLabels: ${invalid[0]}=${invalid[1]} is not a valid label`;
 }
 
-function requirementFault({ matchExpressions = [] }: LabelSelector): string | undefined {
-  const faults = matchExpressions.map((wanted, at) => {
-    const fault = faultOf(wanted);
-    return fault && `${SELECTOR}.matchExpressions[${at}].${fault}`;
+function validateMatchExpressions({ matchExpressions = [] }: LabelSelector): string | undefined {
+  const errors = matchExpressions.map((requirement, index) => {
+    const error = validateRequirement(requirement);
+    return error && `${SELECTOR}.matchExpressions[${index}].${error}`;
   });
-  return faults.find((fault) => fault !== undefined);
+  return errors.find((error) => error !== undefined);
 }
 
-function faultOf({ key, operator, values = [] }: LabelSelectorRequirement): string | undefined {
-  if (!isLabelKey(key)) return `key: ${key} is no key of a label`;
-  const bad = values.find((value) => !isLabelValue(value));
-  if (bad !== undefined) return `values: ${bad} is no value of a label`;
+function validateRequirement({ key, operator, values = [] }: LabelSelectorRequirement): string | undefined {
+  if (!isLabelKey(key)) return `key: ${key} is not a valid label key`;
+  const invalid = values.find((value) => !isLabelValue(value));
+  if (invalid !== undefined) return `values: ${invalid} is not a valid label value`;
   const takesValues = operator === 'In' || operator === 'NotIn';
   if (takesValues === values.length > 0) return undefined;
   return `values: ${operator} ${takesValues ? 'needs at least one' : 'takes none'}`;
 }
 
-/** Pods of the template would be nobody's. */
-function mismatch(selector: LabelSelector, labels: Record<string, string> = {}): string | undefined {
-  const unmet = demandsOf(selector).find(({ alone }) => !isSelected(alone, labels));
-  return unmet && `spec.template.metadata.labels: the selector would not match a pod, it wants ${unmet.words}`;
+/** The workload must select the pods that it creates. */
+function validateTemplateLabels(selector: LabelSelector, labels: Record<string, string> = {}): string | undefined {
+  const unmet = splitSelector(selector).find(({ alone }) => !isSelected(alone, labels));
+  return unmet && `spec.template.metadata.labels: the selector would not match a pod, it requires ${unmet.words}`;
 }
 
-interface Demand {
+interface SelectorTerm {
   words: string;
-  /** A selector that asks for nothing else. */
+  /** A selector with only this term. */
   alone: LabelSelector;
 }
 
-function demandsOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector): Demand[] {
-  const labels = Object.entries(matchLabels).map(([key, value]) => ({
-    words: `the label ${key}=${value}`,
-    alone: { matchLabels: { [key]: value } },
-  }));
-  const requirements = matchExpressions.map((wanted) => ({
-    words: wordsOf(wanted),
-    alone: { matchExpressions: [wanted] },
-  }));
+function splitSelector({ matchLabels = {}, matchExpressions = [] }: LabelSelector): SelectorTerm[] {
+  const labels = Object.entries(matchLabels).map(
+    ([key, value]): SelectorTerm => ({
+      words: `the label ${key}=${value}`,
+      alone: { matchLabels: { [key]: value } },
+    }),
+  );
+  const requirements = matchExpressions.map(
+    (requirement): SelectorTerm => ({
+      words: describeRequirement(requirement),
+      alone: { matchExpressions: [requirement] },
+    }),
+  );
   return [...labels, ...requirements];
 }
 
-function wordsOf({ key, operator, values = [] }: LabelSelectorRequirement): string {
+function describeRequirement({ key, operator, values = [] }: LabelSelectorRequirement): string {
   switch (operator) {
     case 'In':
       return `a label ${key} that is one of ${values.join(', ')}`;

@@ -8,7 +8,7 @@ it.each([
   ['false', false],
   ['', false],
   [undefined, false],
-])('holdfast.dev/suspend: %j freezes: %s', (value, want) => {
+])('holdfast.dev/suspend: %j suspends the workload: %s', (value, want) => {
   const annotations = value === undefined ? undefined : { 'holdfast.dev/suspend': value };
   expect(isSuspended({ annotations })).toBe(want);
 });

@@ -250,7 +250,7 @@ describe('the completion deadline', () => {
     });
   });
 
-  it('opens the gate when it passes', () => {
+  it('opens the readiness gate when it passes', () => {
     expect(acts(planAt(podAfter(V1, ambiguous), DEADLINE_MS), 'open-gate')).toHaveLength(1);
   });
 

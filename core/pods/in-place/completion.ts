@@ -1,6 +1,7 @@
 /**
- * Decides when the kubelet has applied an image patch to a container. The pod status does not say which spec a container was
- * started from, so this compares the stored spec and the status with a record taken at the time of the patch.
+ * Decides when the kubelet has applied an image patch to a container. The pod status does not show which spec a
+ * container was started from, so this compares the stored spec and the status with a record taken at the time of the
+ * patch.
  * See docs/adr/0011-in-place-completion.md.
  */
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';

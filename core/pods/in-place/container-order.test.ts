@@ -10,14 +10,14 @@ import { inPlaceStageOf, isPatchPending } from './state.ts';
 
 const CONTAINERS = ['game', 'side', 'log'];
 
-const template = (version: string, more: Partial<PodTemplateSpec> = {}): PodTemplateSpec => ({
+const template = (version: string, overrides: Partial<PodTemplateSpec> = {}): PodTemplateSpec => ({
   spec: { containers: CONTAINERS.map((name) => ({ name, image: `${name}:${version}` })) },
-  ...more,
+  ...overrides,
 });
-const revision = (version: number, more?: Partial<PodTemplateSpec>): Revision => ({
+const revision = (version: number, overrides?: Partial<PodTemplateSpec>): Revision => ({
   name: `r${version}`,
   number: version,
-  template: template(String(version), more),
+  template: template(String(version), overrides),
 });
 const [r1, r2, r3] = [revision(1), revision(2), revision(3)];
 
@@ -26,8 +26,8 @@ const status = (name: string, version: number, ready = true) => ({
   ...{ containerID: `containerd://${name}-${version}`, restartCount: version - 1, state: { running: {} } },
 });
 
-/** A pod of r1 with three containers. */
-const threefold = (): Pod =>
+/** Builds a pod at revision r1. */
+const buildThreeContainerPod = (): Pod =>
   aPod('r1')
     .with((pod) => {
       pod.spec.containers = structuredClone(r1.template.spec.containers);
@@ -35,15 +35,15 @@ const threefold = (): Pod =>
     })
     .build();
 
-interface Written {
+interface PodPatch {
   metadata: { labels: Record<string, string>; annotations: Record<string, string | null> };
   spec?: { containers: { name: string; image: string }[] };
 }
 
-/** Writes the images as the activity does, and answers which. */
-function write(pod: Pod, to: Revision, policy?: InPlacePolicy, from = r1): string[] {
+/** Applies the image patch as the activity would, and returns the patched images. */
+function applyImagePatch(pod: Pod, to: Revision, policy?: InPlacePolicy, from = r1): string[] {
   const change: ImageChange = { from: from.template, to, policy };
-  const { metadata, spec } = patchImagesPatch(pod, change, NOW) as Written;
+  const { metadata, spec } = patchImagesPatch(pod, change, NOW) as PodPatch;
   Object.assign(pod.metadata.labels!, metadata.labels);
   Object.assign(pod.metadata.annotations!, metadata.annotations);
   const images = new Map(spec?.containers.map(({ name, image }) => [name, image]));
@@ -57,29 +57,29 @@ function write(pod: Pod, to: Revision, policy?: InPlacePolicy, from = r1): strin
   return [...images.values()];
 }
 
-function runs(pod: Pod, name: string, version: number, ready = true): void {
+function setRunning(pod: Pod, name: string, version: number, ready = true): void {
   const others = pod.status!.containerStatuses!.filter((container) => container.name !== name);
   pod.status!.containerStatuses = [...others, status(name, version, ready)];
 }
 
 const inPlaceStateOf = ({ metadata }: Pod): { operation?: string } =>
   JSON.parse(metadata.annotations?.[IN_PLACE_STATE_ANNOTATION] ?? '{}');
-/** As a store has it: another object for each version. */
-const seen = <T>(pods: T): T => structuredClone(pods);
-const stage = (pod: Pod) => inPlaceStageOf(seen(pod), NOW).stage;
+/** Stages are cached per pod object, so each version must be a new object, as it is in a store. */
+const clone = <T>(pods: T): T => structuredClone(pods);
+const stage = (pod: Pod) => inPlaceStageOf(clone(pod), NOW).stage;
 const spec = { replicas: 2, updateStrategy: { type: 'InplaceUpdate' as const, maxUnavailable: 1 } };
-const planOf = (pod: Pod, { pods = [pod, r('r2')], ...more }: Parameters<typeof plan>[0] = {}) =>
-  plan({ spec, revisions: [r1, r2, r3], pods: seen(pods), ...more });
+const planOf = (pod: Pod, { pods = [pod, r('r2')], ...overrides }: Parameters<typeof plan>[0] = {}) =>
+  plan({ spec, revisions: [r1, r2, r3], pods: clone(pods), ...overrides });
 
-describe('inPlaceUpdateStrategy.policy (game-workloads §1.1)', () => {
+describe('inPlaceUpdateStrategy.policy', () => {
   it.each<[policy: InPlacePolicy | undefined, images: string[]]>([
     [undefined, ['game:2', 'side:2', 'log:2']],
     ['DisOrdered', ['game:2', 'side:2', 'log:2']],
     ['OrderedReady', ['game:2']],
     ['OrderedUpdated', ['game:2']],
-  ])('%s: the first write has %s', (policy, images) => {
-    const pod = threefold();
-    expect(write(pod, r2, policy)).toEqual(images);
+  ])('%s: the first patch sets %s', (policy, images) => {
+    const pod = buildThreeContainerPod();
+    expect(applyImagePatch(pod, r2, policy)).toEqual(images);
     expect(stage(pod)).toBe('restarting');
   });
 
@@ -87,124 +87,124 @@ describe('inPlaceUpdateStrategy.policy (game-workloads §1.1)', () => {
     ['OrderedReady', false, 'restarting'],
     ['OrderedReady', true, 'next'],
     ['OrderedUpdated', false, 'next'],
-  ])('%s: the first container runs its new image, ready %s: %s', (policy, ready, want) => {
-    const pod = threefold();
-    write(pod, r2, policy);
-    runs(pod, 'game', 2, ready);
+  ])('%s: with the first container updated and ready=%s, the stage is %s', (policy, ready, want) => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2, policy);
+    setRunning(pod, 'game', 2, ready);
     expect(stage(pod)).toBe(want);
     const moves = planOf(pod).moves.map(({ act, pod: name }) => [act, name]);
     expect(moves).toEqual(want === 'next' ? [['patch-images', pod.metadata.name]] : []);
   });
 
-  it('one after the other, as the template lists them; the gate opens after the last', () => {
-    const pod = threefold();
-    write(pod, r2, 'OrderedReady');
+  it('updates containers in template order and opens the readiness gate after the last', () => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2, 'OrderedReady');
     for (const [name, next] of [
       ['game', 'side:2'],
       ['side', 'log:2'],
     ] as const) {
-      runs(pod, name, 2);
-      // The spec may say another policy by now: what has begun keeps its order.
-      expect(write(pod, r2, 'DisOrdered', r2)).toEqual([next]);
+      setRunning(pod, name, 2);
+      // An update in progress keeps its policy even if the spec changes.
+      expect(applyImagePatch(pod, r2, 'DisOrdered', r2)).toEqual([next]);
       expect(stage(pod)).toBe('restarting');
     }
-    runs(pod, 'log', 2);
+    setRunning(pod, 'log', 2);
     expect(stage(pod)).toBe('restarted');
     expect(acts(planOf(pod), 'open-gate')).toHaveLength(1);
   });
 
   it.each(['OrderedReady', 'OrderedUpdated'] as const)(
-    'peers 14, %s: the first container cannot be pulled: the others stay as they are, still in their order, and the budget is used',
+    '%s: a failed pull of the first image blocks the other containers and counts against maxUnavailable',
     (policy) => {
-      const pod = threefold();
-      write(pod, r2, policy);
+      const pod = buildThreeContainerPod();
+      applyImagePatch(pod, r2, policy);
       const { containerStatuses = [] } = pod.status!;
       const [game] = containerStatuses.filter(({ name }) => name === 'game');
       Object.assign(game!, { ready: false, state: { waiting: { reason: 'ImagePullBackOff' } } });
       expect(stage(pod)).toBe('restarting');
       expect(planOf(pod, { pods: [pod, r('r1')] }).moves).toEqual([]);
-      runs(pod, 'game', 2);
+      setRunning(pod, 'game', 2);
       expect(stage(pod)).toBe('next');
-      expect(write(pod, r2, policy, r2)).toEqual(['side:2']);
+      expect(applyImagePatch(pod, r2, policy, r2)).toEqual(['side:2']);
     },
   );
 
-  it('report 23: one update has one id, whatever restarts in between; the next update has another', () => {
-    const pod = threefold();
+  it('keeps one operation ID for all containers of an update, and uses a new ID for the next update', () => {
+    const pod = buildThreeContainerPod();
     const operation = () => inPlaceStateOf(pod).operation;
-    write(pod, r2, 'OrderedReady');
+    applyImagePatch(pod, r2, 'OrderedReady');
     const first = operation();
-    runs(pod, 'game', 2);
-    write(pod, r2, 'OrderedReady', r2);
+    setRunning(pod, 'game', 2);
+    applyImagePatch(pod, r2, 'OrderedReady', r2);
     expect([first, operation()]).toEqual(['r2/2', 'r2/2']);
-    write(pod, r1, undefined, r2);
-    const back = operation();
-    write(pod, r2);
-    expect([back, operation()]).toEqual(['r1/4', 'r2/5']);
+    applyImagePatch(pod, r1, undefined, r2);
+    const rollback = operation();
+    applyImagePatch(pod, r2);
+    expect([rollback, operation()]).toEqual(['r1/4', 'r2/5']);
   });
 
-  it('a pause does not leave a pod half way', () => {
-    const pod = threefold();
-    write(pod, r2, 'OrderedReady');
-    runs(pod, 'game', 2);
+  it('finishes a partly updated pod while the rollout is paused', () => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2, 'OrderedReady');
+    setRunning(pod, 'game', 2);
     const allowance = { revision: 'r2', partition: 1, paused: true };
     expect(acts(planOf(pod, { allowance }), 'patch-images')).toHaveLength(1);
   });
 
-  it('another target takes the pod over where it stands: what was owed is written with it', () => {
-    const pod = threefold();
-    write(pod, r2, 'OrderedReady');
-    runs(pod, 'game', 2);
+  it('includes the pending containers in the patch to a new target revision', () => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2, 'OrderedReady');
+    setRunning(pod, 'game', 2);
     const target: Revision = { ...r3, template: structuredClone(r2.template) };
     target.template.spec.containers[0]!.image = 'game:3';
-    expect(write(pod, target, undefined, r2)).toEqual(['game:3', 'side:2', 'log:2']);
+    expect(applyImagePatch(pod, target, undefined, r2)).toEqual(['game:3', 'side:2', 'log:2']);
   });
 
-  it('back to where it came from: only what was changed is changed back', () => {
-    const pod = threefold();
-    write(pod, r2, 'OrderedReady');
-    expect(write(pod, r1, undefined, r2)).toEqual(['game:1']);
+  it('rolls back only the containers that were already patched', () => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2, 'OrderedReady');
+    expect(applyImagePatch(pod, r1, undefined, r2)).toEqual(['game:1']);
     expect(isPatchPending(pod, NOW)).toBe(true);
   });
 
-  it('a restart that an earlier patch still owes is waited for, also where the next one leaves its container alone', () => {
-    const pod = threefold();
-    write(pod, r2);
+  it('waits for a pending restart even if a later patch does not change that container', () => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2);
     const target: Revision = { ...r3, template: structuredClone(r2.template) };
     target.template.spec.containers[0]!.image = 'game:3';
-    write(pod, target, undefined, r2);
-    runs(pod, 'game', 3);
+    applyImagePatch(pod, target, undefined, r2);
+    setRunning(pod, 'game', 3);
     expect(stage(pod)).toBe('restarting');
-    runs(pod, 'side', 2);
-    runs(pod, 'log', 2);
+    setRunning(pod, 'side', 2);
+    setRunning(pod, 'log', 2);
     pod.status!.observedGeneration = pod.metadata.generation;
     expect(stage(pod)).toBe('restarted');
   });
 
-  it('a label moves only when the restart under the one before is proven', () => {
-    const pod = threefold();
-    write(pod, r2, 'OrderedReady');
-    const renamed = { ...r3, template: { ...r2.template, metadata: { labels: { tier: 'gold' } } } };
-    const facing = (given: Pod) =>
+  it('delays a metadata-only patch until the previous restart is confirmed', () => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2, 'OrderedReady');
+    const relabeled = { ...r3, template: { ...r2.template, metadata: { labels: { tier: 'gold' } } } };
+    const plannedActions = (given: Pod) =>
       plan({
-        ...{ spec, revisions: [r1, r2, renamed], updateRevision: 'r3', pods: [seen(given), r('r3')] },
+        ...{ spec, revisions: [r1, r2, relabeled], updateRevision: 'r3', pods: [clone(given), r('r3')] },
         allowance: { revision: 'r3', partition: 0, paused: false },
       }).moves.map(({ act }) => act);
-    expect(facing(pod)).toEqual([]);
-    runs(pod, 'game', 2);
-    expect(facing(pod)).toEqual(['patch-images']);
-    for (const name of CONTAINERS) runs(pod, name, 2);
+    expect(plannedActions(pod)).toEqual([]);
+    setRunning(pod, 'game', 2);
+    expect(plannedActions(pod)).toEqual(['patch-images']);
+    for (const name of CONTAINERS) setRunning(pod, name, 2);
     delete pod.metadata.annotations![IN_PLACE_STATE_ANNOTATION];
-    expect(facing(pod)).toEqual(['patch-metadata']);
+    expect(plannedActions(pod)).toEqual(['patch-metadata']);
   });
 
-  it('without a gate each container spends anew, so another pod waits', () => {
-    const pod = threefold();
-    write(pod, r2, 'OrderedReady');
-    runs(pod, 'game', 2);
+  it('without a readiness gate, counts each container patch as a disruption', () => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2, 'OrderedReady');
+    setRunning(pod, 'game', 2);
     Object.assign(pod, { spec: { ...pod.spec, readinessGates: [] } });
     pod.status!.conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: iso(NOW - 5_000) }];
-    const old = threefold();
+    const old = buildThreeContainerPod();
     expect(planOf(pod, { pods: [pod, old] }).moves).toMatchObject([
       { act: 'patch-images', pod: pod.metadata.name, revision: 'r2', spends: true },
     ]);
@@ -213,24 +213,27 @@ describe('inPlaceUpdateStrategy.policy (game-workloads §1.1)', () => {
     ).toEqual([]);
   });
 
-  it('without a gate, where maxUnavailable is 0, the surge stays for the containers that are left', () => {
-    const pod = threefold();
-    write(pod, r2, 'OrderedReady');
-    runs(pod, 'game', 2);
+  it('without a readiness gate and with maxUnavailable 0, keeps the surge pod until all containers are updated', () => {
+    const pod = buildThreeContainerPod();
+    applyImagePatch(pod, r2, 'OrderedReady');
+    setRunning(pod, 'game', 2);
     Object.assign(pod, { spec: { ...pod.spec, readinessGates: [] } });
     pod.status!.conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: iso(NOW - 5_000) }];
     const updateStrategy = { ...spec.updateStrategy, maxUnavailable: 0, maxSurge: 1 };
-    const ask = (pods: Pod[]) => planOf(pod, { pods, spec: { replicas: 2, updateStrategy } });
-    expect(ask([pod, r('r2')]).moves).toMatchObject([{ act: 'create', revision: 'r2' }]);
-    expect(ask([pod, r('r2'), r('r2')]).moves).toMatchObject([{ act: 'patch-images', pod: pod.metadata.name }]);
-    const ofSet = {
+    const planDeployment = (pods: Pod[]) => planOf(pod, { pods, spec: { replicas: 2, updateStrategy } });
+    expect(planDeployment([pod, r('r2')]).moves).toMatchObject([{ act: 'create', revision: 'r2' }]);
+    expect(planDeployment([pod, r('r2'), r('r2')]).moves).toMatchObject([
+      { act: 'patch-images', pod: pod.metadata.name },
+    ]);
+    const statefulSetSpec = {
       ...PARALLEL,
       replicas: 2,
       updateStrategy: { type: 'InplaceUpdate', rollingUpdate: updateStrategy },
     };
     pod.metadata.name = 'lobby-1';
-    const set = (pods: Pod[]) => told(setPlan({ spec: ofSet as never, revisions: [r1, r2, r3], pods: seen(pods) }));
-    expect(set([aSetPod(0, 'r2').build(), pod])).toBe('+2@r2');
-    expect(set([aSetPod(0, 'r2').build(), pod, aSetPod(2, 'r2').build()])).toBe('patch-images 1');
+    const planStatefulSet = (pods: Pod[]) =>
+      told(setPlan({ spec: statefulSetSpec as never, revisions: [r1, r2, r3], pods: clone(pods) }));
+    expect(planStatefulSet([aSetPod(0, 'r2').build(), pod])).toBe('+2@r2');
+    expect(planStatefulSet([aSetPod(0, 'r2').build(), pod, aSetPod(2, 'r2').build()])).toBe('patch-images 1');
   });
 });

@@ -7,8 +7,8 @@ import { isPatchPending } from './state.ts';
 
 const [r1, r2] = [revision('r1', 1), revision('r2', 2)];
 
-/** What W2 records of the container. */
-function recorded(pod: Pod, from = r1, to = r2): unknown {
+/** Returns the record of the `game` container from the image patch's state annotation. */
+function getContainerRecord(pod: Pod, from = r1, to = r2): unknown {
   const patch = patchImagesPatch(pod, { from: from.template, to }, NOW) as {
     metadata: { annotations: Record<string, string> };
   };
@@ -24,16 +24,16 @@ const withStatus = (name: string, change: object, state?: object) =>
     })
     .build();
 
-/** Given r2's image, whose restart is not seen: the container of r1 still runs. */
-const pending = (containerID: string) =>
+/** A pod that was patched to r2 but still runs the r1 container. */
+const podWithPendingPatch = (containerID: string) =>
   withStatus(
     'r2',
     { image: 'game:r1', imageID: 'sha256:r1', containerID },
     { revision: 'r2', lastContainerStatuses: { game: { containerID, imageID: 'sha256:r1', specImage: 'game:r1' } } },
   );
 
-describe('what a restart will be proven against', () => {
-  const whole = {
+describe('the container record of an image patch', () => {
+  const fullRecord = {
     imageID: 'sha256:r1',
     containerID: 'containerd://lobby-a-0',
     restartCount: 0,
@@ -41,23 +41,26 @@ describe('what a restart will be proven against', () => {
     statusImage: 'game:r1',
   };
 
-  it('the container and image that run', () => {
-    expect(recorded(withStatus('r1', {}))).toEqual(whole);
+  it('contains the running container and its image', () => {
+    expect(getContainerRecord(withStatus('r1', {}))).toEqual(fullRecord);
   });
 
-  it('also where the runtime shows the new image under another name already: the kubelet restarts it all the same', () => {
-    expect(recorded(withStatus('r1', { image: 'docker.io/library/game:r2' }))).toEqual({
-      ...whole,
+  it('is complete even if the runtime already reports the new tag, since the kubelet still restarts the container', () => {
+    expect(getContainerRecord(withStatus('r1', { image: 'docker.io/library/game:r2' }))).toEqual({
+      ...fullRecord,
       statusImage: 'docker.io/library/game:r2',
     });
   });
 
-  it.each([r1, revision('r3', 3)])('the original spec image when $name replaces a pending patch', (to) => {
-    expect(recorded(pending(whole.containerID), r2, to)).toEqual({ ...whole, replacesPatch: true });
+  it.each([r1, revision('r3', 3)])('keeps the original spec image when $name replaces a pending patch', (to) => {
+    expect(getContainerRecord(podWithPendingPatch(fullRecord.containerID), r2, to)).toEqual({
+      ...fullRecord,
+      replacesPatch: true,
+    });
   });
 });
 
-it('in-place-peers 12: an image and a label that an env reads go in one write: the one restart sees both', () => {
+it('patches images and labels in one write, so that a single restart picks up both', () => {
   const gold = { ...r2, template: { ...r2.template, metadata: { labels: { app: 'lobby', tier: 'gold' } } } };
   expect(patchImagesPatch(withStatus('r1', {}), { from: r1.template, to: gold }, NOW)).toMatchObject({
     metadata: { labels: { tier: 'gold' } },
@@ -65,7 +68,7 @@ it('in-place-peers 12: an image and a label that an env reads go in one write: t
   });
 });
 
-it('a container that a hot patch exchanges may keep its id, also where an update in place comes before the kubelet says so', () => {
+it('lets a hot-patched container keep its ID if an in-place update starts before the hot patch is confirmed', () => {
   const side = { name: 'side', image: 'side:1', imageID: 'sha256:1', containerID: 'containerd://s', ready: true };
   const running = { ...side, restartCount: 0, state: { running: {} } };
   const hot = {
@@ -81,48 +84,48 @@ it('a container that a hot patch exchanges may keep its id, also where an update
     .build();
   const r3 = revision('r3', 3);
   const { metadata } = patchImagesPatch(pod, { from: r2.template, to: r3 }, NOW) as { metadata: Pod['metadata'] };
-  const updated = (exchanged: object) =>
+  const updated = (sidecarStatus: object) =>
     aPod('r3', 'lobby-a')
       .annotated({ 'inplace-update-state': metadata.annotations!['inplace-update-state']! })
       .with(({ spec, status }) => {
         spec.containers.push({ name: 'side', image: 'side:2' });
         Object.assign(status!.containerStatuses![0]!, { containerID: 'containerd://next', restartCount: 1 });
-        status!.containerStatuses!.push({ ...running, ...exchanged });
+        status!.containerStatuses!.push({ ...running, ...sidecarStatus });
       })
       .build();
   expect(isPatchPending(updated({}), NOW)).toBe(true);
   expect(isPatchPending(updated({ image: 'side:2', imageID: 'sha256:2' }), NOW)).toBe(false);
 });
 
-describe('the hook that is to follow', () => {
-  const marked = (pod: Pod, change: { hookAfter?: string; isHot?: boolean }): unknown => {
+describe('the post-update hook mark', () => {
+  const getPatchedMark = (pod: Pod, change: { hookAfter?: string; isHot?: boolean }): unknown => {
     const patch = patchImagesPatch(pod, { from: r1.template, to: r2, ...change }, NOW) as {
       metadata: { annotations: Record<string, string | null> };
     };
     return patch.metadata.annotations[UPDATED_ANNOTATION];
   };
-  const owing = aPod('r1', 'lobby-a')
+  const podWithPendingHook = aPod('r1', 'lobby-a')
     .annotated({ [UPDATED_ANNOTATION]: '{}' })
     .build();
 
-  it('is marked in the very write that brings the images, bound to the version it is written on', () => {
-    expect(JSON.parse(String(marked(aPod('r1', 'lobby-a').build(), { hookAfter: 'join' })))).toEqual({
+  it('is written by the image patch, with the resourceVersion as its attempt', () => {
+    expect(JSON.parse(String(getPatchedMark(aPod('r1', 'lobby-a').build(), { hookAfter: 'join' })))).toEqual({
       kind: 'updated',
       attempt: '100',
       hookRun: 'postinplace-r2-a-join-100',
     });
   });
 
-  it('no hook, no mark; one that an earlier update left is taken off', () => {
-    expect(marked(aPod('r1', 'lobby-a').build(), {})).toBeUndefined();
-    expect(marked(owing, {})).toBeNull();
+  it('is omitted without a hook, and a stale mark is removed', () => {
+    expect(getPatchedMark(aPod('r1', 'lobby-a').build(), {})).toBeUndefined();
+    expect(getPatchedMark(podWithPendingHook, {})).toBeNull();
   });
 
-  it('a hot patch has no hooks', () => {
-    expect(marked(owing, { hookAfter: 'join', isHot: true })).toBeNull();
+  it('is removed by a hot patch, which runs no hooks', () => {
+    expect(getPatchedMark(podWithPendingHook, { hookAfter: 'join', isHot: true })).toBeNull();
   });
 
-  it('the next container of an update that has begun leaves the mark as it is', () => {
-    expect(marked(pending('containerd://x'), { hookAfter: 'join' })).toBeUndefined();
+  it('is unchanged by later container patches of the same update', () => {
+    expect(getPatchedMark(podWithPendingPatch('containerd://x'), { hookAfter: 'join' })).toBeUndefined();
   });
 });

@@ -1,4 +1,7 @@
-/** The bodies of the writes of an update in place (protocol §3): W1, W2 and W3, as strategic merge patches. */
+/**
+ * Builds the strategic merge patches of an in-place update: readiness gate off, images, readiness gate on.
+ * See docs/architecture.md#write-protocol.
+ */
 import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
 import { gateRunName } from '../../hooks/names.ts';
@@ -18,12 +21,15 @@ import { conditionOf, instanceIdOf } from '../predicates.ts';
 import { type RecordedContainer, recordContainer } from './completion.ts';
 import { diffRevisions, type ImagePatch, type InPlaceState, imagePatchOf, isPatchPending } from './state.ts';
 
-/** Compare-and-swap on the pod that was seen: goes into the metadata of every patch. */
-const swap = (pod: Pod) => ({ uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion });
+/** Included in the metadata of every patch, so that the patch fails if the pod changed after it was read. */
+const preconditions = (pod: Pod) => ({ uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion });
 
 const timestamp = (nowMs: number): string => new Date(nowMs).toISOString().replace(/\.\d{3}Z$/, 'Z');
 
-/** W1, on /status: the gate closes, its message is the target, its lastTransitionTime is the clock of the grace. */
+/**
+ * The /status patch that sets the readiness gate False. The condition's message is the target revision, and its
+ * lastTransitionTime starts the grace period.
+ */
 export function closeGatePatch(pod: Pod, revision: string, nowMs: number): object {
   const condition = {
     type: READINESS_GATE,
@@ -32,15 +38,15 @@ export function closeGatePatch(pod: Pod, revision: string, nowMs: number): objec
     message: revision,
     lastTransitionTime: timestamp(nowMs),
   };
-  return { metadata: swap(pod), status: { conditions: [condition] } };
+  return { metadata: preconditions(pod), status: { conditions: [condition] } };
 }
 
-/** W3, on /status. The condition's reason and message are emptied so that no old target stays readable. */
+/** The /status patch that sets the readiness gate True. It resets reason and message to clear the target revision. */
 export function openGatePatch(pod: Pod, nowMs: number): object {
   const isOpen = conditionOf(pod, READINESS_GATE)?.status === 'True';
   const transition = isOpen ? {} : { lastTransitionTime: timestamp(nowMs) };
   const condition = { type: READINESS_GATE, status: 'True', reason: 'Ready', message: '', ...transition };
-  return { metadata: swap(pod), status: { conditions: [condition] } };
+  return { metadata: preconditions(pod), status: { conditions: [condition] } };
 }
 
 function changedKeys(
@@ -52,56 +58,57 @@ function changedKeys(
   return Object.fromEntries([...removed.map((key) => [key, null] as const), ...changed]);
 }
 
-/** A grace that an existing operator began: the pod carries the new label already, and of its images nothing yet. */
-const isInForeignGrace = ({ metadata }: Pod): boolean =>
+/** During a grace period started by a BCS operator, the pod has the new revision label but still the old images. */
+const isInBcsGracePeriod = ({ metadata }: Pod): boolean =>
   metadata.annotations?.[IN_PLACE_GRACE_ANNOTATION] !== undefined;
 
 /**
- * Only keys that the update changes are ours: what others put on the pod stays, and so do values that a game or an autoscaler has
- * changed since (game-workloads §2.5, 3 and §5, 39). Where the label tells nothing of before, all of the template is written.
+ * Returns only the labels and annotations that differ between the templates. This preserves keys that others, such as
+ * the game server or an autoscaler, added or changed on the pod. In a BCS grace period the previous revision is
+ * unknown, so all of the template's keys are written.
  */
 function metadataChanges(pod: Pod, from: PodTemplateSpec, to: PodTemplateSpec) {
-  const before = isInForeignGrace(pod) ? undefined : from.metadata;
+  const before = isInBcsGracePeriod(pod) ? undefined : from.metadata;
   return {
     labels: changedKeys(before?.labels, to.metadata?.labels),
     annotations: changedKeys(before?.annotations, to.metadata?.annotations),
   };
 }
 
-/** The patch that the pod was given last, while its restart is not proven. */
-const pendingStateOf = (pod: Pod, nowMs: number): ImagePatch | undefined =>
+/** The pod's last image patch, if it is not complete yet. */
+const getPendingPatch = (pod: Pod, nowMs: number): ImagePatch | undefined =>
   isPatchPending(pod, nowMs) ? imagePatchOf(pod) : undefined;
 
-/** A container that an earlier patch has yet to restart, or to exchange, is waited for as well. */
-function owedRecords(pod: Pod, nowMs: number): Record<string, RecordedContainer> {
-  const { isHot, updateTimestamp, lastContainerStatuses = {} } = pendingStateOf(pod, nowMs) ?? {};
+/** Carries over the records of an incomplete earlier patch, so that completion also waits for its containers. */
+function carryOverRecords(pod: Pod, nowMs: number): Record<string, RecordedContainer> {
+  const { isHot, updateTimestamp, lastContainerStatuses = {} } = getPendingPatch(pod, nowMs) ?? {};
   const records = Object.entries(lastContainerStatuses);
   return Object.fromEntries(
     records.map(([name, record]) => [name, { updateTimestamp, ...record, ...(isHot && { isHot }) }]),
   );
 }
 
-/** How a pod becomes one of the revision `to` by new images. */
+/** An in-place image update from one template to the revision `to`. */
 export interface ImageChange {
   from: PodTemplateSpec;
   to: { name: string; template: PodTemplateSpec };
-  /** The order in which containers change; absent means all at once. */
+  /** The order in which containers are updated. By default, all at once. */
   policy?: InPlacePolicy;
-  /** Exchanged without a restart, where the kubelet can do it: all containers at once. */
+  /** A hot patch: all images are replaced at once and without a restart, if the kubelet supports it. */
   isHot?: boolean;
-  /** HookTemplate of the hook that is to follow; absent where there is none. */
+  /** The HookTemplate name of the post-update hook, if any. */
   hookAfter?: string;
 }
 
 export type InPlacePolicy = NonNullable<InPlaceUpdateStrategy['policy']>;
 type Images = [container: string, image: string][];
 
-/** What the pod is given now, and what has to wait for that. */
-interface Turn {
+/** The images to patch now, and the containers left for later patches. */
+interface ContainerBatch {
   now: Images;
   pending: string[];
   policy: InPlacePolicy;
-  /** Of the update that this turn goes on with. */
+  /** Set if this batch continues an update in progress. */
   operation?: string;
 }
 
@@ -109,49 +116,56 @@ const imagesOf = (to: PodTemplateSpec): Images =>
   to.spec.containers.flatMap(({ name, image }): Images => (image === undefined ? [] : [[name, image]]));
 
 /**
- * Images that differ between the revisions, and those that an update which ends here still owed. A pod in a grace of the
- * existing operators carries the new label already: its own images tell what is left.
+ * Returns the images that differ between the revisions, plus those that an unfinished update has not patched yet. A pod
+ * in a BCS grace period already has the new revision label, so its own images are compared with the target instead.
  */
 function imagesToWrite(pod: Pod, { from, to }: ImageChange, nowMs: number): Images {
   const diff = diffRevisions(from, to.template);
   const differing = new Set('images' in diff ? Object.keys(diff.images) : []);
-  const owed = new Set(pendingStateOf(pod, nowMs)?.pending);
-  const isForeignGrace = isInForeignGrace(pod);
+  const unpatched = new Set(getPendingPatch(pod, nowMs)?.pending);
+  const isBcsGracePeriod = isInBcsGracePeriod(pod);
   const current = new Map(pod.spec.containers.map(({ name, image }) => [name, image]));
   return imagesOf(to.template).filter(
     ([name, image]) =>
-      (isForeignGrace || differing.has(name) || owed.has(name)) && current.has(name) && current.get(name) !== image,
+      (isBcsGracePeriod || differing.has(name) || unpatched.has(name)) &&
+      current.has(name) &&
+      current.get(name) !== image,
   );
 }
 
-/** Ordered: one container at a time, as the template lists them. An update that has begun keeps its order. */
-function turnOf(pod: Pod, change: ImageChange, nowMs: number): Turn {
+/** Ordered policies patch one container at a time, in template order. An update in progress keeps its policy. */
+function getNextBatch(pod: Pod, change: ImageChange, nowMs: number): ContainerBatch {
   const images = imagesToWrite(pod, change, nowMs);
-  const before = pendingStateOf(pod, nowMs);
-  const isBegun = before?.revision === change.to.name && before.pending !== undefined;
-  const policy = (isBegun ? before.policy : change.policy) ?? 'DisOrdered';
+  const before = getPendingPatch(pod, nowMs);
+  const isInProgress = before?.revision === change.to.name && before.pending !== undefined;
+  const policy = (isInProgress ? before.policy : change.policy) ?? 'DisOrdered';
   if (policy === 'DisOrdered' || change.isHot) return { now: images, pending: [], policy };
-  const operation = isBegun ? { operation: before.operation } : {};
+  const operation = isInProgress ? { operation: before.operation } : {};
   return { now: images.slice(0, 1), pending: images.slice(1).map(([name]) => name), policy, ...operation };
 }
 
-function stateOf(pod: Pod, revision: string, { now, pending, policy, operation }: Turn, nowMs: number): InPlaceState {
+function buildState(
+  pod: Pod,
+  revision: string,
+  { now, pending, policy, operation }: ContainerBatch,
+  nowMs: number,
+): InPlaceState {
   const podGeneration = (pod.metadata.generation ?? 0) + (now.length > 0 ? 1 : 0);
   // During its grace period BCS has written the state annotation, but no images.
-  const previous = isInForeignGrace(pod) ? undefined : imagePatchOf(pod);
+  const previous = isInBcsGracePeriod(pod) ? undefined : imagePatchOf(pod);
   const records = now.map(([name]) => [name, recordContainer(pod, name, previous, nowMs)]);
   const isPolicyKept = pending.length > 0 && policy !== 'DisOrdered';
   return {
     revision,
     updateTimestamp: timestamp(nowMs),
     operation: operation ?? `${revision}/${podGeneration}`,
-    lastContainerStatuses: { ...owedRecords(pod, nowMs), ...Object.fromEntries(records) },
+    lastContainerStatuses: { ...carryOverRecords(pod, nowMs), ...Object.fromEntries(records) },
     podGeneration,
     ...(isPolicyKept ? { pending, policy } : {}),
   };
 }
 
-/** Nothing where it is not there: a patch says no more than it changes. */
+/** Removes an annotation only if the pod has it, to keep the patch minimal. */
 const withoutAnnotation = ({ metadata }: Pod, key: string): Record<string, null> =>
   metadata.annotations?.[key] === undefined ? {} : { [key]: null };
 
@@ -160,8 +174,8 @@ const withoutHotPatch = (pod: Pod): Record<string, null> => ({
   ...withoutAnnotation(pod, HOT_PATCH_ANNOTATION),
 });
 
-/** One record at a time tells how the pod got its images, and how a kubelet is to bring them about. */
-const recordOf = (pod: Pod, state: InPlaceState, isHot = false): Record<string, string | null> =>
+/** A pod has either the in-place state annotation or the hot patch annotations, never both. */
+const buildStateAnnotations = (pod: Pod, state: InPlaceState, isHot = false): Record<string, string | null> =>
   isHot
     ? {
         ...withoutAnnotation(pod, IN_PLACE_STATE_ANNOTATION),
@@ -171,15 +185,16 @@ const recordOf = (pod: Pod, state: InPlaceState, isHot = false): Record<string, 
     : { ...withoutHotPatch(pod), [IN_PLACE_STATE_ANNOTATION]: JSON.stringify(state) };
 
 /**
- * What the pod owes once the update is completed, bound to the version that it is written on. The next containers of an update
- * that has begun change nothing about it; a mark that an earlier update left is void.
+ * Builds the annotation that records a pending post-update hook. The pod's resourceVersion identifies the attempt.
+ * Later patches of the same update leave the annotation unchanged. One left by an earlier update is replaced or
+ * removed.
  */
-function hookAfter(
+function buildPostUpdateMark(
   pod: Pod,
   { to, isHot, hookAfter: templateName }: ImageChange,
   nowMs: number,
 ): Record<string, string | null> {
-  if (pendingStateOf(pod, nowMs)?.revision === to.name) return {};
+  if (getPendingPatch(pod, nowMs)?.revision === to.name) return {};
   if (templateName === undefined || isHot === true) return withoutAnnotation(pod, UPDATED_ANNOTATION);
   const attempt = pod.metadata.resourceVersion ?? '';
   const instanceId = instanceIdOf(pod);
@@ -188,27 +203,28 @@ function hookAfter(
 }
 
 /**
- * W2: label, state annotation and images in one write; marks of a passed gate go with it. Only images that differ
- * between the two revisions are written: what an admission webhook made of the others stays.
+ * The image patch. It sets the revision label, the state annotation and the images in one write, and clears the
+ * annotations of the lifecycle hook that passed. Only images that differ between the revisions are written, which
+ * preserves an admission webhook's changes to the others.
  */
 export function patchImagesPatch(pod: Pod, change: ImageChange, nowMs: number): object {
   const { from, to } = change;
-  const turn = turnOf(pod, change, nowMs);
+  const batch = getNextBatch(pod, change, nowMs);
   const { labels, annotations } = metadataChanges(pod, from, to.template);
   const bookkeeping = {
     [IN_PLACE_GRACE_ANNOTATION]: null,
     [MOVE_ANNOTATION]: null,
     [POD_DELETING_ANNOTATION]: null,
   };
-  const containers = turn.now.map(([name, image]) => ({ name, image }));
+  const containers = batch.now.map(([name, image]) => ({ name, image }));
   return {
     metadata: {
-      ...swap(pod),
+      ...preconditions(pod),
       labels: { ...labels, [REVISION_LABEL]: to.name },
       annotations: {
-        ...recordOf(pod, stateOf(pod, to.name, turn, nowMs), change.isHot),
+        ...buildStateAnnotations(pod, buildState(pod, to.name, batch, nowMs), change.isHot),
         ...annotations,
-        ...hookAfter(pod, change, nowMs),
+        ...buildPostUpdateMark(pod, change, nowMs),
         ...bookkeeping,
       },
     },
@@ -216,7 +232,7 @@ export function patchImagesPatch(pod: Pod, change: ImageChange, nowMs: number): 
   };
 }
 
-/** Template metadata and the label only: nothing restarts (decision 28). */
+/** Patches only the template's metadata and the revision label. No container restarts. */
 export function patchMetadataPatch(
   pod: Pod,
   from: PodTemplateSpec,
@@ -225,7 +241,7 @@ export function patchMetadataPatch(
   const { labels, annotations } = metadataChanges(pod, from, to.template);
   return {
     metadata: {
-      ...swap(pod),
+      ...preconditions(pod),
       labels: { ...labels, [REVISION_LABEL]: to.name },
       annotations: {
         ...withoutAnnotation(pod, HOT_PATCH_STATE_ANNOTATION),

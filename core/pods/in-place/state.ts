@@ -1,6 +1,6 @@
 /**
- * In-place updates as the pod itself tells them: what differs between two revisions, where a pod stands, and when its
- * restart is proven (protocol §3). Nothing here depends on memory: every kill point is readable from the pod.
+ * Compares revisions and derives the stage of a pod's in-place update. All state is read from the pod, so an update can
+ * continue after a controller crash at any point.
  */
 import type { Condition, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { normaliseTemplate } from '../../revisions/normalize-template.ts';
@@ -20,8 +20,9 @@ import { APPLIED, appliedAtMs, containerStatusOf, NOT_APPLIED, type RecordedCont
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 
 /**
- * How one revision can become another: `other` needs a new pod, `where` names the first field that cannot change in place;
- * `restart` asks for a new pod in words, by the annotation `kubectl.kubernetes.io/restartedAt`, whatever images differ besides.
+ * The difference between two revisions.
+ * `other` requires a new pod, and `where` is the first field that cannot change in place.
+ * `restart` means that `kubectl.kubernetes.io/restartedAt` requests a new pod, whether or not images differ too.
  */
 export type RevisionDiff =
   | { kind: 'none' }
@@ -32,8 +33,7 @@ export type RevisionDiff =
 
 const sameJson = (a: unknown, b: unknown): boolean => canonicalJson(a) === canonicalJson(b);
 
-/** In the form that is compared; its shape is that of a template again. */
-const normalised = (template: PodTemplateSpec): PodTemplateSpec => {
+const normalizeForDiff = (template: PodTemplateSpec): PodTemplateSpec => {
   const { metadata, spec } = normaliseTemplate(template);
   return { metadata, spec } as PodTemplateSpec;
 };
@@ -44,70 +44,70 @@ function firstDifference(a: Record<string, unknown>, b: Record<string, unknown>,
   return differing === undefined ? path : `${path}.${differing}`;
 }
 
-function imagesThatDiffer(from: PodTemplateSpec, to: PodTemplateSpec): Record<string, string> | string {
+function diffImages(from: PodTemplateSpec, to: PodTemplateSpec): Record<string, string> | string {
   const images: Record<string, string> = {};
   if (from.spec.containers.length !== to.spec.containers.length) return 'spec.containers';
-  for (const [index, wanted] of to.spec.containers.entries()) {
+  for (const [index, desired] of to.spec.containers.entries()) {
     const current = from.spec.containers[index]!;
     const path = `spec.containers[${index}]`;
-    if (current.name !== wanted.name) return `${path}.name`;
-    const rest = { ...current, image: wanted.image };
-    if (!sameJson(rest, { ...wanted })) return firstDifference(rest, wanted, path);
-    if (current.image !== wanted.image && wanted.image !== undefined) images[wanted.name] = wanted.image;
+    if (current.name !== desired.name) return `${path}.name`;
+    const rest = { ...current, image: desired.image };
+    if (!sameJson(rest, { ...desired })) return firstDifference(rest, desired, path);
+    if (current.image !== desired.image && desired.image !== undefined) images[desired.name] = desired.image;
   }
   return images;
 }
 
 /** Recorded templates never change, so each pair is compared once. */
-const known = new WeakMap<PodTemplateSpec, WeakMap<PodTemplateSpec, RevisionDiff>>();
+const diffCache = new WeakMap<PodTemplateSpec, WeakMap<PodTemplateSpec, RevisionDiff>>();
 
-/** Compares revision with revision, never a pod with a template. Restarting by annotation needs new pods (decision 28). */
+/** Both templates must come from revisions. A pod's spec is not comparable, because admission may have changed it. */
 export function diffRevisions(from: PodTemplateSpec, to: PodTemplateSpec): RevisionDiff {
-  const diffs = known.get(from) ?? new WeakMap<PodTemplateSpec, RevisionDiff>();
-  known.set(from, diffs);
+  const diffs = diffCache.get(from) ?? new WeakMap<PodTemplateSpec, RevisionDiff>();
+  diffCache.set(from, diffs);
   const diff = diffs.get(to) ?? compareTemplates(from, to);
   diffs.set(to, diff);
   return diff;
 }
 
-/** Only a later moment asks for anything: a manifest without one does not, nor does the same moment in other words. */
-function asksForRestart(from: PodTemplateSpec, to: PodTemplateSpec): boolean {
+/** Removing the annotation, or setting an earlier or equivalent timestamp, does not request a restart. */
+function requestsRestart(from: PodTemplateSpec, to: PodTemplateSpec): boolean {
   const before = from.metadata?.annotations?.[RESTARTED_AT];
   const now = to.metadata?.annotations?.[RESTARTED_AT];
   return now !== undefined && now !== before && !(momentOf(now) <= momentOf(before));
 }
 
-/** Nobody asks for a restart by going back: the revision may have had its moment long before the one that it replaces again. */
+/** Drops the restart request from a rollback's diff. The old revision's restartedAt is not a new request. */
 export function withoutRestart(diff: RevisionDiff): RevisionDiff {
   if (diff.kind !== 'restart') return diff;
   return Object.keys(diff.images).length > 0 ? { kind: 'images', images: diff.images } : { kind: 'metadata' };
 }
 
 function compareTemplates(fromTemplate: PodTemplateSpec, toTemplate: PodTemplateSpec): RevisionDiff {
-  const from = normalised(fromTemplate);
-  const to = normalised(toTemplate);
-  const images = imagesThatDiffer(from, to);
+  const from = normalizeForDiff(fromTemplate);
+  const to = normalizeForDiff(toTemplate);
+  const images = diffImages(from, to);
   if (typeof images === 'string') return { kind: 'other', where: images };
   const restFrom = { ...from.spec, containers: [] };
   const restTo = { ...to.spec, containers: [] };
   if (!sameJson(restFrom, restTo)) return { kind: 'other', where: firstDifference(restFrom, restTo, 'spec') };
-  if (asksForRestart(from, to)) return { kind: 'restart', images };
+  if (requestsRestart(from, to)) return { kind: 'restart', images };
   if (Object.keys(images).length > 0) return { kind: 'images', images };
   return sameJson(from.metadata, to.metadata) ? { kind: 'none' } : { kind: 'metadata' };
 }
 
-/** Annotations `inplace-update-state` and `hotpatch-update-state`. */
+/** The JSON value of the `inplace-update-state` and `hotpatch-update-state` annotations. */
 export interface InPlaceState {
   revision: string;
   updateTimestamp: string;
-  /** `<revision>/<generation>` of the first patch: the same for all containers of one update, another one for each update. */
+  /** Identifies one update across all its container patches: `<revision>/<generation>` of the first patch. */
   operation?: string;
   lastContainerStatuses: Record<string, RecordedContainer>;
   /** The expected metadata.generation after the patch; the kubelet echoes it as status.observedGeneration. */
   podGeneration?: number;
-  /** Containers that get their image after those above, in this order; absent where all have theirs. */
+  /** The containers still to be patched, in order. Absent if there are none. */
   pending?: string[];
-  /** When it is the next one's turn: the container before runs the new image, or is ready as well. */
+  /** Whether the next container waits for the previous one to be ready, or only to run its new image. */
   policy?: 'OrderedReady' | 'OrderedUpdated';
 }
 
@@ -121,19 +121,22 @@ function parseObject(text: string | undefined): Record<string, unknown> | undefi
   }
 }
 
-/** Undefined where the annotation is missing or unreadable. Whatever else stands in it, no other pod may wait for its sake. */
-function stateIn({ metadata }: Pod, annotation: string): InPlaceState | undefined {
+/**
+ * Returns undefined if the annotation is missing or unreadable. Malformed fields are tolerated, so that one pod cannot
+ * block planning for the others.
+ */
+function parseState({ metadata }: Pod, annotation: string): InPlaceState | undefined {
   const state = parseObject(metadata.annotations?.[annotation]);
   if (typeof state?.revision !== 'string') return undefined;
   const { pending, lastContainerStatuses } = state;
-  const own = {
+  const sanitized = {
     pending: Array.isArray(pending) ? pending : undefined,
-    lastContainerStatuses: recordsIn(lastContainerStatuses),
+    lastContainerStatuses: parseRecords(lastContainerStatuses),
   };
-  return { updateTimestamp: '', ...state, ...own } as unknown as InPlaceState;
+  return { updateTimestamp: '', ...state, ...sanitized } as unknown as InPlaceState;
 }
 
-const recordsIn = (records: unknown): Record<string, RecordedContainer> =>
+const parseRecords = (records: unknown): Record<string, RecordedContainer> =>
   Object.fromEntries(Object.entries(fieldsOf(records)).map(([name, recorded]) => [name, parseRecord(recorded)]));
 
 /** Anyone can edit the annotation, and a malformed record must not make the planner throw. */
@@ -142,55 +145,55 @@ function parseRecord(value: unknown): RecordedContainer {
   return typeof statusImage === 'string' ? { ...rest, statusImage } : rest;
 }
 
-/** What was recorded with images that the pod was given, for the restart or for the exchange (`isHot`) that they bring. */
+/** The recorded state of an image patch. `isHot` distinguishes a hot patch from one that restarts containers. */
 export interface ImagePatch extends InPlaceState {
   isHot: boolean;
 }
 
-/** The patch that gave the pod its revision; undefined where it was created at it. */
+/** The patch that moved the pod to its current revision. Undefined if the pod was created at that revision. */
 export function imagePatchOf(pod: Pod): ImagePatch | undefined {
   const label = revisionOf(pod);
-  const inPlace = stateIn(pod, IN_PLACE_STATE_ANNOTATION);
+  const inPlace = parseState(pod, IN_PLACE_STATE_ANNOTATION);
   if (inPlace?.revision === label) return { ...inPlace, isHot: false };
-  const hot = stateIn(pod, HOT_PATCH_STATE_ANNOTATION);
+  const hot = parseState(pod, HOT_PATCH_STATE_ANNOTATION);
   return hot?.revision === label ? { ...hot, isHot: true } : undefined;
 }
 
 export type InPlaceStage =
-  /** Nothing of an update in place is under way. */
+  /** No in-place update is in progress. */
   | { stage: 'none' }
-  /** Gate closed for `revision`, old label: the grace runs from `sinceMs`. */
+  /** The readiness gate is False for an update to `revision`. The grace period started at `sinceMs`. */
   | { stage: 'grace'; revision: string; sinceMs: number }
   /** Label and images are new; the restart is not confirmed. With `untilMs`, the stage ends then unless the pod changes. */
   | { stage: 'restarting'; revision: string; untilMs?: number }
-  /** Containers change one after the other, and the turn of the next one has come. */
+  /** In an ordered update, the next container can be patched now. */
   | { stage: 'next'; revision: string }
-  /** The restart is proven; only the gate is still closed (or there is none to open). */
+  /** The restart is confirmed. The readiness gate, if the pod has one, is still False. */
   | { stage: 'restarted'; revision: string };
 
-/** Most pods: one value for all of them. */
+/** Shared to avoid an allocation in the common case. */
 const NO_STAGE = { stage: 'none' } as const;
 
-function closedForUpdate(pod: Pod): Condition | undefined {
+function findClosedReadinessGate(pod: Pod): Condition | undefined {
   const condition = conditionOf(pod, READINESS_GATE);
   return condition?.status === 'False' ? condition : undefined;
 }
 
 /** Caches each updated pod's stage before and after its completion deadline. Stores replace a pod object when it changes. */
-const stages = new WeakMap<Pod, { deadlineMs: number; before: InPlaceStage; after: InPlaceStage }>();
+const stageCache = new WeakMap<Pod, { deadlineMs: number; before: InPlaceStage; after: InPlaceStage }>();
 
 /**
- * Where the pod stands in an update in place. The existing operators write the label and a grace annotation before the
- * images: such a pod is still in its grace (protocol §3).
+ * Returns the stage of the pod's in-place update. BCS operators write the revision label and a grace annotation before
+ * the images, so a pod with that annotation is still in its grace period.
  */
 export function inPlaceStageOf(pod: Pod, nowMs: number): InPlaceStage {
   if (pod.metadata.annotations?.[IN_PLACE_STATE_ANNOTATION] === undefined) return readStage(pod, nowMs);
-  let cached = stages.get(pod);
+  let cached = stageCache.get(pod);
   if (cached === undefined) {
     const before = readStage(pod, 0);
     const deadlineMs = completionDeadlineMs(before) ?? 0;
     cached = { deadlineMs, before, after: deadlineMs === 0 ? before : readStage(pod, deadlineMs) };
-    stages.set(pod, cached);
+    stageCache.set(pod, cached);
   }
   return nowMs < cached.deadlineMs ? cached.before : cached.after;
 }
@@ -201,25 +204,26 @@ export const completionDeadlineMs = (stage: InPlaceStage): number | undefined =>
 
 function readStage(pod: Pod, nowMs: number): InPlaceStage {
   const label = revisionOf(pod);
-  const closed = closedForUpdate(pod);
-  const foreignGrace = parseObject(pod.metadata.annotations?.[IN_PLACE_GRACE_ANNOTATION]);
-  if (foreignGrace !== undefined) {
-    const { updateTimestamp = '' } = stateIn(pod, IN_PLACE_STATE_ANNOTATION) ?? {};
+  const closed = findClosedReadinessGate(pod);
+  const bcsGrace = parseObject(pod.metadata.annotations?.[IN_PLACE_GRACE_ANNOTATION]);
+  if (bcsGrace !== undefined) {
+    const { updateTimestamp = '' } = parseState(pod, IN_PLACE_STATE_ANNOTATION) ?? {};
     return { stage: 'grace', revision: label, sinceMs: Date.parse(updateTimestamp) || 0 };
   }
   if (
     closed?.reason === GATE_CLOSED_REASON &&
     closed.message !== undefined &&
     closed.message !== label &&
-    isRevisionText(closed.message)
+    looksLikeRevisionName(closed.message)
   ) {
     return { stage: 'grace', revision: closed.message, sinceMs: Date.parse(closed.lastTransitionTime ?? '') || 0 };
   }
   return stageOfPatch(pod, closed, nowMs);
 }
 
-/** Where the patch stands that the pod was given last; a grace for another one that has begun since is left out. */
-export const patchStageOf = (pod: Pod, nowMs: number): StageOfPatch => stageOfPatch(pod, closedForUpdate(pod), nowMs);
+/** The stage of the pod's last image patch, ignoring any grace period that has since started for another update. */
+export const patchStageOf = (pod: Pod, nowMs: number): StageOfPatch =>
+  stageOfPatch(pod, findClosedReadinessGate(pod), nowMs);
 
 type StageOfPatch = Exclude<InPlaceStage, { stage: 'grace' }>;
 
@@ -235,8 +239,8 @@ function stageOfPatch(pod: Pod, closed: Condition | undefined, nowMs: number): S
   return closed === undefined ? NO_STAGE : { stage: 'restarted', revision: revisionOf(pod) };
 }
 
-/** The existing operators leave the message empty or write prose; ours is one revision name. */
-const isRevisionText = (message: string): boolean => /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(message);
+/** Holdfast writes a revision name as the readiness gate's message. BCS operators leave it empty or write prose. */
+const looksLikeRevisionName = (message: string): boolean => /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(message);
 
 const hasNextContainer = ({ pending = [] }: ImagePatch): boolean => pending.length > 0;
 
@@ -252,14 +256,14 @@ function completesAtMs(pod: Pod, patch: ImagePatch): number {
 }
 
 /**
- * The images that the pod was given last are not proven to run: a restart may be under way or yet to come, whatever the gate
- * says by now. A gate that opened here would put a pod into service that is about to go down.
+ * Whether the pod's last image patch is incomplete, regardless of the readiness gate. A restart may be in progress or
+ * still to come, so setting the readiness gate True would send traffic to a pod that is about to stop.
  */
 export function isPatchPending(pod: Pod, nowMs: number): boolean {
   const { stage } = patchStageOf(pod, nowMs);
   return stage === 'restarting' || stage === 'next';
 }
 
-/** True where the gate of this pod may be opened now: its restart is proven, or no restart will come. */
+/** Whether the readiness gate may be set True: the restart is confirmed, or no restart is expected. */
 export const mayOpenGate = (pod: Pod, nowMs: number): boolean =>
   gateOf(pod) === 'absent' || (gateOf(pod) === 'closed' && inPlaceStageOf(pod, nowMs).stage === 'restarted');

@@ -1,4 +1,7 @@
-/** Where a workload stands, answered once for all of its conditions: is a rollout open, what holds it, what is broken. */
+/**
+ * Assesses a workload once for all of its conditions: whether a rollout is open, and what pauses or blocks it.
+ * Before rewording a message, see the note in conditions.ts.
+ */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
 import { holdfastCommand, inTemporalNamespace } from '../../rollout/command-text.ts';
@@ -16,18 +19,18 @@ import { waysToResume, waysToSay } from './resume-hint.ts';
 export interface StatusInput {
   facts: PlanInput<GameWorkload>;
   plan: Plan;
-  /** null: no rollout has spoken yet, or none is open. */
+  /** Null if no rollout is open, or if the rollout has not reported its state yet. */
   view: RolloutView | null;
-  /** The revision that the API refused in a dry run, with its sentence. */
+  /** The revision that failed dry-run validation, and the error message. */
   invalid?: { revision: string; message: string; sinceMs?: number };
-  /** Of blockers that are not new and date nothing themselves. */
+  /** When each known blocker without its own `sinceMs` was first observed. */
   since?: FirstMoments;
-  /** Pods are on the move. */
+  /** Whether moves are in progress. */
   moving: boolean;
   /** Consumed values of the resume annotation, the oldest first. */
   consumedResume: string[];
   collisionCount?: number;
-  /** Why the spec does not say what the annotation `holdfast.dev/write-paused` asks for: one sentence. */
+  /** The error message if `spec.updateStrategy.paused` could not be written for `holdfast.dev/write-paused`. */
   pauseTrouble?: string;
 }
 
@@ -41,9 +44,9 @@ export interface Outlook {
   plan: Plan;
   view: RolloutView | null;
   updateRevision: string;
-  /** Some pods are to run another revision than the stable one, or a rollout says that it is not done. */
+  /** The update revision differs from the stable revision, or the rollout has not finished. */
   isOpen: boolean;
-  /** No pod of a first creation has been ready yet. */
+  /** The workload is new and none of its pods has been ready yet. */
   isCreating: boolean;
   notImplemented: Finding | null;
   invalid: Finding | null;
@@ -52,18 +55,19 @@ export interface Outlook {
   pause: Finding<PauseReason> | null;
   deadline: Finding | null;
   blockers: Blocker[];
-  /** Nothing more moves under a partition of the spec, and no step is left that would lower it. */
+  /** The rollout has reached the spec's partition, and no step remains that would lower it. */
   isHeldByPartition: boolean;
 }
 
-const CLOSED = new Set<RolloutView['phase']>(['Completed', 'RolledBack', 'Superseded']);
+const CLOSED_PHASES = new Set<RolloutView['phase']>(['Completed', 'RolledBack', 'Superseded']);
 
-export const isOpenView = (view: RolloutView | null): view is RolloutView => view !== null && !CLOSED.has(view.phase);
+export const isOpenView = (view: RolloutView | null): view is RolloutView =>
+  view !== null && !CLOSED_PHASES.has(view.phase);
 
 export function outlookOf(input: StatusInput): Outlook {
   const { facts, plan, view, invalid, since = {} } = input;
   const { workload, updateRevision, stableRevision } = facts;
-  const missing = notImplementedField(workload) ?? notImplementedHook(workload, facts.hookTemplates);
+  const unimplemented = notImplementedField(workload) ?? notImplementedHook(workload, facts.hookTemplates);
   const isOpen = isOpenView(view) || updateRevision !== stableRevision;
   const blockers = plan.blockers.map((blocker) => dated(blocker, since, facts.nowMs));
   return {
@@ -73,18 +77,18 @@ export function outlookOf(input: StatusInput): Outlook {
     updateRevision,
     isOpen,
     isCreating: facts.hasNeverServed === true && plan.resolved.replicas > 0 && plan.counts.ready === 0,
-    notImplemented: missing === null ? null : { reason: 'NotImplemented', message: missing.message },
+    notImplemented: unimplemented === null ? null : { reason: 'NotImplemented', message: unimplemented.message },
     invalid: invalid?.revision === updateRevision ? { reason: 'InvalidTemplate', message: sinceWhen(invalid) } : null,
-    suspended: suspendedOf(workload, blockers),
+    suspended: describeSuspension(workload, blockers),
     isAborted: view?.phase === 'Aborted',
-    pause: withTrouble(pauseOf(input), input.pauseTrouble),
-    deadline: isOpenView(view) ? deadlineOf(workload, view) : null,
+    pause: appendPauseError(describePause(input), input.pauseTrouble),
+    deadline: isOpenView(view) ? describeExceededDeadline(workload, view) : null,
     blockers: blockers.map((blocker) => ({ ...blocker, message: sinceWhen(blocker) })),
-    isHeldByPartition: isOpen && plan.reached && keepsPods(input) && !hasStepsLeft(view),
+    isHeldByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
 }
 
-function suspendedOf({ metadata }: GameWorkload, blockers: Blocker[]): Finding | null {
+function describeSuspension({ metadata }: GameWorkload, blockers: Blocker[]): Finding | null {
   if (!isSuspended(metadata)) return null;
   const value = metadata.annotations?.[SUSPEND_ANNOTATION];
   const message = `No pod is moved or replaced while the annotation holdfast.dev/suspend is "${value}": remove it to go on`;
@@ -92,31 +96,31 @@ function suspendedOf({ metadata }: GameWorkload, blockers: Blocker[]): Finding |
   return { reason: 'Suspended', message: sinceWhen({ message, sinceMs }) };
 }
 
-/** The deadline stops nothing: a person decides whether to wait on. */
-function deadlineOf(workload: GameWorkload, { blocked, temporalNamespace }: RolloutView): Finding | null {
+/** An exceeded progress deadline does not stop the rollout. The user decides whether to keep waiting. */
+function describeExceededDeadline(workload: GameWorkload, { blocked, temporalNamespace }: RolloutView): Finding | null {
   if (blocked === undefined) return null;
-  const said = blocked.message.replace(/[.\s]+$/, '');
+  const cause = blocked.message.replace(/[.\s]+$/, '');
   const abort = holdfastCommand('abort', workload, ...inTemporalNamespace(temporalNamespace));
-  const back = `take the pods back with \`${abort}\``;
-  const message = `${said}; it goes on trying: change the template, or ${back}`;
+  const rollbackHint = `roll back with \`${abort}\``;
+  const message = `${cause}; the rollout keeps trying: change the template, or ${rollbackHint}`;
   return { ...blocked, message: sinceWhen({ ...blocked, message }) };
 }
 
-/** Also while there are none: those that come will not all be new. */
-const keepsPods = ({ facts, plan: { resolved } }: StatusInput): boolean =>
+/** Also true at zero replicas if a partition is set, because it will apply to pods created later. */
+const partitionKeepsOldPods = ({ facts, plan: { resolved } }: StatusInput): boolean =>
   resolved.partition > 0 || (resolved.replicas === 0 && askedPartition(facts) !== undefined);
 
 const hasStepsLeft = (view: RolloutView | null): boolean => view !== null && view.stepIndex < view.stepCount;
 
-const withTrouble = (pause: Finding<PauseReason> | null, trouble: string | undefined): typeof pause =>
-  pause === null || trouble === undefined ? pause : { ...pause, message: `${pause.message}. ${trouble}` };
+const appendPauseError = (pause: Finding<PauseReason> | null, error: string | undefined): typeof pause =>
+  pause === null || error === undefined ? pause : { ...pause, message: `${pause.message}. ${error}` };
 
-/** The pause that a person sees: the rollout's own first, since `paused: true` beside it is how existing users set it. */
-function pauseOf({ facts, view }: StatusInput): Finding<PauseReason> | null {
+/** The rollout's own pause takes precedence over `paused: true`, which BCS users also set during a canary pause. */
+function describePause({ facts, view }: StatusInput): Finding<PauseReason> | null {
   const pause = isOpenView(view) ? view.pause : undefined;
   const isPausedBySpec = facts.workload.spec.updateStrategy?.paused === true;
   if (isOpenView(view) && pause !== undefined && !(isPausedBySpec && pause.reason === 'PausedByUser')) {
-    return { reason: pause.reason, message: rolloutPause(facts, view, pause) };
+    return { reason: pause.reason, message: describeRolloutPause(facts, view, pause) };
   }
   if (!isPausedBySpec) return null;
   const since = pause === undefined ? '' : ` since ${timestamp(pause.startedAtMs)}`;
@@ -124,21 +128,21 @@ function pauseOf({ facts, view }: StatusInput): Finding<PauseReason> | null {
   return { reason: 'PausedByUser', message };
 }
 
-function rolloutPause(
+function describeRolloutPause(
   { workload, updateRevision }: PlanInput<GameWorkload>,
   view: RolloutView,
   { reason, startedAtMs, endsAtMs }: NonNullable<RolloutView['pause']>,
 ): string {
   const { stepIndex, stepCount, message, temporalNamespace } = view;
-  const ways = waysToResume(workload, updateRevision, view);
-  // Who paused and why a hook failed is known to the rollout only; the ways on are named here with their commands.
-  const said = withoutWays(message).replace(/[.\s]+$/, '');
-  if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return `${said}; resume with ${ways}`;
+  const resumeHint = waysToResume(workload, updateRevision, view);
+  // Only the rollout's message has the cause of the pause. Keep that, and replace its hint with full commands.
+  const cause = withoutWays(message).replace(/[.\s]+$/, '');
+  if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return `${cause}; resume with ${resumeHint}`;
   if (reason === 'PausedByStepBasedHook') {
     const retry = waysToSay(workload, 'retry', { step: stepIndex, temporalNamespace });
-    return `${said}; run the hook again with ${retry}, or pass it with ${ways}`;
+    return `${cause}; run the hook again with ${retry}, or skip it with ${resumeHint}`;
   }
   const since = `Step ${stepIndex} of ${stepCount} is paused since ${timestamp(startedAtMs)}`;
-  if (endsAtMs !== undefined) return `${since} until ${timestamp(endsAtMs)}; end it now with ${ways}`;
-  return `${since} and waits for a person; resume with ${ways}`;
+  if (endsAtMs !== undefined) return `${since} until ${timestamp(endsAtMs)}; end it now with ${resumeHint}`;
+  return `${since} and waits for a user; resume with ${resumeHint}`;
 }

@@ -7,22 +7,22 @@ import type { Blocker } from '../plan/types.ts';
 import { bytesOf } from './message.ts';
 import { BLOCKING } from './reasons.ts';
 
-describe('conditions (decision 44)', () => {
-  it.each(ROWS)('%s', (_name, input, ready, available, progressing, pausedAs, degraded, stalled) => {
-    const seen = Object.fromEntries(
+describe('computeConditions', () => {
+  it.each(ROWS)('%s', (_name, input, ready, available, progressing, paused, degraded, stalled) => {
+    const actual = Object.fromEntries(
       makeConditions(input).map(({ type, status, reason }) => [type, `${status}/${reason}`]),
     );
-    expect(seen).toEqual({
+    expect(actual).toEqual({
       Ready: ready,
       Available: available,
       Progressing: progressing,
-      Paused: pausedAs,
+      Paused: paused,
       Degraded: degraded,
       ...(stalled === undefined ? {} : { Stalled: stalled }),
     });
   });
 
-  it.each(ROWS)('messages are one bounded sentence: %s', (_name, input) => {
+  it.each(ROWS)('messages are single lines of at most 1 KiB: %s', (_name, input) => {
     for (const { message = '', observedGeneration } of makeConditions(input)) {
       expect(message).toMatch(/^[^\n]+[.!?…]$/);
       expect(bytesOf(message)).toBeLessThanOrEqual(1024);
@@ -35,27 +35,27 @@ it.each([
   [0, 'No pods are asked for and no rollout is open.'],
   [1, 'The pod is available and no rollout is open.'],
   [5, 'All 5 pods are available and no rollout is open.'],
-])('%i pods that are all there read as a sentence', (replicas, want) => {
+])('formats the Ready message for %i available pods', (replicas, want) => {
   const input = makeInput({ resolved: { replicas }, counts: { replicas, available: replicas } });
   expect(makeConditions(input)[0]).toMatchObject({ type: 'Ready', status: 'True', message: want });
 });
 
-it.each(['GateFailed', 'GateWaiting', 'PodsNotReady'] as const)('%s says since when', (reason) => {
+it.each(['GateFailed', 'GateWaiting', 'PodsNotReady'] as const)('%s includes its start time', (reason) => {
   const sinceMs = Date.parse('2026-11-30T05:00:00Z');
   const input = makeInput({
     counts: { available: 2 },
     blockers: [{ reason, message: 'Pod a waits.', pod: 'a', sinceMs }],
   });
-  const told = makeConditions(input).filter((condition) => condition.reason === reason);
+  const matching = makeConditions(input).filter((condition) => condition.reason === reason);
   const message = 'Pod a waits (since 2026-11-30T05:00:00Z).';
-  expect(told.length).toBeGreaterThan(0);
-  for (const condition of told) expect(condition.message).toBe(message);
+  expect(matching.length).toBeGreaterThan(0);
+  for (const condition of matching) expect(condition.message).toBe(message);
 });
 
-describe('every condition that is waited for says since when', () => {
+describe('the start time in a condition message', () => {
   const reasons = Object.keys(BLOCKING) as Blocker['reason'][];
 
-  it.each(reasons)('%s, as it is remembered', (reason) => {
+  it.each(reasons)('is the first-seen time for %s', (reason) => {
     const annotations: Record<string, string> = reason === 'Suspended' ? { [SUSPEND_ANNOTATION]: 'true' } : {};
     const blockers = [{ reason, message: 'Pod a waits.', pod: 'a' }];
     const input = makeInput({ annotations, blockers }, { since: { [reason]: NOW_MS - 60_000 } });
@@ -63,16 +63,16 @@ describe('every condition that is waited for says since when', () => {
     expect(ready).toMatchObject({ reason, message: expect.stringMatching(/ \(since 2026-11-30T05:59:00Z\)\.$/) });
   });
 
-  it('also a template that is refused, and a deadline', () => {
+  it('is included for an invalid template and an exceeded deadline', () => {
     const invalid = { revision: 'lobby-new', message: 'No.', sinceMs: NOW_MS - 60_000 };
     const blocked = { reason: 'ProgressDeadlineExceeded' as const, message: 'It waits', sinceMs: NOW_MS - 60_000 };
     const messages = [makeInput(DUE, { invalid }), makeInput(DUE, { view: makeView({ blocked }) })].map(
       (input) => makeConditions(input).find(({ type }) => type === 'Stalled')?.message,
     );
-    const ways =
-      'it goes on trying: change the template, or take the pods back with `holdfast abort gamedeployment/lobby -n games`';
-    const when = '(since 2026-11-30T05:59:00Z).';
-    expect(messages).toEqual([`No ${when}`, `It waits; ${ways} ${when}`]);
+    const hint =
+      'the rollout keeps trying: change the template, or roll back with `holdfast abort gamedeployment/lobby -n games`';
+    const since = '(since 2026-11-30T05:59:00Z).';
+    expect(messages).toEqual([`No ${since}`, `It waits; ${hint} ${since}`]);
   });
 });
 
@@ -82,8 +82,8 @@ describe('lastTransitionTime', () => {
   ];
 
   it.each([
-    ['stays while the status is the same, whatever the reason', 'True' as const, '2020-01-01T00:00:00Z'],
-    ['is now when the status changes', 'False' as const, '2026-11-30T06:00:00Z'],
+    ['is kept if only the reason changes', 'True' as const, '2020-01-01T00:00:00Z'],
+    ['is updated when the status changes', 'False' as const, '2026-11-30T06:00:00Z'],
   ])('%s', (_name, status, want) => {
     expect(makeConditions(makeInput(), before(status))[0]).toMatchObject({ type: 'Ready', lastTransitionTime: want });
   });

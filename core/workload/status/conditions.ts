@@ -1,4 +1,9 @@
-/** The conditions of a game workload: the table of decision 44, one function per row. */
+/**
+ * Computes the conditions of a game workload, with one function per type. See docs/reference/conditions.md.
+ *
+ * Keep the wording of messages that can appear without an open rollout. workers/watchers/staleness.ts compares the
+ * stored status with a recomputed one, so after an upgrade every workload with a reworded message would be reconciled.
+ */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../kinds.ts';
@@ -7,11 +12,11 @@ import type { Finding, Outlook } from './assessment.ts';
 import { sentence, timestamp } from './message.ts';
 import { waysToSay } from './resume-hint.ts';
 
-interface Verdict extends Finding {
+interface ConditionResult extends Finding {
   status: ConditionStatus;
 }
 
-const DEGRADING: Blocker['reason'][] = [
+const DEGRADED_REASONS: Blocker['reason'][] = [
   'GateFailed',
   'PostInplaceHookFailed',
   'HookTemplateMissing',
@@ -19,8 +24,8 @@ const DEGRADING: Blocker['reason'][] = [
   'InPlaceNotPossible',
   'FailedScale',
 ];
-/** What nothing but a person ends, once the plan is blocked by it. */
-const NEEDS_PERSON: Blocker['reason'][] = [
+/** Blockers that need a user to resolve them. */
+const USER_ACTION_REASONS: Blocker['reason'][] = [
   'GateFailed',
   'PostInplaceHookFailed',
   'HookTemplateMissing',
@@ -28,31 +33,36 @@ const NEEDS_PERSON: Blocker['reason'][] = [
   'RevisionMissing',
   'FailedScale',
   'ProgressDeadlineExceeded',
-  // Pods are recreated, unless the spec says that it must fail (decision 27).
+  // Only with `fallback: Fail`. Otherwise the pods are recreated and the blocker is a notice.
   'InPlaceNotPossible',
 ];
 
-const needsPerson = ({ reason, isNotice }: Blocker): boolean => NEEDS_PERSON.includes(reason) && !isNotice;
+const needsUserAction = ({ reason, isNotice }: Blocker): boolean => USER_ACTION_REASONS.includes(reason) && !isNotice;
 
-/** All conditions of now. Times of conditions whose status did not change are taken over from `previous`. */
-export function conditionsOf(outlook: Outlook, previous: Condition[], generation: number, nowMs: number): Condition[] {
-  const verdicts: [string, Verdict | null][] = [
-    ['Ready', readyOf(outlook)],
-    ['Available', availableOf(outlook)],
-    ['Progressing', progressingOf(outlook)],
-    ['Paused', pausedOf(outlook)],
-    ['Degraded', degradedOf(outlook)],
-    ['Stalled', stalledOf(outlook)],
+/** `previous` supplies the lastTransitionTime of conditions whose status is unchanged. */
+export function conditionsOf(
+  assessment: Outlook,
+  previous: Condition[],
+  generation: number,
+  nowMs: number,
+): Condition[] {
+  const results: [string, ConditionResult | null][] = [
+    ['Ready', computeReady(assessment)],
+    ['Available', computeAvailable(assessment)],
+    ['Progressing', computeProgressing(assessment)],
+    ['Paused', computePaused(assessment)],
+    ['Degraded', computeDegraded(assessment)],
+    ['Stalled', computeStalled(assessment)],
   ];
-  return verdicts.flatMap(([type, verdict]) =>
-    verdict === null ? [] : [toCondition(type, verdict, previous, generation, nowMs)],
+  return results.flatMap(([type, result]) =>
+    result === null ? [] : [toCondition(type, result, previous, generation, nowMs)],
   );
 }
 
-/** One condition, with the time of its last transition kept where its status is the same. */
+/** Builds a condition, keeping its lastTransitionTime if the status is unchanged. */
 export function toCondition(
   type: string,
-  { status, reason, message }: Verdict,
+  { status, reason, message }: ConditionResult,
   previous: Condition[],
   generation: number,
   nowMs: number,
@@ -69,74 +79,78 @@ export function toCondition(
   };
 }
 
-/** What keeps the workload from being ready; null if nothing does. The first that a person would have to deal with. */
-function holdOf(outlook: Outlook): Finding | null {
-  const { plan, isOpen, pause, blockers, isHeldByPartition } = outlook;
-  const stop = outlook.notImplemented ?? outlook.invalid ?? outlook.suspended ?? abortedOf(outlook);
-  if (stop !== null) return stop;
+/** Returns the cause that a user would have to address first, or null if the workload is ready. */
+function findNotReadyCause(assessment: Outlook): Finding | null {
+  const { plan, isOpen, pause, blockers, isHeldByPartition } = assessment;
+  const cause = assessment.notImplemented ?? assessment.invalid ?? assessment.suspended ?? describeAbort(assessment);
+  if (cause !== null) return cause;
   if (isOpen && pause !== null) return pause;
-  const worst = blockers.find(needsPerson) ?? blockers[0];
+  const worst = blockers.find(needsUserAction) ?? blockers[0];
   if (worst !== undefined) return worst;
-  if (isHeldByPartition) return partitionReached(outlook);
-  if (isOpen) return rolloutInProgress(outlook);
+  if (isHeldByPartition) return partitionReached(assessment);
+  if (isOpen) return rolloutInProgress(assessment);
   if (plan.counts.available === plan.resolved.replicas && plan.counts.replicas === plan.resolved.replicas) return null;
-  return { reason: 'PodsNotReady', message: availability(outlook) };
+  return { reason: 'PodsNotReady', message: describeAvailability(assessment) };
 }
 
-function readyOf(outlook: Outlook): Verdict {
-  const hold = holdOf(outlook);
-  if (hold !== null) return { status: 'False', ...hold };
-  const message = `${allAvailable(outlook.plan.resolved.replicas)} and no rollout is open`;
+function computeReady(assessment: Outlook): ConditionResult {
+  const cause = findNotReadyCause(assessment);
+  if (cause !== null) return { status: 'False', ...cause };
+  const message = `${describeAllAvailable(assessment.plan.resolved.replicas)} and no rollout is open`;
   return { status: 'True', reason: 'AllPodsAvailable', message };
 }
 
-const allAvailable = (replicas: number): string =>
+const describeAllAvailable = (replicas: number): string =>
   replicas === 0
     ? 'No pods are asked for'
     : replicas === 1
       ? 'The pod is available'
       : `All ${replicas} pods are available`;
 
-function availableOf(outlook: Outlook): Verdict {
-  const { counts, resolved } = outlook.plan;
+function computeAvailable(assessment: Outlook): ConditionResult {
+  const { counts, resolved } = assessment.plan;
   const isEnough = counts.available >= resolved.replicas - resolved.maxUnavailable;
   return {
     status: isEnough ? 'True' : 'False',
     reason: isEnough ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable',
-    message: `${availability(outlook)}, and at most ${resolved.maxUnavailable} may be unavailable`,
+    message: `${describeAvailability(assessment)}, and at most ${resolved.maxUnavailable} may be unavailable`,
   };
 }
 
-const availability = ({ plan: { counts, resolved } }: Outlook): string =>
+const describeAvailability = ({ plan: { counts, resolved } }: Outlook): string =>
   `${counts.available} of ${resolved.replicas} pods are available`;
 
-function progressingOf(outlook: Outlook): Verdict {
-  const failed = outlook.invalid ?? abortedOf(outlook) ?? outlook.deadline ?? createFailed(outlook);
+function computeProgressing(assessment: Outlook): ConditionResult {
+  const failed =
+    assessment.invalid ?? describeAbort(assessment) ?? assessment.deadline ?? findCreationFailure(assessment);
   if (failed !== null) return { status: 'False', reason: failed.reason, message: failed.message };
-  if (!outlook.isOpen)
-    return { status: 'True', ...(outlook.isCreating ? firstPods(outlook) : rolloutCompleted(outlook)) };
-  const hold = outlook.pause ?? outlook.suspended;
-  if (hold !== null) return { status: 'Unknown', reason: 'RolloutPaused', message: hold.message };
-  return { status: 'True', ...(outlook.isHeldByPartition ? partitionReached(outlook) : rolloutInProgress(outlook)) };
+  if (!assessment.isOpen)
+    return { status: 'True', ...(assessment.isCreating ? initialCreation(assessment) : rolloutCompleted(assessment)) };
+  const cause = assessment.pause ?? assessment.suspended;
+  if (cause !== null) return { status: 'Unknown', reason: 'RolloutPaused', message: cause.message };
+  return {
+    status: 'True',
+    ...(assessment.isHeldByPartition ? partitionReached(assessment) : rolloutInProgress(assessment)),
+  };
 }
 
-const createFailed = ({ blockers }: Outlook): Finding | null =>
+const findCreationFailure = ({ blockers }: Outlook): Finding | null =>
   blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'ProgressDeadlineExceeded') ?? null;
 
-function abortedOf({ isAborted, workload, updateRevision, view }: Outlook): Finding | null {
+function describeAbort({ isAborted, workload, updateRevision, view }: Outlook): Finding | null {
   if (!isAborted) return null;
-  const why = view?.abortedBecause === undefined ? '' : ` because ${view.abortedBecause}`;
+  const cause = view?.abortedBecause === undefined ? '' : ` because ${view.abortedBecause}`;
   const retry = waysToSay(workload, 'retry', { temporalNamespace: view?.temporalNamespace });
   return {
     reason: 'RolloutAborted',
-    message: `The rollout to ${updateRevision} was aborted${why} and pods return to the stable revision; change the template, or start again with ${retry}`,
+    message: `The rollout to ${updateRevision} was aborted${cause} and pods return to the stable revision; change the template, or start again with ${retry}`,
   };
 }
 
 function rolloutInProgress({ view, blockers, plan, updateRevision }: Outlook): Finding {
-  const what = view?.message || `Rollout to ${updateRevision}`;
-  const waits = blockers[0]?.message ?? `${plan.counts.updated} of ${plan.resolved.replicas} pods are updated`;
-  return { reason: 'RolloutInProgress', message: `${what.replace(/[.\s]+$/, '')}: ${waits}` };
+  const summary = view?.message || `Rollout to ${updateRevision}`;
+  const detail = blockers[0]?.message ?? `${plan.counts.updated} of ${plan.resolved.replicas} pods are updated`;
+  return { reason: 'RolloutInProgress', message: `${summary.replace(/[.\s]+$/, '')}: ${detail}` };
 }
 
 const partitionPath = (workload: GameWorkload): string =>
@@ -147,14 +161,14 @@ function partitionReached({ plan, updateRevision, workload }: Outlook): Finding 
   const path = partitionPath(workload);
   const message =
     replicas === 0
-      ? `There are no pods; of those that come ${path} keeps some old`
-      : `${plan.counts.updated} pods are updated to ${updateRevision}; the rest is held by ${path}, which comes to ${partition}`;
+      ? `There are no pods; ${path} will keep some future pods at the old revision`
+      : `${plan.counts.updated} pods are updated to ${updateRevision}; the rest is held by ${path}, which resolves to ${partition}`;
   return { reason: 'PartitionReached', message };
 }
 
-const firstPods = (outlook: Outlook): Finding => ({
+const initialCreation = (assessment: Outlook): Finding => ({
   reason: 'RolloutInProgress',
-  message: `The first pods are on their way: ${availability(outlook)}`,
+  message: `The first pods are on their way: ${describeAvailability(assessment)}`,
 });
 
 const rolloutCompleted = ({ updateRevision }: Outlook): Finding => ({
@@ -162,30 +176,30 @@ const rolloutCompleted = ({ updateRevision }: Outlook): Finding => ({
   message: `All pods are to run ${updateRevision}, and its rollout is completed`,
 });
 
-const pausedOf = ({ pause }: Outlook): Verdict =>
+const computePaused = ({ pause }: Outlook): ConditionResult =>
   pause === null
     ? { status: 'False', reason: 'NotPaused', message: 'Nothing is paused' }
     : { status: 'True', ...pause };
 
-function degradedOf(outlook: Outlook): Verdict {
-  const { blockers, pause } = outlook;
-  const fault = blockers.find(({ reason }) => DEGRADING.includes(reason));
-  if (fault !== undefined) return { status: 'True', reason: fault.reason, message: fault.message };
+function computeDegraded(assessment: Outlook): ConditionResult {
+  const { blockers, pause } = assessment;
+  const blocker = blockers.find(({ reason }) => DEGRADED_REASONS.includes(reason));
+  if (blocker !== undefined) return { status: 'True', reason: blocker.reason, message: blocker.message };
   if (pause?.reason === 'PausedByStepBasedHook')
     return { status: 'True', reason: 'GateFailed', message: pause.message };
   return { status: 'False', reason: 'AsExpected', message: 'Hooks and updates work as the spec asks' };
 }
 
-/** Shown only when a person must do something; tools that follow kstatus read it as failure. Planned pauses are none. */
-function stalledOf(outlook: Outlook): Verdict | null {
-  const { blockers, pause } = outlook;
-  const stop =
-    outlook.notImplemented ??
-    outlook.invalid ??
-    abortedOf(outlook) ??
-    outlook.deadline ??
+/** Present only if a user must intervene, because kstatus treats Stalled as failure. Planned pauses do not count. */
+function computeStalled(assessment: Outlook): ConditionResult | null {
+  const { blockers, pause } = assessment;
+  const cause =
+    assessment.notImplemented ??
+    assessment.invalid ??
+    describeAbort(assessment) ??
+    assessment.deadline ??
     (pause?.reason === 'PausedByStepBasedHook' ? pause : null) ??
-    blockers.find(needsPerson) ??
+    blockers.find(needsUserAction) ??
     null;
-  return stop === null ? null : { status: 'True', reason: stop.reason, message: stop.message };
+  return cause === null ? null : { status: 'True', reason: cause.reason, message: cause.message };
 }

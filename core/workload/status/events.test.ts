@@ -10,18 +10,18 @@ const due = { spec: steps, facts: { stableRevision: 'lobby-old' } };
 const pause = { reason: 'PausedByCanaryPauseStep' as const, startedAtMs: NOW_MS };
 const stepTwo = makeInput(due, { view: makeView({ stepIndex: 1, pause }) });
 
-/** Reasons of the events between two situations; the second is computed on top of the first. */
-function between(first: StatusInput | null, second: StatusInput, rolledTo?: string): string[] {
+/** Returns the type and reason of each event. The first status is the previous status of the second. */
+function eventsBetween(first: StatusInput | null, second: StatusInput, lastRolloutTarget?: string): string[] {
   const previous: GameDeploymentStatus = first === null ? {} : computeStatus(first);
   const { workload } = second.facts;
   const next = computeStatus({ ...second, facts: { ...second.facts, workload: { ...workload, status: previous } } });
-  return transitionsOf(previous, next, rolledTo).map(({ type, reason }) => `${type} ${reason}`);
+  return transitionsOf(previous, next, lastRolloutTarget).map(({ type, reason }) => `${type} ${reason}`);
 }
 
-describe('transitions', () => {
+describe('computeStatusEvents', () => {
   it.each<[string, StatusInput | null, StatusInput, string[]]>([
-    ['a first creation says nothing', null, makeInput(), []],
-    ['nothing changed', makeInput(), makeInput(), []],
+    ['initial creation emits no event', null, makeInput(), []],
+    ['an unchanged status emits no event', makeInput(), makeInput(), []],
     [
       'a rollout starts',
       makeInput({ facts: { updateRevision: 'lobby-old', stableRevision: 'lobby-old' } }),
@@ -29,32 +29,32 @@ describe('transitions', () => {
       ['Normal RolloutStarted', 'Normal SetStepIndex'],
     ],
     [
-      'it comes to a pause',
+      'a rollout reaches a pause',
       makeInput(due, { view: makeView() }),
       stepTwo,
       ['Normal SetStepIndex', 'Normal PausedByCanaryPauseStep'],
     ],
-    ['it is resumed', stepTwo, makeInput(due, { view: makeView({ stepIndex: 1 }) }), ['Normal RolloutResumed']],
+    ['a rollout is resumed', stepTwo, makeInput(due, { view: makeView({ stepIndex: 1 }) }), ['Normal RolloutResumed']],
     [
-      'it is completed',
+      'a rollout completes',
       stepTwo,
       makeInput({ spec: steps }),
       ['Normal SetStepIndex', 'Normal RolloutResumed', 'Normal RolloutCompleted'],
     ],
     [
-      'it is aborted',
+      'a rollout is aborted',
       makeInput(due, { view: makeView() }),
       makeInput(due, { view: makeView({ phase: 'Aborted' }) }),
       ['Warning RolloutAborted'],
     ],
     [
-      'it is aborted in a pause: nobody has resumed it',
+      'an abort during a pause does not emit RolloutResumed',
       stepTwo,
       makeInput(due, { view: makeView({ stepIndex: 1, phase: 'Aborted' }) }),
       ['Warning RolloutAborted'],
     ],
     [
-      'the API refuses the template',
+      'the API server rejects the template',
       makeInput(due, { view: makeView() }),
       makeInput(due, { view: makeView(), invalid: { revision: 'lobby-new', message: 'No' } }),
       ['Warning InvalidTemplate'],
@@ -66,43 +66,46 @@ describe('transitions', () => {
       ['Warning HookTemplateMissing'],
     ],
     [
-      'a revision is gone or going',
+      'a revision is missing or terminating',
       makeInput(due, { view: makeView() }),
       makeInput({ ...due, blockers: [{ reason: 'RevisionMissing', message: 'No.' }] }, { view: makeView() }),
       ['Warning RevisionMissing'],
     ],
     [
-      'the hook of a step failed: said once, though two conditions show it',
+      'a failed step hook emits one event although two conditions report it',
       makeInput(due, { view: makeView({ stepIndex: 1 }) }),
       makeInput(due, { view: makeView({ stepIndex: 1, pause: { ...pause, reason: 'PausedByStepBasedHook' } }) }),
       ['Warning PausedByStepBasedHook'],
     ],
     [
-      'something is not implemented',
+      'a feature is not implemented',
       null,
       makeInput({ annotations: { 'imageloader.webhook.bkbcs.tencent.com': '1' } }),
       ['Warning NotImplemented'],
     ],
   ])('%s', (_name, first, second, want) => {
-    expect(between(first, second)).toEqual(want);
+    expect(eventsBetween(first, second)).toEqual(want);
   });
 
-  describe('of a rollout that was over before any status told of it', () => {
+  describe('for a rollout that finished between two status writes', () => {
     const before = makeInput({ facts: { updateRevision: 'lobby-old', stableRevision: 'lobby-old' } });
     const after = makeInput();
     const { updateRevision } = after.facts;
 
-    it('tells its beginning and its end', () => {
-      expect(between(before, after, updateRevision)).toEqual(['Normal RolloutStarted', 'Normal RolloutCompleted']);
+    it('emits the start and completion events', () => {
+      expect(eventsBetween(before, after, updateRevision)).toEqual([
+        'Normal RolloutStarted',
+        'Normal RolloutCompleted',
+      ]);
     });
 
-    it('tells nothing where no rollout was needed', () => {
-      expect(between(before, after)).toEqual([]);
-      expect(between(before, after, 'lobby-older')).toEqual([]);
+    it('emits nothing if no rollout was needed', () => {
+      expect(eventsBetween(before, after)).toEqual([]);
+      expect(eventsBetween(before, after, 'lobby-older')).toEqual([]);
     });
 
-    it('tells it once', () => {
-      expect(between(after, after, updateRevision)).toEqual([]);
+    it('does not repeat the events', () => {
+      expect(eventsBetween(after, after, updateRevision)).toEqual([]);
     });
   });
 });

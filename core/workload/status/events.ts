@@ -1,4 +1,4 @@
-/** Which changes of a status are worth an event: people read them in `kubectl describe` as the story of a rollout. */
+/** Derives Kubernetes events from status changes, so that `kubectl describe` shows the progress of a rollout. */
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 
@@ -11,18 +11,22 @@ export interface Transition {
 const FAILED_PROGRESS = new Set(['ProgressDeadlineExceeded', 'RolloutAborted', 'InvalidTemplate', 'PodCreateFailed']);
 
 /**
- * Events of the step from one status to the next, in the order in which they make sense; nothing is said twice. `rolledTo`: the
- * target of the last rollout that there was.
+ * Returns the events for a status change in logical order, without duplicate messages. `lastRolloutTarget` is the
+ * target revision of the most recent rollout.
  */
-export function transitionsOf(previous: GameWorkloadStatus, next: GameWorkloadStatus, rolledTo?: string): Transition[] {
-  const isRolled = isOtherTarget(previous, next) && next.updateRevision === rolledTo;
+export function transitionsOf(
+  previous: GameWorkloadStatus,
+  next: GameWorkloadStatus,
+  lastRolloutTarget?: string,
+): Transition[] {
+  const hadRollout = hasTargetChanged(previous, next) && next.updateRevision === lastRolloutTarget;
   const before = byType(previous.conditions);
   const after = byType(next.conditions);
   const all = [
-    ...started(previous, next, isRolled),
+    ...rolloutStarted(previous, next, hadRollout),
     ...stepChanged(previous, next),
     ...pauseChanged(before.Paused, after.Paused, after.Progressing?.reason === 'RolloutAborted'),
-    ...progressChanged(before.Progressing, after.Progressing, isRolled),
+    ...progressChanged(before.Progressing, after.Progressing, hadRollout),
     ...becameTrue(before.Degraded, after.Degraded),
     ...revisionMissing(before.Stalled, after.Stalled),
     ...notImplemented(before.Ready, after.Ready),
@@ -38,19 +42,19 @@ const hasChanged = (before: Condition | undefined, after: Condition): boolean =>
 
 const event = (type: Transition['type'], reason: string, message = ''): Transition[] => [{ type, reason, message }];
 
-const isOtherTarget = (previous: GameWorkloadStatus, next: GameWorkloadStatus): boolean =>
+const hasTargetChanged = (previous: GameWorkloadStatus, next: GameWorkloadStatus): boolean =>
   previous.updateRevision !== undefined && previous.updateRevision !== next.updateRevision;
 
-/** One that was quick is over before a status tells of it (docs/adr/0018). */
-function started(previous: GameWorkloadStatus, next: GameWorkloadStatus, isRolled: boolean): Transition[] {
+/** A fast rollout can finish before any status write reports its start (docs/adr/0018). */
+function rolloutStarted(previous: GameWorkloadStatus, next: GameWorkloadStatus, hadRollout: boolean): Transition[] {
   const { updateRevision, currentRevision } = next;
-  const isOver = isRolled && updateRevision === currentRevision;
-  const from = isOver ? previous.currentRevision : currentRevision;
+  const isFinished = hadRollout && updateRevision === currentRevision;
+  const from = isFinished ? previous.currentRevision : currentRevision;
   if (previous.updateRevision === updateRevision || from === undefined || from === updateRevision) return [];
   return event('Normal', 'RolloutStarted', `Rollout from ${from} to ${updateRevision}.`);
 }
 
-/** Named as the existing operators do. */
+/** Uses the same event reason as the BCS operators. */
 function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): Transition[] {
   const { currentStepIndex } = next;
   if (currentStepIndex === undefined || currentStepIndex === previous.currentStepIndex) return [];
@@ -58,25 +62,32 @@ function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): Tr
   return event('Normal', 'SetStepIndex', `The current step is set${from} to ${currentStepIndex}.`);
 }
 
-/** Reasons of a pause that nobody wanted. */
-const FAULTS: ReadonlySet<string> = new Set(['PausedByStepBasedHook', 'PausedByPrewarm', 'PausedByLostRun']);
+const UNPLANNED_PAUSE_REASONS: ReadonlySet<string> = new Set([
+  'PausedByStepBasedHook',
+  'PausedByPrewarm',
+  'PausedByLostRun',
+]);
 
-/** An abort ends a pause, but nobody has resumed by it. */
+/** An abort also ends a pause, but must not emit RolloutResumed. */
 function pauseChanged(before: Condition | undefined, after: Condition | undefined, isAborted: boolean): Transition[] {
   if (after === undefined || !hasChanged(before, after)) return [];
   if (after.status === 'True') {
-    const isFault = FAULTS.has(after.reason ?? '');
-    return event(isFault ? 'Warning' : 'Normal', after.reason ?? 'Paused', after.message);
+    const isUnplanned = UNPLANNED_PAUSE_REASONS.has(after.reason ?? '');
+    return event(isUnplanned ? 'Warning' : 'Normal', after.reason ?? 'Paused', after.message);
   }
   const isResumed = before?.status === 'True' && !isAborted;
-  return isResumed ? event('Normal', 'RolloutResumed', 'Nothing is paused any more.') : [];
+  return isResumed ? event('Normal', 'RolloutResumed', 'Updates are no longer paused.') : [];
 }
 
-function progressChanged(before: Condition | undefined, after: Condition | undefined, isRolled: boolean): Transition[] {
+function progressChanged(
+  before: Condition | undefined,
+  after: Condition | undefined,
+  hadRollout: boolean,
+): Transition[] {
   if (after === undefined) return [];
   const { reason = '', message } = after;
   const isEnd = reason === 'PartitionReached' || (reason === 'RolloutCompleted' && before !== undefined);
-  if (!hasChanged(before, after)) return isRolled && isEnd ? event('Normal', reason, message) : [];
+  if (!hasChanged(before, after)) return hadRollout && isEnd ? event('Normal', reason, message) : [];
   if (FAILED_PROGRESS.has(reason)) return event('Warning', reason, message);
   return isEnd ? event('Normal', reason, message) : [];
 }
@@ -84,7 +95,7 @@ function progressChanged(before: Condition | undefined, after: Condition | undef
 const becameTrue = (before: Condition | undefined, after: Condition | undefined): Transition[] =>
   after?.status === 'True' && hasChanged(before, after) ? event('Warning', after.reason ?? '', after.message) : [];
 
-/** Of what stalls a workload, this alone shows in no other condition of its own. */
+/** RevisionMissing is the only Stalled reason that does not get an event from another condition. */
 const revisionMissing = (before: Condition | undefined, after: Condition | undefined): Transition[] =>
   after?.reason === 'RevisionMissing' ? becameTrue(before, after) : [];
 

@@ -1,4 +1,4 @@
-/** `status.preDeleteHookCondition` and its sisters: which pods wait for their hook, and how its HookRun stands. */
+/** Computes the `status.*HookCondition` lists: the pods waiting for a lifecycle hook, and their HookRun phases. */
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -14,10 +14,9 @@ type Conditions = Pick<
   'preDeleteHookCondition' | 'preInplaceHookCondition' | 'postInplaceHookCondition'
 >;
 
-/** All three lists. */
 export function hookConditions(pods: Pod[], hookRuns: HookRun[], previous: Conditions): Conditions {
   const runs = new Map(hookRuns.map((run) => [run.metadata.name, run]));
-  const list = (gate: GateType, before: PodHookCondition[] = []) => gateConditions({ pods, runs, gate }, before);
+  const list = (gate: GateType, before: PodHookCondition[] = []) => buildHookList({ pods, runs, gate }, before);
   return {
     preDeleteHookCondition: list('predelete', previous.preDeleteHookCondition),
     preInplaceHookCondition: list('preinplace', previous.preInplaceHookCondition),
@@ -25,32 +24,32 @@ export function hookConditions(pods: Pod[], hookRuns: HookRun[], previous: Condi
   };
 }
 
-/** Equal keys mean equal lists; undefined where all are empty. */
+/** Hashes the three lists for change detection. Undefined if all are empty. */
 export function hooksKey(pods: Pod[], hookRuns: HookRun[]): string | undefined {
   const lists = Object.values(hookConditions(pods, hookRuns, {}));
   return lists.every((list) => list.length === 0) ? undefined : shortHash(JSON.stringify(lists));
 }
 
-interface Asked {
+interface HookListInput {
   pods: Pod[];
   runs: Map<string, HookRun>;
   gate: GateType;
 }
 
-/** Row 117: pods listed before keep their place, gone ones leave, new ones follow in the order of their names. */
-function gateConditions({ pods, runs, gate }: Asked, previous: PodHookCondition[]): PodHookCondition[] {
-  const places = new Map(previous.map(({ podName }, index) => [podName, index]));
-  const placeOf = ({ podName }: PodHookCondition) => places.get(podName) ?? previous.length;
+/** Pods that were already listed keep their order. New pods follow, sorted by name. */
+function buildHookList({ pods, runs, gate }: HookListInput, previous: PodHookCondition[]): PodHookCondition[] {
+  const positions = new Map(previous.map(({ podName }, index) => [podName, index]));
+  const positionOf = ({ podName }: PodHookCondition) => positions.get(podName) ?? previous.length;
   return pods
     .flatMap((pod) => conditionOfPod(pod, runs, gate))
-    .sort((left, right) => placeOf(left) - placeOf(right) || (left.podName < right.podName ? -1 : 1));
+    .sort((left, right) => positionOf(left) - positionOf(right) || (left.podName < right.podName ? -1 : 1));
 }
 
 function conditionOfPod(pod: Pod, runs: Map<string, HookRun>, gate: GateType): PodHookCondition[] {
   const mark = gate === 'postinplace' ? owedMarkOf(pod) : markOf(pod);
   if (mark === undefined || gateOfMark(mark) !== gate || isTerminating(pod)) return [];
   const run = runs.get(mark.hookRun);
-  // What follows an update waits for nothing while the update is under way.
+  // The post-update hook is not pending until the update has finished and its HookRun exists.
   if (run === undefined && gate === 'postinplace') return [];
   const startTime = run?.status?.startedAt ?? run?.metadata.creationTimestamp;
   return [

@@ -1,30 +1,29 @@
-/** Messages for people: one line, bounded (decision 44). */
+/** Formats condition and event messages. */
 
-/** 1 KiB of UTF-8, the bound of a condition's message and of an event's note. */
+/** The limit for a condition message or an event note, in UTF-8 bytes. */
 export const MESSAGE_BYTES = 1024;
 const ELLIPSIS = '…';
 
-/** The text on one line, with a full stop, cut to 1 KiB. */
+/** Collapses the text to one line, ends it with a period and truncates it to 1 KiB. */
 export function sentence(text: string): string {
   const line = text.replace(/\s+/g, ' ').trim();
-  const ended = line === '' || /[.!?…]$/.test(line) ? line : `${line}.`;
-  return cutToBytes(ended, MESSAGE_BYTES);
+  const punctuated = line === '' || /[.!?…]$/.test(line) ? line : `${line}.`;
+  return cutToBytes(punctuated, MESSAGE_BYTES);
 }
 
-/** The longest beginning of the text that fits, with an ellipsis where something was cut. */
+/** Truncates at a code point boundary and appends an ellipsis if anything was removed. */
 export function cutToBytes(text: string, limit: number): string {
   if (bytesOf(text) <= limit) return text;
-  let cut = '';
+  let prefix = '';
   let size = bytesOf(ELLIPSIS);
   for (const character of text) {
     size += bytesOf(character);
     if (size > limit) break;
-    cut += character;
+    prefix += character;
   }
-  return cut + ELLIPSIS;
+  return prefix + ELLIPSIS;
 }
 
-/** Bytes of the text in UTF-8. */
 export function bytesOf(text: string): number {
   let size = 0;
   for (const character of text) {
@@ -34,10 +33,10 @@ export function bytesOf(text: string): number {
   return size;
 }
 
-/** `in this way, in that way or in a third way`. */
-export function either(ways: string[]): string {
-  return ways.length < 2 ? ways.join('') : `${ways.slice(0, -1).join(', ')} or ${ways.at(-1)}`;
+/** Joins items as `a, b or c`. */
+export function either(items: string[]): string {
+  return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} or ${items.at(-1)}`;
 }
 
-/** RFC 3339 with whole seconds, as Kubernetes writes times. */
+/** RFC 3339 with whole seconds, like metav1.Time. */
 export const timestamp = (epochMs: number): string => new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');

@@ -1,4 +1,3 @@
-/** What a paused rollout tells the person who is to let it go on. */
 import { describe, expect, it } from 'vitest';
 import { DUE, makeConditions, makeInput, NOW_MS, paused } from '../../../test/support/fixtures/status.ts';
 import type { StatusInput } from './assessment.ts';
@@ -6,16 +5,16 @@ import type { StatusInput } from './assessment.ts';
 const messageOf = (input: StatusInput) => makeConditions(input).find(({ type }) => type === 'Paused')?.message;
 
 describe('the Paused condition', () => {
-  it('prints the command, the value of the annotation, and only the ways that are left', () => {
+  it('lists only the applicable resume commands and the annotation value', () => {
     const message = messageOf(makeInput(DUE, { view: paused('PausedByCanaryPauseStep') }));
     expect(message).toBe(
-      'Step 1 of 6 is paused since 2026-11-30T05:59:00Z and waits for a person; resume with ' +
+      'Step 1 of 6 is paused since 2026-11-30T05:59:00Z and waits for a user; resume with ' +
         '`temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input \'{"step":1}\'`, ' +
         '`holdfast resume gamedeployment/lobby -n games` or the annotation holdfast.dev/resume: lobby-new/1.',
     );
   });
 
-  it('names the Temporal namespace in each command, where the rollout says one', () => {
+  it('includes the Temporal namespace in each command if the rollout reports one', () => {
     const view = { ...paused('PausedByCanaryPauseStep'), temporalNamespace: 'staging' };
     const message = messageOf(makeInput(DUE, { view }));
     expect(message).toContain(
@@ -24,7 +23,7 @@ describe('the Paused condition', () => {
     expect(message).toContain('`holdfast resume gamedeployment/lobby -n games --temporal-namespace staging`');
   });
 
-  it('names paused: false where paused is true', () => {
+  it('suggests paused: false if the spec has paused: true', () => {
     const input = makeInput(
       { ...DUE, spec: { updateStrategy: { paused: true } } },
       { view: paused('PausedByCanaryPauseStep') },
@@ -32,39 +31,39 @@ describe('the Paused condition', () => {
     expect(messageOf(input)).toContain('or spec.updateStrategy.paused: false.');
   });
 
-  it('says why the spec does not show the pause, though the annotation asks for it', () => {
+  it('includes the error if the pause could not be written to the spec', () => {
     const pauseTrouble = 'It could not be set.';
     const input = makeInput(DUE, { view: paused('PausedByCanaryPauseStep'), pauseTrouble });
     expect(messageOf(input)).toMatch(/lobby-new\/1\. It could not be set\.$/);
     expect(messageOf(makeInput({}, { pauseTrouble }))).toBe('Nothing is paused.');
   });
 
-  it('says when a timed pause ends by itself', () => {
+  it('includes the end time of a timed pause', () => {
     const input = makeInput(DUE, { view: paused('PausedByCanaryPauseStep', NOW_MS + 60_000) });
     expect(messageOf(input)).toContain('until 2026-11-30T06:01:00Z');
   });
 
-  it('says why a hook failed and how to run it again', () => {
+  it('includes the cause of a hook failure and the retry commands', () => {
     const view = { ...paused('PausedByStepBasedHook'), message: 'Step 1 is paused because 32 is not above 40.' };
     const message = messageOf(makeInput(DUE, { view }));
     expect(message).toMatch(
-      /^Step 1 is paused because 32 is not above 40; run the hook again with `.* --name retry --input '\{"step":1\}'` or `holdfast retry gamedeployment\/lobby -n games`, or pass it with/,
+      /^Step 1 is paused because 32 is not above 40; run the hook again with `.* --name retry --input '\{"step":1\}'` or `holdfast retry gamedeployment\/lobby -n games`, or skip it with/,
     );
-    const elsewhere = messageOf(makeInput(DUE, { view: { ...view, temporalNamespace: 'staging' } }));
-    expect(elsewhere).toMatch(/run the hook again with `[^`]*\/rollout --namespace staging --name retry /);
+    const inStaging = messageOf(makeInput(DUE, { view: { ...view, temporalNamespace: 'staging' } }));
+    expect(inStaging).toMatch(/run the hook again with `[^`]*\/rollout --namespace staging --name retry /);
   });
 
   it.each(['', '; resume with holdfast resume, or with the annotation holdfast.dev/resume: r2/1'])(
-    'says who paused it by a message, and the ways on once',
-    (ways) => {
-      const view = { ...paused('PausedByUser'), message: `Paused by ada while at step 1${ways}` };
+    'includes who sent the pause command, and only one resume hint',
+    (hint) => {
+      const view = { ...paused('PausedByUser'), message: `Paused by ada while at step 1${hint}` };
       const message = messageOf(makeInput(DUE, { view }));
       expect(message).toMatch(/^Paused by ada while at step 1; resume with `temporal/);
       expect(message?.match(/resume with/g)).toHaveLength(1);
     },
   );
 
-  it('offers no resume for what the spec pauses: only the spec ends it (decision 8)', () => {
+  it('offers no resume command for a pause set in the spec', () => {
     const input = makeInput({ ...DUE, spec: { updateStrategy: { paused: true } } }, { view: paused('PausedByUser') });
     expect(messageOf(input)).toBe(
       'Updates are paused since 2026-11-30T05:59:00Z by spec.updateStrategy.paused: true; scaling and healing go on until it is set to false.',

@@ -1,10 +1,10 @@
-/** The reasons for which a workload is not Ready: a bounded set, so that they may be labels of a metric. */
+/** All reasons for Ready=False. The set is bounded, so they are safe to use as metric label values. */
 import type { PauseReason } from '../../../crds/workload-status.ts';
 import type { Blocker } from '../plan/types.ts';
 import { REVISION_REFUSED } from './stalled.ts';
 import { WORKFLOW_TASK_FAILED } from './stuck-workflow.ts';
 
-/** Each must be named here: a reason that is added to the union and not to this table does not compile. */
+/** A Record, so that the compiler reports any reason of the union that is missing here. */
 export const BLOCKING: Record<Blocker['reason'], true> = {
   PodsNotReady: true,
   GateWaiting: true,
@@ -26,7 +26,7 @@ export const BLOCKING: Record<Blocker['reason'], true> = {
   PostInplaceHookFailed: true,
 };
 
-const PAUSING: Record<PauseReason, true> = {
+const PAUSE_REASONS: Record<PauseReason, true> = {
   PausedByUser: true,
   PausedByCanaryPauseStep: true,
   PausedByStepBasedHook: true,
@@ -34,8 +34,14 @@ const PAUSING: Record<PauseReason, true> = {
   PausedByLostRun: true,
 };
 
-const OF_THE_ROLLOUT = ['InvalidTemplate', 'RolloutAborted', 'RolloutInProgress', 'PartitionReached'];
+const ROLLOUT_REASONS = ['InvalidTemplate', 'RolloutAborted', 'RolloutInProgress', 'PartitionReached'];
 
 export const READY_REASONS: ReadonlySet<string> = new Set([
-  ...[...Object.keys(BLOCKING), ...Object.keys(PAUSING), ...OF_THE_ROLLOUT, WORKFLOW_TASK_FAILED, REVISION_REFUSED],
+  ...[
+    ...Object.keys(BLOCKING),
+    ...Object.keys(PAUSE_REASONS),
+    ...ROLLOUT_REASONS,
+    WORKFLOW_TASK_FAILED,
+    REVISION_REFUSED,
+  ],
 ]);

@@ -4,14 +4,14 @@ import { signalCommand } from './resume-hint.ts';
 
 const lobby = { kind: 'GameDeployment', metadata: { namespace: 'games', name: 'lobby' } };
 
-test('a signal names its Temporal namespace right after the workflow, unless it is the default one', () => {
+test('a signal command has a non-default Temporal namespace right after the workflow ID', () => {
   const retry = 'temporal workflow signal -w gamedeployment/games/lobby/rollout --name retry';
-  const elsewhere = retry.replace(' --name', ' --namespace staging --name');
+  const inStaging = retry.replace(' --name', ' --namespace staging --name');
   expect(signalCommand(lobby, 'retry')).toBe(retry);
   expect(signalCommand(lobby, 'retry', { temporalNamespace: 'default' })).toBe(retry);
-  expect(signalCommand(lobby, 'retry', { temporalNamespace: 'staging' })).toBe(elsewhere);
+  expect(signalCommand(lobby, 'retry', { temporalNamespace: 'staging' })).toBe(inStaging);
   const atStep = signalCommand(lobby, 'retry', { step: 2, temporalNamespace: 'staging' });
-  expect(atStep).toBe(`${elsewhere} --input '{"step":2}'`);
+  expect(atStep).toBe(`${inStaging} --input '{"step":2}'`);
 });
 
 const progressing = (view: Parameters<typeof makeView>[0]) =>
@@ -19,11 +19,11 @@ const progressing = (view: Parameters<typeof makeView>[0]) =>
     ({ type }) => type === 'Progressing',
   )?.message;
 
-test('an aborted rollout is started again where it runs', () => {
+test('the retry hint of an aborted rollout includes its Temporal namespace', () => {
   expect(progressing({ phase: 'Aborted' })).toContain('/rollout --namespace staging --name retry`');
 });
 
-test('a rollout over its deadline is aborted where it runs', () => {
+test('the abort hint for an exceeded deadline includes the Temporal namespace', () => {
   const blocked = { reason: 'ProgressDeadlineExceeded', message: 'Step 0 is late', sinceMs: NOW_MS } as const;
   expect(progressing({ blocked })).toContain(
     '`holdfast abort gamedeployment/lobby -n games --temporal-namespace staging`',

@@ -1,47 +1,47 @@
-/** How a person ends a pause, in words that can be pasted (decision 7). */
+/** Formats commands that a user can copy from a status message to resume or retry a rollout. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { holdfastCommand, inTemporalNamespace, type SignalOptions, signalText } from '../../rollout/command-text.ts';
 import type { RolloutView } from '../../rollout/types.ts';
 import { RESUME_ANNOTATION } from '../../well-known-keys.ts';
 import { either } from './message.ts';
 
-interface Pausable {
+interface WorkloadRef {
   kind: string;
   metadata: { namespace?: string; name: string };
 }
 
-const rolloutIdOf = ({ kind, metadata: { namespace, name } }: Pausable) =>
+const rolloutIdOf = ({ kind, metadata: { namespace, name } }: WorkloadRef) =>
   `${kind.toLowerCase()}/${namespace ?? 'default'}/${name}/rollout`;
 
-/** Value of the resume annotation that ends the pause at this step of this revision, once. */
+/** The single-use value of the resume annotation for this revision and step. */
 export const resumeToken = (revision: string, step: number): string => `${revision}/${step}`;
 
-/** The stock CLI's command that sends a verb to the rollout. */
-export const signalCommand = (workload: Pausable, verb: string, options: SignalOptions = {}): string =>
-  signalText(rolloutIdOf(workload), verb, options);
+/** The Temporal CLI command line that signals the workload's rollout. */
+export const signalCommand = (workload: WorkloadRef, command: string, options: SignalOptions = {}): string =>
+  signalText(rolloutIdOf(workload), command, options);
 
-/** The commands that send a verb to the rollout, the stock CLI's first. */
-const commandsOf = (workload: Pausable, verb: string, options: SignalOptions): string[] => [
-  `\`${signalCommand(workload, verb, options)}\``,
-  `\`${holdfastCommand(verb, workload, ...inTemporalNamespace(options.temporalNamespace))}\``,
+/** The equivalent `temporal` and `holdfast` command lines, in backticks. */
+const formatCommandLines = (workload: WorkloadRef, command: string, options: SignalOptions): string[] => [
+  `\`${signalCommand(workload, command, options)}\``,
+  `\`${holdfastCommand(command, workload, ...inTemporalNamespace(options.temporalNamespace))}\``,
 ];
 
-/** The same in one clause. */
-export const waysToSay = (workload: Pausable, verb: string, options: SignalOptions = {}): string =>
-  either(commandsOf(workload, verb, options));
+/** Offers both command lines as alternatives. */
+export const waysToSay = (workload: WorkloadRef, command: string, options: SignalOptions = {}): string =>
+  either(formatCommandLines(workload, command, options));
 
-type Stand = Pick<RolloutView, 'stepIndex' | 'temporalNamespace'>;
+type RolloutPosition = Pick<RolloutView, 'stepIndex' | 'temporalNamespace'>;
 
-/** All the ways that end this pause now. `paused: false` is among them only where it is `true` today. */
+/** Lists every way to end the current pause. Includes `paused: false` only if the spec has `paused: true`. */
 export function waysToResume(
   workload: GameWorkload,
   revision: string,
-  { stepIndex: step, temporalNamespace }: Stand,
+  { stepIndex: step, temporalNamespace }: RolloutPosition,
 ): string {
-  const ways = [
-    ...commandsOf(workload, 'resume', { step, temporalNamespace }),
+  const options = [
+    ...formatCommandLines(workload, 'resume', { step, temporalNamespace }),
     `the annotation ${RESUME_ANNOTATION}: ${resumeToken(revision, step)}`,
   ];
-  if (workload.spec.updateStrategy?.paused === true) ways.push('spec.updateStrategy.paused: false');
-  return either(ways);
+  if (workload.spec.updateStrategy?.paused === true) options.push('spec.updateStrategy.paused: false');
+  return either(options);
 }

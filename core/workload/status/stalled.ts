@@ -1,9 +1,12 @@
-/** What is said of a workload that cannot say it itself: its workflow is stuck, or waits for a write that is refused (design §4 and §6.4). */
+/**
+ * Partial status updates for a workload whose workflow cannot write a full status, because the workflow is stuck or the
+ * API server rejects its ControllerRevision.
+ */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { toCondition } from './conditions.ts';
 
-/** Reason of `Stalled` and of `Ready=False` while the API refuses to record the template. */
+/** The reason for `Stalled` and `Ready=False` while the API server rejects the template's ControllerRevision. */
 export const REVISION_REFUSED = 'RevisionRefused';
 
 export interface Finding {
@@ -11,56 +14,64 @@ export interface Finding {
   message: string;
 }
 
-/** Without a message: for that reason, whatever is said of it; without a generation: of any. */
+/** Whether a matching Stalled condition exists. An omitted `message` or `generation` matches any value. */
 export const isSaid = (
   conditions: Condition[] = [],
   { reason, message, generation }: Partial<Finding> & { generation?: number },
 ): boolean =>
   conditions.some(
-    (said) =>
-      said.type === 'Stalled' &&
-      said.reason === reason &&
-      said.message === (message ?? said.message) &&
-      said.observedGeneration === (generation ?? said.observedGeneration),
+    (condition) =>
+      condition.type === 'Stalled' &&
+      condition.reason === reason &&
+      condition.message === (message ?? condition.message) &&
+      condition.observedGeneration === (generation ?? condition.observedGeneration),
   );
 
-/** The conditions with the finding in them; all others stay as the workload wrote them last. */
+/** Sets Ready=False and Stalled=True from the finding. Other conditions are unchanged. */
 export function withStall(conditions: Condition[], finding: Finding, generation: number, nowMs: number): Condition[] {
-  const said = [
+  const updated = [
     toCondition('Ready', { ...finding, status: 'False' }, conditions, generation, nowMs),
     toCondition('Stalled', { ...finding, status: 'True' }, conditions, generation, nowMs),
   ];
-  return [...conditions.filter(({ type }) => type !== 'Ready' && type !== 'Stalled'), ...said];
+  return [...conditions.filter(({ type }) => type !== 'Ready' && type !== 'Stalled'), ...updated];
 }
 
-/** The rest of the status as it is. */
+/** Returns the workload's status with only Ready and Stalled changed. */
 export function stalledStatus({ metadata, status }: GameWorkload, finding: Finding, nowMs: number): GameWorkloadStatus {
   return { ...status, conditions: withStall(status?.conditions ?? [], finding, metadata.generation ?? 0, nowMs) };
 }
 
 /**
- * Where the API refuses to record the template: of the generation that was refused, since kstatus (Helm, Flux) reads no condition of a
- * status that is behind. How many pods run what is asked for is not known then. A status of an existing operator stays behind: only
- * its `observedGeneration` tells which spec it is of.
+ * The status to write when the API server rejects the ControllerRevision. It advances `observedGeneration`, because
+ * kstatus (Helm, Flux) ignores the conditions of an outdated status. The updated replica counts are unknown and are
+ * removed.
+ *
+ * A status written by a BCS operator keeps its `observedGeneration`, the only record of which spec it describes.
  */
 export function refusedStatus(workload: GameWorkload, finding: Finding, nowMs: number): GameWorkloadStatus {
   const { generation = 0 } = workload.metadata;
   const stalled = stalledStatus(workload, finding, nowMs);
-  const isTheirs = stalled.updateRevision !== undefined && availableGeneration(stalled) === undefined;
-  if (isTheirs || recordedGeneration(stalled) === generation) return stalled;
+  const isBcsStatus = stalled.updateRevision !== undefined && availableGeneration(stalled) === undefined;
+  if (isBcsStatus || recordedGeneration(stalled) === generation) return stalled;
   const { updatedReplicas: _pods, updatedReadyReplicas: _ready, ...known } = stalled;
   return { ...known, observedGeneration: generation };
 }
 
-/** `Available` is written with the whole status only. */
+/** Only a full status write sets the Available condition. */
 const availableGeneration = ({ conditions = [] }: GameWorkloadStatus): number | undefined =>
   conditions.find(({ type }) => type === 'Available')?.observedGeneration;
 
-/** The generation of which a whole status tells: what a refusal says of one says nothing of its pods. 0: of none. */
+/**
+ * The generation of the last full status, or 0 if there is none. A RevisionRefused update does not count, because it
+ * does not describe the pods.
+ */
 export const seenGeneration = (status: GameWorkloadStatus = {}): number =>
   availableGeneration(status) ??
   (isSaid(status.conditions, { reason: REVISION_REFUSED }) ? 0 : (status.observedGeneration ?? 0));
 
-/** The generation of the spec whose revision the status names: behind `observedGeneration` while that of a later one is refused. */
+/**
+ * The generation that `status.updateRevision` belongs to. It lags behind `observedGeneration` while the revision of a
+ * later spec is rejected.
+ */
 export const recordedGeneration = (status: GameWorkloadStatus): number | undefined =>
   availableGeneration(status) ?? status.observedGeneration;

@@ -15,7 +15,7 @@ const canary = { updateStrategy: { canary: { steps } } };
 const due = { facts: { stableRevision: 'lobby-old' } };
 
 describe('computeStatus', () => {
-  it('is whole, and as the schema has it (report 22)', () => {
+  it('computes a full status that matches the schema', () => {
     const status = computeStatus(makeInput({ counts: { waiting: 1, updating: 2, unavailable: 3 } }, { moving: true }));
     expect(status).toMatchObject({
       observedGeneration: 7,
@@ -37,7 +37,7 @@ describe('computeStatus', () => {
     expect(gameDeploymentStatusSchema.strict().parse(status)).toEqual(status);
   });
 
-  it('row 119: matchLabels a=1, b=2 are one fixed text, whatever their order', () => {
+  it('formats labelSelector independently of key order', () => {
     const texts = [
       { a: '1', b: '2' },
       { b: '2', a: '1' },
@@ -45,7 +45,7 @@ describe('computeStatus', () => {
     expect(texts).toEqual(['a=1,b=2', 'a=1,b=2']);
   });
 
-  it('equals itself when computed again later: nothing is written', () => {
+  it('is unchanged when recomputed later, so that no write is needed', () => {
     const first = computeStatus(makeInput());
     const later = makeInput({ status: first, facts: { nowMs: NOW_MS + 60_000 } });
     expect(equalStatus(first, computeStatus(later))).toBe(true);
@@ -53,8 +53,8 @@ describe('computeStatus', () => {
   });
 });
 
-describe('what a status shows of the rollout', () => {
-  it('shows the step, the pause and the HookRun that the rollout speaks of', () => {
+describe('rollout status', () => {
+  it('shows the step, pause and HookRun that the rollout reports', () => {
     const pause = { reason: 'PausedByStepBasedHook' as const, startedAtMs: NOW_MS };
     const view = makeView({ stepIndex: 4, hookRun: 'canary-x', pause, consumedResume: ['lobby-new/1'] });
     expect(computeStatus(makeInput({ ...due, spec: canary }, { view, consumedResume: ['lobby-old/1'] }))).toMatchObject(
@@ -68,24 +68,24 @@ describe('what a status shows of the rollout', () => {
     );
   });
 
-  it('stands past the last step when the rollout is done', () => {
+  it('sets the step index past the last step after completion', () => {
     const status = computeStatus(makeInput({ spec: canary }, { view: makeView({ phase: 'Completed' }) }));
     expect(status).toMatchObject({ currentStepIndex: 2, currentStepHash: hashSteps(steps) });
     expect(status).not.toHaveProperty('pauseConditions');
   });
 
-  it('has no step where the spec has none', () => {
+  it('omits the step fields if the spec has no steps', () => {
     const status = computeStatus(makeInput(due, { view: makeView({ stepCount: 0 }) }));
     expect(status).not.toHaveProperty('currentStepIndex');
     expect(status).not.toHaveProperty('currentStepHash');
   });
 
-  it('a new template begins at step 0', () => {
+  it('starts at step 0 for a new template', () => {
     const status = { updateRevision: 'lobby-old', currentStepIndex: 2 };
     expect(computeStatus(makeInput({ ...due, spec: canary, status }))).toMatchObject({ currentStepIndex: 0 });
   });
 
-  it('decision 18: keeps on the object where a rollout stood that has not spoken yet', () => {
+  it('keeps the stored rollout state until the rollout reports', () => {
     const status = {
       updateRevision: 'lobby-new',
       currentStepIndex: 3,
@@ -100,20 +100,25 @@ describe('what a status shows of the rollout', () => {
     expect(next.conditions).toContainEqual(conditions[0]);
   });
 
-  it('keeps the number of collisions that was counted before', () => {
+  it('keeps the previous collisionCount', () => {
     const status = { collisionCount: 2 };
     expect(computeStatus(makeInput({ status })).collisionCount).toBe(2);
     expect(computeStatus(makeInput({ status }, { collisionCount: 3 })).collisionCount).toBe(3);
   });
 
-  it.each<[sentence: string, status: GameWorkloadStatus, replicas: number, want: boolean]>([
-    ['says that the first creation is over, also where nobody asks for batches', {}, 5, true],
-    ['remembers it when pods are lost', { createdInFull: true }, 3, true],
-    ['says before that it is not', {}, 4, false],
-    ['and goes on to say so', { createdInFull: false, currentRevision: 'r1' }, 4, false],
-    ['takes as created what another operator has written of', { currentRevision: 'r1' }, 1, true],
-    ['also in the middle of a canary', { canary: { revision: 'r1' } }, 1, true],
-  ])('%s', (_sentence, status, replicas, want) => {
+  it.each<[title: string, status: GameWorkloadStatus, replicas: number, want: boolean]>([
+    ['sets createdInFull once all pods exist, even without createBatch', {}, 5, true],
+    ['keeps createdInFull true when pods are lost', { createdInFull: true }, 3, true],
+    ['sets createdInFull false until all pods exist', {}, 4, false],
+    [
+      'keeps createdInFull false while pods are still missing',
+      { createdInFull: false, currentRevision: 'r1' },
+      4,
+      false,
+    ],
+    ['assumes createdInFull for a status written by another operator', { currentRevision: 'r1' }, 1, true],
+    ['assumes createdInFull for a canary started by another operator', { canary: { revision: 'r1' } }, 1, true],
+  ])('%s', (_title, status, replicas, want) => {
     expect(computeStatus(makeInput({ status, counts: { replicas } })).createdInFull).toBe(want);
   });
 
@@ -123,32 +128,33 @@ describe('what a status shows of the rollout', () => {
     expect(kept).toEqual(consumedResume.slice(-20));
   });
 
-  it('remembers what was consumed before the workflow lost its state', () => {
+  it('keeps consumed resume values after the workflow loses its state', () => {
     const status = computeStatus(makeInput({ status: { consumedResume: ['r/1'] } }, { consumedResume: ['r/2'] }));
     expect(status.consumedResume).toEqual(['r/1', 'r/2']);
   });
 });
 
 describe('a GameStatefulSet', () => {
-  const set = (facts: object = {}) => {
+  const statefulSetInput = (facts: object = {}) => {
     const input = makeInput({ facts: { stableRevision: 'lobby-old', ...facts } });
-    return { ...input, facts: { ...input.facts, workload: { ...input.facts.workload, kind: 'GameStatefulSet' } } };
+    const workload = { ...input.facts.workload, kind: 'GameStatefulSet' };
+    return { ...input, facts: { ...input.facts, workload } } as StatusInput;
   };
-  const held = (plan: StatusInput['plan']) => ({
+  const atPartition = (plan: StatusInput['plan']) => ({
     ...plan,
     counts: { ...plan.counts, updated: 2, perRevision: { 'lobby-old': 3, 'lobby-new': 2 } },
     resolved: { ...plan.resolved, partition: 3 },
   });
 
-  it('row 118: replicas 5, partition 3 after the update: 3 current, 2 updated, 5 ready', () => {
-    const input = set();
-    const status = computeStatus({ ...input, plan: held(input.plan) } as StatusInput);
+  it('reports 3 current, 2 updated and 5 ready for 5 replicas at partition 3', () => {
+    const input = statefulSetInput();
+    const status = computeStatus({ ...input, plan: atPartition(input.plan) } as StatusInput);
     expect(status).toMatchObject({ currentReplicas: 3, updatedReplicas: 2, readyReplicas: 5, replicas: 5 });
   });
 
-  it('names its own field where the partition holds the rest', () => {
-    const input = set();
-    const { conditions } = computeStatus({ ...input, plan: held(input.plan) } as StatusInput);
+  it('refers to rollingUpdate.partition in the PartitionReached message', () => {
+    const input = statefulSetInput();
+    const { conditions } = computeStatus({ ...input, plan: atPartition(input.plan) } as StatusInput);
     expect(conditions?.find(({ type }) => type === 'Ready')).toMatchObject({
       reason: 'PartitionReached',
       message: expect.stringContaining('spec.updateStrategy.rollingUpdate.partition'),
@@ -172,7 +178,7 @@ describe('hookConditions', () => {
   const run = (name: string, phase: 'Running' | 'Failed'): HookRun =>
     ({ metadata: { name }, status: { phase, startedAt: '2026-11-30T05:00:00Z' } }) as HookRun;
 
-  it('row 117: conditions for pods 1, 0, 2 and live pods 0, 1: 1 and 0 are kept in order', () => {
+  it('keeps the order of listed pods and drops deleted pods', () => {
     const previous = ['p1', 'p0', 'p2'].map((podName) => ({ podName }));
     const kept = hookConditions([pod('p0', 'r0'), pod('p1', 'r1')], [run('r0', 'Running'), run('r1', 'Failed')], {
       preDeleteHookCondition: previous,
@@ -191,7 +197,7 @@ describe('hookConditions', () => {
     ]);
   });
 
-  it('each hook has its list; what follows an update is in its own only once it is asked', () => {
+  it('lists each hook type separately, and a post-update hook only once its HookRun exists', () => {
     const marked = (name: string, annotation: string, mark: object): Pod => ({
       metadata: { name, annotations: { [annotation]: JSON.stringify({ attempt: '1', hookRun: name, ...mark }) } },
       spec: { containers: [] },

@@ -1,6 +1,6 @@
 /**
- * The whole status of a workload, computed anew each time (decision 43). What is read from the previous status: since
- * when a condition holds, which names were taken, and where a rollout stood whose workflow has not spoken yet.
+ * Computes a workload's full status from scratch. The previous status supplies only what cannot be recomputed, such as
+ * transition times, the collision count and the state of a rollout whose workflow has not reported yet.
  */
 import type { GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
@@ -15,8 +15,8 @@ import { conditionsOf } from './conditions.ts';
 import { hookConditions } from './hook-conditions.ts';
 import { timestamp } from './message.ts';
 
-const CONSUMED_KEPT = 20;
-const CONSUMED_LENGTH = 512;
+const MAX_CONSUMED_RESUMES = 20;
+const MAX_RESUME_LENGTH = 512;
 
 type RolloutFields = Pick<GameWorkloadStatus, 'currentStepIndex' | 'currentStepHash' | 'pauseConditions' | 'canary'>;
 
@@ -25,10 +25,10 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const previous = workload.status ?? {};
   const generation = workload.metadata.generation ?? 0;
   const conditions = conditionsOf(outlookOf(input), previous.conditions ?? [], generation, nowMs);
-  return withoutEmpties({
+  return omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),
-    ...ownCountsOf(input),
+    ...statefulSetCountsOf(input),
     moving: input.moving,
     updateStrategy: strategyOf(input),
     createdInFull: isCreatedInFull(input.facts, input.plan.counts),
@@ -36,14 +36,16 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
     updateRevision,
     collisionCount: input.collisionCount ?? previous.collisionCount,
     labelSelector: selectorText(workload.spec.selector),
-    conditions: isUnspoken(input) ? remembered(conditions, previous.conditions ?? []) : conditions,
+    conditions: isAwaitingRolloutView(input)
+      ? preserveRolloutConditions(conditions, previous.conditions ?? [])
+      : conditions,
     ...rolloutFields(input),
-    consumedResume: consumedOf(input),
+    consumedResume: mergeConsumedResumes(input),
     ...hookConditions(input.facts.pods, input.facts.hookRuns, previous),
   });
 }
 
-/** Nothing to write. Times are part of it: they change only with what they date. */
+/** Timestamps are compared too. They change only together with the state that they describe. */
 export const equalStatus = (left: object | undefined, right: object): boolean =>
   canonicalJson(left ?? {}) === canonicalJson(right);
 
@@ -60,8 +62,8 @@ function countsOf({ plan: { counts } }: StatusInput): GameWorkloadStatus {
   };
 }
 
-/** Row 118: a GameStatefulSet shows how many pods run the current revision, too. */
-function ownCountsOf({ facts, plan: { counts } }: StatusInput): GameStatefulSetStatus {
+/** Only a GameStatefulSet has `currentReplicas`. */
+function statefulSetCountsOf({ facts, plan: { counts } }: StatusInput): GameStatefulSetStatus {
   if (!isGameStatefulSet(facts.workload)) return {};
   return { currentReplicas: counts.perRevision[facts.stableRevision] ?? 0 };
 }
@@ -72,21 +74,21 @@ function strategyOf({ facts, plan: { resolved } }: StatusInput): GameWorkloadSta
 }
 
 /**
- * A rollout is due, and its workflow has not said where it stands: the object is the only memory of a state that was lost
- * (decision 18), so it is not overwritten.
+ * Whether a rollout is due but its workflow has not reported yet. If the workflow's state was lost, the stored status
+ * is the only record of the rollout's progress, so it must not be overwritten.
  */
-function isUnspoken({ facts, view }: StatusInput): boolean {
+function isAwaitingRolloutView({ facts, view }: StatusInput): boolean {
   const isDue = facts.updateRevision !== facts.stableRevision;
   return isDue && !isOpenView(view) && facts.workload.status?.updateRevision === facts.updateRevision;
 }
 
-function remembered(conditions: Condition[], previous: Condition[]): Condition[] {
+function preserveRolloutConditions(conditions: Condition[], previous: Condition[]): Condition[] {
   return conditions.map(
-    (condition) => previous.find((before) => isMemory(before) && before.type === condition.type) ?? condition,
+    (condition) => previous.find((before) => holdsRolloutState(before) && before.type === condition.type) ?? condition,
   );
 }
 
-const isMemory = ({ type, status, reason }: Condition): boolean =>
+const holdsRolloutState = ({ type, status, reason }: Condition): boolean =>
   (type === 'Paused' && status === 'True' && reason !== 'PausedByUser') ||
   (type === 'Progressing' && reason === 'RolloutAborted');
 
@@ -102,7 +104,7 @@ function rolloutFields(input: StatusInput): RolloutFields {
       canary: hookRun === undefined ? canary : { ...canary, currentStepHookRun: hookRun },
     };
   }
-  if (isUnspoken(input)) {
+  if (isAwaitingRolloutView(input)) {
     const { currentStepIndex, currentStepHash, pauseConditions, canary: before } = facts.workload.status ?? {};
     return { currentStepIndex, currentStepHash, pauseConditions, canary: { ...before, ...canary } };
   }
@@ -112,19 +114,19 @@ function rolloutFields(input: StatusInput): RolloutFields {
 }
 
 /**
- * The newest of what was consumed, the object's own memory included: a workflow that lost its state must not act on a
- * value again. One that is too long to be kept was never a valid one.
+ * Returns the most recently consumed resume values. Includes those in the stored status, so that a workflow that lost
+ * its state does not act on a value twice. Overlong values are dropped, since they cannot be valid.
  */
-function consumedOf({ facts, consumedResume, view }: StatusInput): string[] {
+function mergeConsumedResumes({ facts, consumedResume, view }: StatusInput): string[] {
   const before = facts.workload.status?.consumedResume ?? [];
   const all = [...before, ...consumedResume, ...(view?.consumedResume ?? [])].filter(
-    (value) => value.length <= CONSUMED_LENGTH,
+    (value) => value.length <= MAX_RESUME_LENGTH,
   );
-  return [...new Set(all)].slice(-CONSUMED_KEPT);
+  return [...new Set(all)].slice(-MAX_CONSUMED_RESUMES);
 }
 
-/** Absent and empty say the same in a status; absent reads better. */
-function withoutEmpties(status: GameWorkloadStatus): GameWorkloadStatus {
+/** Omits undefined fields and empty lists, which mean the same as absent fields in a status. */
+function omitEmptyFields(status: GameWorkloadStatus): GameWorkloadStatus {
   const isKept = ([, value]: [string, unknown]) => value !== undefined && !(Array.isArray(value) && value.length === 0);
   return Object.fromEntries(Object.entries(status).filter(isKept)) as GameWorkloadStatus;
 }

@@ -8,25 +8,28 @@ const run = { workflowId: 'gamedeployment/default/lobby/rollout', problems: ['ca
 const ready: Condition = { type: 'Ready', status: 'True', reason: 'AllPodsAvailable', message: 'All.' };
 const paused: Condition = { type: 'Paused', status: 'False', reason: 'NotPaused', message: 'Nothing is paused.' };
 
-describe('a run whose workflow task fails', () => {
-  it('is said in Ready and Stalled, with the command that shows it; other conditions stay', () => {
-    const said = withStall([ready, paused], blockedFinding(run), 3, NOW);
-    expect(said.find(({ type }) => type === 'Paused')).toBe(paused);
-    expect(said.find(({ type }) => type === 'Ready')).toMatchObject({ status: 'False', reason: 'WorkflowTaskFailed' });
-    const stalled = said.find(({ type }) => type === 'Stalled');
+describe('a stuck workflow', () => {
+  it('is reported in Ready and Stalled only, with the command to inspect it', () => {
+    const conditions = withStall([ready, paused], blockedFinding(run), 3, NOW);
+    expect(conditions.find(({ type }) => type === 'Paused')).toBe(paused);
+    expect(conditions.find(({ type }) => type === 'Ready')).toMatchObject({
+      status: 'False',
+      reason: 'WorkflowTaskFailed',
+    });
+    const stalled = conditions.find(({ type }) => type === 'Stalled');
     expect(stalled).toMatchObject({ status: 'True', observedGeneration: 3 });
     expect(stalled?.message).toContain('temporal workflow describe -w gamedeployment/default/lobby/rollout');
-    expect(stalled?.message).toContain('Where an older release runs than before, start the newer one again');
-    expect([isSaidBlocked([ready, paused]), isSaidBlocked(said)]).toEqual([false, true]);
+    expect(stalled?.message).toContain('If the controller was downgraded, restore the newer release');
+    expect([isSaidBlocked([ready, paused]), isSaidBlocked(conditions)]).toEqual([false, true]);
   });
 
-  it('names the Temporal namespace in the command, where it is not the default one', () => {
+  it('includes a non-default Temporal namespace in the command', () => {
     const messageOf = (temporalNamespace: string) => blockedFinding({ ...run, temporalNamespace }).message;
     expect(messageOf('staging')).toMatch(/describe -w gamedeployment\/default\/lobby\/rollout --namespace staging\.$/);
     expect(messageOf('default')).toBe(blockedFinding(run).message);
   });
 
-  it('said again changes nothing', () => {
+  it('leaves the conditions unchanged when reported again', () => {
     const once = withStall([ready, paused], blockedFinding(run), 3, NOW);
     expect(withStall(once, blockedFinding(run), 3, NOW + 60_000)).toEqual(once);
   });

@@ -1,4 +1,4 @@
-/** The one thing that a workload cannot say of itself: that its workflow is stuck (design §4 and §6.4). */
+/** Describes a workflow whose workflow task keeps failing. Such a workflow cannot update the status itself. */
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { temporalCommand } from '../../rollout/command-text.ts';
 import { sentence } from './message.ts';
@@ -7,11 +7,13 @@ import { type Finding, isSaid } from './stalled.ts';
 /** Reason of `Stalled` and of `Ready=False` while a workflow task of the workload or of its rollout keeps failing. */
 export const WORKFLOW_TASK_FAILED = 'WorkflowTaskFailed';
 
-/** What Temporal reports of one run, e.g. `cause=WorkflowTaskFailedCauseNonDeterministicError`. */
+/**
+ * A stuck workflow and the problems that Temporal reports, e.g. `cause=WorkflowTaskFailedCauseNonDeterministicError`.
+ */
 export interface BlockedRun {
   workflowId: string;
   problems: string[];
-  /** Where it runs; absent: `default`. */
+  /** Defaults to `default`. */
   temporalNamespace?: string;
 }
 
@@ -19,9 +21,9 @@ export const isSaidBlocked = (conditions?: Condition[]): boolean =>
   isSaid(conditions, { reason: WORKFLOW_TASK_FAILED });
 
 export function blockedFinding({ workflowId, problems, temporalNamespace }: BlockedRun): Finding {
-  const see = temporalCommand('describe', workflowId, temporalNamespace);
+  const describeCommand = temporalCommand('describe', workflowId, temporalNamespace);
   const message = sentence(
-    `Workflow ${workflowId} cannot go on because its workflow task fails (${problems.join(', ')}): nothing moves until a controller runs that can carry it on. Where an older release runs than before, start the newer one again; see ${see}`,
+    `Workflow ${workflowId} is stuck because its workflow task fails (${problems.join(', ')}): no pods change until a compatible controller runs. If the controller was downgraded, restore the newer release; see ${describeCommand}`,
   );
   return { reason: WORKFLOW_TASK_FAILED, message };
 }
