@@ -1,4 +1,4 @@
-/** The cluster that a command talks to: its client, and the namespace that is meant where none is given. */
+/** Creates the Kubernetes client for a command and resolves its default namespace. */
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { CannotStart, sayError } from '../workers/startup-error.ts';
 import type { ClusterFlags } from './options.ts';
@@ -7,16 +7,16 @@ export interface NamespaceFlags extends ClusterFlags {
   namespace?: string;
 }
 
-/** Runs `use` with a client and closes it. @throws CannotStart where there is no usable kubeconfig. */
+/** Runs `use` with a client, then closes the client. @throws UserFacingError if there is no usable kubeconfig. */
 export async function withCluster<T>(
   flags: NamespaceFlags,
   use: (client: KubernetesClient, namespace: string) => Promise<T>,
 ): Promise<T> {
   const namespace = flags.namespace ?? (await namespaceOfContext(flags));
   const { kubeconfig: kubeconfigPath, context } = flags;
-  // Imported late, so that --help and --version do not load the HTTP client.
+  // Imported lazily, so that --help and --version do not load the HTTP client.
   const { createKubernetesClient } = await import('../kubernetes/client.ts');
-  // What people write by it is theirs, not the controller's.
+  // A separate field manager attributes these writes to the user instead of the controller.
   const client = createKubernetesClient({ kubeconfigPath, context, fieldManager: 'holdfast-cli' });
   try {
     return await use(client, namespace);
@@ -25,7 +25,7 @@ export async function withCluster<T>(
   }
 }
 
-/** As kubectl chooses it: the context's namespace, else `default`. */
+/** Returns the namespace of the kubeconfig context, or `default`, as kubectl does. */
 export async function namespaceOfContext({ kubeconfig, context }: ClusterFlags): Promise<string> {
   const { KubeConfig } = await import('@kubernetes/client-node');
   const config = new KubeConfig();

@@ -1,4 +1,4 @@
-/** The commands of `holdfast` and how their failures are shown: one sentence, no stack. */
+/** Assembles the `holdfast` commands and turns their errors into a message and an exit code. */
 import { Command, CommanderError } from 'commander';
 import { CannotStart, sayError } from '../workers/startup-error.ts';
 import { readVersion } from '../workers/version.ts';
@@ -9,18 +9,16 @@ import { addInstallCommand } from './install.ts';
 import { addRollbackCommand } from './rollback.ts';
 import { addVerbCommands } from './rollout-commands.ts';
 
-const ENDING = `
-Exit codes: 0 done, 1 refused or failed (standard error says why), 2 wrong arguments.
-HOLDFAST_DEBUG=1 in the environment shows where a failure comes from.`;
+const HELP_FOOTER = `
+Exit codes: 0 success, 1 rejected or failed (see standard error), 2 invalid arguments.
+Set HOLDFAST_DEBUG=1 to print stack traces.`;
 
-/** Runs what was typed and ends with the exit code that says how it went. */
-export async function runCommand(argv: readonly string[]): Promise<void> {
-  // `holdfast get … | head` ends the pipe before we have said everything.
-  process.stdout.on('error', () => process.exit(0));
+/** Builds the program with all commands, without parsing arguments or running anything. */
+export function buildProgram(): Command {
   const program = new Command('holdfast')
-    .description('Moves stateful workloads on Kubernetes by durable rollouts.')
+    .description('Runs and manages durable rollouts of stateful workloads on Kubernetes.')
     .version(readVersion())
-    .addHelpText('after', ENDING)
+    .addHelpText('after', HELP_FOOTER)
     .exitOverride();
   addControllerCommand(program);
   addInstallCommand(program);
@@ -28,19 +26,27 @@ export async function runCommand(argv: readonly string[]): Promise<void> {
   addVerbCommands(program);
   addHistoryCommand(program);
   addRollbackCommand(program);
+  return program;
+}
+
+/** Parses `argv`, runs the command and sets the exit code. */
+export async function runCommand(argv: readonly string[]): Promise<void> {
+  // `holdfast get … | head` closes the pipe before all output is written.
+  process.stdout.on('error', () => process.exit(0));
+  const program = buildProgram();
   try {
     await program.parseAsync(argv);
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : 2;
-    else fail(error);
+    else reportFailure(error);
   }
 }
 
-function fail(error: unknown): void {
-  const shown = process.env.HOLDFAST_DEBUG && error instanceof Error ? error.stack : sentenceOf(error);
-  process.stderr.write(`holdfast: ${shown}\n`);
+function reportFailure(error: unknown): void {
+  const text = process.env.HOLDFAST_DEBUG && error instanceof Error ? error.stack : getErrorMessage(error);
+  process.stderr.write(`holdfast: ${text}\n`);
   process.exitCode = error instanceof CannotStart ? error.exitCode : 1;
 }
 
-/** A message of ours may have lines of its own. */
-const sentenceOf = (error: unknown): string => (error instanceof CannotStart ? error.message : sayError(error));
+/** Keeps the line breaks of a UserFacingError, which may list commands to run. */
+const getErrorMessage = (error: unknown): string => (error instanceof CannotStart ? error.message : sayError(error));

@@ -1,4 +1,4 @@
-/** `holdfast controller`: the operator as a process; owns signals and exit codes. */
+/** `holdfast controller`: runs the operator and handles process signals and exit codes. */
 import type { Command } from 'commander';
 import { type Flags, readConfig, SETTINGS } from '../workers/config.ts';
 import { CannotStart, sayError } from '../workers/startup-error.ts';
@@ -7,29 +7,31 @@ import { addClusterOptions, addTemporalOptions } from './options.ts';
 export function addControllerCommand(program: Command): void {
   const command = program
     .command('controller')
-    .description('Runs the operator: watches the cluster, works for Temporal, serves metrics.');
+    .description(
+      'Runs the operator: watches the cluster, runs the Temporal workers, and serves metrics and health probes.',
+    );
   addTemporalOptions(addClusterOptions(command));
   for (const { flag, value, help, env, fallback } of SETTINGS) {
-    const shown = value === undefined ? flag : `${flag} <${value}>`;
-    command.option(shown, `${help} [$${env}${fallback === '' ? '' : `, ${fallback}`}]`);
+    const usage = value === undefined ? flag : `${flag} <${value}>`;
+    command.option(usage, `${help} (env: ${env}${fallback === '' ? '' : `, default: ${fallback}`})`);
   }
   command.addHelpText(
     'after',
-    '\nTemporal is configured as its own CLI is: TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE, TEMPORAL_TLS_*, ….',
+    '\nThe Temporal connection reads the same variables as the Temporal CLI: TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE, TEMPORAL_TLS_* and others.',
   );
-  command.action((options: Record<string, string | boolean | undefined>) => runController(withDashes(options)));
+  command.action((options: Record<string, string | boolean | undefined>) => runController(toKebabCaseFlags(options)));
 }
 
-/** Commander names options in camel case; the flags are named as they are typed. */
-function withDashes(options: Record<string, string | boolean | undefined>): Flags {
+/** Converts commander's camelCase option names back to flag names, which `readConfig` expects. */
+function toKebabCaseFlags(options: Record<string, string | boolean | undefined>): Flags {
   const dashed = (name: string) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [dashed(name), value]));
 }
 
 async function runController(flags: Flags): Promise<void> {
   const config = readConfig(flags, process.env);
-  const stopped = stopSignal();
-  // Imported late: `holdfast get` must not wait for the SDK's native library.
+  const stopped = waitForStopSignal();
+  // Imported lazily, so that other commands do not load the SDK's native library.
   const [{ Runtime }, { createLog, temporalLogger }, { startController }] = await Promise.all([
     import('@temporalio/worker'),
     import('../workers/log.ts'),
@@ -39,23 +41,24 @@ async function runController(flags: Flags): Promise<void> {
   Runtime.install({ logger: temporalLogger(log), shutdownSignals: [] });
   const starting = startController(config, log);
   starting.catch(() => undefined);
-  // Nothing is lost by a process that has not begun to work.
+  // A process that is still starting has no work to drain, so it can exit immediately.
   if ((await Promise.race([starting.then(() => 'started'), stopped])) !== 'started') process.exit(0);
   const controller = await starting;
-  const end = await Promise.race([controller.failed, stopped]);
-  log.info({ why: end instanceof Error ? sayError(end) : end }, 'holdfast controller stops');
+  const stopReason = await Promise.race([controller.failed, stopped]);
+  log.info({ why: stopReason instanceof Error ? sayError(stopReason) : stopReason }, 'holdfast controller is stopping');
   await controller.stop();
-  if (end instanceof Error) throw new CannotStart(`A worker ended by itself: ${sayError(end)}`, { cause: end });
+  if (stopReason instanceof Error)
+    throw new CannotStart(`A Temporal worker stopped unexpectedly: ${sayError(stopReason)}`, { cause: stopReason });
   process.exit(0);
 }
 
-/** The first signal asks to stop; the second one ends the process at once. */
-function stopSignal(): Promise<NodeJS.Signals> {
+/** Resolves on the first SIGTERM or SIGINT. A second signal exits the process immediately. */
+function waitForStopSignal(): Promise<NodeJS.Signals> {
   const { promise, resolve } = Promise.withResolvers<NodeJS.Signals>();
-  let isAsked = false;
+  let isStopping = false;
   const onSignal = (signal: NodeJS.Signals) => {
-    if (isAsked) process.exit(1);
-    isAsked = true;
+    if (isStopping) process.exit(1);
+    isStopping = true;
     resolve(signal);
   };
   process.on('SIGTERM', onSignal);

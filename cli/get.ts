@@ -1,4 +1,4 @@
-/** `holdfast get`: one rollout as a page, or a list of objects; `--watch` shows it again when it changes. */
+/** `holdfast get`: describes one rollout or lists objects, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { WorkloadKey } from '../activities/workload/types.ts';
@@ -26,35 +26,40 @@ interface GetFlags extends NamespaceFlags, TemporalFlags, OutputFlags {
   allNamespaces?: boolean;
 }
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 const EXAMPLES = `
 Examples:
-  holdfast get gd/lobby                    the rollout of GameDeployment lobby: steps, pods, what it waits for
-  holdfast get gamedeployment lobby -w     the same, again whenever it changes
-  holdfast get gamedeployments -A          all GameDeployments
-  holdfast get gsts/arena                  the rollout of GameStatefulSet arena
-  holdfast get hooks                       HookRuns: what each waits for, its last value, when it is asked next
-  holdfast get hook/drain-lobby-0          one of them with its last measurements
-  holdfast get hooks -n games -o json      as data`;
+  holdfast get gd/lobby                    show the steps, pods and conditions of a rollout
+  holdfast get gamedeployment lobby -w     watch the same rollout
+  holdfast get gamedeployments -A          list GameDeployments in all namespaces
+  holdfast get gsts/arena                  show the rollout of a GameStatefulSet
+  holdfast get hooks                       list HookRuns with their metric, last value and next measurement
+  holdfast get hook/drain-lobby-0          show a HookRun with its recent measurements
+  holdfast get hooks -n games -o json      list HookRuns as JSON`;
 
 export function addGetCommand(program: Command): void {
   const command = program
     .command('get')
-    .description('Shows a rollout, or lists gamedeployments, gamestatefulsets or hookruns.')
-    .argument('<kind[/name]>', 'gamedeployment (gd), gamestatefulset (gsts) or hookrun (hook, hr)')
-    .argument('[name]')
-    .option('-w, --watch', 'show it again when it changes')
-    .option('-A, --all-namespaces', 'list the objects of all namespaces')
+    .description(
+      'Shows the rollout of a workload or the measurements of a HookRun. Without a name, lists all objects of the kind.',
+    )
+    .argument(
+      '<kind[/name]>',
+      'gamedeployment (gd), gamestatefulset (gsts) or hookrun (hook, hr), optionally followed by /<name>',
+    )
+    .argument('[name]', 'name of the object, if the first argument is only a kind')
+    .option('-w, --watch', 'keep running and refresh the output when it changes')
+    .option('-A, --all-namespaces', 'list objects in all namespaces')
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addOutputOption(command)))).action(
     (kind: string, name: string | undefined, flags: GetFlags) => get(typedWords(kind, name), flags),
   );
 }
 
-async function get(words: string[], flags: GetFlags): Promise<void> {
+async function get(args: string[], flags: GetFlags): Promise<void> {
   const format = readFormat(flags);
-  const target = readTarget(words);
+  const target = readTarget(args);
   await withCluster(flags, async (client, namespace) => {
     const scope = flags.allNamespaces === true ? undefined : namespace;
     const { kind, name } = target;
@@ -66,47 +71,47 @@ async function get(words: string[], flags: GetFlags): Promise<void> {
 
 async function showRollout(client: KubernetesClient, key: WorkloadKey, flags: GetFlags, format: Format): Promise<void> {
   await withTemporal(flags, async (temporal) => {
-    const look = async (): Promise<Shown> => {
-      const seen = await readRolloutFacts(client, temporal, key);
-      const facts = { ...seen, temporalNamespace: seen.temporalNamespace ?? flags.temporalNamespace };
-      const { metadata, spec, status } = facts.workload;
+    const read = async (): Promise<Shown> => {
+      const loaded = await readRolloutFacts(client, temporal, key);
+      const overview = { ...loaded, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };
+      const { metadata, spec, status } = overview.workload;
       const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
-      const data = { ...identity, rollout: facts.rollout, revisions: facts.revisions, status };
-      return { text: rolloutPage(facts, Date.now()), data };
+      const data = { ...identity, rollout: overview.rollout, revisions: overview.revisions, status };
+      return { text: rolloutPage(overview, Date.now()), data };
     };
-    await show(look, flags, format);
+    await show(read, flags, format);
   });
 }
 
-/** Once, or until the command is interrupted. A look that fails while watching is said and tried again. */
-async function show(look: () => Promise<Shown>, { watch }: GetFlags, format: Format): Promise<void> {
-  let shown = await look();
+/** Prints once, or with `--watch` until interrupted. A read that fails while watching is reported and retried. */
+async function show(read: () => Promise<Shown>, { watch }: GetFlags, format: Format): Promise<void> {
+  let output = await read();
   if (watch !== true) {
-    process.stdout.write(printed(shown, format));
+    process.stdout.write(printed(output, format));
     return;
   }
-  const put = process.stdout.isTTY ? onScreen(format) : asLog(format);
-  for (put(shown); ; put(shown)) {
-    await delay(LOOK_EVERY_MS);
-    shown = await look().catch((error: unknown) => ({ text: `holdfast: ${sayError(error)}`, data: null }));
+  const print = process.stdout.isTTY ? createScreenPrinter(format) : createLogPrinter(format);
+  for (print(output); ; print(output)) {
+    await delay(POLL_INTERVAL_MS);
+    output = await read().catch((error: unknown) => ({ text: `holdfast: ${sayError(error)}`, data: null }));
   }
 }
 
-type Put = (next: Shown) => void;
+type Printer = (next: Shown) => void;
 
-/** A terminal shows the page of now, ages and all. */
-function onScreen(format: Format): Put {
+/** Redraws the terminal on every poll, so that ages stay current. */
+function createScreenPrinter(format: Format): Printer {
   const screen = new Screen();
   return (next) => screen.show(printed(next, format).replace(/\n$/, ''));
 }
 
-/** A file or a pipe gets what has changed. */
-function asLog(format: Format): Put {
+/** For files and pipes: appends the output only when it has changed. */
+function createLogPrinter(format: Format): Printer {
   let last = '';
   return (next) => {
-    // The text of data has ages in it, which go on.
-    const seen = next.data === null ? next.text : JSON.stringify(next.data);
-    if (seen !== last) process.stdout.write(`${last === '' ? '' : '\n'}${printed(next, format)}`);
-    last = seen;
+    // Compare the data, because the text contains ages that change on every poll.
+    const current = next.data === null ? next.text : JSON.stringify(next.data);
+    if (current !== last) process.stdout.write(`${last === '' ? '' : '\n'}${printed(next, format)}`);
+    last = current;
   };
 }

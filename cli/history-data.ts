@@ -1,4 +1,4 @@
-/** The revisions of one workload, with the pods that run each and how its rollout went. Asks the cluster only. */
+/** Reads a workload's revisions with their pod counts and rollout results. Does not need Temporal. */
 import type { WorkloadKey } from '../activities/workload/types.ts';
 import { findEqualRevision, type RecordedRevision, standingNames, toRevisions } from '../core/revisions/revisions.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
@@ -14,50 +14,49 @@ import { countRevisions, readWorkload } from './rollout-data.ts';
 export interface HistoryEntry extends RecordedRevision {
   pods: number;
   ready: number;
-  /** Of the last rollout to this revision; absent where none has ended. */
+  /** Result of the last rollout to this revision. Absent if none has finished. */
   result?: RolloutResult;
 }
 
 export interface History {
   workload: GameWorkload;
-  /** The lowest number first. */
+  /** Sorted by ascending revision number. */
   entries: HistoryEntry[];
-  /** The revision that the pods are meant to run but for the rollout; undefined where the status names none. */
+  /** The revision that pods run unless a rollout updates them. Undefined if the status names none. */
   stable: HistoryEntry | undefined;
-  /** The revision that the spec asks for; undefined where none is recorded yet. */
+  /** The revision that matches `spec.template`. Undefined if it is not recorded yet. */
   asked: HistoryEntry | undefined;
 }
 
-/** @throws CannotStart where there is no such object. */
+/** @throws UserFacingError if the workload does not exist. */
 export async function readHistory(client: KubernetesClient, key: WorkloadKey): Promise<History> {
   const workload = await readWorkload(client, key);
   const { namespace, uid } = workload.metadata;
-  // By their owner: revisions of before may have other labels than the selector asks for now.
+  // Filter by owner, because the labels of older revisions may not match the current selector.
   const { items } = await client.list(controllerRevisions, { namespace });
-  const own = items.filter((revision) => isControlledBy(revision, uid));
-  return historyOf(workload, own, await countRevisions(client, workload));
+  const owned = items.filter((revision) => isControlledBy(revision, uid));
+  return historyOf(workload, owned, await countRevisions(client, workload));
 }
 
-/** Pure. */
 export function historyOf(
   workload: GameWorkload,
   revisions: ControllerRevision[],
   counts: { name: string; pods: number; ready: number }[],
 ): History {
-  const summaries = new Map(revisions.map((revision) => [revision.metadata.name, resultIn(revision)]));
+  const summaries = new Map(revisions.map((revision) => [revision.metadata.name, parseRolloutResult(revision)]));
   const entries = toRevisions(revisions).map((revision): HistoryEntry => {
     const { pods, ready } = counts.find(({ name }) => name === revision.name) ?? { pods: 0, ready: 0 };
     const result = summaries.get(revision.name);
     return { ...revision, pods, ready, ...(result === undefined ? {} : { result }) };
   });
   const { status = {}, spec } = workload;
-  const named = (name: string | undefined) => entries.find((entry) => entry.name === name);
-  const stable = named(status.canary?.revision) ?? named(status.currentRevision);
-  const asked = findEqualRevision(entries, spec.template, standingNames(status)) ?? undefined;
-  return { workload, entries, stable, asked };
+  const findByName = (name: string | undefined) => entries.find((entry) => entry.name === name);
+  const stable = findByName(status.canary?.revision) ?? findByName(status.currentRevision);
+  const update = findEqualRevision(entries, spec.template, standingNames(status)) ?? undefined;
+  return { workload, entries, stable, asked: update };
 }
 
-function resultIn({ metadata }: ControllerRevision): RolloutResult | undefined {
+function parseRolloutResult({ metadata }: ControllerRevision): RolloutResult | undefined {
   try {
     return JSON.parse(metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION] ?? 'null') ?? undefined;
   } catch {
@@ -65,30 +64,28 @@ function resultIn({ metadata }: ControllerRevision): RolloutResult | undefined {
   }
 }
 
-/** `gamedeployment/lobby`, as people type it. */
+/** Formats a workload as on the command line: `gamedeployment/lobby`. */
 export const nameOf = ({ kind, metadata: { name } }: GameWorkload): string => `${kind.toLowerCase()}/${name}`;
 
-/** What a revision is besides its number; empty for one of the past. */
-export function rolesOf({ stable, asked }: History, { name, leaving }: HistoryEntry): string[] {
+/** Returns the values of the ROLE column and of `roles` in JSON output. Empty for an old revision. */
+export function rolesOf({ stable, asked: update }: History, { name, leaving }: HistoryEntry): string[] {
   return [
     ...(name === stable?.name ? ['stable'] : []),
-    ...(name === asked?.name ? ['update'] : []),
+    ...(name === update?.name ? ['update'] : []),
     ...(leaving === undefined ? [] : ['being deleted']),
   ];
 }
 
-/** `2 (lobby-6f7b, stable)` */
+/** Example: `2 (lobby-6f7b, stable)`. */
 export function sayEntry(history: History, entry: HistoryEntry): string {
   return `${entry.number} (${[entry.name, ...rolesOf(history, entry)].join(', ')})`;
 }
 
-/**
- * The revision that is meant by its number or its name. @throws CannotStart with what there is.
- */
+/** Finds a revision by number or name. @throws UserFacingError that lists the available revisions. */
 export function findEntry(history: History, wanted: string): HistoryEntry {
   const found = history.entries.find(({ name, number }) => name === wanted || String(number) === wanted);
   if (found !== undefined) return found;
   const all = history.entries.map((entry) => sayEntry(history, entry)).join(', ');
-  const rest = all === '' ? 'none is recorded' : `there are ${all}`;
-  throw new CannotStart(`${nameOf(history.workload)} has no revision ${wanted}: ${rest}`);
+  const hint = all === '' ? 'none is recorded' : `available revisions are ${all}`;
+  throw new CannotStart(`${nameOf(history.workload)} has no revision ${wanted}: ${hint}`);
 }

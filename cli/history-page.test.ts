@@ -5,7 +5,7 @@ import { historyPage, revisionPage } from './history-page.ts';
 
 const NOW = Date.parse('2030-01-01T01:00:00Z');
 
-test('revisions with their pods, how their rollouts went, and who had a say', () => {
+test('lists revisions with pod counts, rollout outcomes and the users who sent commands', () => {
   expect(historyPage(aHistory(), NOW).text).toBe(
     `REVISION   NAME      AGE   PODS   READY   ROLE             OUTCOME     BY
 1          lobby-a   60m   0      0
@@ -14,13 +14,13 @@ test('revisions with their pods, how their rollouts went, and who had a say', ()
   );
 });
 
-test('of a rollout that is open the status speaks', () => {
+test('takes the state of a rollout in progress from the status', () => {
   const [, first, second] = historyPage(inTheMiddle(), NOW).text.split('\n');
   expect(first).toMatch(/^1 +lobby-a +60m +2 +2 +stable$/);
   expect(second).toMatch(/^2 +lobby-b +60m +1 +1 +update +Paused at step 1 of 2$/);
 });
 
-test('as data, with the step log', () => {
+test('includes the step log in structured output', () => {
   const data = historyPage(aHistory(), NOW).data as { revision: number; roles: string[]; rollout: { steps: [] } }[];
   expect(data.map(({ revision, roles, rollout }) => [revision, roles, rollout?.steps.length ?? null])).toEqual([
     [1, [], null],
@@ -29,13 +29,13 @@ test('as data, with the step log', () => {
   ]);
 });
 
-test('a workload without revisions says so', () => {
+test('reports a workload without revisions', () => {
   expect(historyPage(aHistory({ revisions: [] }), NOW).text).toBe('gamedeployment/lobby has no revision yet.');
 });
 
-test('the template of one, however it is recorded', () => {
+test('shows the template of a revision in any storage format', () => {
   const history = aHistory();
-  const shown = ['1', '2'].map((wanted) => revisionPage(history, findEntry(history, wanted), false).text);
+  const pages = ['1', '2'].map((wanted) => revisionPage(history, findEntry(history, wanted), false).text);
   const yaml = (image: string) => `metadata:
   labels:
     app: lobby
@@ -43,10 +43,10 @@ spec:
   containers:
     - name: game
       image: ${image}`;
-  expect(shown).toEqual([`# revision 1 (lobby-a)\n${yaml('game:1')}`, `# revision 2 (lobby-b)\n${yaml('game:2')}`]);
+  expect(pages).toEqual([`# revision 1 (lobby-a)\n${yaml('game:1')}`, `# revision 2 (lobby-b)\n${yaml('game:2')}`]);
 });
 
-test('how the spec differs from it', () => {
+test('shows the diff from a revision to the spec', () => {
   const history = inTheMiddle();
   expect(revisionPage(history, findEntry(history, '1'), true).text).toContain(
     '     - name: game\n-      image: game:1\n+      image: game:2',

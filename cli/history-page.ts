@@ -1,4 +1,4 @@
-/** The revisions of a workload as text and as data. Pure: all it shows is in the history. */
+/** Renders a workload's revision history as text and as structured data. */
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { diffLines } from './diff.ts';
 import { type History, type HistoryEntry, nameOf, rolesOf, sayEntry } from './history-data.ts';
@@ -6,45 +6,50 @@ import { rolloutWords } from './lists.ts';
 import { type Shown, yamlOf } from './output.ts';
 import { ageOf, table } from './table.ts';
 
-/** One line for each revision, the newest last, as `kubectl rollout history` has them. */
+/** Renders one row per revision, newest last, like `kubectl rollout history`. */
 export function historyPage(history: History, nowMs: number): Shown {
   const { workload, entries } = history;
   const rows = entries.map((entry) => [
     ...[String(entry.number), entry.name, ageOf(entry.createdAt, nowMs), String(entry.pods), String(entry.ready)],
-    ...[rolesOf(history, entry).join(', '), ...outcomeOf(history, entry)],
+    ...[rolesOf(history, entry).join(', '), ...getOutcomeCells(history, entry)],
   ]);
   const head = ['REVISION', 'NAME', 'AGE', 'PODS', 'READY', 'ROLE', 'OUTCOME', 'BY'];
   const text = rows.length === 0 ? `${nameOf(workload)} has no revision yet.` : table(head, rows);
-  return { text, data: entries.map((entry) => dataOf(history, entry)) };
+  return { text, data: entries.map((entry) => toOutputData(history, entry)) };
 }
 
-/** One revision: its template, or how the template of the spec differs from it. */
+/** Renders the template of one revision, or its diff to `spec.template`. */
 export function revisionPage(history: History, entry: HistoryEntry, isDiff: boolean): Shown {
   const { template } = entry;
-  const data = { ...dataOf(history, entry), template };
+  const data = { ...toOutputData(history, entry), template };
   const head = `# revision ${sayEntry(history, entry)}`;
   if (!isDiff) return { text: `${head}\n${yamlOf(template).trimEnd()}`, data };
-  const difference = templateDiff(entry, history);
+  const difference = diffToSpec(entry, history);
   const lines = difference === '' ? 'The spec has the same template.' : difference;
-  return { text: `${head}: -, the template of the spec: +\n${lines}`, data: { ...data, diff: difference } };
+  return { text: `${head}: -, spec.template: +\n${lines}`, data: { ...data, diff: difference } };
 }
 
-/** From the revision to what the spec asks for. */
-const templateDiff = ({ template }: HistoryEntry, { workload }: History): string =>
+const diffToSpec = ({ template }: HistoryEntry, { workload }: History): string =>
   diffLines(yamlOf(template), yamlOf(workload.spec.template));
 
-function dataOf(history: History, { name, number, createdAt, pods, ready, result, ...rest }: HistoryEntry) {
+function toOutputData(history: History, { name, number, createdAt, pods, ready, result, ...rest }: HistoryEntry) {
   const roles = rolesOf(history, { name, number, createdAt, pods, ready, ...rest });
   return { revision: number, name, createdAt, pods, ready, roles, rollout: result ?? null };
 }
 
-/** How its rollout went and who had a say. Of one that is open the status speaks: what the revision remembers is of one before. */
-function outcomeOf({ workload, stable, asked }: History, { name, result }: HistoryEntry): [string, string] {
-  const isOpen = name === asked?.name && stable !== undefined && name !== stable.name;
-  return isOpen ? [rolloutWords(workload), ''] : [result?.outcome ?? '', speakersOf(result).join(', ')];
+/**
+ * Returns the OUTCOME and BY cells. A rollout in progress is described from the workload status, because the result
+ * stored on the revision belongs to an earlier rollout.
+ */
+function getOutcomeCells(
+  { workload, stable, asked: update }: History,
+  { name, result }: HistoryEntry,
+): [string, string] {
+  const isInProgress = name === update?.name && stable !== undefined && name !== stable.name;
+  return isInProgress ? [rolloutWords(workload), ''] : [result?.outcome ?? '', getCommandSenders(result).join(', ')];
 }
 
-/** Who has said something, in the order in which they first did. */
-const speakersOf = (result: RolloutResult | undefined): string[] => [
+/** Returns the users who sent commands, in the order of their first command. */
+const getCommandSenders = (result: RolloutResult | undefined): string[] => [
   ...new Set((result?.steps ?? []).flatMap(({ by }) => by ?? [])),
 ];

@@ -1,4 +1,4 @@
-/** `holdfast history`: the revisions of a workload, who brought them about and how it went; one of them with its template. */
+/** `holdfast history`: lists a workload's revisions, or shows the template of one. */
 import type { Command } from 'commander';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { findEntry, readHistory } from './history-data.ts';
@@ -14,30 +14,32 @@ interface HistoryFlags extends NamespaceFlags, OutputFlags {
 
 const EXAMPLES = `
 Examples:
-  holdfast history gd/lobby                      numbers, pods, outcome of the rollout and who had a say in it
-  holdfast history gsts/arena --revision 2       the template of revision 2
-  holdfast history gd/lobby --revision 2 --diff  how the template of the spec differs from it
-  holdfast history gd/lobby -o json              as data, with the step log of each rollout`;
+  holdfast history gd/lobby                      list revisions with pod counts, outcomes and users
+  holdfast history gsts/arena --revision 2       show the template of revision 2
+  holdfast history gd/lobby --revision 2 --diff  compare revision 2 with spec.template
+  holdfast history gd/lobby -o json              print JSON, including the step log of each rollout`;
 
 export function addHistoryCommand(program: Command): void {
   const command = addWorkloadArguments(program.command('history'))
-    .description('Lists the revisions of a workload, or shows one of them.')
-    .option('--revision <n>', 'show the template of this revision; its name will do, too')
-    .option('--diff', 'with --revision: show how the template of the spec differs from it')
+    .description(
+      'Lists the revisions of a workload with their rollout outcomes, or shows the pod template of one revision.',
+    )
+    .option('--revision <n>', 'show the pod template of this revision, given by number or name')
+    .option('--diff', 'with --revision, show the diff from that revision to the current spec.template')
     .addHelpText('after', EXAMPLES);
   addClusterOptions(addNamespaceOption(addOutputOption(command))).action(
     (kind: string, name: string | undefined, flags: HistoryFlags) => history(typedWords(kind, name), flags),
   );
 }
 
-async function history(words: string[], flags: HistoryFlags): Promise<void> {
+async function history(args: string[], flags: HistoryFlags): Promise<void> {
   const format = readFormat(flags);
-  const target = readWorkloadTarget(words);
+  const target = readWorkloadTarget(args);
   await withCluster(flags, async (client, namespace) => {
     const found = await readHistory(client, { ...target, namespace });
     const { revision, diff = false } = flags;
-    const shown =
+    const output =
       revision === undefined ? historyPage(found, Date.now()) : revisionPage(found, findEntry(found, revision), diff);
-    process.stdout.write(printed(shown, format));
+    process.stdout.write(printed(output, format));
   });
 }

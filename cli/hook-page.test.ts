@@ -5,7 +5,7 @@ import { hookPage } from './hook-page.ts';
 const NOW = Date.parse('2026-01-01T00:01:00Z');
 const run = (status: HookRun['status']) => ({ status }) as HookRun;
 
-test('metrics with their counts, measurements of all of them, the newest first', () => {
+test('lists the metrics with their counts, then all measurements, newest first', () => {
   const page = hookPage(
     run({
       metricResults: [
@@ -41,6 +41,6 @@ test('metrics with their counts, measurements of all of them, the newest first',
   ]);
 });
 
-test('nothing while nothing was measured', () => {
+test('is empty before the first measurement', () => {
   expect(hookPage(run({ phase: 'Running' }), NOW)).toBe('');
 });

@@ -1,34 +1,34 @@
-/** The metrics and last measurements of one HookRun as text. Pure. */
+/** Renders the metrics and recent measurements of a HookRun. */
 
 import { measurementsMade } from '../core/hooks/metric-result.ts';
 import type { HookRun, MetricResult } from '../crds/hook-run.ts';
 import { ageOf, table } from './table.ts';
 
-/** What a line of a terminal holds beside the other columns. */
-const MAX_CELL = 60;
+/** Keeps values and messages short enough to fit on a terminal line with the other columns. */
+const MAX_CELL_LENGTH = 60;
 
-/** A table of metrics and one of measurements, the newest first; empty while nothing was measured. */
+/** Renders a table of metrics and a table of measurements, newest first. Empty before the first measurement. */
 export function hookPage({ status }: HookRun, nowMs: number): string {
   const results = status?.metricResults ?? [];
   if (results.length === 0) return '';
-  return `${metricTable(results)}\n\n${measurementTable(results, nowMs)}`;
+  return `${renderMetrics(results)}\n\n${renderMeasurements(results, nowMs)}`;
 }
 
-function metricTable(results: readonly MetricResult[]): string {
+function renderMetrics(results: readonly MetricResult[]): string {
   const rows = results.map((result) => {
     const { name, phase, successful = 0, failed = 0, inconclusive = 0, error = 0, message = '' } = result;
     const counts = [measurementsMade(result), successful, failed, inconclusive, error];
-    return [name, phase, ...counts.map(String), message.slice(0, MAX_CELL)];
+    return [name, phase, ...counts.map(String), message.slice(0, MAX_CELL_LENGTH)];
   });
   return table(['METRIC', 'PHASE', 'MEASURED', 'SUCCESSFUL', 'FAILED', 'INCONCLUSIVE', 'ERROR', 'MESSAGE'], rows);
 }
 
-function measurementTable(results: readonly MetricResult[], nowMs: number): string {
-  const made = results.flatMap(({ name, measurements = [] }) => measurements.map((each) => ({ name, ...each })));
-  const newestFirst = made.toSorted((a, b) => (b.finishedAt ?? '').localeCompare(a.finishedAt ?? ''));
+function renderMeasurements(results: readonly MetricResult[], nowMs: number): string {
+  const all = results.flatMap(({ name, measurements = [] }) => measurements.map((each) => ({ name, ...each })));
+  const newestFirst = all.toSorted((a, b) => (b.finishedAt ?? '').localeCompare(a.finishedAt ?? ''));
   const rows = newestFirst.map(({ name, phase, finishedAt, value = '', message = '' }) => [
     ...[ageOf(finishedAt, nowMs), name, phase],
-    ...[value.slice(0, MAX_CELL), message.slice(0, MAX_CELL)],
+    ...[value.slice(0, MAX_CELL_LENGTH), message.slice(0, MAX_CELL_LENGTH)],
   ]);
   return table(['AGO', 'METRIC', 'PHASE', 'VALUE', 'MESSAGE'], rows);
 }

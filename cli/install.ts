@@ -1,6 +1,6 @@
 /**
- * `holdfast install`: what a cluster and a Temporal namespace need before a controller can start. Everything is applied on
- * the server's side, so that running it again changes nothing.
+ * `holdfast install`: prepares a cluster and a Temporal namespace for the controller. Uses server-side apply, so it is
+ * idempotent.
  */
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
@@ -25,9 +25,9 @@ interface InstallFlags extends ClusterFlags, TemporalFlags {
   temporal: boolean;
 }
 
-const ESTABLISHED_WITHIN_MS = 30_000;
+const ESTABLISH_TIMEOUT_MS = 30_000;
 
-const ofCluster = (group: string, plural: string, kind: string): ResourceType => ({
+const clusterScoped = (group: string, plural: string, kind: string): ResourceType => ({
   group,
   version: 'v1',
   plural,
@@ -36,15 +36,15 @@ const ofCluster = (group: string, plural: string, kind: string): ResourceType =>
 });
 const RBAC = 'rbac.authorization.k8s.io';
 const ADMISSION = 'admissionregistration.k8s.io';
-/** Where objects of each kind are applied. */
+/** The API resource of each kind that is installed. */
 const TYPES: Readonly<Record<string, ResourceType>> = {
   CustomResourceDefinition: customResourceDefinitions,
   Namespace: namespaces,
   ServiceAccount: { group: '', version: 'v1', plural: 'serviceaccounts', kind: 'ServiceAccount', namespaced: true },
-  ClusterRole: ofCluster(RBAC, 'clusterroles', 'ClusterRole'),
-  ClusterRoleBinding: ofCluster(RBAC, 'clusterrolebindings', 'ClusterRoleBinding'),
-  ValidatingAdmissionPolicy: ofCluster(ADMISSION, 'validatingadmissionpolicies', 'ValidatingAdmissionPolicy'),
-  ValidatingAdmissionPolicyBinding: ofCluster(
+  ClusterRole: clusterScoped(RBAC, 'clusterroles', 'ClusterRole'),
+  ClusterRoleBinding: clusterScoped(RBAC, 'clusterrolebindings', 'ClusterRoleBinding'),
+  ValidatingAdmissionPolicy: clusterScoped(ADMISSION, 'validatingadmissionpolicies', 'ValidatingAdmissionPolicy'),
+  ValidatingAdmissionPolicyBinding: clusterScoped(
     ADMISSION,
     'validatingadmissionpolicybindings',
     'ValidatingAdmissionPolicyBinding',
@@ -53,35 +53,44 @@ const TYPES: Readonly<Record<string, ResourceType>> = {
 
 const EXAMPLES = `
 Examples:
-  holdfast install                       CRDs, RBAC and Temporal's search attributes
-  holdfast install --no-temporal         only what belongs to the cluster
-  holdfast install --delete-protection   refuses deletes that io.tencent.bcs.dev/deletion-allow does not allow, from now on
+  holdfast install                       install CRDs, RBAC and Temporal's search attributes
+  holdfast install --no-temporal         install only the Kubernetes objects
+  holdfast install --delete-protection   reject deletions that io.tencent.bcs.dev/deletion-allow does not allow
   holdfast install --hook-kinds deployments.v1.apps=Deployment,configmaps.v1=ConfigMap
-                                         lets the provider kubernetes of hooks ask for more than pods
-  holdfast install --write-paused        lets the controller set paused: true where holdfast.dev/write-paused asks for it
-  holdfast install --dry-run             prints the manifests and changes nothing`;
+                                         let the kubernetes hook provider access these kinds as well as pods
+  holdfast install --write-paused        let the controller set paused: true on workloads with holdfast.dev/write-paused
+  holdfast install --dry-run             print the manifests without applying them`;
 
 export function addInstallCommand(program: Command): void {
   const command = program
     .command('install')
     .description("Applies CRDs and RBAC to the cluster and registers Temporal's search attributes; safe to repeat.")
-    .option('--dry-run', 'print the manifests instead')
-    .option('--no-temporal', 'leave Temporal alone')
-    .option('--delete-protection', 'also apply deploy/delete-protection.yaml; kubectl delete -f ends it')
-    .option('--hook-kinds <kinds>', 'also let hooks read and annotate these kinds; the controller needs the same flag')
-    .option('--write-paused', 'also apply deploy/write-paused.yaml; kubectl delete -f ends it')
+    .option('--dry-run', 'print the manifests without applying them')
+    .option('--no-temporal', 'skip registering the Temporal search attributes')
+    .option(
+      '--delete-protection',
+      'also install the admission policy that enforces io.tencent.bcs.dev/deletion-allow (Kubernetes 1.30+); undo with kubectl delete -f deploy/delete-protection.yaml',
+    )
+    .option(
+      '--hook-kinds <kinds>',
+      'also grant RBAC permissions for hooks to read and annotate these comma-separated kinds, such as deployments.v1.apps=Deployment; pass the same value to `holdfast controller`',
+    )
+    .option(
+      '--write-paused',
+      'also let the controller set spec.updateStrategy.paused on workloads annotated with holdfast.dev/write-paused; undo with kubectl delete -f deploy/write-paused.yaml',
+    )
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(command)).action((flags: InstallFlags) => install(flags));
 }
 
 async function install(flags: InstallFlags): Promise<void> {
-  // Imported late: building the schemas would slow down every other command.
+  // Imported lazily, because building the schemas would slow down every other command.
   const { KIND_DEFINITIONS, toCustomResourceDefinition } = await import('../crds/definition.ts');
   const crds = KIND_DEFINITIONS.map((definition) => toCustomResourceDefinition(definition) as KubernetesObject);
   const protection = flags.deleteProtection === true ? deleteProtectionObjects() : [];
   const { hooks } = readConfig({ 'hook-kinds': flags.hookKinds }, process.env);
-  const pauses = flags.writePaused === true ? writePausedObjects() : [];
-  const objects = [...crds, ...rbacObjects(), ...hookKindObjects(hooks.kinds), ...protection, ...pauses];
+  const writePaused = flags.writePaused === true ? writePausedObjects() : [];
+  const objects = [...crds, ...rbacObjects(), ...hookKindObjects(hooks.kinds), ...protection, ...writePaused];
   if (flags.dryRun === true) {
     const documents = objects.map((object) => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }));
     process.stdout.write(documents.join('---\n'));
@@ -91,28 +100,28 @@ async function install(flags: InstallFlags): Promise<void> {
   const client = createKubernetesClient({ kubeconfigPath: flags.kubeconfig, context: flags.context });
   try {
     for (const object of objects) await apply(client, object);
-    await Promise.all(crds.map(({ metadata }) => whenEstablished(client, metadata.name)));
-    say(`the kinds of ${API_GROUP} are established`);
+    await Promise.all(crds.map(({ metadata }) => waitUntilEstablished(client, metadata.name)));
+    printLine(`the CRDs of ${API_GROUP} are established`);
   } finally {
     await client.close();
   }
   if (flags.temporal) await installTemporal(flags);
 }
 
-/** A busy API server takes its time over a CRD; nobody's pods wait for it. */
-const APPLY_WITHIN_MS = 50_000;
+/** A busy API server can be slow to apply a CRD. No pod waits for this request, so a long timeout is harmless. */
+const APPLY_TIMEOUT_MS = 50_000;
 
 async function apply(client: KubernetesClient, object: KubernetesObject): Promise<void> {
   const type = TYPES[object.kind ?? ''];
-  if (type === undefined) throw new Error(`install does not know ${object.kind}`);
+  if (type === undefined) throw new Error(`cannot install unknown kind ${object.kind}`);
   try {
     const patch = { kind: 'apply', body: object, force: true } as const;
-    await client.patch(type, object.metadata, patch, { timeoutMs: APPLY_WITHIN_MS });
-    say(`${object.kind} ${object.metadata.name} applied`);
+    await client.patch(type, object.metadata, patch, { timeoutMs: APPLY_TIMEOUT_MS });
+    printLine(`${object.kind} ${object.metadata.name} applied`);
   } catch (cause) {
     const isUnsupported = type.group === ADMISSION && isApiError(cause, 'notFound');
-    const why = isUnsupported ? '--delete-protection needs Kubernetes 1.30 or newer' : sayError(cause);
-    throw new CannotStart(`${object.kind} ${object.metadata.name} was not applied: ${why}`, { cause });
+    const reason = isUnsupported ? '--delete-protection needs Kubernetes 1.30 or newer' : sayError(cause);
+    throw new CannotStart(`${object.kind} ${object.metadata.name} was not applied: ${reason}`, { cause });
   }
 }
 
@@ -120,16 +129,16 @@ interface Definition extends KubernetesObject {
   status?: { conditions?: { type: string; status: string }[] };
 }
 
-async function whenEstablished(client: KubernetesClient, name: string): Promise<void> {
+async function waitUntilEstablished(client: KubernetesClient, name: string): Promise<void> {
   const isEstablished = async () => {
     const { status }: Definition = await client.get(customResourceDefinitions, { name });
     return (
       status?.conditions?.some((condition) => condition.type === 'Established' && condition.status === 'True') === true
     );
   };
-  if (await untilTrue(isEstablished, ESTABLISHED_WITHIN_MS)) return;
+  if (await untilTrue(isEstablished, ESTABLISH_TIMEOUT_MS)) return;
   throw new CannotStart(
-    `CRD ${name} is not established after ${ESTABLISHED_WITHIN_MS / 1000} s: kubectl describe crd ${name}`,
+    `CRD ${name} is not established after ${ESTABLISH_TIMEOUT_MS / 1000} s: kubectl describe crd ${name}`,
   );
 }
 
@@ -141,13 +150,13 @@ async function installTemporal(flags: TemporalFlags): Promise<void> {
   const temporal = await connectTemporal({ ...flags, identity: 'holdfast install' });
   try {
     const names = await registerSearchAttributes(temporal);
-    const what = names.length === 0 ? 'are registered already' : `registered: ${names.join(', ')}`;
-    say(`search attributes in Temporal's namespace ${temporal.namespace} ${what}`);
+    const outcome = names.length === 0 ? 'are registered already' : `registered: ${names.join(', ')}`;
+    printLine(`search attributes in Temporal's namespace ${temporal.namespace} ${outcome}`);
   } finally {
     await temporal.close();
   }
 }
 
-function say(line: string): void {
+function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
 }

@@ -1,4 +1,4 @@
-/** Lists of HookRuns as people see them; those of workloads are seen in test/integration/cli. */
+/** Covers HookRun lists. Workload lists are covered in test/integration/cli. */
 import { expect, test } from 'vitest';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { HookRun } from '../crds/hook-run.ts';
@@ -13,9 +13,9 @@ const run = (name: string, status?: HookRun['status']): HookRun => ({
 });
 
 const cluster = (): FakeCluster => {
-  const made = new FakeCluster();
-  made.put('hookruns', run('waits'));
-  made.put(
+  const fake = new FakeCluster();
+  fake.put('hookruns', run('waits'));
+  fake.put(
     'hookruns',
     run('polls', {
       ...{ phase: 'Running', metric: 'players', value: '12', message: 'metric players was measured 3 times' },
@@ -23,10 +23,10 @@ const cluster = (): FakeCluster => {
       metricResults: [{ name: 'players', phase: 'Running', count: 2, failed: 2, error: 1 }],
     }),
   );
-  return made;
+  return fake;
 };
 
-test('what each waits for, its last value, and when it is asked next', async () => {
+test('lists each HookRun with its current metric, last value and next measurement', async () => {
   const { text, data } = await readList(cluster(), { kind: 'HookRun' }, 'default');
   const [head, ...lines] = text.split('\n').map((line) => line.replaceAll(/ {2,}/g, '  '));
   expect(head).toBe('NAME  TYPE  PHASE  METRIC  VALUE  MEASURED  NEXT  MESSAGE  AGE');
@@ -37,12 +37,12 @@ test('what each waits for, its last value, and when it is asked next', async () 
   expect(data).toHaveLength(2);
 });
 
-test('one that is named comes with its measurements', async () => {
+test('includes the measurements of a named HookRun', async () => {
   const { text } = await readList(cluster(), { kind: 'HookRun', name: 'polls' }, 'default');
   expect(text).toContain('METRIC    PHASE');
 });
 
-test('how many pods are updated is not 0 where nobody knows it', () => {
+test('shows an unknown number of updated pods as ? instead of 0', () => {
   const known = { replicas: 3 } as GameWorkload['status'];
   expect([updatedWords(), updatedWords(known), updatedWords({ ...known!, updatedReplicas: 0 })]).toEqual([
     '0',

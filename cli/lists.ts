@@ -1,4 +1,4 @@
-/** Objects of one kind as a table: one line each. */
+/** Lists the objects of one kind as a table. */
 
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
 import { measurementsMade } from '../core/hooks/metric-result.ts';
@@ -14,23 +14,26 @@ import { hookPage } from './hook-page.ts';
 import { ageOf, table, untilTime } from './table.ts';
 import type { Target } from './targets.ts';
 
-/** All objects of the kind, or the one that is named; of all namespaces where none is given. */
+/** Lists all objects of the kind, or only the named one. An undefined `namespace` means all namespaces. */
 export async function readList(client: KubernetesClient, { kind, name }: Target, namespace: string | undefined) {
   return kind === HOOK_RUN.kind
-    ? withPages(listed(await read(client, hookRuns, name, namespace), hookRunColumns, namespace), name)
-    : listed(await read(client, workloadTypeOf(kind), name, namespace), workloadColumns, namespace);
+    ? appendMeasurements(
+        renderList(await listObjects(client, hookRuns, name, namespace), hookRunColumns, namespace),
+        name,
+      )
+    : renderList(await listObjects(client, workloadTypeOf(kind), name, namespace), workloadColumns, namespace);
 }
 
-async function read<T extends KubernetesObject>(
+async function listObjects<T extends KubernetesObject>(
   client: KubernetesClient,
   type: ResourceType<T>,
   name: string | undefined,
   namespace: string | undefined,
 ): Promise<T[]> {
   const { items } = await client.list(type, { namespace, ...(name && { fieldSelector: `metadata.name=${name}` }) });
-  const where = namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
+  const scope = namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
   if (items.length === 0 && name !== undefined) {
-    throw new CannotStart(`There is no ${type.kind.toLowerCase()}/${name} in ${where}`);
+    throw new CannotStart(`There is no ${type.kind.toLowerCase()}/${name} in ${scope}`);
   }
   return items;
 }
@@ -47,11 +50,11 @@ const workloadColumns: Columns<GameWorkload> = {
   AGE: ({ metadata }, nowMs) => ageOf(metadata.creationTimestamp, nowMs),
 };
 
-/** A status of pods whose revision nobody knows leaves the number out: the API has refused to record their template. */
+/** Returns `?` if the status omits `updatedReplicas`, which happens when the API server rejected the revision. */
 export const updatedWords = ({ replicas, updatedReplicas }: GameWorkload['status'] = {}): string =>
   replicas !== undefined && updatedReplicas === undefined ? '?' : String(updatedReplicas ?? 0);
 
-/** What a glance should tell: is something on its way, and does it wait for a person? */
+/** Summarizes the rollout for the ROLLOUT column. */
 export function rolloutWords({ spec, status }: GameWorkload): string {
   const conditions = status?.conditions ?? [];
   const stalled = conditions.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
@@ -76,17 +79,17 @@ const hookRunColumns: Columns<HookRun> = {
   AGE: ({ metadata }, nowMs) => ageOf(metadata.creationTimestamp, nowMs),
 };
 
-function listed<T extends KubernetesObject>(items: T[], columns: Columns<T>, namespace: string | undefined) {
+function renderList<T extends KubernetesObject>(items: T[], columns: Columns<T>, namespace: string | undefined) {
   const nowMs = Date.now();
-  const shown =
+  const allColumns =
     namespace === undefined ? { NAMESPACE: ({ metadata }: T) => metadata.namespace ?? '', ...columns } : columns;
-  const rows = items.map((item) => Object.values(shown).map((column) => column(item, nowMs)));
-  const nothing = namespace === undefined ? 'None found.' : `None found in namespace ${namespace}.`;
-  return { text: rows.length === 0 ? nothing : table(Object.keys(shown), rows), data: items };
+  const rows = items.map((item) => Object.values(allColumns).map((column) => column(item, nowMs)));
+  const emptyMessage = namespace === undefined ? 'None found.' : `None found in namespace ${namespace}.`;
+  return { text: rows.length === 0 ? emptyMessage : table(Object.keys(allColumns), rows), data: items };
 }
 
-/** Who asks for one HookRun wants to see its measurements. */
-function withPages({ text, data }: { text: string; data: HookRun[] }, name: string | undefined) {
+/** Appends the measurements if a HookRun was requested by name. */
+function appendMeasurements({ text, data }: { text: string; data: HookRun[] }, name: string | undefined) {
   const pages = name === undefined ? [] : data.map((run) => hookPage(run, Date.now()));
   return { text: [text, ...pages.filter((page) => page !== '')].join('\n\n'), data };
 }

@@ -1,4 +1,4 @@
-/** Options that several commands share, named as kubectl and the Temporal CLI name them. */
+/** Options shared by several commands. Their names follow kubectl and the Temporal CLI. */
 import type { Command } from 'commander';
 
 export interface ClusterFlags {
@@ -15,34 +15,40 @@ export function addClusterOptions(command: Command): Command {
   return command
     .option(
       '--kubeconfig <file>',
-      'kubeconfig (default: $KUBECONFIG, ~/.kube/config or the service account of the pod)',
+      'path to the kubeconfig file (default: $KUBECONFIG, ~/.kube/config or the in-cluster service account)',
     )
-    .option('--context <name>', 'context of the kubeconfig (default: the current one)');
+    .option('--context <name>', 'kubeconfig context to use (default: the current context)');
 }
 
 export function addTemporalOptions(command: Command): Command {
   return command
-    .option('--temporal-address <host:port>', 'address of Temporal (default: $TEMPORAL_ADDRESS or 127.0.0.1:7233)')
+    .option(
+      '--temporal-address <host:port>',
+      'address of the Temporal frontend (default: $TEMPORAL_ADDRESS or 127.0.0.1:7233)',
+    )
     .option(
       '--temporal-namespace <name>',
-      'namespace in Temporal, one per cluster (default: $TEMPORAL_NAMESPACE or "default")',
+      'Temporal namespace; each cluster needs its own (default: $TEMPORAL_NAMESPACE or "default")',
     );
 }
 
-/** A workload as `<kind>/<name>` or `<kind> <name>`. */
+/** Accepts a workload as `<kind>/<name>` or `<kind> <name>`. */
 export function addWorkloadArguments(command: Command): Command {
   return command
-    .argument('<kind/name>', 'gamedeployment/<name> or gd/<name>, gamestatefulset/<name> or gsts/<name>')
-    .argument('[name]');
+    .argument(
+      '<kind/name>',
+      'the workload, as gamedeployment/<name> (gd/<name>) or gamestatefulset/<name> (gsts/<name>)',
+    )
+    .argument('[name]', 'name of the workload, if the first argument is only a kind');
 }
 
-/** What was typed for them, as `readTarget` takes it. */
+/** Collects the positional arguments for `parseTarget`. */
 export const typedWords = (kind: string, name: string | undefined): string[] =>
   name === undefined ? [kind] : [kind, name];
 
 export function addNamespaceOption(command: Command): Command {
   return command.option(
     '-n, --namespace <name>',
-    'namespace (default: that of the kubeconfig\'s context, else "default")',
+    'Kubernetes namespace (default: the namespace of the kubeconfig context, or "default")',
   );
 }

@@ -1,4 +1,4 @@
-/** What a command shows, as text for people or as data for scripts (`-o`). Pure. */
+/** The `-o` option: prints the output of a command as a table, JSON or YAML. */
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
 import { CannotStart } from '../workers/startup-error.ts';
@@ -10,16 +10,16 @@ export interface OutputFlags {
   output: string;
 }
 
-/** What is shown: as text, and as data. */
+/** `text` is printed for `-o table`, and `data` for JSON and YAML. */
 export interface Shown {
   text: string;
   data: unknown;
 }
 
 export const addOutputOption = (command: Command): Command =>
-  command.option('-o, --output <format>', FORMATS.join(', '), 'table');
+  command.option('-o, --output <format>', `output format: ${FORMATS.join(', ')}`, 'table');
 
-/** @throws CannotStart with exit code 2 where there is no such format. */
+/** @throws UserFacingError with exit code 2 if the format is unknown. */
 export function readFormat({ output }: OutputFlags): Format {
   const format = FORMATS.find((each) => each === output);
   if (format !== undefined) return format;
@@ -28,7 +28,7 @@ export function readFormat({ output }: OutputFlags): Format {
 
 export const yamlOf = (data: unknown): string => stringify(data, { aliasDuplicateObjects: false, lineWidth: 0 });
 
-/** What has no data is printed as its text in any format. */
+/** If `data` is null, returns the text regardless of the format. */
 export function printed({ text, data }: Shown, format: Format): string {
   switch (data === null ? 'table' : format) {
     case 'json':

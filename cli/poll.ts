@@ -1,14 +1,13 @@
-/** Waiting for something that is asked for again and again. */
 import { setTimeout as delay } from 'node:timers/promises';
 
-const ASK_EVERY_MS = 200;
+const POLL_INTERVAL_MS = 200;
 
-/** False when it did not become true in time. @throws what `holds` throws. */
-export async function untilTrue(holds: () => Promise<boolean>, withinMs: number): Promise<boolean> {
-  const endsAt = performance.now() + withinMs;
-  while (!(await holds())) {
-    if (performance.now() >= endsAt) return false;
-    await delay(ASK_EVERY_MS);
+/** Polls `condition` until it is true. Returns false on timeout. Errors from `condition` propagate. */
+export async function untilTrue(condition: () => Promise<boolean>, timeoutMs: number): Promise<boolean> {
+  const deadline = performance.now() + timeoutMs;
+  while (!(await condition())) {
+    if (performance.now() >= deadline) return false;
+    await delay(POLL_INTERVAL_MS);
   }
   return true;
 }

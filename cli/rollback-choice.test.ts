@@ -4,90 +4,90 @@ import { chooseEntry, consequencesOf } from './rollback-choice.ts';
 
 const chosen = (history = aHistory(), wanted?: string) => chooseEntry(history, wanted).number;
 
-describe('where it goes', () => {
-  test('during a rollout to the stable revision', () => {
+describe('rollback target', () => {
+  test('is the stable revision during a rollout', () => {
     expect(chosen(inTheMiddle())).toBe(1);
   });
 
-  test('at rest to the revision before', () => {
+  test('is the previous revision if no rollout is in progress', () => {
     expect(chosen()).toBe(2);
   });
 
-  test('an edit that the controller has not seen yet is a rollout', () => {
+  test('is the stable revision after an edit that the controller has not observed yet', () => {
     expect(chosen(aHistory({ spec: { template: templateOf('game:9') } }))).toBe(3);
   });
 
-  test.each(['2', 'lobby-b'])('to the one that is named: %s', (wanted) => {
+  test.each(['2', 'lobby-b'])('is the requested revision: %s', (wanted) => {
     expect(chosen(aHistory(), wanted)).toBe(2);
   });
 });
 
-describe('why it does not go', () => {
-  const refusals: [string, ReturnType<typeof aHistory>, string | undefined, string][] = [
+describe('rejected rollbacks', () => {
+  const rejections: [string, ReturnType<typeof aHistory>, string | undefined, string][] = [
     [
-      'no such revision, and what there is',
+      'lists the available revisions if the requested one does not exist',
       ...([inTheMiddle(), '7'] as const),
-      'gamedeployment/lobby has no revision 7: there are 1 (lobby-a, stable), 2 (lobby-b, update), 3 (lobby-c)',
+      'gamedeployment/lobby has no revision 7: available revisions are 1 (lobby-a, stable), 2 (lobby-b, update), 3 (lobby-c)',
     ],
     [
-      'the spec asks for it already',
+      'rejects the revision that the spec already matches',
       ...([aHistory(), '3'] as const),
-      'gamedeployment/lobby asks for revision 3 (lobby-c, stable, update) already: nothing was written',
+      'gamedeployment/lobby already specifies revision 3 (lobby-c, stable, update): nothing was written',
     ],
     [
-      'it is on its way back: a second try does not bring back what was left',
+      'rejects a repeated rollback, which would undo the first',
       ...([inTheMiddle({ spec: { template: templateOf('game:1') } }), undefined] as const),
-      'gamedeployment/lobby is on its way to revision 1 (lobby-a, stable, update) already: name another one with --to-revision if you mean it',
+      'gamedeployment/lobby is already rolling back to revision 1 (lobby-a, stable, update): use --to-revision to choose another revision',
     ],
     [
-      'there is nothing before it',
+      'rejects a workload without revisions',
       ...([aHistory({ revisions: [], pods: {} }), undefined] as const),
-      'gamedeployment/lobby has no revision: there is nothing to go back to',
+      'gamedeployment/lobby has no revision: nothing to roll back to',
     ],
   ];
-  test.each(refusals)('%s', (_sentence, history, wanted, sentence) => {
-    expect(() => chooseEntry(history, wanted)).toThrow(sentence);
+  test.each(rejections)('%s', (_title, history, wanted, message) => {
+    expect(() => chooseEntry(history, wanted)).toThrow(message);
   });
 
-  test('pods of the revision that was left say that it is on its way, too', () => {
+  test('treats remaining pods of another revision as a rollback in progress', () => {
     const history = aHistory({ pods: { 'lobby-c': 2, 'lobby-b': 1 } });
-    expect(() => chooseEntry(history, undefined)).toThrow('is on its way to revision 3');
+    expect(() => chooseEntry(history, undefined)).toThrow('is already rolling back to revision 3');
   });
 });
 
-describe('what comes of it', () => {
-  const said = (history: ReturnType<typeof aHistory>, wanted?: string) =>
+describe('rollback description', () => {
+  const describeEffects = (history: ReturnType<typeof aHistory>, wanted?: string) =>
     consequencesOf(history, chooseEntry(history, wanted));
 
-  test('the stable one needs no steps', () => {
-    expect(said(inTheMiddle())).toEqual([
-      'It is the stable one: all pods go back without steps, and what the rollout waits for is cancelled.',
-      'What differs: the image of game (game:2 → game:1); pods are updated in place.',
+  test('skips the steps for the stable revision', () => {
+    expect(describeEffects(inTheMiddle())).toEqual([
+      'This is the stable revision: all pods roll back without steps, and pending hooks and pauses of the rollout are canceled.',
+      'Changes: the image of game (game:2 → game:1); pods are updated in place.',
     ]);
   });
 
-  test('another one has steps of its own; what differs in more than images makes pods anew', () => {
-    expect(said(inTheMiddle(), '3')).toEqual([
-      'A new rollout to it begins, with its 2 steps.',
-      'What differs: more than images, first at spec.template.spec.hostNetwork; pods are made anew.',
+  test('runs the steps for any other revision, and recreates pods if more than images differ', () => {
+    expect(describeEffects(inTheMiddle(), '3')).toEqual([
+      'A new rollout to this revision starts, with 2 steps.',
+      'Changes: fields other than images, starting at spec.template.spec.hostNetwork; pods are recreated.',
     ]);
   });
 
-  test('with fallback Fail such pods are kept', () => {
+  test('keeps pods that cannot be updated in place if the fallback is Fail', () => {
     const updateStrategy = { type: 'InplaceUpdate', inPlaceUpdateStrategy: { fallback: 'Fail' } };
     const history = aHistory({ spec: { template: templateOf('game:3', { hostNetwork: true }), updateStrategy } });
-    expect(said(history)[1]).toContain('are kept as they are (fallback: Fail)');
+    expect(describeEffects(history)[1]).toContain('are kept as they are (fallback: Fail)');
   });
 
-  test('what keeps pods from moving is said', () => {
+  test('lists the settings that block pod updates', () => {
     const history = inTheMiddle({
       annotations: { 'holdfast.dev/suspend': 'true' },
       spec: { template: templateOf('game:2'), updateStrategy: { type: 'OnDelete', paused: true } },
     });
-    expect(said(history).slice(1)).toEqual([
-      'What differs: the image of game (game:2 → game:1); pods change when somebody deletes them.',
+    expect(describeEffects(history).slice(1)).toEqual([
+      'Changes: the image of game (game:2 → game:1); pods are updated only when they are deleted.',
       'No pod is updated while spec.updateStrategy.paused is true.',
-      'No pod is moved while it has the annotation holdfast.dev/suspend.',
+      'No pod is changed while the workload has the annotation holdfast.dev/suspend.',
     ]);
   });
 });

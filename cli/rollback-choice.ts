@@ -1,4 +1,4 @@
-/** To which revision a workload goes back, why it does not, and what comes of it. Pure. */
+/** Chooses the target revision of a rollback and describes the effect on pods. */
 import { diffRevisions } from '../core/pods/in-place/state.ts';
 import { equalTemplates } from '../core/revisions/normalize-template.ts';
 import { stepsOf } from '../core/rollout/steps-hash.ts';
@@ -9,85 +9,86 @@ import { CannotStart } from '../workers/startup-error.ts';
 import { findEntry, type History, type HistoryEntry, nameOf, sayEntry } from './history-data.ts';
 
 /**
- * The revision that was named; else the stable one where the spec asks for another, else the one before. @throws CannotStart with
- * the sentence that says why there is none.
+ * Returns the requested revision. The default is the stable revision if the spec differs from it, and otherwise the
+ * previous revision.
+ * @throws UserFacingError if there is no revision to roll back to.
  */
 export function chooseEntry(history: History, wanted: string | undefined): HistoryEntry {
-  const entry = wanted === undefined ? usualEntry(history) : findEntry(history, wanted);
-  if (!asksFor(history, entry)) return entry;
+  const entry = wanted === undefined ? getDefaultTarget(history) : findEntry(history, wanted);
+  if (!matchesSpec(history, entry)) return entry;
   const name = nameOf(history.workload);
-  throw new CannotStart(`${name} asks for revision ${sayEntry(history, entry)} already: nothing was written`);
+  throw new CannotStart(`${name} already specifies revision ${sayEntry(history, entry)}: nothing was written`);
 }
 
-const asksFor = ({ workload }: History, { template }: HistoryEntry): boolean =>
+const matchesSpec = ({ workload }: History, { template }: HistoryEntry): boolean =>
   equalTemplates(workload.spec.template, template);
 
-function usualEntry(history: History): HistoryEntry {
+function getDefaultTarget(history: History): HistoryEntry {
   const { stable, entries } = history;
-  if (stable !== undefined && !asksFor(history, stable)) return stable;
+  if (stable !== undefined && !matchesSpec(history, stable)) return stable;
   const name = nameOf(history.workload);
-  // The revision before it is the one that somebody has just left.
-  if (stable !== undefined && isOpen(history)) {
+  // During a rollback, the previous revision is the one being abandoned. Choosing it would undo the rollback.
+  if (stable !== undefined && isInProgress(history)) {
     throw new CannotStart(
-      `${name} is on its way to revision ${sayEntry(history, stable)} already: name another one with --to-revision if you mean it`,
+      `${name} is already rolling back to revision ${sayEntry(history, stable)}: use --to-revision to choose another revision`,
     );
   }
-  const before = entries.findLast((entry) => entry.leaving === undefined && !asksFor(history, entry));
+  const before = entries.findLast((entry) => entry.leaving === undefined && !matchesSpec(history, entry));
   if (before !== undefined) return before;
-  const all = entries.length === 0 ? 'no revision' : 'no revision but the one that it asks for';
-  throw new CannotStart(`${name} has ${all}: there is nothing to go back to`);
+  const available = entries.length === 0 ? 'no revision' : 'no revision other than the current one';
+  throw new CannotStart(`${name} has ${available}: nothing to roll back to`);
 }
 
-/** Pods run another revision still, or the status has yet to hear of what the spec asks for. */
-const isOpen = ({ workload: { status = {} }, entries, stable }: History): boolean =>
+/** True if pods still run a revision other than the stable one, or the status still reports a rollout. */
+const isInProgress = ({ workload: { status = {} }, entries, stable }: History): boolean =>
   status.currentRevision !== status.updateRevision ||
   entries.some(({ name, pods }) => pods > 0 && name !== stable?.name);
 
-/** What is done to the pods, in one line each. */
+/** Describes the effects of the rollback on pods, one per line. */
 export function consequencesOf(history: History, entry: HistoryEntry): string[] {
   const { workload, stable } = history;
   const { updateStrategy } = workload.spec;
   const steps = stepsOf(workload.spec).length;
-  const way =
+  const summary =
     entry.name === stable?.name
-      ? 'It is the stable one: all pods go back without steps, and what the rollout waits for is cancelled.'
-      : `A new rollout to it begins${steps === 0 ? '' : `, with its ${steps} steps`}.`;
+      ? 'This is the stable revision: all pods roll back without steps, and pending hooks and pauses of the rollout are canceled.'
+      : `A new rollout to this revision starts${steps === 0 ? '' : `, with ${steps} steps`}.`;
   return [
-    way,
-    changeOf(history, entry),
+    summary,
+    describeChange(history, entry),
     ...(updateStrategy?.paused === true ? ['No pod is updated while spec.updateStrategy.paused is true.'] : []),
     ...(isSuspended(history.workload.metadata)
-      ? [`No pod is moved while it has the annotation ${SUSPEND_ANNOTATION}.`]
+      ? [`No pod is changed while the workload has the annotation ${SUSPEND_ANNOTATION}.`]
       : []),
   ];
 }
 
-/** How the template of the spec becomes that of the revision, and whether pods can stay. */
-function changeOf({ workload }: History, { template }: HistoryEntry): string {
+/** Describes how the revision differs from `spec.template`, and whether pods must be recreated. */
+function describeChange({ workload }: History, { template }: HistoryEntry): string {
   const { type = 'RollingUpdate', inPlaceUpdateStrategy } = workload.spec.updateStrategy ?? {};
   const from = workload.spec.template;
   const diff = diffRevisions(from, template);
   const isInPlace = type === 'InplaceUpdate' || type === 'HotPatchUpdate';
-  const anew = type === 'OnDelete' ? 'pods change when somebody deletes them' : 'pods are made anew';
+  const recreation = type === 'OnDelete' ? 'pods are updated only when they are deleted' : 'pods are recreated';
   switch (diff.kind) {
     case 'images':
-      return `What differs: ${Object.keys(diff.images)
-        .map((name) => imageChange(from, name, diff.images[name]))
-        .join(', ')}; ${isInPlace ? 'pods are updated in place' : anew}.`;
+      return `Changes: ${Object.keys(diff.images)
+        .map((name) => formatImageChange(from, name, diff.images[name]))
+        .join(', ')}; ${isInPlace ? 'pods are updated in place' : recreation}.`;
     case 'metadata':
     case 'none':
-      return `What differs: labels or annotations; ${isInPlace ? 'pods stay' : anew}.`;
+      return `Changes: labels or annotations; ${isInPlace ? 'pods are kept' : recreation}.`;
     case 'restart':
-      return `What differs: the time of a restart that was asked for; ${anew}.`;
+      return `Changes: the restart timestamp; ${recreation}.`;
     case 'other': {
       const isKept = isInPlace && inPlaceUpdateStrategy?.fallback === 'Fail';
-      const what = `What differs: more than images, first at spec.template.${diff.where}`;
-      return `${what}; ${isKept ? 'pods of another revision are kept as they are (fallback: Fail)' : anew}.`;
+      const changes = `Changes: fields other than images, starting at spec.template.${diff.where}`;
+      return `${changes}; ${isKept ? 'pods of another revision are kept as they are (fallback: Fail)' : recreation}.`;
     }
   }
 }
 
-function imageChange({ spec }: PodTemplateSpec, name: string, image = ''): string {
+function formatImageChange({ spec }: PodTemplateSpec, name: string, image = ''): string {
   const before = spec.containers.find((container) => container.name === name)?.image ?? 'none';
   return `the image of ${name} (${before} → ${image})`;
 }

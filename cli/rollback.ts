@@ -1,6 +1,6 @@
 /**
- * `holdfast rollback`: writes the template of an earlier revision into the spec, as the person who types it (the engine writes no
- * template). What then happens to the pods is the rollout's (decision 12).
+ * `holdfast rollback`: copies the template of an earlier revision into the spec. The write uses the user's credentials,
+ * because the controller never writes templates. The controller then rolls it out like any other edit.
  */
 import type { Command } from 'commander';
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
@@ -24,41 +24,42 @@ interface RollbackFlags extends NamespaceFlags {
 }
 
 const EXAMPLES = `
-During a rollout it goes back to the stable revision, else to the revision before the present one.
-
 Examples:
-  holdfast rollback gd/lobby                       leaves the rollout that is on its way
-  holdfast rollback gsts/arena --to-revision 2     any revision of \`holdfast history gsts/arena\`
-  holdfast rollback gd/lobby --dry-run             shows what would be written, and writes nothing`;
+  holdfast rollback gd/lobby                       undo the current or most recent rollout
+  holdfast rollback gsts/arena --to-revision 2     restore a revision listed by \`holdfast history gsts/arena\`
+  holdfast rollback gd/lobby --dry-run             show the change without saving it`;
 
 export function addRollbackCommand(program: Command): void {
   const command = addWorkloadArguments(program.command('rollback'))
-    .description('Writes the template of an earlier revision into the spec.')
-    .option('--to-revision <n>', 'the revision by its number or its name')
-    .option('--dry-run', 'let the API judge it, show the difference, and write nothing')
+    .description('Restores the pod template of an earlier revision in the spec of a workload.')
+    .option(
+      '--to-revision <n>',
+      'revision to restore, by number or name (default: the stable revision during a rollout, otherwise the previous revision)',
+    )
+    .option('--dry-run', 'validate the change with a server-side dry run and print the diff, without saving it')
     .addHelpText('after', EXAMPLES);
   addClusterOptions(addNamespaceOption(command)).action(
     (kind: string, name: string | undefined, flags: RollbackFlags) => rollback(typedWords(kind, name), flags),
   );
 }
 
-async function rollback(words: string[], { toRevision, dryRun = false, ...flags }: RollbackFlags): Promise<void> {
-  const target = readWorkloadTarget(words);
+async function rollback(args: string[], { toRevision, dryRun = false, ...flags }: RollbackFlags): Promise<void> {
+  const target = readWorkloadTarget(args);
   await withCluster(flags, async (client, namespace) => {
     const key = { ...target, namespace };
     const history = await readHistory(client, key);
     const entry = chooseEntry(history, toRevision);
     const lines = consequencesOf(history, entry);
     const difference = diffLines(yamlOf(history.workload.spec.template), yamlOf(entry.template));
-    await write(client, key, history, entry, dryRun);
-    const verb = dryRun ? 'would roll back' : 'rolls back';
-    const head = `${nameOf(history.workload)} ${verb} to revision ${sayEntry(history, entry)}.`;
+    await patchTemplate(client, key, history, entry, dryRun);
+    const action = dryRun ? 'would roll back' : 'rolls back';
+    const head = `${nameOf(history.workload)} ${action} to revision ${sayEntry(history, entry)}.`;
     process.stdout.write([head, ...lines, ...(dryRun ? ['', difference] : []), ''].join('\n'));
   });
 }
 
-/** Only into the spec that was looked at: an edit of that moment is not overwritten. */
-async function write(
+/** The patch tests the UID and generation that were read, so it cannot overwrite a concurrent edit. */
+async function patchTemplate(
   client: KubernetesClient,
   key: WorkloadKey,
   { workload }: History,
@@ -77,20 +78,23 @@ async function write(
   try {
     await client.patch(workloadTypeOf(workload.kind), workload.metadata, patch, { dryRun });
   } catch (cause) {
-    if (isApiError(cause, 'invalid')) await refuseChanged(client, key, workload.metadata);
+    if (isApiError(cause, 'invalid')) await assertUnchanged(client, key, workload.metadata);
     throw new CannotStart(`${nameOf(workload)} was not rolled back: ${sayError(cause)}`, { cause });
   }
 }
 
-/** A test that fails is answered as any nonsense is. @throws CannotStart where the object is another one by now. */
-async function refuseChanged(
+/**
+ * The API server reports a failed JSON Patch test like any other invalid patch, so this reads the workload again.
+ * @throws UserFacingError if the workload was edited or recreated.
+ */
+async function assertUnchanged(
   client: KubernetesClient,
   key: WorkloadKey,
-  seen: { uid?: string; generation?: number },
+  expected: { uid?: string; generation?: number },
 ): Promise<void> {
-  const now = await readWorkload(client, key);
-  if (now.metadata.uid === seen.uid && now.metadata.generation === seen.generation) return;
+  const current = await readWorkload(client, key);
+  if (current.metadata.uid === expected.uid && current.metadata.generation === expected.generation) return;
   throw new CannotStart(
-    `${nameOf(now)} was changed by somebody else in this moment (generation ${seen.generation}, now ${now.metadata.generation}): nothing was written, look again`,
+    `${nameOf(current)} was modified concurrently (generation ${expected.generation}, now ${current.metadata.generation}): nothing was written; review the change and try again`,
   );
 }

@@ -1,6 +1,6 @@
 /**
- * What `holdfast get` knows of one workload and its rollout: the object, its pods, and what Temporal says of the rollout. What
- * cannot be reached is said, and the rest is shown.
+ * Reads a workload, its pods and its rollout for `holdfast get`. Falls back to the workload status if Temporal is
+ * unavailable.
  */
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
@@ -23,11 +23,11 @@ export interface RevisionCount {
   ready: number;
 }
 
-/** How much of the rollout could be learned. */
+/** The rollout state, tagged with its source. Printed as is by `holdfast get -o json`, so the names must not change. */
 export type RolloutSeen =
   | { from: 'run'; report: RolloutReport; startedAt: string }
   | { from: 'result'; result: RolloutResult }
-  /** Temporal or its worker does not answer: the object's status is what there is. */
+  /** The workflow cannot be queried, for the reason in `why`. Only the workload status is available. */
   | { from: 'status'; why: string }
   | { from: 'nothing' };
 
@@ -35,17 +35,17 @@ export interface RolloutFacts {
   workload: GameWorkload;
   revisions: RevisionCount[];
   rollout: RolloutSeen;
-  /** Where Temporal keeps the rollout; absent: `default`, or nobody knows. */
+  /** Absent if the namespace is `default` or unknown. */
   temporalNamespace?: string;
 }
 
-/** The revision that pods move to: a rollout that runs knows it before a status says so. */
+/** Prefers the target of the running rollout, because the workload status can lag behind it. */
 export const targetOf = ({ workload, rollout }: Pick<RolloutFacts, 'workload' | 'rollout'>): string =>
   rollout.from === 'run' ? rollout.report.toRevision : (workload.status?.updateRevision ?? '');
 
-const QUERY_WITHIN_MS = 5_000;
+const QUERY_TIMEOUT_MS = 5_000;
 
-/** @throws CannotStart where there is no such object. `temporal` is a sentence where it could not be reached. */
+/** `temporal` is an error message if the connection failed. @throws UserFacingError if the workload does not exist. */
 export async function readRolloutFacts(
   client: KubernetesClient,
   temporal: Client | string,
@@ -55,14 +55,14 @@ export async function readRolloutFacts(
   const [revisions, rollout] = await Promise.all([
     countRevisions(client, workload),
     typeof temporal === 'string'
-      ? withoutTemporal(client, workload, temporal)
+      ? readWithoutTemporal(client, workload, temporal)
       : readRollout(temporal, client, workload),
   ]);
   const temporalNamespace = typeof temporal === 'string' ? undefined : temporal.options.namespace;
   return { workload, revisions, rollout, temporalNamespace };
 }
 
-/** @throws CannotStart where there is no such object. */
+/** @throws UserFacingError if the workload does not exist. */
 export async function readWorkload(client: KubernetesClient, key: WorkloadKey): Promise<GameWorkload> {
   const { kind, namespace, name } = key;
   try {
@@ -73,7 +73,7 @@ export async function readWorkload(client: KubernetesClient, key: WorkloadKey): 
   }
 }
 
-/** Active pods of each revision, by its name. */
+/** Counts the active pods of each revision. The result is sorted by revision name. */
 export async function countRevisions(client: KubernetesClient, { metadata }: GameWorkload): Promise<RevisionCount[]> {
   const { namespace, uid } = metadata;
   const { items } = await client.list(podType, { namespace, labelSelector: REVISION_LABEL });
@@ -87,7 +87,7 @@ export async function countRevisions(client: KubernetesClient, { metadata }: Gam
   return [...counts.values()].sort((left, right) => left.name.localeCompare(right.name));
 }
 
-/** The newest run of the rollout's id: its state where it runs, its result where it is over. */
+/** Reads the latest run of the rollout workflow: its state if it is running, its result if it has completed. */
 async function readRollout(temporal: Client, client: KubernetesClient, workload: GameWorkload): Promise<RolloutSeen> {
   const { kind, metadata } = workload;
   const handle = temporal.workflow.getHandle(
@@ -99,34 +99,42 @@ async function readRollout(temporal: Client, client: KubernetesClient, workload:
     if (status.name !== 'RUNNING')
       return { from: 'status', why: `the rollout's workflow was ${status.name.toLowerCase()}` };
     const report = await queryRun(temporal, handle);
-    if (report === undefined) return { from: 'status', why: 'no worker answers' };
+    if (report === undefined) return { from: 'status', why: 'no worker responded' };
     return { from: 'run', report, startedAt: startTime.toISOString() };
   } catch (error) {
-    if (error instanceof Error && error.name === 'WorkflowNotFoundError') return await lastSummary(client, workload);
+    if (error instanceof Error && error.name === 'WorkflowNotFoundError')
+      return await readLastSummary(client, workload);
     return { from: 'status', why: sayError(error) };
   }
 }
 
-/** Undefined where nobody answers in time: the call is ended then, or the command would go on waiting for it. */
+/**
+ * Returns undefined if no worker responds in time. The deadline cancels the call, which would otherwise keep the CLI
+ * running.
+ */
 async function queryRun({ connection }: Client, handle: WorkflowHandle): Promise<RolloutReport | undefined> {
   const { ServiceError } = await import('@temporalio/client');
-  const asked = connection.withDeadline(Date.now() + QUERY_WITHIN_MS, () => handle.query<RolloutReport>('state'));
-  return await asked.catch((error: unknown) => {
-    // The server says so itself once it has missed the workers for a while.
+  const query = connection.withDeadline(Date.now() + QUERY_TIMEOUT_MS, () => handle.query<RolloutReport>('state'));
+  return await query.catch((error: unknown) => {
+    // The server also fails the query early if no worker has polled recently.
     if (error instanceof ServiceError) return undefined;
     throw error;
   });
 }
 
-async function withoutTemporal(client: KubernetesClient, workload: GameWorkload, why: string): Promise<RolloutSeen> {
+async function readWithoutTemporal(
+  client: KubernetesClient,
+  workload: GameWorkload,
+  why: string,
+): Promise<RolloutSeen> {
   const { updateRevision, currentRevision } = workload.status ?? {};
   if (updateRevision !== currentRevision) return { from: 'status', why };
-  const seen = await lastSummary(client, workload);
-  return seen.from === 'nothing' ? { from: 'status', why } : seen;
+  const summary = await readLastSummary(client, workload);
+  return summary.from === 'nothing' ? { from: 'status', why } : summary;
 }
 
-/** What the update revision says of how its rollout went: it outlives Temporal's retention (decision 18). */
-async function lastSummary(client: KubernetesClient, { metadata, status }: GameWorkload): Promise<RolloutSeen> {
+/** Reads the rollout summary from the update revision. The annotation outlives Temporal's retention period. */
+async function readLastSummary(client: KubernetesClient, { metadata, status }: GameWorkload): Promise<RolloutSeen> {
   try {
     const ref = { namespace: metadata.namespace, name: status?.updateRevision || 'none' };
     const revision = await client.get(controllerRevisions, ref);

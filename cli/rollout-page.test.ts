@@ -31,12 +31,12 @@ const report: RolloutReport = {
     { step: 1, what: 'pause until resumed', startedAt: '2030-01-01T00:06:00Z' },
   ],
   view: {
-    ...{ number: 4, phase: 'Paused', stepIndex: 1, stepCount: 4, stepsHash: 'h', message: 'Step 1 waits for a person' },
+    ...{ number: 4, phase: 'Paused', stepIndex: 1, stepCount: 4, stepsHash: 'h', message: 'Step 1 waits for a user' },
     pause: { reason: 'PausedByCanaryPauseStep', startedAtMs: NOW - 240_000 },
   },
 };
 
-const facts = (rollout: RolloutSeen, status?: GameDeployment['status']): RolloutFacts => ({
+const overview = (rollout: RolloutSeen, status?: GameDeployment['status']): RolloutFacts => ({
   workload: workload({ currentRevision: 'r1', updateRevision: 'r2', ...status }),
   revisions: [
     { name: 'r1', pods: 3, ready: 3 },
@@ -48,7 +48,7 @@ const facts = (rollout: RolloutSeen, status?: GameDeployment['status']): Rollout
 const PAUSED = `GameDeployment games/lobby: 5 of 5 ready, 2 updated; generation 2
 
 Rollout 4: r1 → r2, Paused for 5m
-Waits for: Step 1 waits for a person
+Waiting for: Step 1 waits for a user
 
     STEP   WHAT          STATE    SINCE   BY
 ✔   0      partition 3   done     4m
@@ -65,14 +65,14 @@ To resume, any of:
   temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input '{"step":1}'
   kubectl annotate gamedeployment/lobby -n games --overwrite holdfast.dev/resume=r2/1`;
 
-test('a paused rollout: its steps, its pods, what it waits for, how to go on', () => {
+test('shows the steps, pods, wait reason and resume commands of a paused rollout', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
-  expect(rolloutPage(facts(rollout), NOW)).toBe(PAUSED);
+  expect(rolloutPage(overview(rollout), NOW)).toBe(PAUSED);
 });
 
-test('its commands name the Temporal namespace that was asked, where it is not the default one', () => {
+test('adds a non-default Temporal namespace to the suggested commands', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
-  const pageIn = (temporalNamespace: string) => rolloutPage({ ...facts(rollout), temporalNamespace }, NOW);
+  const pageIn = (temporalNamespace: string) => rolloutPage({ ...overview(rollout), temporalNamespace }, NOW);
   expect(pageIn('default')).toBe(PAUSED);
   expect(pageIn('staging')).toContain(`To resume, any of:
   holdfast resume gamedeployment/lobby -n games --temporal-namespace staging --step 1
@@ -81,22 +81,22 @@ test('its commands name the Temporal namespace that was asked, where it is not t
 });
 
 const pageOf = (view: RolloutReport['view']) =>
-  rolloutPage(facts({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' }), NOW);
+  rolloutPage(overview({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' }), NOW);
 
-test('a failed hook: it can be asked again, and passed', () => {
+test('suggests retry, abort and resume after a failed hook', () => {
   const page = pageOf({ ...report.view, pause: { reason: 'PausedByStepBasedHook', startedAtMs: NOW } });
-  expect(page).toContain(`To ask the hook again, or to take all pods back:
+  expect(page).toContain(`To retry the hook, or to roll all pods back:
   holdfast retry gamedeployment/lobby -n games --step 1
   holdfast abort gamedeployment/lobby -n games
 
-To go on without it, any of:
+To continue without it, any of:
   holdfast resume gamedeployment/lobby -n games --step 1
 `);
 });
 
-test('a pause in the spec: only the spec ends it', () => {
+test('suggests only a spec edit if the spec pauses the rollout', () => {
   const view = { ...report.view, pause: { reason: 'PausedByUser' as const, startedAtMs: NOW } };
-  const given = facts({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' });
+  const given = overview({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' });
   const { workload } = given;
   const updateStrategy = { ...workload.spec.updateStrategy, paused: true };
   const paused = { ...workload, spec: { ...workload.spec, updateStrategy } } as typeof workload;
@@ -105,17 +105,17 @@ test('a pause in the spec: only the spec ends it', () => {
   );
 });
 
-test('an aborted rollout: how it starts again', () => {
+test('suggests retry for an aborted rollout', () => {
   const { pause: _, ...view } = report.view;
   expect(pageOf({ ...view, phase: 'Aborted' })).toMatch(
     /\nTo start again at step 0:\n {2}holdfast retry gamedeployment\/lobby -n games\n {2}temporal workflow signal .* --name retry$/,
   );
 });
 
-describe('Temporal does not answer', () => {
+describe('when Temporal is unavailable', () => {
   const page = rolloutPage(
-    facts(
-      { from: 'status', why: 'no worker answers' },
+    overview(
+      { from: 'status', why: 'no worker responded' },
       {
         ...{ currentStepIndex: 1, pauseConditions: [{ reason: 'PausedByCanaryPauseStep' }] },
         conditions: [{ type: 'Progressing', status: 'Unknown', reason: 'RolloutPaused', message: 'Step 1 waits.' }],
@@ -124,14 +124,16 @@ describe('Temporal does not answer', () => {
     NOW,
   );
 
-  test('says so, and shows what the status knows', () => {
-    expect(page).toContain("Rollout r1 → r2, as the object's status says (Temporal: no worker answers)\nStep 1 waits.");
+  test('reports the error and falls back to the workload status', () => {
+    expect(page).toContain(
+      'Rollout r1 → r2, according to the workload status (Temporal: no worker responded)\nStep 1 waits.',
+    );
     expect(page).toMatch(/▶ +1 +pause +paused/);
     expect(page).toContain('--overwrite holdfast.dev/resume=r2/1');
   });
 });
 
-test('a closed rollout: what was done, by whom and how long it took', () => {
+test('shows the step log of a finished rollout with users and durations', () => {
   const result = {
     ...({ outcome: 'Completed', number: 4, fromRevision: 'r1', toRevision: 'r2' } as const),
     ...{ startedAt: '2030-01-01T00:00:00Z', endedAt: '2030-01-01T00:02:30Z' },
@@ -142,30 +144,30 @@ test('a closed rollout: what was done, by whom and how long it took', () => {
       },
     ],
   };
-  const page = rolloutPage(facts({ from: 'result', result }), NOW);
+  const page = rolloutPage(overview({ from: 'result', result }), NOW);
   expect(page).toContain('Rollout 4: r1 → r2, Completed at 2030-01-01T00:02:30Z after 2m');
   expect(page).toMatch(/✔ +1 +pause until resumed +resumed +60s +ana +looks good/);
   expect(page).not.toContain('To resume');
 });
 
-test('a spec that the controller has not seen is said', () => {
-  const page = rolloutPage({ ...facts({ from: 'nothing' }), workload: workload({}, 3) }, NOW);
-  expect(page).toContain('generation 3, not seen yet by the controller (status is of generation 2)');
+test('reports a generation that the controller has not observed', () => {
+  const page = rolloutPage({ ...overview({ from: 'nothing' }), workload: workload({}, 3) }, NOW);
+  expect(page).toContain('generation 3, not yet observed by the controller (observed generation 2)');
 });
 
-test('a message that conditions share is told once', () => {
+test('prints a message shared by several conditions once', () => {
   const conditions = ['Ready', 'Paused'].map((type) => ({
     type,
     status: 'True' as const,
     reason: 'R',
     message: 'Long.',
   }));
-  const page = rolloutPage(facts({ from: 'nothing' }, { conditions }), NOW);
+  const page = rolloutPage(overview({ from: 'nothing' }, { conditions }), NOW);
   expect(page.match(/Long\./g)).toHaveLength(1);
-  expect(page).toContain('(the same)');
+  expect(page).toContain('(same as above)');
 });
 
-test('a cell with line feeds does not break the table', () => {
+test('keeps a cell with newlines on one table row', () => {
   expect(table(['A', 'B'], [['x\ny', 'z']])).toBe('A     B\nx y   z');
 });
 
@@ -175,13 +177,13 @@ test.each([
   [7_200_000, '2h'],
   [172_800_000, '2d'],
   [-5_000, '0s'],
-])('an age of %d ms is %s', (ms, want) => {
+])('formats an age of %d ms as %s', (ms, want) => {
   expect(age(0, ms)).toBe(want);
 });
 
-test('a rollout knows which revision pods move to before a status tells of it', () => {
+test('takes the update revision from the running rollout if the status lags', () => {
   const page = rolloutPage(
-    facts({ from: 'run', report, startedAt: '2030-01-01T00:05:00Z' }, { updateRevision: 'r1' }),
+    overview({ from: 'run', report, startedAt: '2030-01-01T00:05:00Z' }, { updateRevision: 'r1' }),
     NOW,
   );
   expect(page).toMatch(/^r1 +3 +3 +stable$/m);

@@ -1,4 +1,4 @@
-/** One workload and its rollout as a page of text. Pure: all it shows is in the facts. */
+/** Renders a workload and its rollout for `holdfast get`. */
 
 import { holdfastCommand, inTemporalNamespace } from '../core/rollout/command-text.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
@@ -10,106 +10,105 @@ import { updatedWords } from './lists.ts';
 import { type RevisionCount, type RolloutFacts, targetOf } from './rollout-data.ts';
 import { age, ageOf, table } from './table.ts';
 
-/** The page, without a line feed at its end. */
-export function rolloutPage(facts: RolloutFacts, nowMs: number): string {
+/** The result has no trailing newline. */
+export function rolloutPage(overview: RolloutFacts, nowMs: number): string {
   return [
-    headOf(facts),
-    rolloutHead(facts, nowMs),
-    stepTable(facts, nowMs),
-    revisionTable(facts),
-    conditionTable(facts),
-    ...waysOn(facts),
+    renderWorkloadHeader(overview),
+    renderRolloutHeader(overview, nowMs),
+    renderSteps(overview, nowMs),
+    renderRevisions(overview),
+    renderConditions(overview),
+    ...renderSuggestions(overview),
   ]
     .filter((part) => part !== '')
     .join('\n\n');
 }
 
-function headOf({ workload: { kind, metadata, spec, status = {} } }: RolloutFacts): string {
+function renderWorkloadHeader({ workload: { kind, metadata, spec, status = {} } }: RolloutFacts): string {
   const { generation = 0, namespace, name } = metadata;
-  const seen = status.observedGeneration ?? 0;
-  const behind = seen < generation ? `, not seen yet by the controller (status is of generation ${seen})` : '';
+  const observed = status.observedGeneration ?? 0;
+  const lagNote = observed < generation ? `, not yet observed by the controller (observed generation ${observed})` : '';
   const { readyReplicas = 0 } = status;
-  return `${kind} ${namespace}/${name}: ${readyReplicas} of ${spec.replicas ?? 1} ready, ${updatedWords(status)} updated; generation ${generation}${behind}`;
+  return `${kind} ${namespace}/${name}: ${readyReplicas} of ${spec.replicas ?? 1} ready, ${updatedWords(status)} updated; generation ${generation}${lagNote}`;
 }
 
-function rolloutHead({ workload, rollout }: RolloutFacts, nowMs: number): string {
+function renderRolloutHeader({ workload, rollout }: RolloutFacts, nowMs: number): string {
   switch (rollout.from) {
     case 'nothing':
-      return 'No rollout: the first revision is in place, or none was recorded.';
+      return 'No rollout: the workload is at its first revision, or no rollout was recorded.';
     case 'result':
-      return resultHead(rollout.result);
+      return renderResultHeader(rollout.result);
     case 'status': {
       const { currentRevision = '?', updateRevision = '?' } = workload.status ?? {};
-      const way =
+      const summary =
         currentRevision === updateRevision ? `At ${currentRevision}` : `Rollout ${currentRevision} → ${updateRevision}`;
-      return `${way}, as the object's status says (Temporal: ${rollout.why})${sinceStatus(workload.status?.conditions)}`;
+      return `${summary}, according to the workload status (Temporal: ${rollout.why})${formatProgressingMessage(workload.status?.conditions)}`;
     }
     case 'run': {
       const { view, fromRevision, toRevision, blocked } = rollout.report;
       const lines = [
         `Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${view.phase} for ${ageOf(rollout.startedAt, nowMs)}`,
-        `Waits for: ${view.message}`,
+        `Waiting for: ${view.message}`,
       ];
-      if (blocked)
-        lines.push(`Nothing moves for ${age(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);
+      if (blocked) lines.push(`Blocked for ${age(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);
       return lines.join('\n');
     }
   }
 }
 
-const sinceStatus = (conditions: Condition[] = []): string => {
+const formatProgressingMessage = (conditions: Condition[] = []): string => {
   const progressing = conditions.find(({ type }) => type === 'Progressing');
   return progressing?.message ? `\n${progressing.message}` : '';
 };
 
-function resultHead({ outcome, number, fromRevision, toRevision, startedAt, endedAt }: RolloutResult): string {
+function renderResultHeader({ outcome, number, fromRevision, toRevision, startedAt, endedAt }: RolloutResult): string {
   const took = age(Date.parse(startedAt), Date.parse(endedAt));
   return `Rollout ${number}: ${fromRevision} → ${toRevision}, ${outcome} at ${endedAt} after ${took}`;
 }
 
-/** A running rollout shows its steps, a closed one what was done. */
-function stepTable(facts: RolloutFacts, nowMs: number): string {
-  const { workload, rollout } = facts;
-  if (rollout.from === 'result') return logTable(rollout.result.steps, nowMs);
-  const isRun = rollout.from === 'run';
-  const steps = isRun ? rollout.report.steps : toSteps(workload.spec);
+/** Renders the steps of a running rollout, or the step log of a finished one. */
+function renderSteps(overview: RolloutFacts, nowMs: number): string {
+  const { workload, rollout } = overview;
+  if (rollout.from === 'result') return renderStepLog(rollout.result.steps, nowMs);
+  const isRunning = rollout.from === 'run';
+  const steps = isRunning ? rollout.report.steps : toSteps(workload.spec);
   if (steps.length === 0 || rollout.from === 'nothing') return '';
-  const index = isRun ? rollout.report.view.stepIndex : (workload.status?.currentStepIndex ?? steps.length);
-  const log = isRun ? rollout.report.log : [];
-  const isPaused = isRun
+  const index = isRunning ? rollout.report.view.stepIndex : (workload.status?.currentStepIndex ?? steps.length);
+  const log = isRunning ? rollout.report.log : [];
+  const isPaused = isRunning
     ? rollout.report.view.pause !== undefined
     : (workload.status?.pauseConditions ?? []).length > 0;
-  const rows = steps.map((step, at) => stepRow(step, at, { index, isPaused, log, nowMs }));
+  const rows = steps.map((step, position) => buildStepRow(step, position, { index, isPaused, log, nowMs }));
   return table(['', 'STEP', 'WHAT', 'STATE', 'SINCE', 'BY'], rows);
 }
 
-interface Standing {
+interface StepProgress {
   index: number;
   isPaused: boolean;
   log: StepLogEntry[];
   nowMs: number;
 }
 
-function stepRow(step: Step, at: number, { index, isPaused, log, nowMs }: Standing): string[] {
-  const entries = log.filter((entry) => entry.step === at);
+function buildStepRow(step: Step, position: number, { index, isPaused, log, nowMs }: StepProgress): string[] {
+  const entries = log.filter((entry) => entry.step === position);
   const last = entries.at(-1);
-  const words = stepWords(step);
-  if (at > index) return ['·', String(at), words, '', '', ''];
+  const description = describeStep(step);
+  if (position > index) return ['·', String(position), description, '', '', ''];
   const since = ageOf(last?.endedAt ?? last?.startedAt, nowMs);
   const by = last?.by ?? '';
-  if (at < index) return ['✔', String(at), words, last?.outcome ?? 'done', since, by];
-  return ['▶', String(at), words, isPaused ? 'paused' : 'now', ageOf(entries[0]?.startedAt, nowMs), by];
+  if (position < index) return ['✔', String(position), description, last?.outcome ?? 'done', since, by];
+  return ['▶', String(position), description, isPaused ? 'paused' : 'now', ageOf(entries[0]?.startedAt, nowMs), by];
 }
 
-function stepWords({ partition, hook, pause }: Step): string {
-  const words = [];
-  if (partition !== undefined) words.push(`partition ${partition}`);
-  if (hook) words.push(`hook ${hook.templateName}`);
-  if (pause) words.push(pause.durationSeconds === undefined ? 'pause' : `pause ${pause.durationSeconds}s`);
-  return words.join(', ');
+function describeStep({ partition, hook, pause }: Step): string {
+  const parts = [];
+  if (partition !== undefined) parts.push(`partition ${partition}`);
+  if (hook) parts.push(`hook ${hook.templateName}`);
+  if (pause) parts.push(pause.durationSeconds === undefined ? 'pause' : `pause ${pause.durationSeconds}s`);
+  return parts.join(', ');
 }
 
-function logTable(log: StepLogEntry[], nowMs: number): string {
+function renderStepLog(log: StepLogEntry[], nowMs: number): string {
   const rows = log.map(({ step, what, startedAt, endedAt, outcome, by, reason }) => [
     ...[outcome === 'failed' || outcome === 'aborted' ? '✘' : '✔', String(step), what, outcome ?? 'open'],
     age(Date.parse(startedAt), endedAt === undefined ? nowMs : Date.parse(endedAt)),
@@ -118,10 +117,10 @@ function logTable(log: StepLogEntry[], nowMs: number): string {
   return rows.length === 0 ? '' : table(['', 'STEP', 'WHAT', 'OUTCOME', 'TOOK', 'BY', 'REASON'], rows);
 }
 
-function revisionTable(facts: RolloutFacts): string {
-  const { workload, revisions } = facts;
+function renderRevisions(overview: RolloutFacts): string {
+  const { workload, revisions } = overview;
   const role = ({ name }: RevisionCount) => {
-    const isUpdate = name === targetOf(facts);
+    const isUpdate = name === targetOf(overview);
     if (name === workload.status?.currentRevision) return isUpdate ? 'stable, update' : 'stable';
     return isUpdate ? 'update' : '';
   };
@@ -129,66 +128,66 @@ function revisionTable(facts: RolloutFacts): string {
   return rows.length === 0 ? 'No pods.' : table(['REVISION', 'PODS', 'READY', ''], rows);
 }
 
-/** A message that several conditions share is told once. */
-function conditionTable({ workload: { status } }: RolloutFacts): string {
-  const told = new Set<string>();
+/** A message shared by several conditions is printed once. */
+function renderConditions({ workload: { status } }: RolloutFacts): string {
+  const printedMessages = new Set<string>();
   const rows = (status?.conditions ?? []).map(({ type, status: value, reason = '', message = '' }) => {
-    const shown = told.has(message) && message !== '' ? '(the same)' : message;
-    told.add(message);
-    return [type, value, reason, shown];
+    const cell = printedMessages.has(message) && message !== '' ? '(same as above)' : message;
+    printedMessages.add(message);
+    return [type, value, reason, cell];
   });
   return rows.length === 0 ? '' : table(['CONDITION', 'STATUS', 'REASON', 'MESSAGE'], rows);
 }
 
-/** The ways to go on where it is paused or aborted, each to be pasted as it stands. */
-function waysOn(facts: RolloutFacts): string[] {
-  const { rollout, workload, temporalNamespace } = facts;
-  const place = inTemporalNamespace(temporalNamespace);
+/** Suggests ready-to-paste commands for a paused or aborted rollout. */
+function renderSuggestions(overview: RolloutFacts): string[] {
+  const { rollout, workload, temporalNamespace } = overview;
+  const namespaceArgs = inTemporalNamespace(temporalNamespace);
   if (rollout.from === 'result' || rollout.from === 'nothing') return [];
   if (rollout.from === 'run' && rollout.report.view.phase === 'Aborted')
     return [
-      block('To start again at step 0:', [
-        holdfastCommand('retry', workload, ...place),
+      renderBlock('To start again at step 0:', [
+        holdfastCommand('retry', workload, ...namespaceArgs),
         signalCommand(workload, 'retry', { temporalNamespace }),
       ]),
     ];
-  const reason = pauseReasonOf(facts);
+  const reason = getPauseReason(overview);
   if (reason === undefined) return [];
   const isFailure = reason === 'PausedByStepBasedHook';
-  const { step, ways } = waysToGoOn(facts);
-  const again = [
-    holdfastCommand('retry', workload, ...place, `--step ${step}`),
-    holdfastCommand('abort', workload, ...place),
+  const { step, options } = getResumeOptions(overview);
+  const retryOrAbort = [
+    holdfastCommand('retry', workload, ...namespaceArgs, `--step ${step}`),
+    holdfastCommand('abort', workload, ...namespaceArgs),
   ];
   return [
-    ...(isFailure ? [block('To ask the hook again, or to take all pods back:', again)] : []),
-    block(isFailure ? 'To go on without it, any of:' : 'To resume, any of:', ways),
+    ...(isFailure ? [renderBlock('To retry the hook, or to roll all pods back:', retryOrAbort)] : []),
+    renderBlock(isFailure ? 'To continue without it, any of:' : 'To resume, any of:', options),
   ];
 }
 
-const block = (title: string, lines: string[]): string => [title, ...lines].join('\n  ');
+const renderBlock = (title: string, lines: string[]): string => [title, ...lines].join('\n  ');
 
-const pauseReasonOf = ({
+const getPauseReason = ({
   workload: { status },
   rollout,
 }: Pick<RolloutFacts, 'workload' | 'rollout'>): string | undefined =>
   rollout.from === 'run' ? rollout.report.view.pause?.reason : status?.pauseConditions?.[0]?.reason;
 
-function waysToGoOn({ workload, rollout, temporalNamespace }: RolloutFacts): { step: number; ways: string[] } {
+function getResumeOptions({ workload, rollout, temporalNamespace }: RolloutFacts): { step: number; options: string[] } {
   const { kind, metadata, spec, status } = workload;
-  const isRun = rollout.from === 'run';
-  const step = isRun ? rollout.report.view.stepIndex : (status?.currentStepIndex ?? 0);
-  const isInSpec = spec.updateStrategy?.paused === true;
-  // Only the spec ends its own pause.
-  if (isInSpec && pauseReasonOf({ workload, rollout }) === 'PausedByUser')
-    return { step, ways: ['spec.updateStrategy.paused: false'] };
+  const isRunning = rollout.from === 'run';
+  const step = isRunning ? rollout.report.view.stepIndex : (status?.currentStepIndex ?? 0);
+  const isPausedInSpec = spec.updateStrategy?.paused === true;
+  // Commands cannot override `spec.updateStrategy.paused`.
+  if (isPausedInSpec && getPauseReason({ workload, rollout }) === 'PausedByUser')
+    return { step, options: ['spec.updateStrategy.paused: false'] };
   const revision = targetOf({ workload, rollout });
   const annotated = `${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace}`;
-  const ways = [
+  const options = [
     holdfastCommand('resume', workload, ...inTemporalNamespace(temporalNamespace), `--step ${step}`),
     signalCommand(workload, 'resume', { step, temporalNamespace }),
     `kubectl annotate ${annotated} --overwrite ${RESUME_ANNOTATION}=${resumeToken(revision, step)}`,
-    ...(isInSpec ? ['spec.updateStrategy.paused: false'] : []),
+    ...(isPausedInSpec ? ['spec.updateStrategy.paused: false'] : []),
   ];
-  return { step, ways };
+  return { step, options };
 }

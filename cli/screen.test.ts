@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { repaint, type TerminalSize } from './screen.ts';
 
-/** A terminal as far as these pages need one: rows of cells, a cursor, and a screen that scrolls. */
+/** A minimal terminal emulator with a cursor, line wrapping and scrolling. */
 class Terminal {
   readonly #size: TerminalSize;
   #cells: string[];
   #row = 0;
   #column = 0;
-  /** Rows that something was written to since it was last asked. */
+  /** Rows written since the last `takeTouched`. */
   #touched = new Set<number>();
 
   constructor(size: TerminalSize) {
@@ -26,7 +26,7 @@ class Terminal {
   }
 
   write(text: string): void {
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what a terminal is told by
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: matches ANSI escape sequences
     for (const [, row, command, character = ''] of text.matchAll(/\x1b\[(?:(\d+);1)?([HJK]|2J|2K)|([\s\S])/g)) {
       if (command === 'H') [this.#row, this.#column] = [Number(row ?? 1) - 1, 0];
       else if (command === '2J') this.#cells = Array(this.#size.rows).fill('');
@@ -51,38 +51,38 @@ class Terminal {
   }
 }
 
-const AGES = ['lobby', 'paused for 9s', 'a command that is longer than the terminal is wide', '', 'Ctrl-C stops'];
-const page = (age: string) => AGES.join('\n').replace('9s', age);
+const LINES = ['lobby', 'paused for 9s', 'a command that is longer than the terminal is wide', '', 'Ctrl-C stops'];
+const page = (age: string) => LINES.join('\n').replace('9s', age);
 
-/** The last rows that a terminal of this size has of a page: what a person sees of it. */
-function asFirstPage(text: string, size: TerminalSize): string {
+/** Returns the visible rows after drawing `text` on an empty terminal. */
+function drawFromScratch(text: string, size: TerminalSize): string {
   const terminal = new Terminal(size);
   terminal.write(repaint(text, undefined, size));
   return terminal.shown;
 }
 
 describe.each([
-  ['that has room', { columns: 80, rows: 24 }],
-  ['where lines are wrapped', { columns: 20, rows: 24 }],
-  ['on which it just fits', { columns: 80, rows: 6 }],
-  ['that is too small, so that its beginning has scrolled away', { columns: 20, rows: 5 }],
+  ['with spare room', { columns: 80, rows: 24 }],
+  ['that wraps lines', { columns: 20, rows: 24 }],
+  ['that fits the page exactly', { columns: 80, rows: 6 }],
+  ['so small that the first lines scroll off', { columns: 20, rows: 5 }],
 ])('on a terminal %s', (_, size) => {
   test.each([
-    ['an age goes on', page('10s')],
+    ['an age increases', page('10s')],
     ['a line gets shorter', page('')],
     ['a line is added', `${page('9s')}\none more`],
-    ['a line goes', page('9s').replace('\n\n', '\n')],
-    ['a line grows over the edge', page(`${'9'.repeat(90)}s`)],
-    ['all is another', 'done'],
-  ])('%s: it shows what it would show of a new page', (_what, next) => {
+    ['a line is removed', page('9s').replace('\n\n', '\n')],
+    ['a line grows past the right edge', page(`${'9'.repeat(90)}s`)],
+    ['the whole page changes', 'done'],
+  ])('matches a full redraw when %s', (_title, next) => {
     const terminal = new Terminal(size);
     terminal.write(repaint(page('9s'), undefined, size));
     terminal.write(repaint(next, page('9s'), size));
-    expect(terminal.shown).toBe(asFirstPage(next, size));
+    expect(terminal.shown).toBe(drawFromScratch(next, size));
   });
 });
 
-test('only the row of the age is written to, and nothing where nothing changed', () => {
+test('rewrites only the rows that changed', () => {
   const size = { columns: 80, rows: 24 };
   const terminal = new Terminal(size);
   terminal.write(repaint(page('9s'), undefined, size));

@@ -1,8 +1,8 @@
-/** Text in columns, and ages, as kubectl prints them. Pure. */
+/** Formats tables and ages in the style of kubectl. */
 
 const GAP = '   ';
 
-/** Rows under their headings; cells never break the line. */
+/** Whitespace in cells is collapsed, so that each row stays on one line. */
 export function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [headings, ...rows].map((cells) => cells.map((cell) => cell.replace(/\s+/g, ' ').trim()));
   const widths = headings.map((_, column) => Math.max(...lines.map((cells) => (cells[column] ?? '').length)));
@@ -25,13 +25,15 @@ export function age(fromMs: number, nowMs: number): string {
   return `${Math.floor(seconds / 86_400)}d`;
 }
 
-/** The same for a time as Kubernetes writes it; empty where there is none. */
+/** Formats the time since an RFC 3339 timestamp. Empty if the timestamp is missing or invalid. */
 export function ageOf(time: string | undefined, nowMs: number): string {
   const ms = Date.parse(time ?? '');
   return Number.isNaN(ms) ? '' : age(ms, nowMs);
 }
 
-/** How long it is until a time as Kubernetes writes it: `12s`, `now` where it has come; empty where there is none. */
+/**
+ * Formats the time until an RFC 3339 timestamp: `12s`, or `now` if it has passed. Empty if it is missing or invalid.
+ */
 export function untilTime(time: string | undefined, nowMs: number): string {
   const ms = Date.parse(time ?? '');
   if (Number.isNaN(ms)) return '';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { readTarget, readWorkloadTarget } from './targets.ts';
 
-describe('what is understood', () => {
+describe('valid targets', () => {
   const cases: [string[], object][] = [
     [['gamedeployment/lobby'], { kind: 'GameDeployment', name: 'lobby' }],
     [['gd/lobby'], { kind: 'GameDeployment', name: 'lobby' }],
@@ -12,27 +12,27 @@ describe('what is understood', () => {
     [['hooks'], { kind: 'HookRun' }],
     [['hook/drain'], { kind: 'HookRun', name: 'drain' }],
   ];
-  test.each(cases)('%j', (words, want) => {
-    expect(readTarget(words)).toEqual(want);
+  test.each(cases)('%j', (args, want) => {
+    expect(readTarget(args)).toEqual(want);
   });
 });
 
-describe('what is not', () => {
+describe('invalid targets', () => {
   const cases: [string[], RegExp][] = [
-    [['pod/x'], /"pod" is no kind that holdfast knows: gamedeployment, gamestatefulset, hookrun/],
-    [['gd/'], /names no object/],
-    [['gd/a/b'], /names no object/],
-    [['gd', 'a/b'], /names no object/],
+    [['pod/x'], /Unknown kind "pod": must be one of gamedeployment, gamestatefulset, hookrun/],
+    [['gd/'], /is not a valid object reference/],
+    [['gd/a/b'], /is not a valid object reference/],
+    [['gd', 'a/b'], /is not a valid object reference/],
   ];
-  test.each(cases)('%j', (words, want) => {
-    expect(() => readTarget(words)).toThrow(want);
+  test.each(cases)('%j', (args, want) => {
+    expect(() => readTarget(args)).toThrow(want);
   });
 
-  test('a verb needs a name', () => {
-    expect(() => readWorkloadTarget(['gd'])).toThrow('Which one? Write gamedeployment/<name>');
+  test('a workload target needs a name', () => {
+    expect(() => readWorkloadTarget(['gd'])).toThrow('Missing name: use gamedeployment/<name>');
   });
 
-  test('a verb needs something that has rollouts', () => {
+  test('a HookRun is not a workload target', () => {
     expect(() => readWorkloadTarget(['hr/drain'])).toThrow('A HookRun has no rollouts');
   });
 });

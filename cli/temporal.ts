@@ -1,13 +1,13 @@
-/** The Temporal that a command talks to. The SDK is loaded late: it costs half a second. */
+/** Connects a command to Temporal. The SDK is imported lazily, because it takes half a second to load. */
 import type { Client } from '@temporalio/client';
 import { sayError } from '../workers/startup-error.ts';
 import type { TemporalFlags } from './options.ts';
 
 const IDENTITY = 'holdfast CLI';
-/** A person waits. */
+/** Shorter than the controller's timeout, because the CLI is interactive. */
 const CONNECT_TIMEOUT_MS = 5_000;
 
-/** Runs `use` with a client, or with the sentence that says why there is none. */
+/** Runs `use` with a client, or with the error message if the connection fails. */
 export async function withTemporal<T>(flags: TemporalFlags, use: (client: Client | string) => Promise<T>): Promise<T> {
   const { connectTemporal } = await import('../workers/temporal/connection.ts');
   const temporal = await connectTemporal({ ...flags, identity: IDENTITY, connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch(

@@ -1,20 +1,20 @@
-/** However the command is started: as many threads as name servers without an answer may take, and as many as the environment says. */
+/** Every entry point must enlarge the libuv thread pool, so that slow DNS lookups cannot exhaust it. */
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 
 const ROOT = new URL('..', import.meta.url).pathname;
-/** At its end a process needs a thread, so that all are there, and counts them. */
-const COUNT = `
+/** Prints the thread count on exit. The file read forces libuv to create its pool first. */
+const COUNT_THREADS_SCRIPT = `
 import fs from 'node:fs';
 process.once('exit', () => {
   fs.readFile('/dev/null', () => {});
   fs.writeSync(2, 'threads: ' + fs.readdirSync('/proc/self/task').length + '\\n');
 });`;
 
-function threadsOf(args: string[], environment: NodeJS.ProcessEnv): number {
+function countThreads(args: string[], environment: NodeJS.ProcessEnv): number {
   const env = {
     ...process.env,
-    NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(COUNT)}`,
+    NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(COUNT_THREADS_SCRIPT)}`,
     ...environment,
   };
   const { stderr, status } = spawnSync(process.execPath, ['--', ...args, '--version'], { cwd: ROOT, env });
@@ -25,13 +25,13 @@ function threadsOf(args: string[], environment: NodeJS.ProcessEnv): number {
 
 const THROUGH_BOOTSTRAP = ['devstack/bootstrap.mjs', 'cli/main.ts'];
 
-// Those of Node itself are fewer than ten.
-it.each([[['cli/main.ts']], [THROUGH_BOOTSTRAP]])('%j', (args) => {
-  const threads = threadsOf(args, { UV_THREADPOOL_SIZE: undefined });
+// Node has fewer than ten threads outside the pool.
+it.each([[['cli/main.ts']], [THROUGH_BOOTSTRAP]])('starts a pool of 64 threads: %j', (args) => {
+  const threads = countThreads(args, { UV_THREADPOOL_SIZE: undefined });
   expect(threads).toBeGreaterThan(64);
   expect(threads).toBeLessThan(96);
 });
 
-it('as many as the environment says', () => {
-  expect(threadsOf(THROUGH_BOOTSTRAP, { UV_THREADPOOL_SIZE: '1' })).toBeLessThan(32);
+it('respects UV_THREADPOOL_SIZE', () => {
+  expect(countThreads(THROUGH_BOOTSTRAP, { UV_THREADPOOL_SIZE: '1' })).toBeLessThan(32);
 });

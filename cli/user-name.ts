@@ -1,7 +1,6 @@
-/** Who says a word to a rollout, unless another name is given. */
 import { userInfo } from 'node:os';
 
-/** A container's user may have no name. */
+/** Returns the default for `--by`. Undefined if the user has no name, as is common in containers. */
 export function userName(): string | undefined {
   try {
     return userInfo().username;

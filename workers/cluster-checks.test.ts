@@ -5,10 +5,10 @@ import { checkKinds, checkLeaderLocks, readClusterUid } from './cluster-checks.t
 
 const NOW = Date.parse('2030-01-01T00:00:00Z');
 const ago = (seconds: number) => new Date(NOW - seconds * 1000).toISOString();
-const error = (reason: ApiError['reason']) => new ApiError('it says no', { reason, sent: true });
+const error = (reason: ApiError['reason']) => new ApiError('request failed', { reason, sent: true });
 
-/** An apiserver that has just these objects, by `plural/name`. */
-const having = (objects: Record<string, object>, otherwise: ApiError['reason'] = 'notFound'): KubernetesClient =>
+/** A fake client that serves only these objects, keyed by `plural/name`. */
+const clientWith = (objects: Record<string, object>, otherwise: ApiError['reason'] = 'notFound'): KubernetesClient =>
   ({
     get: async ({ plural }: { plural: string }, { name }: { name: string }) => {
       const found = objects[`${plural}/${name}`];
@@ -24,44 +24,44 @@ const endpoints = (record: string) => ({
   metadata: { annotations: { 'control-plane.alpha.kubernetes.io/leader': record } },
 });
 
-describe("the existing operators' leader lock", () => {
+describe('leader lock of the BCS operators', () => {
   const free: Record<string, Record<string, object>> = {
-    'none is there': {},
+    'there is no lock': {},
     'the lease is stale': { 'leases/gamedeployment-operator': lease(ago(16)) },
-    'the lease was given back': { 'leases/gamedeployment-operator': lease(ago(1), '') },
-    'the record of the endpoints is garbage': { 'endpoints/gamestatefulset-operator': endpoints('{') },
-    'the endpoints hold no record': { 'endpoints/gamestatefulset-operator': { metadata: {} } },
+    'the lease was released': { 'leases/gamedeployment-operator': lease(ago(1), '') },
+    'the Endpoints record is malformed': { 'endpoints/gamestatefulset-operator': endpoints('{') },
+    'the Endpoints object has no record': { 'endpoints/gamestatefulset-operator': { metadata: {} } },
   };
-  test.each(Object.entries(free))('%s: it starts', async (_, objects) => {
-    await checkLeaderLocks(having(objects), NOW);
+  test.each(Object.entries(free))('passes if %s', async (_, objects) => {
+    await checkLeaderLocks(clientWith(objects), NOW);
   });
 
-  test('what may not be read keeps nobody from starting', async () => {
-    await checkLeaderLocks(having({}, 'forbidden'), NOW);
+  test('passes if reading the lock is forbidden', async () => {
+    await checkLeaderLocks(clientWith({}, 'forbidden'), NOW);
   });
 
   const held: Record<string, Record<string, object>> = {
     'a fresh lease': { 'leases/gamedeployment-operator': lease(ago(3)) },
-    'a fresh record in endpoints': {
+    'a fresh Endpoints record': {
       'endpoints/gamestatefulset-operator': endpoints(JSON.stringify(lease(ago(3)).spec)),
     },
   };
-  test.each(Object.entries(held))('%s: it refuses and names the holder', async (_, objects) => {
-    await expect(checkLeaderLocks(having(objects), NOW)).rejects.toThrow(
+  test.each(Object.entries(held))('fails and names the holder of %s', async (_, objects) => {
+    await expect(checkLeaderLocks(clientWith(objects), NOW)).rejects.toThrow(
       /is running .* held by pod-1.* stop it first$/,
     );
   });
 });
 
-test('missing CRDs are named, with what to do', async () => {
+test('names the missing CRDs and the command that installs them', async () => {
   const one = { 'customresourcedefinitions/hookruns.tkex.tencent.com': {} };
-  await expect(checkKinds(having(one))).rejects.toThrow(
+  await expect(checkKinds(clientWith(one))).rejects.toThrow(
     'CRDs are missing (gamedeployments.tkex.tencent.com, gamestatefulsets.tkex.tencent.com, hooktemplates.tkex.tencent.com): run `holdfast install`',
   );
 });
 
-test('an apiserver that does not answer is one sentence', async () => {
-  await expect(readClusterUid(having({}, 'network'))).rejects.toThrow(
-    'The Kubernetes API server cannot be used: it says no',
+test('reports an unreachable API server in one line', async () => {
+  await expect(readClusterUid(clientWith({}, 'network'))).rejects.toThrow(
+    'The Kubernetes API server cannot be used: request failed',
   );
 });

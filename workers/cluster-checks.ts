@@ -1,4 +1,4 @@
-/** What must be true of the cluster before a process of ours may work in it. Reads only. */
+/** Read-only checks of the cluster that must pass before the controller starts. */
 import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
@@ -9,7 +9,7 @@ import { CannotStart, sayError } from './startup-error.ts';
 
 const KINDS = [GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_TEMPLATE, HOOK_RUN];
 const LOCK_NAMESPACE = 'bcs-system';
-/** Names under which the existing operators hold their leader lock (decision 2). */
+/** Names of the leader locks of the BCS operators. */
 const LOCK_NAMES = ['gamedeployment-operator', 'gamestatefulset-operator'];
 const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
 const DEFAULT_LEASE_SECONDS = 15;
@@ -34,38 +34,41 @@ interface Lease extends KubernetesObject {
 }
 
 /**
- * Where it does not answer, time may heal that; what it refuses, a configuration that leads nowhere and a certificate that is
- * not accepted, it does not. A name that is not known may be that of a Service which is not there yet.
+ * An unreachable or overloaded API server is a transient error. That includes an unknown host name, because its Service
+ * may not exist yet. Rejected requests, an invalid configuration and an untrusted certificate are permanent.
  */
-function cannotUse(cause: unknown): CannotStart {
-  const isAway = isApiError(cause, 'network', 'timeout', 'unavailable', 'tooManyRequests');
-  const isPassing = isAway && !isUntrusted(cause);
-  return new CannotStart(`The Kubernetes API server cannot be used: ${sayError(cause)}`, { cause, isPassing });
+function toApiServerError(cause: unknown): CannotStart {
+  const isUnavailable = isApiError(cause, 'network', 'timeout', 'unavailable', 'tooManyRequests');
+  const isTransient = isUnavailable && !isUntrusted(cause);
+  return new CannotStart(`The Kubernetes API server cannot be used: ${sayError(cause)}`, {
+    cause,
+    isPassing: isTransient,
+  });
 }
 
-/** The uid of kube-system: what tells one cluster from another. @throws CannotStart when the apiserver does not answer. */
+/** Returns the UID of kube-system, which identifies the cluster. @throws UserFacingError if the request fails. */
 export async function readClusterUid(client: KubernetesClient): Promise<string> {
   try {
     const { metadata } = await client.get(namespaces, { name: 'kube-system' });
     return metadata.uid ?? '';
   } catch (cause) {
-    throw cannotUse(cause);
+    throw toApiServerError(cause);
   }
 }
 
-/** @throws CannotStart that names the missing CRDs. */
+/** @throws UserFacingError that names the missing CRDs. */
 export async function checkKinds(client: KubernetesClient): Promise<void> {
   const names = KINDS.map(({ plural }) => `${plural}.${API_GROUP}`);
   const found = await Promise.all(names.map((name) => find(client, customResourceDefinitions, { name })));
-  const missing = names.filter((_, index) => found[index] === 'none');
+  const missing = names.filter((_, index) => found[index] === 'notFound');
   if (missing.length === 0) return;
   throw new CannotStart(`CRDs are missing (${missing.join(', ')}): run \`holdfast install\``);
 }
 
-/** Two operators on the same pods break every promise. @throws CannotStart while the existing operators' lock is fresh. */
+/** Two operators must never manage the same pods. @throws UserFacingError if a BCS operator holds its leader lock. */
 export async function checkLeaderLocks(client: KubernetesClient, nowMs: number): Promise<void> {
   for (const name of LOCK_NAMES) {
-    const record = (await leaseRecord(client, name)) ?? (await endpointsRecord(client, name));
+    const record = (await readLeaseRecord(client, name)) ?? (await readEndpointsRecord(client, name));
     if (record === undefined || !isFresh(record, nowMs)) continue;
     const since = `renewed at ${record.renewTime}`;
     throw new CannotStart(
@@ -74,12 +77,12 @@ export async function checkLeaderLocks(client: KubernetesClient, nowMs: number):
   }
 }
 
-async function leaseRecord(client: KubernetesClient, name: string): Promise<LockRecord | undefined> {
+async function readLeaseRecord(client: KubernetesClient, name: string): Promise<LockRecord | undefined> {
   const found = await find(client, leases, { namespace: LOCK_NAMESPACE, name });
   return typeof found === 'object' ? found.spec : undefined;
 }
 
-async function endpointsRecord(client: KubernetesClient, name: string): Promise<LockRecord | undefined> {
+async function readEndpointsRecord(client: KubernetesClient, name: string): Promise<LockRecord | undefined> {
   const found = await find(client, endpoints, { namespace: LOCK_NAMESPACE, name });
   const text = typeof found === 'object' ? found.metadata.annotations?.[LEADER_ANNOTATION] : undefined;
   if (text === undefined) return undefined;
@@ -96,17 +99,17 @@ function isFresh({ holderIdentity, renewTime, leaseDurationSeconds }: LockRecord
   return nowMs - renewedAt < (leaseDurationSeconds ?? DEFAULT_LEASE_SECONDS) * 1000;
 }
 
-/** What we may not read is taken as fine: it is a check, not a guard. */
+/** Callers treat `forbidden` as a pass, because these checks are best effort. */
 async function find<T extends KubernetesObject>(
   client: KubernetesClient,
   type: ResourceType<T>,
   ref: { namespace?: string; name: string },
-): Promise<T | 'none' | 'hidden'> {
+): Promise<T | 'notFound' | 'forbidden'> {
   try {
     return await client.get(type, ref);
   } catch (error) {
-    if (isApiError(error, 'notFound')) return 'none';
-    if (isApiError(error, 'forbidden')) return 'hidden';
-    throw cannotUse(error);
+    if (isApiError(error, 'notFound')) return 'notFound';
+    if (isApiError(error, 'forbidden')) return 'forbidden';
+    throw toApiServerError(error);
   }
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type Flags, readConfig, SETTINGS } from './config.ts';
 import type { CannotStart } from './startup-error.ts';
 
-test('without flags and variables it listens everywhere and is named after the process', () => {
+test('listens on all addresses and derives the identity from the process by default', () => {
   const { listen, identity, writes, logLevel } = readConfig({}, {});
   expect(listen).toEqual({ host: '0.0.0.0', port: 10_251 });
   expect(identity).toMatch(new RegExp(`-${process.pid}$`));
@@ -10,14 +10,14 @@ test('without flags and variables it listens everywhere and is named after the p
   expect(logLevel).toBe('info');
 });
 
-test('a flag wins over a variable, a variable over the default', () => {
+test('prefers a flag to an environment variable, and a variable to the default', () => {
   const env = { HOLDFAST_WRITE_QPS: '7', HOLDFAST_WRITE_BURST: '9', POD_NAME: 'holdfast-0' };
   const { writes, identity } = readConfig({ 'write-qps': '8' }, env);
   expect(writes).toEqual({ qps: 8, burst: 9 });
   expect(identity).toBe('holdfast-0');
 });
 
-test('a switch is true when it is typed, or by its variable', () => {
+test('enables a boolean setting by flag or by environment variable', () => {
   expect(readConfig({ 'register-search-attributes': true }, {}).registerSearchAttributes).toBe(true);
   expect(readConfig({}, { HOLDFAST_REGISTER_SEARCH_ATTRIBUTES: 'true' }).registerSearchAttributes).toBe(true);
   expect(readConfig({}, {}).registerSearchAttributes).toBe(false);
@@ -34,15 +34,15 @@ describe('addresses', () => {
   });
 });
 
-describe('what hooks may reach', () => {
-  test('by default: pods, and no address that is link-local', () => {
+describe('hook access rules', () => {
+  test('deny link-local addresses and allow only pods by default', () => {
     const { addresses, kinds } = readConfig({}, {}).hooks;
     expect(addresses.allow).toEqual([]);
     expect(addresses.deny).toContain('169.254.0.0/16');
     expect(kinds).toEqual([]);
   });
 
-  test('networks and kinds are lists; an empty one is empty', () => {
+  test('accept comma-separated and empty lists', () => {
     const flags = {
       'hook-deny': '',
       'hook-allow': '10.0.0.0/8, ::1',
@@ -57,7 +57,7 @@ describe('what hooks may reach', () => {
   });
 });
 
-describe('a wrong value names its flag or variable and says why', () => {
+describe('an invalid value is reported with its flag or variable and the reason', () => {
   const cases: [Flags, Record<string, string>, RegExp][] = [
     [{ listen: 'nowhere' }, {}, /^--listen is "nowhere": must be host:port$/],
     [{ listen: 'h:70000' }, {}, /^--listen is "h:70000": must have a port below 65536$/],
@@ -69,11 +69,15 @@ describe('a wrong value names its flag or variable and says why', () => {
     [
       { 'hook-deny': '10.0.0.0/8,10.0.0.0/33' },
       {},
-      /^--hook-deny is ".*": 10.0.0.0\/33 is no network such as 10.0.0.0\/8$/,
+      /^--hook-deny is ".*": 10.0.0.0\/33 is not a valid network \(example: 10.0.0.0\/8\)$/,
     ],
-    [{}, { HOLDFAST_HOOK_ALLOW: 'localhost' }, /^HOLDFAST_HOOK_ALLOW is "localhost": localhost is no network/],
-    [{ 'hook-kinds': 'Deployment' }, {}, /Deployment is no kind such as deployments.v1.apps=Deployment$/],
-    [{ 'hook-kinds': 'secrets.v1=Secret' }, {}, /secrets.v1=Secret is no kind/],
+    [{}, { HOLDFAST_HOOK_ALLOW: 'localhost' }, /^HOLDFAST_HOOK_ALLOW is "localhost": localhost is not a valid network/],
+    [
+      { 'hook-kinds': 'Deployment' },
+      {},
+      /Deployment is not an accepted kind \(example: deployments.v1.apps=Deployment\)$/,
+    ],
+    [{ 'hook-kinds': 'secrets.v1=Secret' }, {}, /secrets.v1=Secret is not an accepted kind/],
   ];
   test.each(cases)('%j %j', (flags, env, want) => {
     const read = () => readConfig(flags, env);
@@ -86,7 +90,7 @@ describe('a wrong value names its flag or variable and says why', () => {
   });
 });
 
-test('every setting has a flag and a variable of its own', () => {
+test('every setting has its own flag and environment variable', () => {
   expect(new Set(SETTINGS.map(({ flag }) => flag)).size).toBe(SETTINGS.length);
   expect(SETTINGS.every(({ env }) => /^HOLDFAST_[A-Z_]+$/.test(env))).toBe(true);
 });

@@ -1,6 +1,6 @@
 /**
- * What the controller is told: flags first, then the environment, then defaults. One table is the source of the flags,
- * their help and their checks. Reads nothing but what it is handed.
+ * Controller configuration. Flags take precedence over environment variables, and those over defaults. `SETTINGS`
+ * defines each flag with its help text and validation.
  */
 import { hostname } from 'node:os';
 import { z } from 'zod';
@@ -10,18 +10,18 @@ import { parseHookKind } from './hook-kinds.ts';
 import { CannotStart } from './startup-error.ts';
 
 export interface ControllerConfig {
-  /** Absent: `$KUBECONFIG`, the home directory or the pod's service account, in that order. */
+  /** Defaults to `$KUBECONFIG`, `~/.kube/config` or the pod's service account, in that order. */
   kubeconfigPath?: string;
   context?: string;
-  /** Both absent: as the environment and the configuration file of the Temporal CLI say. */
+  /** The address and namespace default to the environment and the configuration file of the Temporal CLI. */
   temporalAddress?: string;
   temporalNamespace?: string;
-  /** Of /metrics, /healthz and /readyz; port 0 takes any free one. */
+  /** Address for /metrics, /healthz and /readyz. Port 0 picks a free port. */
   listen: { host: string; port: number };
-  /** Names this process in Temporal, in events and in the log. */
+  /** Identifies this process in Temporal, events and logs. */
   identity: string;
   logLevel: LogLevel;
-  /** Writes to the apiserver per second, and how many may go at once. */
+  /** Client-side rate limit for writes to the API server. */
   writes: { qps: number; burst: number };
   slots: { observe: number; move: number; hooks: number };
   hooks: HookRules;
@@ -29,10 +29,10 @@ export interface ControllerConfig {
   registerSearchAttributes: boolean;
 }
 
-/** What the hooks of an installation may reach. */
+/** The addresses and kinds that hooks may access. */
 export interface HookRules {
   addresses: AddressRules;
-  /** Kinds besides Pod that the provider `kubernetes` may read and annotate. */
+  /** Kinds other than Pod that the `kubernetes` provider may read and annotate. */
   kinds: ResourceType[];
 }
 
@@ -40,17 +40,17 @@ export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] 
 type LogLevel = (typeof LOG_LEVELS)[number];
 
 interface Setting {
-  /** As typed: `--write-qps`. */
+  /** Includes the leading dashes: `--write-qps`. */
   flag: string;
   env: string;
-  /** Of the value in help; absent for a switch. */
+  /** Placeholder for the value in `--help`. Absent for a boolean flag. */
   value?: string;
   help: string;
   fallback: string;
   schema: z.ZodType;
 }
 
-const count = (minimum: number, maximum: number) =>
+const integerBetween = (minimum: number, maximum: number) =>
   z
     .string()
     .regex(/^\d+$/, { error: 'must be a whole number' })
@@ -60,22 +60,22 @@ const count = (minimum: number, maximum: number) =>
 const address = z
   .string()
   .regex(/^(\[[0-9a-fA-F:]+\]|[^:]*):\d{1,5}$/, { error: 'must be host:port' })
-  .transform((text) => ({ host: hostOf(text), port: Number(text.slice(text.lastIndexOf(':') + 1)) }))
+  .transform((text) => ({ host: parseHost(text), port: Number(text.slice(text.lastIndexOf(':') + 1)) }))
   .refine(({ port }) => port < 65_536, { error: 'must have a port below 65536' });
 
-/** Commas between items, none for an empty text. */
+/** Schema of a comma-separated list. An empty string is an empty list. */
 const listOf = <T>(parse: (item: string) => T | undefined, error: string) =>
   z.string().transform((text, context) => {
     const items = text.split(',').map((item) => item.trim());
     const parsed = items.filter((item) => item !== '').map((item) => ({ item, value: parse(item) }));
-    const wrong = parsed.find(({ value }) => value === undefined);
-    if (wrong !== undefined) context.addIssue({ code: 'custom', message: `${wrong.item} ${error}`, input: text });
+    const invalid = parsed.find(({ value }) => value === undefined);
+    if (invalid !== undefined) context.addIssue({ code: 'custom', message: `${invalid.item} ${error}`, input: text });
     return parsed.map(({ value }) => value);
   });
 
-const networks = listOf((item) => (isNetwork(item) ? item : undefined), 'is no network such as 10.0.0.0/8');
+const networks = listOf((item) => (isNetwork(item) ? item : undefined), 'is not a valid network (example: 10.0.0.0/8)');
 
-const flagValue = z.enum(['true', 'false'], { error: 'must be true or false' }).transform((text) => text === 'true');
+const booleanValue = z.enum(['true', 'false'], { error: 'must be true or false' }).transform((text) => text === 'true');
 
 function setting(flag: string, value: string | undefined, fallback: string, schema: z.ZodType, help: string): Setting {
   const env = `HOLDFAST_${flag.slice(2).replaceAll('-', '_').toUpperCase()}`;
@@ -87,77 +87,107 @@ const LISTEN = setting(
   'host:port',
   '0.0.0.0:10251',
   address,
-  'where /metrics, /healthz and /readyz answer; no host means all IPv4 and IPv6 addresses, port 0 any free port',
+  'address that serves /metrics, /healthz and /readyz; an empty host means all IPv4 and IPv6 addresses, and port 0 any free port',
 );
 const IDENTITY = setting(
   '--identity',
   'name',
   '',
   z.string().max(200),
-  'name of this process; its pod or host and pid',
+  'name of this process in Temporal, events and logs; defaults to $POD_NAME, or to the host name and process ID',
 );
 const LOG_LEVEL = setting(
   '--log-level',
   'level',
   'info',
   z.enum(LOG_LEVELS, { error: `must be one of ${LOG_LEVELS.join(', ')}` }),
-  LOG_LEVELS.join(', '),
+  `minimum log level: ${LOG_LEVELS.join(', ')}`,
 );
-const WRITE_QPS = setting('--write-qps', 'n', '500', count(1, 100_000), 'writes to the apiserver per second');
-const WRITE_BURST = setting('--write-burst', 'n', '1000', count(1, 100_000), 'writes that may go at once');
+const WRITE_QPS = setting(
+  '--write-qps',
+  'n',
+  '500',
+  integerBetween(1, 100_000),
+  'maximum sustained rate of writes to the Kubernetes API server, per second',
+);
+const WRITE_BURST = setting(
+  '--write-burst',
+  'n',
+  '1000',
+  integerBetween(1, 100_000),
+  'maximum burst of writes to the Kubernetes API server',
+);
 const OBSERVE_SLOTS = setting(
   '--observe-slots',
   'n',
   '1000',
-  count(1, 100_000),
-  'workloads watched at once while moving',
+  integerBetween(1, 100_000),
+  'maximum number of concurrent observe activities; a workload uses one while it waits for its pods to change',
 );
-const MOVE_SLOTS = setting('--move-slots', 'n', '100', count(1, 10_000), 'batches of writes carried out at once');
-const HOOK_SLOTS = setting('--hook-slots', 'n', '500', count(1, 10_000), 'HookRuns measured at once');
+const MOVE_SLOTS = setting(
+  '--move-slots',
+  'n',
+  '100',
+  integerBetween(1, 10_000),
+  'maximum number of concurrent write activities, such as batches of pod writes',
+);
+const HOOK_SLOTS = setting(
+  '--hook-slots',
+  'n',
+  '500',
+  integerBetween(1, 10_000),
+  'maximum number of HookRuns measured concurrently',
+);
 const HOOK_DENY = setting(
   '--hook-deny',
   'networks',
   DENIED_BY_DEFAULT.join(','),
   networks,
-  'addresses that hooks may never ask',
+  'comma-separated CIDRs or IP addresses that hooks must never connect to',
 );
 const HOOK_ALLOW = setting(
   '--hook-allow',
   'networks',
   '',
   networks,
-  'the only addresses that hooks may ask; empty: all',
+  'comma-separated CIDRs or IP addresses that hooks are restricted to; if empty, every address outside --hook-deny is allowed',
 );
 const HOOK_KINDS = setting(
   '--hook-kinds',
   'kinds',
   '',
-  listOf(parseHookKind, 'is no kind such as deployments.v1.apps=Deployment'),
-  'kinds besides Pod that hooks may read and annotate, as deployments.v1.apps=Deployment; `holdfast install` needs the same',
+  listOf(parseHookKind, 'is not an accepted kind (example: deployments.v1.apps=Deployment)'),
+  'comma-separated kinds other than Pod that hooks may read and annotate, such as deployments.v1.apps=Deployment; pass the same value to `holdfast install`',
 );
-const CACHED = setting('--cached-workflows', 'n', '1000', count(1, 10_000), 'workflows kept in memory, 1 to 2 MB each');
+const CACHED = setting(
+  '--cached-workflows',
+  'n',
+  '1000',
+  integerBetween(1, 10_000),
+  'maximum number of workflows cached in memory; each takes 1 to 2 MB',
+);
 const REGISTER = setting(
   '--register-search-attributes',
   undefined,
   'false',
-  flagValue,
-  'register missing search attributes, as `holdfast install` does',
+  booleanValue,
+  'register missing Temporal search attributes at startup, as `holdfast install` does',
 );
 
-/** Every setting that has a flag and a variable of its own, in the order of help. */
+/** The settings that have a flag and a `HOLDFAST_*` variable, in `--help` order. */
 export const SETTINGS: readonly Setting[] = [
   ...[LISTEN, IDENTITY, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
   ...[HOOK_DENY, HOOK_ALLOW, HOOK_KINDS],
 ];
 
-/** Flags as they were typed, by their name without dashes, e.g. `write-qps`. */
+/** Raw flag values, keyed by name without the leading dashes: `write-qps`. */
 export type Flags = Readonly<Record<string, string | boolean | undefined>>;
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** @throws CannotStart with exit code 2 that names the flag or the variable and what is wrong with its value. */
+/** @throws UserFacingError with exit code 2 that names the invalid flag or variable. */
 export function readConfig(flags: Flags, env: Environment): ControllerConfig {
-  const read = <T>(which: Setting) => readSetting<T>(which, flags, env);
+  const read = <T>(definition: Setting) => readSetting<T>(definition, flags, env);
   return {
     kubeconfigPath: text(flags.kubeconfig),
     context: text(flags.context),
@@ -178,17 +208,17 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
 }
 
 function readSetting<T>({ flag, env: variable, fallback, schema }: Setting, flags: Flags, env: Environment): T {
-  const typed = flags[flag.slice(2)];
-  const isTyped = typed !== undefined;
-  const value = isTyped ? String(typed) : env[variable] || fallback;
+  const fromFlag = flags[flag.slice(2)];
+  const isFromFlag = fromFlag !== undefined;
+  const value = isFromFlag ? String(fromFlag) : env[variable] || fallback;
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data as T;
-  const why = parsed.error.issues[0]?.message ?? 'is not understood';
-  throw new CannotStart(`${isTyped ? flag : variable} is "${value}": ${why}`, { exitCode: 2 });
+  const reason = parsed.error.issues[0]?.message ?? 'is invalid';
+  throw new CannotStart(`${isFromFlag ? flag : variable} is "${value}": ${reason}`, { exitCode: 2 });
 }
 
 const text = (value: string | boolean | undefined) => (typeof value === 'string' && value !== '' ? value : undefined);
 
-function hostOf(listen: string): string {
+function parseHost(listen: string): string {
   return listen.slice(0, listen.lastIndexOf(':')).replace(/^\[|\]$/g, '');
 }

@@ -1,7 +1,4 @@
-/**
- * The whole operator in one process: builds everything, checks what must be true, starts it in order and stops it in the
- * reverse order. Holds no rule of its own.
- */
+/** Wires up the operator process: runs the startup checks, starts the components in order and stops them in reverse. */
 import { randomBytes } from 'node:crypto';
 import type { NativeConnection } from '@temporalio/worker';
 import type { Logger } from 'pino';
@@ -39,25 +36,28 @@ import { followLostRuns } from './watchers/terminated-workflows.ts';
 import { unmatchedRuns } from './watchers/unmatched-workflows.ts';
 
 export interface Controller {
-  /** Where /metrics, /healthz and /readyz answer. */
+  /** Base URL of /metrics, /healthz and /readyz. */
   url: string;
-  /** Resolves with the reason when it cannot go on. */
+  /** Resolves with the error if a Temporal worker fails. */
   failed: Promise<Error>;
-  /** Lets writes end, then closes everything. Safe to call twice. */
+  /** Waits for in-flight writes, then closes everything. Safe to call twice. */
   stop(): Promise<void>;
 }
 
-/** Things to undo, the last first. */
-type Undo = () => Promise<unknown> | unknown;
+/** A shutdown step. Steps run in reverse order of registration. */
+type Cleanup = () => Promise<unknown> | unknown;
 
-/** Returns when it works, however long Temporal is away. @throws CannotStart when it cannot, with everything closed again. */
+/**
+ * Resolves once the controller is running. Waits indefinitely while Temporal is unavailable.
+ * @throws UserFacingError on a permanent error, after closing everything that was started.
+ */
 export async function startController(config: ControllerConfig, log: Logger): Promise<Controller> {
-  const undo: Undo[] = [];
+  const cleanups: Cleanup[] = [];
   const stop = async () => {
-    for (const step of undo.splice(0).reverse()) await step();
+    for (const step of cleanups.splice(0).reverse()) await step();
   };
   try {
-    const started = await start(config, log, undo);
+    const started = await start(config, log, cleanups);
     return { ...started, stop };
   } catch (error) {
     await stop();
@@ -65,54 +65,71 @@ export async function startController(config: ControllerConfig, log: Logger): Pr
   }
 }
 
-/** What the health server tells while things come up. */
-interface Parts {
-  /** Why the API server cannot be used yet. */
+/** The state that the health probes report. Filled in during startup. */
+interface HealthState {
+  /** The last error while waiting for the API server. */
   clusterProblem?: string;
   watching?: Watching;
   workers?: TaskWorkers;
-  pulse: TemporalPulse;
+  temporalHealth: TemporalPulse;
 }
 
-async function start(config: ControllerConfig, log: Logger, undo: Undo[]): Promise<Omit<Controller, 'stop'>> {
+async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[]): Promise<Omit<Controller, 'stop'>> {
   const metrics = createMetrics();
-  const pulse = new TemporalPulse(log);
-  undo.push(() => pulse.stop());
-  const parts: Parts = { pulse };
-  const server = await startHealthServer(config.listen, healthOf(parts, metrics));
-  undo.push(() => server.stop());
-  log.info({ url: server.url, version: readVersion() }, 'holdfast controller starts');
-  const client = withWriteTimer(openCluster(config, undo), metrics.writeListeners);
-  const ending = new AbortController();
-  undo.push(() => ending.abort());
-  const clusterUid = await waitForCluster(client, parts, log, ending.signal);
+  const temporalHealth = new TemporalPulse(log);
+  cleanups.push(() => temporalHealth.stop());
+  const state: HealthState = { temporalHealth };
+  const server = await startHealthServer(config.listen, createHealthSource(state, metrics));
+  cleanups.push(() => server.stop());
+  log.info({ url: server.url, version: readVersion() }, 'holdfast controller is starting');
+  const client = withWriteTimer(openCluster(config, cleanups), metrics.writeListeners);
+  const shutdown = new AbortController();
+  cleanups.push(() => shutdown.abort());
+  const clusterUid = await waitForCluster(client, state, log, shutdown.signal);
   const watching = startWatching({
     client,
-    onError: (error) => log.error({ err: error }, 'a listener of a store failed'),
+    onError: (error) => log.error({ err: error }, 'store event handler failed'),
     onProblem: (resource, problem) => {
       metrics.watchFailed(resource);
-      log.warn({ resource, problem: sayError(problem) }, 'a watch failed and is tried again');
+      log.warn({ resource, problem: sayError(problem) }, 'watch failed; retrying');
     },
   });
-  undo.push(() => watching.stop());
-  parts.watching = watching;
+  cleanups.push(() => watching.stop());
+  state.watching = watching;
   metrics.follow(watching.stores);
-  exposeTemporal(metrics.registry, () => parts.workers !== undefined && pulse.problem === undefined);
+  exposeTemporal(metrics.registry, () => state.workers !== undefined && temporalHealth.problem === undefined);
   const clock = { nowMs: Date.now, monotonicMs: () => performance.now() };
-  const isAlone = () => pulse.problem !== undefined;
+  const isTemporalDown = () => temporalHealth.problem !== undefined;
   const shared = { lanes: new Lanes(), gatesInHand: new Set<string>() };
-  const gates = startGateOpener({ ...clock, ...shared, client, log, stores: watching.stores, isAlone });
-  undo.push(() => gates.stop());
-  const syncWithin = AbortSignal.any([ending.signal, AbortSignal.timeout(SYNC_WITHIN_MS)]);
+  const gateOpener = startGateOpener({
+    ...clock,
+    ...shared,
+    client,
+    log,
+    stores: watching.stores,
+    isAlone: isTemporalDown,
+  });
+  cleanups.push(() => gateOpener.stop());
+  const syncSignal = AbortSignal.any([shutdown.signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)]);
   const [temporal, bundlePath] = await Promise.all([
-    pulse.reach(() => openTemporal(config, clusterUid)),
+    temporalHealth.reach(() => openTemporal(config, clusterUid)),
     prepareWorkflowBundle(process.env, temporalLogger(log, 'warn')),
-    watching.whenSynced(syncWithin).catch(refuseUnsynced),
+    watching.whenSynced(syncSignal).catch(throwSyncTimeout),
   ]);
-  undo.push(() => temporal.close());
-  pulse.follow(() => pingAndKeep(temporal, clusterUid, log));
-  const workers = await startWork({ config, log, client, temporal, watching, metrics, shared, bundlePath, undo });
-  parts.workers = workers;
+  cleanups.push(() => temporal.close());
+  temporalHealth.follow(() => checkTemporal(temporal, clusterUid, log));
+  const workers = await startWorkers({
+    config,
+    log,
+    client,
+    temporal,
+    watching,
+    metrics,
+    shared,
+    bundlePath,
+    undo: cleanups,
+  });
+  state.workers = workers;
   log.info(
     { url: server.url, temporal: temporal.address, namespace: temporal.namespace },
     'holdfast controller is ready',
@@ -120,30 +137,30 @@ async function start(config: ControllerConfig, log: Logger, undo: Undo[]): Promi
   return { url: server.url, failed: workers.failed };
 }
 
-const SYNC_WITHIN_MS = 120_000;
+const SYNC_TIMEOUT_MS = 120_000;
 
-function refuseUnsynced(cause: unknown): never {
-  throw new CannotStart(`The cluster could not be read within ${SYNC_WITHIN_MS / 1000} s: look at the log above`, {
+function throwSyncTimeout(cause: unknown): never {
+  throw new CannotStart(`The caches did not sync within ${SYNC_TIMEOUT_MS / 1000} s: see the log above`, {
     cause,
   });
 }
 
-function openCluster(config: ControllerConfig, undo: Undo[]): KubernetesClient {
+function openCluster(config: ControllerConfig, cleanups: Cleanup[]): KubernetesClient {
   const { kubeconfigPath, context, writes } = config;
   const client = createKubernetesClient({ kubeconfigPath, context, writes, userAgent: `holdfast/${readVersion()}` });
-  undo.push(() => client.close());
+  cleanups.push(() => client.close());
   return client;
 }
 
-/** What must be true of the cluster, as soon as its API server answers. */
-async function waitForCluster(client: KubernetesClient, parts: Parts, log: Logger, signal: AbortSignal) {
-  const isPassing = (error: unknown) => error instanceof CannotStart && error.isPassing;
+/** Runs the cluster checks, retrying while the API server is unavailable. Returns the cluster UID. */
+async function waitForCluster(client: KubernetesClient, state: HealthState, log: Logger, signal: AbortSignal) {
+  const isTransient = (error: unknown) => error instanceof CannotStart && error.isPassing;
   const onProblem = (problem: string) => {
-    parts.clusterProblem = problem;
-    log.warn({ problem }, 'the API server is waited for');
+    state.clusterProblem = problem;
+    log.warn({ problem }, 'waiting for the API server');
   };
-  const clusterUid = await withPatience(() => checkCluster(client), { isPassing, onProblem, signal });
-  delete parts.clusterProblem;
+  const clusterUid = await withPatience(() => checkCluster(client), { isPassing: isTransient, onProblem, signal });
+  delete state.clusterProblem;
   return clusterUid;
 }
 
@@ -158,7 +175,7 @@ interface Temporal extends TemporalConnections {
   native: NativeConnection;
 }
 
-/** All that is needed of Temporal before work begins, or nothing. */
+/** Connects to Temporal and runs its startup checks. Closes the connection if any step fails. */
 async function openTemporal(config: ControllerConfig, clusterUid: string): Promise<Temporal> {
   const temporal = await connectTemporal(config);
   try {
@@ -174,35 +191,35 @@ async function openTemporal(config: ControllerConfig, clusterUid: string): Promi
   }
 }
 
-/** Whoever rings is elected by a workflow: where it is gone, all processes would listen and none ring. */
-async function pingAndKeep(temporal: Temporal, clusterUid: string, log: Logger): Promise<void> {
+/** Also restarts the dispatcher workflow if needed, because no leader is elected without it. */
+async function checkTemporal(temporal: Temporal, clusterUid: string, log: Logger): Promise<void> {
   await temporal.ping();
   if (await keepClaim(temporal.client, clusterUid))
-    log.warn({}, 'the doorbell workflow did not run, and was started again');
+    log.warn({}, 'restarted the dispatcher workflow, which was not running');
 }
 
-interface Work {
+interface WorkerDependencies {
   config: ControllerConfig;
   log: Logger;
   client: KubernetesClient;
   temporal: Temporal;
   watching: Watching;
   metrics: Metrics;
-  /** Shared by activities and gate opener. */
+  /** Shared by the activities and the readiness gate opener. */
   shared: Pick<Ports, 'lanes' | 'gatesInHand'>;
   bundlePath: string;
-  undo: Undo[];
+  undo: Cleanup[];
 }
 
-async function startWork(work: Work): Promise<TaskWorkers> {
-  const { config, log, temporal, watching, metrics, bundlePath, undo } = work;
+async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorkers> {
+  const { config, log, temporal, watching, metrics, bundlePath, undo: cleanups } = dependencies;
   const { stores } = watching;
-  const ports = makePorts(work);
-  const ring = createRinger({ client: temporal.client, stores });
+  const ports = createPorts(dependencies);
+  const send = createRinger({ client: temporal.client, stores });
   const open = () =>
     startDoorbell({
       stores,
-      ring,
+      ring: send,
       log,
       onRung: metrics.bellRung,
       stale: () => whatIsStale(ports),
@@ -210,24 +227,32 @@ async function startWork(work: Work): Promise<TaskWorkers> {
       unmatched: () => unmatchedRuns({ temporal: temporal.client, stores }),
       lost: followLostRuns({ temporal: temporal.client, nowMs: Date.now }),
     });
-  const canSee = () => [stores.gameDeployments, stores.gameStatefulSets, stores.pods].every((store) => store.isFresh());
-  const onElected = (isElected: boolean) => {
-    metrics.setElected(isElected);
-    log.info({}, isElected ? 'this process rings the bells' : 'this process rings the bells no longer');
+  const areStoresFresh = () =>
+    [stores.gameDeployments, stores.gameStatefulSets, stores.pods].every((store) => store.isFresh());
+  const onLeaderChange = (isLeader: boolean) => {
+    metrics.setElected(isLeader);
+    log.info({}, isLeader ? 'became leader' : 'stopped leading');
   };
-  const doorbell = createDoorbellActivity({ open, canSee, onElected });
+  const leaderActivity = createDoorbellActivity({ open, canSee: areStoresFresh, onElected: onLeaderChange });
   const { namespace, native: connection } = temporal;
-  const workers = await startTaskWorkers({ connection, namespace, bundlePath, config, ports, doorbell });
-  undo.push(() => workers.stop());
+  const workers = await startTaskWorkers({
+    connection,
+    namespace,
+    bundlePath,
+    config,
+    ports,
+    doorbell: leaderActivity,
+  });
+  cleanups.push(() => workers.stop());
   return workers;
 }
 
-function makePorts({ config, log, client, temporal, watching, metrics, shared, undo }: Work) {
+function createPorts({ config, log, client, temporal, watching, metrics, shared, undo: cleanups }: WorkerDependencies) {
   const hooks = createHookResources(client, config.hooks);
-  undo.push(() => hooks.agents.close());
-  const onProblem = (error: unknown) => log.warn({ problem: sayError(error) }, 'an event could not be written');
+  cleanups.push(() => hooks.agents.close());
+  const onProblem = (error: unknown) => log.warn({ problem: sayError(error) }, 'failed to write an event');
   const recorder = createEventRecorder({ client, controller: 'holdfast', instance: config.identity, onProblem });
-  undo.push(() => recorder.flush());
+  cleanups.push(() => recorder.flush());
   return {
     log,
     metrics,
@@ -245,16 +270,17 @@ function makePorts({ config, log, client, temporal, watching, metrics, shared, u
   };
 }
 
-function healthOf(parts: Parts, { registry }: Metrics): HealthSource {
+function createHealthSource(state: HealthState, { registry }: Metrics): HealthSource {
   const unsynced = () =>
-    Object.entries(parts.watching?.stores ?? {})
+    Object.entries(state.watching?.stores ?? {})
       .filter(([, store]) => !store.isSynced || !store.isFresh())
-      .map(([name]) => `the store of ${name} is not current`);
-  const isRunning = () => parts.workers?.areRunning() === true;
-  const problems = () => [parts.clusterProblem, parts.pulse.problem].filter((problem) => problem !== undefined);
+      .map(([name]) => `the ${name} cache is not up to date`);
+  const isRunning = () => state.workers?.areRunning() === true;
+  const problems = () =>
+    [state.clusterProblem, state.temporalHealth.problem].filter((problem) => problem !== undefined);
   return {
-    unhealthy: () => (parts.workers === undefined || isRunning() ? [] : ['a worker does not run']),
-    unready: () => [...(isRunning() ? [] : ['the workers do not run yet']), ...problems(), ...unsynced()],
+    unhealthy: () => (state.workers === undefined || isRunning() ? [] : ['a Temporal worker is not running']),
+    unready: () => [...(isRunning() ? [] : ['the Temporal workers are not running yet']), ...problems(), ...unsynced()],
     metrics: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
   };
 }

@@ -1,27 +1,29 @@
-/** HTTP for those who watch the process: /metrics, /healthz, /readyz. Nothing else is answered. */
+/** The HTTP server for /metrics, /healthz and /readyz. */
 import { createServer, type ServerResponse } from 'node:http';
 import { CannotStart, sayError } from './startup-error.ts';
 
 export interface HealthSource {
-  /** What keeps the process from being alive, or from being ready; empty when it is. */
+  /** `unhealthy` and `unready` return the reasons why the liveness or readiness probe fails. Empty if it passes. */
   unhealthy(): string[];
   unready(): string[];
   metrics(): Promise<{ contentType: string; text: string }>;
 }
 
 export interface HealthServer {
-  /** `http://host:port`, with the port that was taken. */
+  /** `http://host:port`, with the port that was actually bound. */
   url: string;
   stop(): Promise<void>;
 }
 
-/** @throws CannotStart when the address cannot be listened on. */
+/** @throws UserFacingError if the address cannot be bound. */
 export async function startHealthServer(
   listen: { host: string; port: number },
   source: HealthSource,
 ): Promise<HealthServer> {
   const server = createServer((request, response) => {
-    void answer(request.url ?? '/', response, source).catch((error: unknown) => say(response, 500, sayError(error)));
+    void handleRequest(request.url ?? '/', response, source).catch((error: unknown) =>
+      sendText(response, 500, sayError(error)),
+    );
   });
   const { promise: listening, resolve, reject } = Promise.withResolvers<void>();
   server.once('error', reject).listen(listen.port, listen.host || undefined, resolve);
@@ -42,12 +44,12 @@ export async function startHealthServer(
   };
 }
 
-async function answer(url: string, response: ServerResponse, source: HealthSource): Promise<void> {
+async function handleRequest(url: string, response: ServerResponse, source: HealthSource): Promise<void> {
   switch (url.split('?', 1)[0]) {
     case '/healthz':
-      return sayProblems(response, source.unhealthy());
+      return sendProbeResult(response, source.unhealthy());
     case '/readyz':
-      return sayProblems(response, source.unready());
+      return sendProbeResult(response, source.unready());
     case '/metrics': {
       const { contentType, text } = await source.metrics();
       response.setHeader('content-type', contentType);
@@ -55,16 +57,16 @@ async function answer(url: string, response: ServerResponse, source: HealthSourc
       return;
     }
     default:
-      say(response, 404, 'not found: /metrics, /healthz and /readyz are answered');
+      sendText(response, 404, 'not found: use /metrics, /healthz or /readyz');
   }
 }
 
-function sayProblems(response: ServerResponse, problems: string[]): void {
-  if (problems.length === 0) say(response, 200, 'ok');
-  else say(response, 503, problems.join('\n'));
+function sendProbeResult(response: ServerResponse, problems: string[]): void {
+  if (problems.length === 0) sendText(response, 200, 'ok');
+  else sendText(response, 503, problems.join('\n'));
 }
 
-function say(response: ServerResponse, status: number, text: string): void {
+function sendText(response: ServerResponse, status: number, text: string): void {
   if (!response.headersSent) response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' });
   response.end(`${text}\n`);
 }

@@ -1,4 +1,4 @@
-/** The log of a process: one JSON object a line on standard output. What Temporal's SDK says goes the same way. */
+/** Logging as JSON lines on standard output, for the controller and the Temporal SDK. */
 import type { LogLevel, Logger as TemporalLogger } from '@temporalio/worker';
 import { type Logger, pino } from 'pino';
 
@@ -7,16 +7,22 @@ export function createLog(level: string, bindings: Record<string, string>): Logg
 }
 
 const LEVELS = { TRACE: 'trace', DEBUG: 'debug', INFO: 'info', WARN: 'warn', ERROR: 'error' } as const;
-/** Said by each worker at its start; true by design. */
-const NO_NEWS = /^No (workflows|Nexus services|activities) registered/;
+/** The SDK logs this when a worker starts. It is expected, because each worker serves only some task types. */
+const EXPECTED_STARTUP_MESSAGE = /^No (workflows|Nexus services|activities) registered/;
 
-/** `floor`: what is below it is logged for debugging only. */
-export function temporalLogger(log: Logger, floor: 'info' | 'warn' = 'info'): TemporalLogger {
-  const say = (level: LogLevel, message: string, meta?: object) => {
-    const isMinor = NO_NEWS.test(message) || (floor === 'warn' && level === 'INFO');
+/** Adapts `log` for the Temporal SDK. If `minLevel` is `warn`, info messages are logged at debug level. */
+export function temporalLogger(log: Logger, minLevel: 'info' | 'warn' = 'info'): TemporalLogger {
+  const write = (level: LogLevel, message: string, meta?: object) => {
+    const isMinor = EXPECTED_STARTUP_MESSAGE.test(message) || (minLevel === 'warn' && level === 'INFO');
     log[isMinor ? 'debug' : LEVELS[level]]({ ...meta }, message);
   };
-  const at = (level: LogLevel) => (message: string, meta?: object) => say(level, message, meta);
-  const levels = { trace: at('TRACE'), debug: at('DEBUG'), info: at('INFO'), warn: at('WARN'), error: at('ERROR') };
-  return { ...levels, log: say };
+  const atLevel = (level: LogLevel) => (message: string, meta?: object) => write(level, message, meta);
+  const levels = {
+    trace: atLevel('TRACE'),
+    debug: atLevel('DEBUG'),
+    info: atLevel('INFO'),
+    warn: atLevel('WARN'),
+    error: atLevel('ERROR'),
+  };
+  return { ...levels, log: write };
 }

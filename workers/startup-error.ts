@@ -1,21 +1,19 @@
-/** Why a process of ours cannot start, in one sentence that says what to do; everything else is a fault of ours. */
-
-/** Ends the process with `exitCode`; its message is all that a person is shown. */
+/** An expected failure whose message explains what to do. The CLI prints only the message and exits with `exitCode`. */
 export class CannotStart extends Error {
   readonly exitCode: number;
-  /** It may be over by itself: a process that has other work waits for that. */
+  /** True if the cause may go away without intervention. The controller retries such errors at startup. */
   readonly isPassing: boolean;
 
   constructor(message: string, options: { cause?: unknown; exitCode?: number; isPassing?: boolean } = {}) {
     super(message, { cause: options.cause });
-    this.name = 'CannotStart';
+    this.name = 'UserFacingError';
     this.exitCode = options.exitCode ?? 1;
     this.isPassing = options.isPassing ?? false;
   }
 }
 
-/** What an error says, on one line, without a stack. */
+/** Formats an error as one line of at most 500 characters, without the stack. */
 export function sayError(error: unknown): string {
-  const said = error instanceof Error ? error.message : String(error);
-  return said.replace(/\s+/g, ' ').trim().slice(0, 500);
+  const message = error instanceof Error ? error.message : String(error);
+  return message.replace(/\s+/g, ' ').trim().slice(0, 500);
 }

@@ -1,4 +1,4 @@
-/** The process-wide stores and what keeps them current: one watch per resource, for every activity and the doorbell. */
+/** The process-wide caches and their reflectors. The activities and the dispatcher share one watch per resource. */
 
 import { controllerIndex, namespaceIndex, podIndexes, type Stores } from '../activities/ports.ts';
 import { controllerOf } from '../core/util/ownership.ts';
@@ -25,33 +25,42 @@ import type { StoreReader } from '../kubernetes/store-reader.ts';
 
 export interface Watching {
   stores: Stores;
-  /** Resolves when every store has been filled once. @throws the signal's reason. */
+  /** Resolves when every store has completed its initial sync. @throws the signal's reason if it is aborted. */
   whenSynced(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
 }
 
 export interface WatchingOptions {
   client: KubernetesClient;
-  /** Told of every failure of a watch, by the resource's plural; it is tried again by itself. */
+  /** Called with the resource's plural name on each watch failure. The watch is retried automatically. */
   onProblem: (resource: string, problem: ApiError) => void;
-  /** Told of listeners that throw. */
+  /** Called when an event handler throws. */
   onError: (error: unknown) => void;
 }
 
-/** Nobody waits longer than this between two looks at whether the stores are filled. */
-const SYNC_LOOK_MS = 1_000;
+/** Maximum time between two checks for the initial sync. */
+const SYNC_POLL_INTERVAL_MS = 1_000;
 
 export function startWatching(options: WatchingOptions): Watching {
-  const pulse = new ServerPulse(options.client, options.onError);
+  const serverHealth = new ServerPulse(options.client, options.onError);
   const reflectors: Reflector[] = [];
-  const follow = <T extends KubernetesObject>(type: ResourceType<T>, more: FollowOptions<T> = {}): ObjectStore<T> => {
-    const store = new ObjectStore<T>({ indexes: more.indexes, trim: more.trim, onError: options.onError });
+  const watch = <T extends KubernetesObject>(
+    type: ResourceType<T>,
+    storeOptions: WatchOptions<T> = {},
+  ): ObjectStore<T> => {
+    const store = new ObjectStore<T>({
+      indexes: storeOptions.indexes,
+      trim: storeOptions.trim,
+      onError: options.onError,
+    });
     const onProblem = (problem: ApiError) => options.onProblem(type.plural, problem);
-    const { labelSelector } = more;
-    reflectors.push(startReflector({ client: options.client, type, store, pulse, labelSelector, onProblem }));
+    const { labelSelector } = storeOptions;
+    reflectors.push(
+      startReflector({ client: options.client, type, store, pulse: serverHealth, labelSelector, onProblem }),
+    );
     return store;
   };
-  const stores = followAll(follow);
+  const stores = watchAll(watch);
   return {
     stores,
     whenSynced: (signal) => whenSynced(Object.values(stores), signal),
@@ -61,41 +70,46 @@ export function startWatching(options: WatchingOptions): Watching {
   };
 }
 
-interface FollowOptions<T extends KubernetesObject> {
+interface WatchOptions<T extends KubernetesObject> {
   indexes?: StoreOptions<T>['indexes'];
   trim?: (object: T) => T;
   labelSelector?: string;
 }
 
-type Follow = <T extends KubernetesObject>(type: ResourceType<T>, more?: FollowOptions<T>) => ObjectStore<T>;
+type WatchResource = <T extends KubernetesObject>(
+  type: ResourceType<T>,
+  storeOptions?: WatchOptions<T>,
+) => ObjectStore<T>;
 
-/** Pods without a revision label are nobody's we could move. */
-function followAll(follow: Follow): Stores {
+/** Pods are filtered by the revision label, because Holdfast cannot manage a pod without it. */
+function watchAll(watch: WatchResource): Stores {
   return {
-    gameDeployments: follow(gameDeployments),
-    gameStatefulSets: follow(gameStatefulSets),
-    pods: follow(pods, { indexes: podIndexes, labelSelector: REVISION_LABEL }),
-    controllerRevisions: follow(controllerRevisions, { indexes: controllerIndex, trim: withoutForeignData }),
-    hookRuns: follow(hookRuns, { indexes: controllerIndex }),
-    hookTemplates: follow(hookTemplates, { indexes: namespaceIndex }),
-    persistentVolumeClaims: follow(persistentVolumeClaims, { indexes: namespaceIndex, trim: nameOnly }),
-    nodes: follow(nodes),
+    gameDeployments: watch(gameDeployments),
+    gameStatefulSets: watch(gameStatefulSets),
+    pods: watch(pods, { indexes: podIndexes, labelSelector: REVISION_LABEL }),
+    controllerRevisions: watch(controllerRevisions, { indexes: controllerIndex, trim: withoutForeignData }),
+    hookRuns: watch(hookRuns, { indexes: controllerIndex }),
+    hookTemplates: watch(hookTemplates, { indexes: namespaceIndex }),
+    persistentVolumeClaims: watch(persistentVolumeClaims, { indexes: namespaceIndex, trim: trimClaim }),
+    nodes: watch(nodes),
   };
 }
 
 async function whenSynced(stores: StoreReader<KubernetesObject>[], signal: AbortSignal): Promise<void> {
   for (const store of stores) {
-    while (!(await store.waitFor(() => store.isSynced, { timeoutMs: SYNC_LOOK_MS, signal })));
+    while (!(await store.waitFor(() => store.isSynced, { timeoutMs: SYNC_POLL_INTERVAL_MS, signal })));
   }
 }
 
-/** Of a claim only its name matters, and whether it is being deleted; a cluster may have a great many. */
-function nameOnly({ metadata }: KubernetesObject): KubernetesObject {
+/** Keeps only the identity and deletion state of a PersistentVolumeClaim, to save memory in large clusters. */
+function trimClaim({ metadata }: KubernetesObject): KubernetesObject {
   const { name, namespace, uid, resourceVersion, deletionTimestamp } = metadata;
   return { metadata: { name, namespace, uid, resourceVersion, deletionTimestamp } };
 }
 
-/** Revisions of StatefulSets and DaemonSets hold templates that nobody here reads. */
+/**
+ * Drops the templates from revisions of other controllers, such as StatefulSets and DaemonSets. They are never read.
+ */
 function withoutForeignData(revision: ControllerRevision): ControllerRevision {
   const owner = controllerOf(revision);
   if (owner !== undefined && !owner.apiVersion.startsWith(`${API_GROUP}/`)) delete revision.data;

@@ -1,4 +1,3 @@
-/** Which release this is. */
 import { createRequire } from 'node:module';
 
 /** `version` of package.json. The subpath import finds the file from the sources and from `dist` alike. */

@@ -1,10 +1,10 @@
 /**
- * A histogram of durations whose series belong to objects of the cluster: they go when their object goes, so that none is kept for
- * ever. Beside it the largest and the smallest value of each series, as the existing operators count them.
+ * A duration histogram with `_max` and `_min` gauges, as the BCS operators export them. Each series has an owner object
+ * and is removed with it, which bounds cardinality.
  */
 import { Gauge, Histogram, type Registry } from 'prom-client';
 
-/** Of the existing operators (game-workloads §4). */
+/** The same buckets as in the BCS operators. */
 const BUCKETS = [0.001, 0.01, 0.1, 0.5, 1, 2, 5, 10, 30, 60, 120];
 
 export type Labels = Record<string, string>;
@@ -25,16 +25,16 @@ export class DurationSeries {
   readonly #histogram: Histogram;
   readonly #max: Gauge;
   readonly #min: Gauge;
-  /** By owner and by its labels as text. */
+  /** Keyed by owner, then by serialized labels. */
   readonly #owned = new Map<string, Map<string, Series>>();
 
   constructor(registry: Registry, { name, help, labelNames }: DurationOptions) {
     const registers = [registry];
     this.#histogram = new Histogram({ name, help, labelNames, registers, buckets: BUCKETS });
-    const gauge = (word: string, which: string) =>
+    const gauge = (suffix: string, extreme: string) =>
       new Gauge({
-        name: `${name}_${word}`,
-        help: `${help} The ${which} since the process began.`,
+        name: `${name}_${suffix}`,
+        help: `${help} This gauge holds the ${extreme} duration since the process started.`,
         labelNames,
         registers,
       });
@@ -59,11 +59,11 @@ export class DurationSeries {
     this.#owned.delete(owner);
   }
 
-  /** Of any owner: what these labels name is not there any more. */
-  forgetThose(areGone: (labels: Labels) => boolean): void {
+  /** Removes the matching series of all owners. */
+  forgetThose(matches: (labels: Labels) => boolean): void {
     for (const owned of this.#owned.values()) {
       for (const [key, { labels }] of owned) {
-        if (!areGone(labels)) continue;
+        if (!matches(labels)) continue;
         this.#remove(labels);
         owned.delete(key);
       }

@@ -55,10 +55,10 @@ beforeEach(() => {
   };
   stores.hookTemplates.apply('ADDED', structuredClone(drain) as never);
   stores.gameDeployments.apply('ADDED', structuredClone(lobby) as never);
-  const answer = async () => runOf();
+  const respond = async () => runOf();
   const metrics = createHookMetrics(registry);
   metrics.follow(stores as unknown as Stores);
-  client = withWriteTimer({ create: answer, replaceStatus: answer } as unknown as KubernetesClient, [metrics.hear]);
+  client = withWriteTimer({ create: respond, replaceStatus: respond } as unknown as KubernetesClient, [metrics.hear]);
 });
 
 const lines = async (pattern: RegExp): Promise<string[]> =>
@@ -69,14 +69,14 @@ test.each([
   ['pre-inplace-step', 'preinplace'],
   ['post-inplace-step', 'postinplace'],
   ['canary-step', 'canary'],
-])('the creation of a %s is timed as %s under its workload', async (type, action) => {
+])('times the creation of a %s HookRun as action %s of its workload', async (type, action) => {
   await client.create(hookRuns, runOf({}, type));
   expect(await lines(/create_duration_seconds_count/)).toEqual([
     `bkbcs_gameworkload_hookrun_create_duration_seconds_count{namespace="games",name="lobby",status="success",action="${action}",objectKind="GameDeployment"} 1`,
   ]);
 });
 
-test('a verdict is counted once, by who wrote it, with its metrics', async () => {
+test('counts a finished HookRun and its metrics once, when the result is written', async () => {
   await client.replaceStatus(hookRuns, runOf({ phase: 'Running' }));
   await client.replaceStatus(hookRuns, runOf(ENDED));
   await client.replaceStatus(hookRuns, runOf(ENDED));
@@ -88,54 +88,54 @@ test('a verdict is counted once, by who wrote it, with its metrics', async () =>
   ]);
 });
 
-describe('series of a metric', () => {
-  const shown = () => lines(/hook_metric_exec_duration_seconds_(count|max|min)\{/);
+describe('series of a hook metric', () => {
+  const series = () => lines(/hook_metric_exec_duration_seconds_(count|max|min)\{/);
   const template = (type: 'ADDED' | 'MODIFIED' | 'DELETED', resourceVersion: string, name: string, metric: string) =>
     stores.hookTemplates.apply(type, {
       ...{ kind: 'HookTemplate', metadata: { namespace: 'games', name, uid: name, resourceVersion } },
       spec: { metrics: [{ name: metric }] },
     } as never);
 
-  test('go when no HookTemplate of the namespace has it any more, and are not begun then', async () => {
+  test('are removed, and not recreated, once no HookTemplate in the namespace defines the metric', async () => {
     await client.replaceStatus(hookRuns, runOf(ENDED));
-    expect(await shown()).toHaveLength(3);
+    expect(await series()).toHaveLength(3);
     template('ADDED', '8', 'other', 'players');
     template('MODIFIED', '9', 'drain', 'guests');
-    expect(await shown()).toHaveLength(3);
+    expect(await series()).toHaveLength(3);
     template('DELETED', '10', 'other', 'players');
-    expect(await shown()).toEqual([]);
+    expect(await series()).toEqual([]);
     const again = runOf(ENDED);
     await client.replaceStatus(hookRuns, { ...again, metadata: { ...again.metadata, uid: 'h2' } });
-    expect(await shown()).toEqual([]);
+    expect(await series()).toEqual([]);
     expect(await lines(/hookrun_exec_duration_seconds_count\{/)).toEqual([expect.stringMatching(/ 2$/)]);
   });
 });
 
-test('an error is told from a failure', async () => {
+test('distinguishes an error from a failure', async () => {
   await client.replaceStatus(hookRuns, runOf({ ...ENDED, phase: 'Error', metricResults: [] }));
   expect(await lines(/hookrun_exec_duration_seconds_count/)).toEqual([expect.stringContaining('status="error"')]);
 });
 
-test('all series go with the workload', async () => {
+test('removes all series when the workload is deleted', async () => {
   await client.create(hookRuns, runOf());
   await client.replaceStatus(hookRuns, runOf(ENDED));
   stores.gameDeployments.apply('DELETED', { ...lobby, metadata: { ...lobby.metadata, resourceVersion: '6' } } as never);
   expect(await lines(/lobby/)).toEqual([]);
 });
 
-test('a HookRun is as old as it is until its verdict, and its series goes with it', async () => {
+test('reports the age of a HookRun until it finishes, and removes the series when it is deleted', async () => {
   const nowMs = () => Date.UTC(2026, 0, 1, 0, 2);
   exposeHookRuns(registry, stores as unknown as Stores, nowMs);
-  const told = () => lines(/survive_time/);
-  const show = (type: 'ADDED' | 'MODIFIED' | 'DELETED', version: string, status: HookRunStatus) => {
+  const ageSeries = () => lines(/survive_time/);
+  const applyRun = (type: 'ADDED' | 'MODIFIED' | 'DELETED', version: string, status: HookRunStatus) => {
     const run = runOf(status);
     stores.hookRuns.apply(type, { ...run, metadata: { ...run.metadata, resourceVersion: version } } as never);
   };
-  show('ADDED', '6', { phase: 'Running', startedAt: '2026-01-01T00:01:00Z' });
+  applyRun('ADDED', '6', { phase: 'Running', startedAt: '2026-01-01T00:01:00Z' });
   const labels = 'namespace="games",owner="lobby",name="drain"';
-  expect(await told()).toEqual([`bkbcs_hook_hookrun_survive_time_seconds{${labels},phase="Running"} 60`]);
-  show('MODIFIED', '7', ENDED);
-  expect(await told()).toEqual([`bkbcs_hook_hookrun_survive_time_seconds{${labels},phase="Successful"} 30`]);
-  show('DELETED', '8', ENDED);
-  expect(await told()).toEqual([]);
+  expect(await ageSeries()).toEqual([`bkbcs_hook_hookrun_survive_time_seconds{${labels},phase="Running"} 60`]);
+  applyRun('MODIFIED', '7', ENDED);
+  expect(await ageSeries()).toEqual([`bkbcs_hook_hookrun_survive_time_seconds{${labels},phase="Successful"} 30`]);
+  applyRun('DELETED', '8', ENDED);
+  expect(await ageSeries()).toEqual([]);
 });

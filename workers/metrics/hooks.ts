@@ -1,7 +1,7 @@
 /**
- * What hooks take, under the names of the existing operators (game-workloads §4). A run is counted by the process that wrote how it
- * ended, so once. Labels name the workload that asked; its series go with it, those of a HookRun with the HookRun, those of a metric
- * when no HookTemplate has it any more.
+ * Hook metrics, named as in the BCS operators. Only the process that writes the result of a HookRun counts it, so it is
+ * counted once. A series is removed when its workload or HookRun is deleted, or when no HookTemplate defines its
+ * metric.
  */
 
 import { Gauge, type Registry } from 'prom-client';
@@ -22,7 +22,7 @@ export interface HookMetrics {
   follow(stores: Stores): void;
 }
 
-/** Values of the label `action`, by what a run is for. */
+/** Values of the `action` label. */
 const ACTIONS: Readonly<Record<HookRunType, string>> = {
   'pre-delete-step': 'predelete',
   'pre-inplace-step': 'preinplace',
@@ -30,15 +30,15 @@ const ACTIONS: Readonly<Record<HookRunType, string>> = {
   'canary-step': 'canary',
 };
 
-/** Of finished runs: dashboards count those without `error`. */
+/** Values of the `status` label for finished runs. Dashboards filter on `error`. */
 const STATUSES: Readonly<Record<string, string>> = { Successful: 'success', Error: 'error' };
 
-const actionOf = ({ metadata }: HookRun): string =>
+const getActionLabel = ({ metadata }: HookRun): string =>
   ACTIONS[metadata.labels?.[HOOK_RUN_TYPE_LABEL] as HookRunType] ?? 'other';
 
-const statusOf = (phase = 'Pending'): string => STATUSES[phase] ?? phase.toLowerCase();
+const getStatusLabel = (phase = 'Pending'): string => STATUSES[phase] ?? phase.toLowerCase();
 
-/** undefined where either is missing or was written by nobody who knows times. */
+/** Returns undefined if either timestamp is missing or invalid. */
 function secondsBetween(start: string | undefined, end: string | undefined): number | undefined {
   const seconds = (Date.parse(end ?? '') - Date.parse(start ?? '')) / 1000;
   return Number.isNaN(seconds) ? undefined : Math.max(0, seconds);
@@ -47,56 +47,59 @@ function secondsBetween(start: string | undefined, end: string | undefined): num
 export function createHookMetrics(registry: Registry): HookMetrics {
   const created = new DurationSeries(registry, {
     name: 'bkbcs_gameworkload_hookrun_create_duration_seconds',
-    help: 'Time to create a HookRun in the API.',
+    help: 'Latency of API requests that create a HookRun. name and objectKind identify the workload; action is predelete, preinplace, postinplace or canary; status is success or failure.',
     labelNames: ['namespace', 'name', 'status', 'action', 'objectKind'],
   });
   const ended = new DurationSeries(registry, {
     name: 'bkbcs_hook_hookrun_exec_duration_seconds',
-    help: 'From the start of a HookRun to its verdict.',
+    help: 'Time from the start of a HookRun to its result. owner is the workload; action is predelete, preinplace, postinplace or canary; status is success, error, failed, inconclusive or terminated.',
     labelNames: ['namespace', 'owner', 'action', 'status'],
   });
   const metricEnded = new DurationSeries(registry, {
     name: 'bkbcs_hook_metric_exec_duration_seconds',
-    help: 'From the start of a HookRun to the end of one of its metrics.',
+    help: 'Time from the start of a finished HookRun to the last measurement of each of its metrics. owner is the workload; phase is the final phase of the metric.',
     labelNames: ['namespace', 'owner', 'metric', 'phase'],
   });
   const counted = new Set<string>();
   let stores: Stores | undefined;
 
-  const hearCreated = (run: HookRun, { seconds, isDone }: TimedWrite) => {
+  const recordCreated = (run: HookRun, { seconds, isDone }: TimedWrite) => {
     const owner = stores === undefined ? undefined : ownerIn(stores, run);
     if (owner === undefined) return;
     const { namespace = '', name } = owner.metadata;
     const status = isDone ? 'success' : 'failure';
-    const labels = { namespace, name, status, action: actionOf(run), objectKind: owner.kind };
+    const labels = { namespace, name, status, action: getActionLabel(run), objectKind: owner.kind };
     created.observe(ownerKey(owner), labels, seconds);
   };
-  const hearEnded = (run: HookRun) => {
+  const recordFinished = (run: HookRun) => {
     const owner = stores === undefined ? undefined : ownerIn(stores, run);
     const { metadata, status = {} } = run;
     if (owner === undefined || !isTerminal(status.phase) || counted.has(metadata.uid ?? '')) return;
     counted.add(metadata.uid ?? '');
     const shared: Labels = { namespace: owner.metadata.namespace ?? '', owner: owner.metadata.name };
     const seconds = secondsBetween(status.startedAt, status.finishedAt);
-    const labels = { ...shared, action: actionOf(run), status: statusOf(status.phase) };
+    const labels = { ...shared, action: getActionLabel(run), status: getStatusLabel(status.phase) };
     if (seconds !== undefined) ended.observe(ownerKey(owner), labels, seconds);
     for (const result of status.metricResults ?? []) {
-      const took = secondsBetween(status.startedAt, endOf(result));
+      const metricSeconds = secondsBetween(status.startedAt, getLastMeasuredAt(result));
       const { name: metric, phase } = result;
       const labels = { ...shared, metric, phase };
-      if (took !== undefined && isNamed(labels)) metricEnded.observe(ownerKey(owner), labels, took);
+      if (metricSeconds !== undefined && isDefinedByTemplate(labels))
+        metricEnded.observe(ownerKey(owner), labels, metricSeconds);
     }
   };
-  /** A HookTemplate of the namespace has a metric of this name: they may be renamed without end while the workload stays. */
-  const isNamed = ({ namespace = '', metric }: Labels) =>
+  /**
+   * True if a HookTemplate in the namespace defines the metric. Without this check, every rename would leak a series.
+   */
+  const isDefinedByTemplate = ({ namespace = '', metric }: Labels) =>
     [...(stores?.hookTemplates.byIndex(NAMESPACE_INDEX, namespace) ?? [])].some(({ spec }) =>
       spec.metrics.some(({ name }) => name === metric),
     );
   return {
     hear(write) {
       if (write.plural !== hookRuns.plural) return;
-      if (write.verb === 'create') hearCreated(write.object as HookRun, write);
-      if (write.verb === 'replaceStatus' && write.isDone) hearEnded(write.object as HookRun);
+      if (write.verb === 'create') recordCreated(write.object as HookRun, write);
+      if (write.verb === 'replaceStatus' && write.isDone) recordFinished(write.object as HookRun);
     },
     follow(watched) {
       stores = watched;
@@ -105,7 +108,8 @@ export function createHookMetrics(registry: Registry): HookMetrics {
       });
       watched.hookTemplates.onChange(({ kind, object }) => {
         const { namespace } = object.metadata;
-        if (kind !== 'added') metricEnded.forgetThose((labels) => labels.namespace === namespace && !isNamed(labels));
+        if (kind !== 'added')
+          metricEnded.forgetThose((labels) => labels.namespace === namespace && !isDefinedByTemplate(labels));
       });
       for (const kind of WORKLOAD_KINDS) {
         workloadStoreOf(watched, kind).onChange(({ kind: change, object }) => {
@@ -119,13 +123,13 @@ export function createHookMetrics(registry: Registry): HookMetrics {
 const ownerKey = (workload: Parameters<typeof keyOf>[0] & { kind: string }): string =>
   `${workload.kind}/${keyOf(workload)}`;
 
-const endOf = ({ measurements = [] }: MetricResult): string | undefined => measurements.at(-1)?.finishedAt;
+const getLastMeasuredAt = ({ measurements = [] }: MetricResult): string | undefined => measurements.at(-1)?.finishedAt;
 
-/** How old each HookRun is, or became: one series for each that there is, which goes with it. */
+/** Exports one series for each existing HookRun. */
 export function exposeHookRuns(registry: Registry, stores: Stores, nowMs: () => number): void {
   new Gauge({
     name: 'bkbcs_hook_hookrun_survive_time_seconds',
-    help: 'From the start of each HookRun to its verdict, or to now.',
+    help: 'Time since each existing HookRun started, or its total duration if it has finished. name is the HookRun; owner is its workload.',
     registers: [registry],
     labelNames: ['namespace', 'owner', 'name', 'phase'],
     collect() {

@@ -1,4 +1,4 @@
-/** How the existing operators name what they measure of a kind, and the label that says which object it is. */
+/** The metric name prefixes and labels that the BCS operators use for each workload kind. */
 import type { WorkloadKind } from '../../activities/workload/kinds.ts';
 import type { GameStatefulSetStatus } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -14,7 +14,7 @@ const SHARED_GAUGES: Gauges = {
   updated_ready_replicas: 'updatedReadyReplicas',
 };
 
-/** `gauges`: fields of the status, by the end of the metric's name. */
+/** `label` holds the workload name. `gauges` maps metric name suffixes to status fields. */
 export const FAMILIES: Readonly<Record<WorkloadKind, { prefix: string; label: string; gauges: Gauges }>> = {
   GameDeployment: { prefix: 'bkbcs_gamedeployment_', label: 'gd', gauges: SHARED_GAUGES },
   GameStatefulSet: {
@@ -26,13 +26,13 @@ export const FAMILIES: Readonly<Record<WorkloadKind, { prefix: string; label: st
 
 export const labelNamesOf = (kind: WorkloadKind): string[] => ['namespace', FAMILIES[kind].label];
 
-interface Named {
+interface WorkloadRef {
   kind: WorkloadKind;
   namespace?: string;
   name: string;
 }
 
-export const namedLabels = ({ kind, namespace = '', name }: Named): Labels => ({
+export const namedLabels = ({ kind, namespace = '', name }: WorkloadRef): Labels => ({
   namespace,
   [FAMILIES[kind].label]: name,
 });
@@ -40,5 +40,5 @@ export const namedLabels = ({ kind, namespace = '', name }: Named): Labels => ({
 export const labelsOf = ({ kind, metadata }: Pick<GameWorkload, 'kind' | 'metadata'>): Labels =>
   namedLabels({ kind, ...metadata });
 
-/** Owner of the series of one workload, among those of its kind. */
+/** The owner key of a workload in a `DurationSeries`. Unique within one kind. */
 export const keyOf = ({ metadata }: Pick<GameWorkload, 'metadata'>): string => `${metadata.namespace}/${metadata.name}`;

@@ -1,4 +1,4 @@
-/** How long the apiserver took for each write to a pod, under the names of the existing operators (game-workloads §4). */
+/** Latency metrics for pod writes, named as in the BCS operators. */
 import type { Registry } from 'prom-client';
 import type { Stores } from '../../activities/ports.ts';
 import { ownerIn, WORKLOAD_KINDS, type WorkloadKind, workloadStoreOf } from '../../activities/workload/kinds.ts';
@@ -17,22 +17,22 @@ type Series = Record<PodWrite, DurationSeries>;
 
 export interface PodWriteMetrics {
   hear(write: TimedWrite): void;
-  /** Before that nothing is known of pods, and nothing is counted. */
+  /** Writes are not counted until this is called, because the owner of a pod is looked up in the stores. */
   follow(stores: Stores): void;
 }
 
 export function createPodWriteMetrics(registry: Registry): PodWriteMetrics {
-  const series = Object.fromEntries(WORKLOAD_KINDS.map((kind) => [kind, seriesOf(registry, kind)]));
+  const series = Object.fromEntries(WORKLOAD_KINDS.map((kind) => [kind, createSeries(registry, kind)]));
   let stores: Stores | undefined;
   return {
     hear(write) {
-      const kind = podWriteOf(write);
+      const kind = classifyPodWrite(write);
       if (kind === undefined || stores === undefined) return;
       const pod = 'object' in write ? (write.object as Pod) : stores.pods.get(write.ref);
       const workload = pod === undefined ? undefined : ownerIn(stores, pod);
       if (pod === undefined || workload === undefined) return;
       const status = write.isDone ? 'success' : 'failure';
-      const labels = { ...labelsOf(workload), status, ...actionOf(write, kind, workload, pod) };
+      const labels = { ...labelsOf(workload), status, ...getActionLabels(write, kind, workload, pod) };
       series[workload.kind]?.[kind].observe(keyOf(workload), labels, write.seconds);
     },
     follow(watched) {
@@ -46,48 +46,69 @@ export function createPodWriteMetrics(registry: Registry): PodWriteMetrics {
   };
 }
 
-function seriesOf(registry: Registry, kind: WorkloadKind): Series {
+function createSeries(registry: Registry, kind: WorkloadKind): Series {
   const durations = (write: PodWrite, labelNames: string[]) =>
     new DurationSeries(registry, {
       name: `${FAMILIES[kind].prefix}pod_${write}_duration_seconds`,
-      help: `Time of a pod's ${write} in the API.`,
+      help: `Latency of API requests that ${write} a pod of a ${kind}. ${describeLabels(kind, write)}`,
       labelNames: [...labelNamesOf(kind), 'status', ...labelNames],
     });
-  const told = ['grace', 'action'];
-  return { create: durations('create', []), update: durations('update', told), delete: durations('delete', told) };
+  const actionLabels = ['grace', 'action'];
+  return {
+    create: durations('create', []),
+    update: durations('update', actionLabels),
+    delete: durations('delete', actionLabels),
+  };
 }
 
-/** Of patches only those of the spec: marks and gates are bookkeeping. */
-function podWriteOf(write: TimedWrite): PodWrite | undefined {
+const DELETE_ACTION_HELP: Record<WorkloadKind, string> = {
+  GameDeployment: 'deletePod',
+  GameStatefulSet:
+    'forceDeletePod (unreachable node), recreatingFailedPod (Failed or Succeeded pod), rollingUpdate (will be recreated) or deletePod (scale-in)',
+};
+
+function describeLabels(kind: WorkloadKind, write: PodWrite): string {
+  if (write === 'create') return 'status is success or failure.';
+  const actions = write === 'update' ? 'inplaceUpdate or hotPatchUpdate' : DELETE_ACTION_HELP[kind];
+  return `status is success or failure; grace is true if a lifecycle hook is configured to run first; action is ${actions}.`;
+}
+
+/** Only spec patches count as updates. Annotation and readiness gate patches are bookkeeping. */
+function classifyPodWrite(write: TimedWrite): PodWrite | undefined {
   if (write.plural !== pods.plural || write.verb === 'replaceStatus') return undefined;
   if (write.verb !== 'patch') return write.verb;
-  const isOfSpec = write.subresource === undefined && write.patch.kind !== 'json' && 'spec' in write.patch.body;
-  return isOfSpec ? 'update' : undefined;
+  const isSpecPatch = write.subresource === undefined && write.patch.kind !== 'json' && 'spec' in write.patch.body;
+  return isSpecPatch ? 'update' : undefined;
 }
 
-/** `grace` says whether a hook is configured that comes before such a write. */
-function actionOf(write: TimedWrite, kind: PodWrite, workload: GameWorkload, pod: Pod): Labels {
+/** The `grace` label is true if a lifecycle hook is configured to run before this type of write. */
+function getActionLabels(write: TimedWrite, kind: PodWrite, workload: GameWorkload, pod: Pod): Labels {
   const { spec } = workload;
-  const before = spec.preDeleteUpdateStrategy?.hook;
+  const preDeleteHook = spec.preDeleteUpdateStrategy?.hook;
   if (kind === 'create') return {};
-  if (kind === 'delete') return { grace: String(before !== undefined), action: deleteActionOf(write, workload, pod) };
-  const hook = spec.preInplaceUpdateStrategy?.hook ?? before;
+  if (kind === 'delete')
+    return { grace: String(preDeleteHook !== undefined), action: getDeleteAction(write, workload, pod) };
+  const hook = spec.preInplaceUpdateStrategy?.hook ?? preDeleteHook;
   return spec.updateStrategy?.type === 'HotPatchUpdate'
     ? { grace: 'false', action: 'hotPatchUpdate' }
     : { grace: String(hook !== undefined), action: 'inplaceUpdate' };
 }
 
-/** The existing operators tell deletes of a GameStatefulSet apart, and those of a GameDeployment not. */
-function deleteActionOf(write: TimedWrite, workload: GameWorkload, pod: Pod): string {
+/** The BCS operators distinguish delete reasons only for GameStatefulSets. */
+function getDeleteAction(write: TimedWrite, workload: GameWorkload, pod: Pod): string {
   if (workload.kind !== 'GameStatefulSet') return 'deletePod';
   if (write.verb === 'delete' && write.options.gracePeriodSeconds === 0) return 'forceDeletePod';
   if (isTerminal(pod)) return 'recreatingFailedPod';
-  return isWanted(workload.metadata.name, workload.spec, pod.metadata.name) ? 'rollingUpdate' : 'deletePod';
+  return hasDesiredOrdinal(workload.metadata.name, workload.spec, pod.metadata.name) ? 'rollingUpdate' : 'deletePod';
 }
 
-/** The pod has one of the ordinals that the replicas are to have: it is deleted to come back. */
-function isWanted(set: string, { replicas = 1, reserveOrders = [] }: GameStatefulSetSpec, name: string): boolean {
-  const ordinal = ordinalOf(set, name);
+/** True if the pod's ordinal belongs to the desired replicas, so the pod will be recreated. */
+function hasDesiredOrdinal(
+  workloadName: string,
+  { replicas = 1, reserveOrders = [] }: GameStatefulSetSpec,
+  name: string,
+): boolean {
+  const ordinal = ordinalOf(workloadName, name);
   if (ordinal === undefined || reserveOrders.includes(ordinal)) return false;
   return ordinal - new Set(reserveOrders.filter((reserved) => reserved < ordinal)).size < replicas;
 }

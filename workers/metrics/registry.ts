@@ -1,4 +1,6 @@
-/** What the process counts. Labels hold one of a few words, or the name of a workload that exists; nothing else. */
+/**
+ * The Prometheus registry. To bound cardinality, every label value comes from a fixed set or names an existing object.
+ */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { MoveMetrics, Stores } from '../../activities/ports.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -11,12 +13,12 @@ import type { TimedWrite } from './write-timer.ts';
 
 export interface Metrics extends MoveMetrics {
   registry: Registry;
-  /** To be told of every write of this process. */
+  /** Must be called for every API write of this process. */
   writeListeners: ((write: TimedWrite) => void)[];
-  /** What is counted of objects is shown from here on, and goes with them. */
+  /** Starts exporting per-object series, and removes them when their object is deleted. */
   follow(stores: Stores): void;
   bellRung(reason: string, result: 'rung' | 'failed'): void;
-  setElected(isElected: boolean): void;
+  setElected(isLeader: boolean): void;
   watchFailed(resource: string): void;
 }
 
@@ -26,31 +28,35 @@ export function createMetrics(): Metrics {
   collectDefaultMetrics({ register: registry });
   const moves = new Counter({
     name: 'holdfast_moves_total',
-    help: 'Writes to pods by act and outcome.',
+    help: 'Planned pod writes (moves) that were attempted. act is the type of write; result is done, gone (the pod no longer existed), moved or taken (another writer came first), refused (rejected by the API server) or unknown (no response).',
     registers,
     labelNames: ['act', 'result'],
   });
-  const planned = new Histogram({
+  const planDuration = new Histogram({
     name: 'holdfast_plan_duration_seconds',
-    help: 'Time to plan one workload once.',
+    help: 'Duration of one planner run for one workload, aggregated over all workloads.',
     registers,
     buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1],
   });
-  const bells = new Counter({
+  const reconcileRequests = new Counter({
     name: 'holdfast_bells_total',
-    help: 'Bells rung to workflows, by reason and result.',
+    help: 'Reconcile requests that the dispatcher sent to workflows. reason is the trigger; result is rung (sent) or failed (will be retried).',
     registers,
     labelNames: ['reason', 'result'],
   });
-  const elected = new Gauge({ name: 'holdfast_doorbell_elected', help: '1 while this process rings.', registers });
-  const watches = new Counter({
+  const leader = new Gauge({
+    name: 'holdfast_doorbell_elected',
+    help: '1 if this process is the leader, which runs the dispatcher and sends reconcile requests; otherwise 0.',
+    registers,
+  });
+  const watchFailures = new Counter({
     name: 'holdfast_watch_failures_total',
-    help: 'Failures of watches, by resource.',
+    help: 'Failed watches of the Kubernetes API, by resource. A failed watch is retried.',
     registers,
     labelNames: ['resource'],
   });
-  const looks = createLookMetrics(registry);
-  const parts = [looks, createPodWriteMetrics(registry), createHookMetrics(registry)] as const;
+  const reconciles = createLookMetrics(registry);
+  const parts = [reconciles, createPodWriteMetrics(registry), createHookMetrics(registry)] as const;
   const [, podWrites, hooks] = parts;
   exposeVersion(registry, readVersion());
   return {
@@ -66,28 +72,27 @@ export function createMetrics(): Metrics {
     },
     moveEnded: (act, result) => moves.inc({ act, result }),
     planMade(workload, durationMs, isDone) {
-      planned.observe(durationMs / 1000);
-      looks.planMade(workload, durationMs, isDone);
+      planDuration.observe(durationMs / 1000);
+      reconciles.planMade(workload, durationMs, isDone);
     },
-    bellRung: (reason, result) => bells.inc({ reason, result }),
-    setElected: (isElected) => elected.set(isElected ? 1 : 0),
-    watchFailed: (resource) => watches.inc({ resource }),
+    bellRung: (reason, result) => reconcileRequests.inc({ reason, result }),
+    setElected: (isLeader) => leader.set(isLeader ? 1 : 0),
+    watchFailed: (resource) => watchFailures.inc({ resource }),
   };
 }
 
-/** Whether Temporal answers this process. */
-export function exposeTemporal(registry: Registry, doesAnswer: () => boolean): void {
+export function exposeTemporal(registry: Registry, isUp: () => boolean): void {
   new Gauge({
     name: 'holdfast_temporal_up',
-    help: '1 while Temporal answers this process.',
+    help: '1 if this process has started its workers and Temporal passes its health check; otherwise 0.',
     registers: [registry],
     collect() {
-      this.set(doesAnswer() ? 1 : 0);
+      this.set(isUp() ? 1 : 0);
     },
   });
 }
 
-/** How current each store is, asked when the metrics are read. */
+/** Exports the freshness and size of each store, read at scrape time. */
 function exposeStores(registry: Registry, stores: Record<string, StoreReader<KubernetesObject>>): void {
   const gauge = (name: string, help: string, value: (store: StoreReader<KubernetesObject>) => number) =>
     new Gauge({
@@ -99,8 +104,10 @@ function exposeStores(registry: Registry, stores: Record<string, StoreReader<Kub
         for (const [store, reader] of Object.entries(stores)) this.set({ store }, value(reader));
       },
     });
-  gauge('holdfast_store_fresh', '1 while the watch behind the store is believed.', (store) =>
-    store.isFresh() ? 1 : 0,
+  gauge(
+    'holdfast_store_fresh',
+    '1 if the in-memory cache of a resource is synced and its watch is healthy; otherwise 0.',
+    (store) => (store.isFresh() ? 1 : 0),
   );
-  gauge('holdfast_store_objects', 'Objects in the store.', ({ size }) => size);
+  gauge('holdfast_store_objects', 'Number of objects in the in-memory cache of a resource.', ({ size }) => size);
 }

@@ -36,14 +36,14 @@ beforeEach(() => {
   stores = { gameDeployments: new ObjectStore(), gameStatefulSets: new ObjectStore(), pods: new ObjectStore() };
   stores.gameDeployments.apply('ADDED', structuredClone(lobby) as never);
   stores.pods.apply('ADDED', structuredClone(pod) as never);
-  const answer = async () => {
+  const respond = async () => {
     if (fails) throw new Error('no');
     return pod;
   };
   const writes = createPodWriteMetrics(registry);
   writes.follow(stores as unknown as Stores);
   exposeReplicas(registry, stores as unknown as Stores);
-  client = withWriteTimer({ create: answer, patch: answer, delete: answer } as unknown as KubernetesClient, [
+  client = withWriteTimer({ create: respond, patch: respond, delete: respond } as unknown as KubernetesClient, [
     writes.hear,
   ]);
 });
@@ -51,20 +51,20 @@ beforeEach(() => {
 const counts = async (): Promise<string[]> =>
   (await registry.metrics()).split('\n').filter((line) => /_count\{/.test(line) && !line.endsWith(' 0'));
 
-test('replicas are those of the status, and go with the object', async () => {
+test('exports the replica counts of the status until the workload is deleted', async () => {
   expect(await registry.metrics()).toContain('bkbcs_gamedeployment_ready_replicas{namespace="games",gd="lobby"} 2');
   stores.gameDeployments.apply('DELETED', { ...lobby, metadata: { ...lobby.metadata, resourceVersion: '6' } } as never);
   expect(await registry.metrics()).not.toContain('gd="lobby"');
 });
 
-test('a create is timed under its workload', async () => {
+test('times a pod creation under its workload', async () => {
   await client.create(pods, pod);
   expect(await counts()).toEqual([
     'bkbcs_gamedeployment_pod_create_duration_seconds_count{namespace="games",gd="lobby",status="success"} 1',
   ]);
 });
 
-test('a failed delete counts as a failure; grace says that a hook is configured', async () => {
+test('counts a failed delete as a failure, with grace=true if a hook is configured', async () => {
   fails = true;
   await expect(client.delete(pods, pod.metadata)).rejects.toThrow('no');
   expect(await counts()).toEqual([
@@ -72,7 +72,7 @@ test('a failed delete counts as a failure; grace says that a hook is configured'
   ]);
 });
 
-test('of patches only the one of the spec is an update', async () => {
+test('counts only spec patches as updates', async () => {
   await client.patch(pods, pod.metadata, { kind: 'merge', body: { metadata: { annotations: {} } } });
   await client.patch(pods, pod.metadata, { kind: 'merge', body: { spec: {} } }, { subresource: 'status' });
   expect(await counts()).toEqual([]);
@@ -80,7 +80,7 @@ test('of patches only the one of the spec is an update', async () => {
   expect(await counts()).toHaveLength(1);
 });
 
-test('a dry run is not counted, and neither is a pod of somebody else', async () => {
+test('ignores dry runs and pods that no workload owns', async () => {
   await client.create(pods, pod, { dryRun: true });
   await client.create(pods, { ...pod, metadata: { name: 'stray' } } as Pod);
   expect(await counts()).toEqual([]);
@@ -92,9 +92,9 @@ test('the series of a deleted workload are removed', async () => {
   expect(await counts()).toEqual([]);
 });
 
-test('a GameStatefulSet has a family of its own, with its current replicas, also under the name of a GameDeployment', async () => {
-  const set = { ...lobby, kind: 'GameStatefulSet', status: { ...lobby.status, currentReplicas: 1 } };
-  stores.gameStatefulSets.apply('ADDED', set as never);
+test('exports separate metrics, including current replicas, for a GameStatefulSet named like a GameDeployment', async () => {
+  const statefulSet = { ...lobby, kind: 'GameStatefulSet', status: { ...lobby.status, currentReplicas: 1 } };
+  stores.gameStatefulSets.apply('ADDED', statefulSet as never);
   const [owner] = pod.metadata.ownerReferences ?? [];
   const ownerReferences = [{ ...owner!, kind: 'GameStatefulSet' }];
   await client.create(pods, { ...pod, metadata: { ...pod.metadata, name: 'lobby-0', ownerReferences } });
@@ -106,7 +106,7 @@ test('a GameStatefulSet has a family of its own, with its current replicas, also
   ]);
 });
 
-describe('what a delete of a pod of a GameStatefulSet is for', () => {
+describe('action label of a GameStatefulSet pod deletion', () => {
   const podOf = (name: string, phase = 'Running') => ({
     ...pod,
     metadata: {
@@ -117,8 +117,8 @@ describe('what a delete of a pod of a GameStatefulSet is for', () => {
   });
 
   beforeEach(() => {
-    const set = { ...lobby, kind: 'GameStatefulSet', spec: { replicas: 2, reserveOrders: [1] } };
-    stores.gameStatefulSets.apply('ADDED', set as never);
+    const statefulSet = { ...lobby, kind: 'GameStatefulSet', spec: { replicas: 2, reserveOrders: [1] } };
+    stores.gameStatefulSets.apply('ADDED', statefulSet as never);
     for (const each of [podOf('lobby-0'), podOf('lobby-1'), podOf('lobby-2', 'Failed')])
       stores.pods.apply('ADDED', each as never);
   });
@@ -134,7 +134,7 @@ describe('what a delete of a pod of a GameStatefulSet is for', () => {
   });
 });
 
-test('an update in place waits for the hook before a delete where it has none of its own; a hot patch for none', async () => {
+test('sets grace from the pre-delete hook for an in-place update without its own hook, but not for a hot patch', async () => {
   const patch = { kind: 'strategic' as const, body: { spec: {} } };
   await client.patch(pods, pod.metadata, patch);
   const spec = { ...lobby.spec, updateStrategy: { type: 'HotPatchUpdate' } };
@@ -147,20 +147,21 @@ test('an update in place waits for the hook before a delete where it has none of
   ]);
 });
 
-test('the longest and the shortest are shown, and go with the object', async () => {
+test('exports the maximum and minimum duration until the workload is deleted', async () => {
   await client.create(pods, pod);
-  const shown = async () => (await registry.metrics()).match(/pod_create_duration_seconds_(max|min)\{.*/g)?.length ?? 0;
-  expect(await shown()).toBe(2);
+  const countSeries = async () =>
+    (await registry.metrics()).match(/pod_create_duration_seconds_(max|min)\{.*/g)?.length ?? 0;
+  expect(await countSeries()).toBe(2);
   stores.gameDeployments.apply('DELETED', { ...lobby, metadata: { ...lobby.metadata, resourceVersion: '6' } } as never);
-  expect(await shown()).toBe(0);
+  expect(await countSeries()).toBe(0);
 });
 
-test('a look of the planner is timed under its workload, a failed one as a failure', async () => {
-  const looks = createLookMetrics(registry);
-  looks.follow(stores as unknown as Stores);
+test('times successful and failed planner runs under their workload', async () => {
+  const reconciles = createLookMetrics(registry);
+  reconciles.follow(stores as unknown as Stores);
   const key = { kind: 'GameDeployment', namespace: 'games', name: 'lobby' } as const;
-  looks.planMade(key, 5, true);
-  looks.planMade(key, 5, false);
+  reconciles.planMade(key, 5, true);
+  reconciles.planMade(key, 5, false);
   expect(await counts()).toEqual(
     ['success', 'failure'].map(
       (status) =>
@@ -169,11 +170,11 @@ test('a look of the planner is timed under its workload, a failed one as a failu
   );
   stores.gameDeployments.apply('DELETED', { ...lobby, metadata: { ...lobby.metadata, resourceVersion: '6' } } as never);
   expect(await counts()).toEqual([]);
-  looks.planMade(key, 5, true);
-  expect(await counts(), 'a look that ends after the delete').toEqual([]);
+  reconciles.planMade(key, 5, true);
+  expect(await counts(), 'a planner run that ends after the deletion').toEqual([]);
 });
 
-describe('what a workload waits for', () => {
+describe('holdfast_workload_waiting_seconds', () => {
   const waits = async (ready: object) => {
     const metadata = { ...lobby.metadata, resourceVersion: '6' };
     const status = { conditions: [{ type: 'Ready', lastTransitionTime: '2026-01-01T00:00:00Z', ...ready }] };
@@ -202,7 +203,7 @@ test.each([
   [{ status: 'False', reason: 'ProgressDeadlineExceeded' }, ['60']],
   [{ status: 'False', reason: 'RolloutAborted' }, []],
   [{ status: 'True', reason: 'RolloutProgressing' }, []],
-])('since when the progress deadline is exceeded, by %j', async (progressing, want) => {
+])('reports the time since the progress deadline was exceeded: %j', async (progressing, want) => {
   const conditions = [{ type: 'Progressing', lastTransitionTime: '2026-01-01T00:00:00Z', ...progressing }];
   stores.gameDeployments.apply('MODIFIED', {
     ...structuredClone(lobby),
@@ -216,7 +217,7 @@ test.each([
   expect(lines).toEqual(want.map((value) => series + value));
 });
 
-test('each family says which release this is', async () => {
+test('exports the version for each metric family', async () => {
   exposeVersion(registry, '1.2.3');
   const text = await registry.metrics();
   for (const family of ['gamedeployment', 'gamestatefulset', 'hook'])

@@ -1,6 +1,6 @@
 /**
- * What is known of each workload, under the names of the existing operators (game-workloads §4) with the namespace as a label in
- * both kinds, and what it waits for. Series of a workload go when the object goes.
+ * Per-workload metrics. The `bkbcs_` names match the BCS operators, with a `namespace` label for both kinds. The series
+ * of a workload are removed when it is deleted.
  */
 import { Gauge, type Registry } from 'prom-client';
 import {
@@ -18,37 +18,37 @@ import type { Condition } from '../../crds/kubernetes.ts';
 import { DurationSeries } from './duration-series.ts';
 import { FAMILIES, keyOf, labelNamesOf, labelsOf, namedLabels } from './names.ts';
 
-/** Replicas of each workload, read from the stores whenever somebody asks. */
+/** Exports the replica counts of each workload, read from the stores at scrape time. */
 export function exposeReplicas(registry: Registry, stores: WorkloadStores): void {
   for (const kind of WORKLOAD_KINDS) {
     const { prefix, gauges } = FAMILIES[kind];
     for (const [name, field] of Object.entries(gauges)) {
       new Gauge({
         name: prefix + name,
-        help: `status.${field} of each ${kind}.`,
+        help: `Number of pods reported in status.${field} of each ${kind}.`,
         registers: [registry],
         labelNames: labelNamesOf(kind),
         collect() {
           this.reset();
           for (const workload of workloadStoreOf(stores, kind).list())
-            this.set(labelsOf(workload), countOf(workload, field));
+            this.set(labelsOf(workload), getReplicaCount(workload, field));
         },
       });
     }
   }
 }
 
-const countOf = ({ status }: GameWorkload, field: keyof GameStatefulSetStatus): number =>
+const getReplicaCount = ({ status }: GameWorkload, field: keyof GameStatefulSetStatus): number =>
   Number((status as GameStatefulSetStatus | undefined)?.[field] ?? 0);
 
 /**
- * What keeps each workload from being Ready, with the reason that its condition gives: how many seconds it has not been Ready.
- * Reasons of nobody we know, such as of another operator before us, are counted as `Other`.
+ * Exports how long each workload has not been Ready. Unknown reasons, such as those left by another operator, are
+ * reported as `Other`.
  */
 export function exposeWaits(registry: Registry, stores: WorkloadStores, nowMs: () => number): void {
   new Gauge({
     name: 'holdfast_workload_waiting_seconds',
-    help: 'Since when a workload is not Ready, by what it waits for now; absent while it is Ready.',
+    help: 'Time for which a workload has not been Ready; absent while it is Ready. reason is the current reason of the Ready condition, or Other if Holdfast does not define it.',
     registers: [registry],
     labelNames: ['kind', 'namespace', 'name', 'reason'],
     collect() {
@@ -64,11 +64,10 @@ export function exposeWaits(registry: Registry, stores: WorkloadStores, nowMs: (
   });
 }
 
-/** Rollouts whose pods have been waited for longer than `progressDeadlineSeconds`: how many seconds that has been so. */
 export function exposeDeadlines(registry: Registry, stores: WorkloadStores, nowMs: () => number): void {
   new Gauge({
     name: 'holdfast_workload_progress_deadline_exceeded_seconds',
-    help: 'Since when the progress deadline of a workload is exceeded; absent while it is not.',
+    help: 'Time since a workload exceeded its progressDeadlineSeconds; absent while the deadline is not exceeded.',
     registers: [registry],
     labelNames: ['kind', 'namespace', 'name'],
     collect() {
@@ -88,14 +87,14 @@ function secondsSince({ lastTransitionTime }: Condition, nowMs: number): number 
   return Math.max(0, (nowMs - sinceMs) / 1000);
 }
 
-/** `reconcile_duration_seconds`: one look of the planner at one workload; nothing is counted of one that is not there any more. */
+/** Creates `reconcile_duration_seconds`, which measures one planner run for one workload. */
 export function createLookMetrics(registry: Registry) {
   const series = Object.fromEntries(
     WORKLOAD_KINDS.map((kind) => [
       kind,
       new DurationSeries(registry, {
         name: `${FAMILIES[kind].prefix}reconcile_duration_seconds`,
-        help: 'Time to plan one workload once.',
+        help: 'Duration of one planner run for a workload, excluding the resulting writes. status is success or failure.',
         labelNames: [...labelNamesOf(kind), 'status'],
       }),
     ]),
@@ -103,7 +102,7 @@ export function createLookMetrics(registry: Registry) {
   let watched: WorkloadStores | undefined;
   return {
     planMade: (workload: WorkloadKey, durationMs: number, isDone: boolean) => {
-      // A look may end after the delete: its series would never go.
+      // A planner run can end after the workload is deleted. A series created then would never be removed.
       if (watched === undefined || workloadStoreOf(watched, workload.kind).get(workload) === undefined) return;
       const labels = { ...namedLabels(workload), status: isDone ? 'success' : 'failure' };
       series[workload.kind].observe(keyOf({ metadata: workload }), labels, durationMs / 1000);
@@ -118,7 +117,7 @@ export function createLookMetrics(registry: Registry) {
   };
 }
 
-/** Which release this is, where dashboards look for it. What is not known of a build is empty. */
+/** Exports the version under the names that BCS dashboards use. Unknown build details are empty. */
 export function exposeVersion(registry: Registry, version: string): void {
   const labels = {
     image_version: version,
@@ -130,7 +129,7 @@ export function exposeVersion(registry: Registry, version: string): void {
   for (const family of ['gamedeployment', 'gamestatefulset', 'hook']) {
     const gauge = new Gauge({
       name: `bkbcs_${family}_operator_version`,
-      help: 'Always 1; the labels say which release this is.',
+      help: 'Always 1. image_version and git_version hold the Holdfast version; git_commit and build_date are empty.',
       registers: [registry],
       labelNames: ['name', ...Object.keys(labels)],
     });

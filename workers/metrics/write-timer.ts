@@ -1,10 +1,10 @@
-/** Times writes on their way through the client. Changes nothing of them, and does not know what they are counted for. */
+/** A Kubernetes client wrapper that times writes without changing them. */
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { DeleteOptions, KubernetesClient, WriteOptions } from '../../kubernetes/client.ts';
 import type { Patch } from '../../kubernetes/patches.ts';
 import type { ObjectRef, Subresource } from '../../kubernetes/resource-types.ts';
 
-/** One write that was answered, or failed. Dry runs are none. */
+/** A finished write. `isDone` is true if it succeeded. Dry runs are not reported. */
 export type TimedWrite = { plural: string; seconds: number; isDone: boolean; error?: unknown } & (
   | { verb: 'create'; object: KubernetesObject }
   | { verb: 'replaceStatus'; object: KubernetesObject }
@@ -12,24 +12,28 @@ export type TimedWrite = { plural: string; seconds: number; isDone: boolean; err
   | { verb: 'delete'; ref: ObjectRef; options: DeleteOptions }
 );
 
-type Told = TimedWrite extends infer W ? (W extends TimedWrite ? Omit<W, 'seconds' | 'isDone'> : never) : never;
+type WriteRequest = TimedWrite extends infer W ? (W extends TimedWrite ? Omit<W, 'seconds' | 'isDone'> : never) : never;
 
-/** The same client, its writes being told to everyone who listens. */
+/** Wraps `client` so that every write is reported to `listeners`. */
 export function withWriteTimer(client: KubernetesClient, listeners: ((write: TimedWrite) => void)[]): KubernetesClient {
-  const tell = (write: TimedWrite) => {
+  const notify = (write: TimedWrite) => {
     for (const listener of listeners) listener(write);
   };
-  const timed = async <T>(what: Told, options: { dryRun?: boolean } = {}, call: () => Promise<T>): Promise<T> => {
+  const timed = async <T>(
+    request: WriteRequest,
+    options: { dryRun?: boolean } = {},
+    call: () => Promise<T>,
+  ): Promise<T> => {
     if (options.dryRun === true) return await call();
     const startedAt = performance.now();
-    const ended = (isDone: boolean, error?: unknown) =>
-      tell({ ...what, seconds: (performance.now() - startedAt) / 1000, isDone, error });
+    const finish = (isDone: boolean, error?: unknown) =>
+      notify({ ...request, seconds: (performance.now() - startedAt) / 1000, isDone, error });
     try {
-      const answer = await call();
-      ended(true);
-      return answer;
+      const response = await call();
+      finish(true);
+      return response;
     } catch (error) {
-      ended(false, error);
+      finish(false, error);
       throw error;
     }
   };

@@ -1,4 +1,4 @@
-/** One Temporal namespace serves one cluster: its identity is kept in the memo of the doorbell workflow (design §4). */
+/** A Temporal namespace serves one cluster. The memo of the dispatcher workflow records the UID of that cluster. */
 import { type Client, WorkflowNotFoundError } from '@temporalio/client';
 import { temporalCommand } from '../../core/rollout/command-text.ts';
 import { DOORBELL_ID } from '../../workflows/dispatcher/start.ts';
@@ -7,7 +7,10 @@ import { CannotStart } from '../startup-error.ts';
 
 type Workflows = Pick<Client, 'workflow'>;
 
-/** Starts the doorbell workflow where it does not run. @throws CannotStart where another cluster holds the namespace. */
+/**
+ * Starts the dispatcher workflow (workflow type `doorbell`) unless it is running.
+ * @throws UserFacingError if the namespace belongs to another cluster.
+ */
 export async function claimCluster({ workflow }: Workflows, clusterUid: string): Promise<void> {
   const handle = await workflow.start('doorbell', {
     workflowId: DOORBELL_ID,
@@ -15,20 +18,20 @@ export async function claimCluster({ workflow }: Workflows, clusterUid: string):
     args: [],
     memo: { clusterUid },
     workflowIdConflictPolicy: 'USE_EXISTING',
-    staticSummary: 'Elects the process that watches the cluster and rings the bells',
+    staticSummary: 'Elects the leader, which watches the cluster and sends reconcile requests',
   });
   const { memo } = await handle.describe();
   const recorded = memo?.clusterUid;
   if (recorded === undefined || recorded === clusterUid) return;
-  const free = temporalCommand('terminate', DOORBELL_ID, workflow.options.namespace);
+  const terminateCommand = temporalCommand('terminate', DOORBELL_ID, workflow.options.namespace);
   throw new CannotStart(
-    `This Temporal namespace belongs to another cluster (kube-system ${recorded}, not ${clusterUid}): give each cluster its own. Where that cluster is gone for good, \`${free}\` frees the namespace`,
+    `This Temporal namespace belongs to another cluster (kube-system ${recorded}, not ${clusterUid}): give each cluster its own. If that cluster no longer exists, \`${terminateCommand}\` frees the namespace`,
   );
 }
 
 /**
- * Starts it again where somebody ended it, or Temporal was made anew: nobody would ring. Answers whether it had to.
- * @throws as `claimCluster` does.
+ * Restarts the dispatcher workflow if it was terminated or Temporal lost its data. Returns true if it was restarted.
+ * @throws the same errors as `claimCluster`.
  */
 export async function keepClaim(client: Workflows, clusterUid: string): Promise<boolean> {
   if (await isRunning(client)) return false;

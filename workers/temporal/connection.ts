@@ -1,4 +1,4 @@
-/** Connections to Temporal, configured as the Temporal CLI is: flags first, then TEMPORAL_* and its configuration file. */
+/** Connects to Temporal. As in the Temporal CLI, flags take precedence over TEMPORAL_* and the configuration file. */
 import { Client, Connection, isGrpcServiceError } from '@temporalio/client';
 import { type ClientConnectConfig, loadClientConnectConfig } from '@temporalio/envconfig';
 import type { NativeConnection } from '@temporalio/worker';
@@ -9,9 +9,9 @@ export interface TemporalTarget {
   temporalAddress?: string;
   temporalNamespace?: string;
   identity: string;
-  /** Only what stands here counts: neither TEMPORAL_* nor the configuration file. */
+  /** Ignore the TEMPORAL_* variables and the configuration file. */
   isAlone?: boolean;
-  /** How long the server may take to answer; 10 s when absent. */
+  /** Defaults to 10 s. */
   connectTimeoutMs?: number;
 }
 
@@ -20,30 +20,30 @@ export interface TemporalConnections {
   connection: Connection;
   namespace: string;
   address: string;
-  /** @throws when the server does not answer soon. */
+  /** @throws if the server does not respond within `PING_TIMEOUT_MS`. */
   ping(): Promise<unknown>;
   close(): Promise<void>;
 }
 
 const DEFAULT_ADDRESS = '127.0.0.1:7233';
-const NOTHING_SAID: ClientConnectConfig = { connectionOptions: {} };
+const EMPTY_CONFIG: ClientConnectConfig = { connectionOptions: {} };
 const CONNECT_TIMEOUT_MS = 10_000;
-const PING_WITHIN_MS = 3_000;
+const PING_TIMEOUT_MS = 3_000;
 
-/** Answers of gRPC that stay the same until somebody changes something: wrong namespace, wrong credentials, wrong server. */
 const NOT_FOUND = 5;
-const FINAL_CODES: ReadonlySet<number> = new Set([3, NOT_FOUND, 7, 12, 16]);
+/** gRPC status codes that a retry cannot fix: wrong namespace, wrong credentials or wrong server. */
+const PERMANENT_CODES: ReadonlySet<number> = new Set([3, NOT_FOUND, 7, 12, 16]);
 
-const isFinal = (error: unknown): boolean => isGrpcServiceError(error) && FINAL_CODES.has(error.code);
+const isPermanent = (error: unknown): boolean => isGrpcServiceError(error) && PERMANENT_CODES.has(error.code);
 
-/** Temporal, or the way to it, is down for now; asking again later may be answered. */
+/** True if Temporal or the network is temporarily unavailable, so a retry may succeed. */
 export const mayHeal = (error: unknown): boolean =>
-  error instanceof CannotStart ? error.isPassing : isGrpcServiceError(error) && !isFinal(error);
+  error instanceof CannotStart ? error.isPassing : isGrpcServiceError(error) && !isPermanent(error);
 
-/** Where to connect and how. @throws CannotStart where the configuration cannot be read. */
+/** @throws UserFacingError if the configuration cannot be read. */
 function readTemporalOptions(target: Pick<TemporalTarget, 'temporalAddress' | 'temporalNamespace' | 'isAlone'>) {
   try {
-    const { connectionOptions, namespace } = target.isAlone ? NOTHING_SAID : loadClientConnectConfig();
+    const { connectionOptions, namespace } = target.isAlone ? EMPTY_CONFIG : loadClientConnectConfig();
     const address = target.temporalAddress ?? connectionOptions.address ?? DEFAULT_ADDRESS;
     return {
       options: { ...connectionOptions, address },
@@ -55,52 +55,51 @@ function readTemporalOptions(target: Pick<TemporalTarget, 'temporalAddress' | 't
   }
 }
 
-/** @throws CannotStart when the server does not answer or does not have the namespace. */
+/** @throws UserFacingError if the server is unreachable or the namespace does not exist. */
 export async function connectTemporal(target: TemporalTarget): Promise<TemporalConnections> {
   const { options, address, namespace } = readTemporalOptions(target);
   const connectTimeout = target.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const { proxy: _, ...plain } = options;
-  const connection = await reach(options, () => Connection.connect({ ...plain, connectTimeout }));
+  const connection = await connectOrDiagnose(options, () => Connection.connect({ ...plain, connectTimeout }));
   try {
     await connection.withDeadline(Date.now() + connectTimeout, () =>
       connection.workflowService.describeNamespace({ namespace }),
     );
   } catch (cause) {
     await connection.close();
-    const message = `Temporal at ${address} refuses its namespace ${namespace}: ${sayError(cause)}${wayOut(cause, namespace)}`;
+    const message = `Temporal at ${address} rejected namespace ${namespace}: ${sayError(cause)}${getMissingNamespaceHint(cause, namespace)}`;
     throw new CannotStart(message, { cause, isPassing: mayHeal(cause) });
   }
   const client = new Client({ connection, namespace, identity: target.identity });
   const ping = () =>
-    connection.withDeadline(Date.now() + PING_WITHIN_MS, () => connection.workflowService.getSystemInfo({}));
+    connection.withDeadline(Date.now() + PING_TIMEOUT_MS, () => connection.workflowService.getSystemInfo({}));
   return { client, connection, namespace, address, ping, close: () => connection.close() };
 }
 
-/** What a person does about a namespace that is not there. */
-function wayOut(cause: unknown, namespace: string): string {
+function getMissingNamespaceHint(cause: unknown, namespace: string): string {
   if (!isGrpcServiceError(cause) || cause.code !== NOT_FOUND) return '';
   const create = `temporal operator namespace create --namespace ${namespace} --retention 720h`;
   return `; create it with \`${create}\`, or name another one (TEMPORAL_NAMESPACE)`;
 }
 
-/** Thousands of messages of a kilobyte: packing them took a tenth of Temporal's processor time (docs/adr/0008). */
-const UNPACKED = { grpcCompression: { codec: 'none' } } as const;
+/** The traffic is thousands of 1 KB messages. Compressing them costs a tenth of Temporal's CPU time (docs/adr/0008). */
+const NO_COMPRESSION = { grpcCompression: { codec: 'none' } } as const;
 
-/** The connection of workers. @throws CannotStart when the server does not answer. */
+/** Opens the native connection for workers. @throws UserFacingError if the server is unreachable. */
 export async function connectWorkers(target: TemporalTarget): Promise<NativeConnection> {
   const { options } = readTemporalOptions(target);
   // Imported here because client commands use this module too, and must not load the worker's native library.
   const { NativeConnection } = await import('@temporalio/worker');
-  return await reach(options, () => NativeConnection.connect({ ...options, ...UNPACKED }));
+  return await connectOrDiagnose(options, () => NativeConnection.connect({ ...options, ...NO_COMPRESSION }));
 }
 
-async function reach<T>(way: TemporalWay, connect: () => Promise<T>): Promise<T> {
+async function connectOrDiagnose<T>(endpoint: TemporalWay, connect: () => Promise<T>): Promise<T> {
   try {
     return await connect();
   } catch (cause) {
-    const found = await findObstacle(way);
-    const why = found === undefined ? sayError(cause) : found.problem;
-    const message = `Temporal does not answer at ${way.address} (set TEMPORAL_ADDRESS): ${why}`;
-    throw new CannotStart(message, { cause, isPassing: !isFinal(cause) && found?.isFinal !== true });
+    const diagnosis = await findObstacle(endpoint);
+    const reason = diagnosis === undefined ? sayError(cause) : diagnosis.problem;
+    const message = `Cannot connect to Temporal at ${endpoint.address} (set TEMPORAL_ADDRESS): ${reason}`;
+    throw new CannotStart(message, { cause, isPassing: !isPermanent(cause) && diagnosis?.isFinal !== true });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The way to Temporal, looked at once a connection has failed: the SDK says only that a deadline passed, whether the server
- * is away for a moment or its certificate will never be accepted.
+ * Diagnoses a failed connection to Temporal. The SDK reports the same deadline error for a brief outage as for a
+ * certificate that will never be accepted.
  */
 import { once } from 'node:events';
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
@@ -12,72 +12,72 @@ type TLSConfig = Exclude<NativeConnectionOptions['tls'], boolean | null | undefi
 export type TemporalWay = Pick<NativeConnectionOptions, 'tls'> & { address: string };
 
 export interface Obstacle {
-  /** A few words for a sentence. */
+  /** A short phrase for the error message. */
   problem: string;
-  /** Until somebody changes something. */
+  /** True if a retry cannot succeed without a configuration change. */
   isFinal: boolean;
 }
 
-const WITHIN_MS = 5_000;
+const PROBE_TIMEOUT_MS = 5_000;
 const DEFAULT_PORT = 7233;
-/** What a client of HTTP/2 says first; a server answers with its settings. */
-const HELLO = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
-const SPEAKS_TLS: Obstacle = { problem: 'the server speaks TLS, and TEMPORAL_TLS is not set', isFinal: true };
+/** The HTTP/2 client preface and an empty SETTINGS frame. The server responds with its own settings. */
+const HTTP2_PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
+const TLS_REQUIRED: Obstacle = { problem: 'the server uses TLS, but TEMPORAL_TLS is not set', isFinal: true };
 
-/** What is in the way; undefined where nothing is found, or nothing answers. */
-export async function findObstacle(way: TemporalWay): Promise<Obstacle | undefined> {
-  let place: Place | undefined;
-  const signal = AbortSignal.timeout(WITHIN_MS);
+/** Probes the endpoint over TCP and TLS. Returns undefined if the probe finds no problem or times out. */
+export async function findObstacle(endpoint: TemporalWay): Promise<Obstacle | undefined> {
+  let hostPort: HostPort | undefined;
+  const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   try {
-    place = placeOf(way.address);
-    if (way.tls) return await tryTls(place, way.tls === true ? {} : way.tls, signal);
-    await using(connectPlain(place), (socket) => once(socket, 'connect', { signal }));
-    const isTls = await using(connectTls({ ...place, rejectUnauthorized: false }), async (socket) => {
+    hostPort = parseAddress(endpoint.address);
+    if (endpoint.tls) return await tryTls(hostPort, endpoint.tls === true ? {} : endpoint.tls, signal);
+    await withSocket(connectPlain(hostPort), (socket) => once(socket, 'connect', { signal }));
+    const isTls = await withSocket(connectTls({ ...hostPort, rejectUnauthorized: false }), async (socket) => {
       return await once(socket, 'secureConnect', { signal }).then(
         () => true,
         () => false,
       );
     });
-    return isTls ? SPEAKS_TLS : undefined;
+    return isTls ? TLS_REQUIRED : undefined;
   } catch (error) {
     if (signal.aborted) return undefined;
-    return { problem: sayConnectionProblem(error), isFinal: place === undefined || isFinal(error) };
+    return { problem: sayConnectionProblem(error), isFinal: hostPort === undefined || isPermanent(error) };
   }
 }
 
-/** Certificates that are not accepted, and those of ours that are none. */
-const isFinal = (error: unknown): boolean => isUntrusted(error) || /^ERR_OSSL_/.test(errorCode(error) ?? '');
+/** True for an untrusted certificate, or for a malformed local certificate or key. */
+const isPermanent = (error: unknown): boolean => isUntrusted(error) || /^ERR_OSSL_/.test(errorCode(error) ?? '');
 
-async function tryTls(place: Place, tls: TLSConfig, signal: AbortSignal): Promise<undefined> {
+async function tryTls(hostPort: HostPort, tls: TLSConfig, signal: AbortSignal): Promise<undefined> {
   const { serverNameOverride, serverRootCACertificate: ca, clientCertPair } = tls;
   const options = {
-    ...place,
+    ...hostPort,
     ALPNProtocols: ['h2'],
-    servername: serverNameOverride ?? (isIP(place.host) ? undefined : place.host),
+    servername: serverNameOverride ?? (isIP(hostPort.host) ? undefined : hostPort.host),
     ...(ca && { ca: Buffer.from(ca) }),
     ...(clientCertPair && { cert: Buffer.from(clientCertPair.crt), key: Buffer.from(clientCertPair.key) }),
   };
-  await using(connectTls(options), async (socket) => {
+  await withSocket(connectTls(options), async (socket) => {
     await once(socket, 'secureConnect', { signal });
-    // A server that wants a certificate of ours says so only now.
-    socket.write(HELLO);
+    // A server that requires a client certificate may report that only after the handshake.
+    socket.write(HTTP2_PREFACE);
     await once(socket, 'data', { signal });
   });
 }
 
-interface Place {
+interface HostPort {
   host: string;
   port: number;
 }
 
-/** @throws Error where the address is none. */
-function placeOf(address: string): Place {
+/** @throws if the address is invalid. */
+function parseAddress(address: string): HostPort {
   const { hostname, port } = new URL(address.includes('://') ? address : `grpc://${address}`);
   return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || DEFAULT_PORT) };
 }
 
-async function using<T>(socket: Socket, use: (socket: Socket) => Promise<T>): Promise<T> {
-  // What goes wrong later is nobody's any more.
+async function withSocket<T>(socket: Socket, use: (socket: Socket) => Promise<T>): Promise<T> {
+  // Ignore late socket errors, which would otherwise crash the process.
   socket.on('error', () => {});
   try {
     return await use(socket);

@@ -1,19 +1,19 @@
 /**
- * Whether Temporal answers this process. A process that cannot reach it still keeps its stores and opens gates; so nothing that
- * time heals ends it, and what it waits for is said in the log and by /readyz.
+ * Tracks whether Temporal is reachable. During an outage the process keeps running, because it still maintains its
+ * caches and sets readiness gates to True. The error is reported in the log and by /readyz.
  */
 import type { Logger } from '../../activities/ports.ts';
 import { CannotStart, sayError } from '../startup-error.ts';
 import { withPatience } from '../startup-retry.ts';
 import { mayHeal } from './connection.ts';
 
-const ASK_EVERY_MS = 5_000;
-/** One answer that is late says little; two in a row take ten seconds at least. */
-const FAILURES_THAT_COUNT = 2;
+const CHECK_INTERVAL_MS = 5_000;
+/** One slow response is not an outage. Two consecutive failed checks take at least ten seconds. */
+const FAILURE_THRESHOLD = 2;
 
-/** What it answers may be that it serves somebody else now. */
-const sentenceOf = (error: unknown): string =>
-  error instanceof CannotStart ? error.message : `Temporal does not answer: ${sayError(error)}`;
+/** A UserFacingError is not an outage. It can mean that another cluster has claimed the namespace. */
+const describeFailure = (error: unknown): string =>
+  error instanceof CannotStart ? error.message : `Temporal is unavailable: ${sayError(error)}`;
 
 export class TemporalPulse {
   readonly #log: Logger;
@@ -26,22 +26,25 @@ export class TemporalPulse {
     this.#log = log;
   }
 
-  /** One sentence while Temporal does not answer; undefined while it does, or was never asked. */
+  /** The current error message. Undefined while Temporal is healthy, and before the first check. */
   get problem(): string | undefined {
     return this.#problem;
   }
 
-  /** Tries until it works. @throws what time does not heal, such as a namespace that is not there; AbortError after `stop`. */
+  /**
+   * Retries `open` until it succeeds.
+   * @throws permanent errors, such as a missing namespace, and AbortError after `stop`.
+   */
   async reach<T>(open: () => Promise<T>): Promise<T> {
-    const onProblem = (problem: string) => this.#say(problem);
+    const onProblem = (problem: string) => this.#setProblem(problem);
     const opened = await withPatience(open, { isPassing: mayHeal, onProblem, signal: this.#stopping.signal });
-    this.#answered();
+    this.#setHealthy();
     return opened;
   }
 
-  /** Asks now and then from here on. */
-  follow(ask: () => Promise<unknown>): void {
-    this.#timer = setTimeout(() => void this.#ask(ask), ASK_EVERY_MS);
+  /** Runs `check` periodically until `stop`. */
+  follow(check: () => Promise<unknown>): void {
+    this.#timer = setTimeout(() => void this.#runCheck(check), CHECK_INTERVAL_MS);
   }
 
   stop(): void {
@@ -49,26 +52,26 @@ export class TemporalPulse {
     clearTimeout(this.#timer);
   }
 
-  async #ask(ask: () => Promise<unknown>): Promise<void> {
+  async #runCheck(check: () => Promise<unknown>): Promise<void> {
     try {
-      await ask();
-      this.#answered();
+      await check();
+      this.#setHealthy();
     } catch (error) {
       this.#failures += 1;
-      if (this.#failures >= FAILURES_THAT_COUNT) this.#say(sentenceOf(error));
+      if (this.#failures >= FAILURE_THRESHOLD) this.#setProblem(describeFailure(error));
     }
-    if (!this.#stopping.signal.aborted) this.follow(ask);
+    if (!this.#stopping.signal.aborted) this.follow(check);
   }
 
-  #answered(): void {
-    if (this.#problem !== undefined) this.#log.info({}, 'Temporal answers again');
+  #setHealthy(): void {
+    if (this.#problem !== undefined) this.#log.info({}, 'Temporal is available again');
     this.#problem = undefined;
     this.#failures = 0;
   }
 
-  #say(problem: string): void {
+  #setProblem(problem: string): void {
     if (this.#problem !== problem)
-      this.#log.warn({ problem }, 'Temporal is waited for; gates of pods are opened meanwhile');
+      this.#log.warn({ problem }, 'waiting for Temporal; pod readiness gates are still being set to True');
     this.#problem = problem;
   }
 }

@@ -1,42 +1,46 @@
-/** The activity by which a process is elected to ring: it rings while its attempt beats, and no longer (design §7). */
+/** The leader election activity. A process leads, and runs the dispatcher, for as long as its attempt heartbeats. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { currentAttempt, whileBeating } from '../../activities/attempt.ts';
 import type { Doorbell } from '../watchers/dispatcher.ts';
 
-/** Then the attempt ends in peace, and the workflow continues as new. */
+/** After one term the activity completes normally and the workflow continues as new. */
 const TERM_MS = 6 * 3_600_000;
-const LOOK_EVERY_MS = 1_000;
-/** Who does not see the cluster for this long lets another process ring. */
-const BLIND_AFTER_MS = 30_000;
+const CHECK_INTERVAL_MS = 1_000;
+/** A leader whose stores are stale for this long steps down, so that another process can take over. */
+const MAX_STALE_MS = 30_000;
 
 export interface DoorbellElectionOptions {
   open: () => Doorbell;
-  /** Are the stores fresh? */
   canSee: () => boolean;
-  onElected: (isElected: boolean) => void;
+  onElected: (isLeader: boolean) => void;
 }
 
-export function createDoorbellActivity({ open, canSee, onElected }: DoorbellElectionOptions): () => Promise<void> {
+export function createDoorbellActivity({
+  open,
+  canSee: areStoresFresh,
+  onElected: onLeaderChange,
+}: DoorbellElectionOptions): () => Promise<void> {
   return async () => {
     const attempt = currentAttempt();
-    const doorbell = open();
-    onElected(true);
+    const dispatcher = open();
+    onLeaderChange(true);
     try {
-      await whileBeating(attempt, () => untilOver(attempt.signal, canSee));
+      await whileBeating(attempt, () => waitForEndOfTerm(attempt.signal, areStoresFresh));
     } finally {
-      onElected(false);
-      await doorbell.stop();
+      onLeaderChange(false);
+      await dispatcher.stop();
     }
   };
 }
 
-/** @throws the signal's reason; Error when the cluster cannot be seen. */
-async function untilOver(signal: AbortSignal, canSee: () => boolean): Promise<void> {
+/** @throws the signal's reason on cancellation, or an Error if the stores stay stale. */
+async function waitForEndOfTerm(signal: AbortSignal, areStoresFresh: () => boolean): Promise<void> {
   const endsAt = performance.now() + TERM_MS;
-  let sawAt = performance.now();
+  let lastFreshAt = performance.now();
   while (performance.now() < endsAt) {
-    if (canSee()) sawAt = performance.now();
-    else if (performance.now() - sawAt > BLIND_AFTER_MS) throw new Error('this process cannot see the cluster');
-    await delay(LOOK_EVERY_MS, undefined, { signal });
+    if (areStoresFresh()) lastFreshAt = performance.now();
+    else if (performance.now() - lastFreshAt > MAX_STALE_MS)
+      throw new Error('stepping down as leader: the caches are stale');
+    await delay(CHECK_INTERVAL_MS, undefined, { signal });
   }
 }

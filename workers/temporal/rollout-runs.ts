@@ -1,4 +1,4 @@
-/** The runs of a rollout's workflow id, as Temporal has them: what the activity `startRollout` is given. Decides nothing. */
+/** Implements `RolloutRuns` with the Temporal client, for the `startRollout` activity. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/common';
 import type { RolloutMemo, RolloutRun, RolloutRuns } from '../../activities/rollout/start.ts';
@@ -10,23 +10,23 @@ import { type RolloutArgs, rolloutArgs, rolloutSummary } from '../../workflows/r
 export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>): RolloutRuns {
   return {
     async newest(key) {
-      const description = await unlessGone(workflow.getHandle(rolloutId(key)).describe());
+      const description = await ignoreNotFound(workflow.getHandle(rolloutId(key)).describe());
       if (description === null) return null;
       const { runId, status, memo } = description;
-      return { runId, state: stateOf(status.name), memo: memoOf(memo) };
+      return { runId, state: toRunState(status.name), memo: parseMemo(memo) };
     },
     async supersede(key, runId, message) {
-      await unlessGone(workflow.getHandle(rolloutId(key), runId).signal(supersede, message));
+      await ignoreNotFound(workflow.getHandle(rolloutId(key), runId).signal(supersede, message));
     },
     async waitForEnd(key, runId, signal) {
-      await endOf(workflow, workflow.getHandle(rolloutId(key), runId, { followRuns: false }), signal);
+      await waitForClose(workflow, workflow.getHandle(rolloutId(key), runId, { followRuns: false }), signal);
     },
     async terminate(key, runId, reason) {
-      await unlessGone(workflow.getHandle(rolloutId(key), runId).terminate(reason));
+      await ignoreNotFound(workflow.getHandle(rolloutId(key), runId).terminate(reason));
     },
     async start(request) {
       try {
-        await workflow.start('rollout', startOptions(rolloutArgs(request)));
+        await workflow.start('rollout', buildStartOptions(rolloutArgs(request)));
         return true;
       } catch (error) {
         if (error instanceof WorkflowExecutionAlreadyStartedError) return false;
@@ -36,7 +36,7 @@ export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>): Rollo
   };
 }
 
-function startOptions(args: RolloutArgs) {
+function buildStartOptions(args: RolloutArgs) {
   const { number, toRevision } = args.start;
   const memo: RolloutMemo = { number, uid: args.uid, toRevision };
   return {
@@ -50,18 +50,18 @@ function startOptions(args: RolloutArgs) {
   };
 }
 
-function stateOf(status: string): RolloutRun['state'] {
+function toRunState(status: string): RolloutRun['state'] {
   if (status === 'RUNNING') return 'running';
   return status === 'COMPLETED' ? 'completed' : 'lost';
 }
 
-function memoOf(memo: Record<string, unknown> | undefined): RolloutMemo | undefined {
+function parseMemo(memo: Record<string, unknown> | undefined): RolloutMemo | undefined {
   const { number, uid, toRevision } = memo ?? {};
-  const isOurs = typeof number === 'number' && typeof uid === 'string' && typeof toRevision === 'string';
-  return isOurs ? { number, uid, toRevision } : undefined;
+  const isValid = typeof number === 'number' && typeof uid === 'string' && typeof toRevision === 'string';
+  return isValid ? { number, uid, toRevision } : undefined;
 }
 
-async function unlessGone<T>(call: Promise<T>): Promise<T | null> {
+async function ignoreNotFound<T>(call: Promise<T>): Promise<T | null> {
   try {
     return await call;
   } catch (error) {
@@ -70,8 +70,10 @@ async function unlessGone<T>(call: Promise<T>): Promise<T | null> {
   }
 }
 
-/** How it ended is not asked: a failed run has ended, too. What cannot be reached is found by the next look. */
-async function endOf(workflow: Client['workflow'], handle: WorkflowHandle, signal: AbortSignal): Promise<void> {
+/**
+ * Waits for the run to close with any outcome. Connection errors are ignored too; the caller's next check finds them.
+ */
+async function waitForClose(workflow: Client['workflow'], handle: WorkflowHandle, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
   await workflow.withAbortSignal(signal, () => handle.result()).catch(() => undefined);
   signal.throwIfAborted();

@@ -1,6 +1,7 @@
 /**
- * An unregistered search attribute blocks every workflow that sets it, so the attributes are checked before a worker starts.
- * Temporal Cloud refuses the Operator Service: there they are checked with list queries, and an administrator registers them.
+ * An unregistered search attribute blocks every workflow that sets it, so the attributes are checked before a worker
+ * starts. Temporal Cloud denies access to the Operator Service. There, the attributes are checked with list queries,
+ * and an administrator registers them.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isGrpcServiceError } from '@temporalio/client';
@@ -18,17 +19,17 @@ const TYPES: Record<Attribute['type'], { number: number; literal: string }> = {
   Bool: { number: 5, literal: 'true' },
 };
 const GRPC = { invalidArgument: 3, permissionDenied: 7, unimplemented: 12, unauthenticated: 16 };
-const VISIBLE_WITHIN_MS = 30_000;
+const VISIBILITY_TIMEOUT_MS = 30_000;
 const JITTER_MS = 5_000;
 const POLL_MS = 200;
 
 const hasCode = (error: unknown, ...codes: number[]): boolean =>
   isGrpcServiceError(error) && codes.includes(error.code);
 
-const isRefused = (error: unknown): boolean =>
+const isDenied = (error: unknown): boolean =>
   hasCode(error, GRPC.permissionDenied, GRPC.unimplemented, GRPC.unauthenticated);
 
-/** @throws CannotStart that says how to register the missing attributes, or names one that has another type. */
+/** @throws UserFacingError if an attribute is missing or has the wrong type. The message includes the fix. */
 export async function checkSearchAttributes(target: Target): Promise<void> {
   const missing = await findMissing(target);
   if (missing.length === 0) return;
@@ -46,12 +47,14 @@ export async function registerSearchAttributes(target: Target): Promise<string[]
   try {
     await connection.operatorService.addSearchAttributes({ namespace, searchAttributes });
   } catch (error) {
-    throw isRefused(error) ? needsAdministrator(namespace, missing) : error;
+    throw isDenied(error) ? needsAdministrator(namespace, missing) : error;
   }
-  const deadline = performance.now() + VISIBLE_WITHIN_MS;
+  const deadline = performance.now() + VISIBILITY_TIMEOUT_MS;
   while ((await findMissing(target)).length > 0) {
     if (performance.now() > deadline)
-      throw new CannotStart('Temporal does not show yet the search attributes that it registered: run it again');
+      throw new CannotStart(
+        'The search attributes were registered but are not visible in Temporal yet: run the command again',
+      );
     await delay(POLL_MS);
   }
   return missing.map(({ name }) => name);
@@ -64,12 +67,14 @@ export async function registerSearchAttributesWithJitter(target: Target): Promis
   await registerSearchAttributes(target);
 }
 
-/** The attributes that the Operator Service can still register. @throws CannotStart if some are missing and it is refused. */
+/**
+ * Returns the unregistered attributes. @throws UserFacingError if there are any and the Operator Service denies access.
+ */
 async function findMissing(target: Target): Promise<Attribute[]> {
   try {
     return await findUnlisted(target);
   } catch (error) {
-    if (!isRefused(error)) throw error;
+    if (!isDenied(error)) throw error;
   }
   const isUsable = await Promise.all(SEARCH_ATTRIBUTES.map((attribute) => isQueryable(target, attribute)));
   const missing = SEARCH_ATTRIBUTES.filter((_, index) => !isUsable[index]);
@@ -86,7 +91,7 @@ async function findUnlisted({ connection, namespace }: Target): Promise<Attribut
   if (wrong) {
     const remove = `temporal operator search-attribute remove --namespace ${namespace} --name ${wrong.name}`;
     throw new CannotStart(
-      `Temporal's search attribute ${wrong.name} is not of type ${wrong.type}: use another namespace, or, where nothing else needs it, \`${remove}\``,
+      `Temporal's search attribute ${wrong.name} is not of type ${wrong.type}: use another namespace or, if nothing else needs the attribute, run \`${remove}\``,
     );
   }
   return SEARCH_ATTRIBUTES.filter(({ name }) => customAttributes?.[name] === undefined);

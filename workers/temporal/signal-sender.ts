@@ -1,4 +1,4 @@
-/** Signals by the Temporal client: what the activity `tell` is given. */
+/** Sends signals with the Temporal client, for the activity that signals another workflow (`tell`). */
 import type { Client } from '@temporalio/client';
 import type { Messenger } from '../../activities/signal-workflow.ts';
 

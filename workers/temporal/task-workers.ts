@@ -1,4 +1,4 @@
-/** The Temporal workers of this process: one per task queue, each with slots and a stopping time that suit its work. */
+/** The Temporal workers of this process. Each task queue has one, with its own slots and shutdown grace time. */
 import { type NativeConnection, Worker, type WorkerOptions } from '@temporalio/worker';
 import { createHookActivities } from '../../activities/hooks/activities.ts';
 import type { HookPorts } from '../../activities/hooks/measure-run.ts';
@@ -16,25 +16,25 @@ export interface TaskWorkersOptions {
   bundlePath: string;
   config: Pick<ControllerConfig, 'identity' | 'slots' | 'cachedWorkflows'>;
   ports: RolloutPorts & ReportPorts & HookPorts & { messenger: Messenger };
-  /** The activity by which a process becomes the one that rings. */
+  /** The leader election activity. It is registered under the activity type `doorbell`. */
   doorbell: () => Promise<void>;
 }
 
 export interface TaskWorkers {
-  /** Resolves with what went wrong when one of them ends by itself. */
+  /** Resolves with the error if a worker stops unexpectedly. */
   failed: Promise<Error>;
   areRunning(): boolean;
-  /** Lets go of waits at once and lets writes end. */
+  /** Cancels waiting activities immediately and lets in-flight writes finish. */
   stop(): Promise<void>;
 }
 
-/** A wave of writes ends within this; what does not is tried again elsewhere. */
-const WRITES_END_WITHIN = '10 seconds';
-const GIVE_UP_AFTER = '15 seconds';
+/** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
+const WRITE_GRACE_TIME = '10 seconds';
+const SHUTDOWN_FORCE_TIME = '15 seconds';
 
-/** @throws Error when one cannot be made. */
+/** @throws if a worker cannot be created. */
 export async function startTaskWorkers(options: TaskWorkersOptions): Promise<TaskWorkers> {
-  const workers = await Promise.all(workerOptions(options).map((each) => Worker.create(each)));
+  const workers = await Promise.all(buildWorkerOptions(options).map((each) => Worker.create(each)));
   const runs = workers.map((worker) => worker.run());
   const failed = new Promise<Error>((resolve) => {
     for (const run of runs)
@@ -50,39 +50,39 @@ export async function startTaskWorkers(options: TaskWorkersOptions): Promise<Tas
   };
 }
 
-function workerOptions({
+function buildWorkerOptions({
   connection,
   namespace,
   bundlePath,
   config,
   ports,
-  doorbell,
+  doorbell: leaderActivity,
 }: TaskWorkersOptions): WorkerOptions[] {
   const { identity, slots, cachedWorkflows } = config;
-  // A heartbeat's answer is how an attempt learns that it is cancelled; the timeouts of ours are 10 s.
+  // Cancellation is delivered in heartbeat responses, so the throttle must be well below the 10 s heartbeat timeout.
   const shared = {
     connection,
     namespace,
     identity,
     maxHeartbeatThrottleInterval: '2 seconds',
-    shutdownForceTime: GIVE_UP_AFTER,
+    shutdownForceTime: SHUTDOWN_FORCE_TIME,
   } as const;
   const { startRollout, ...rollouts } = createRolloutActivities(ports);
   const { observe, lookNow, ...moves } = createPodActivities(ports);
   const bookkeeping = createBookkeepingActivities(ports);
   const { report, recordRevision } = bookkeeping;
   const { tell } = createMessageActivities(ports);
-  const beside = { report, recordRevision, lookNow, tell, closeRollout: rollouts.closeRollout };
+  const localActivities = { report, recordRevision, lookNow, tell, closeRollout: rollouts.closeRollout };
   return [
     {
       ...shared,
       taskQueue: WORKFLOW_QUEUE,
       workflowBundle: { codePath: bundlePath },
-      // Besides the first, what workflows do beside them (docs/adr/0018).
-      activities: { startRollout, ...beside },
+      // Local activities must be registered on the workflow worker (docs/adr/0018).
+      activities: { startRollout, ...localActivities },
       maxCachedWorkflows: cachedWorkflows,
-      // Shorter than a person waits when a process has died, longer than tasks wait while hundreds of workloads move at once: a
-      // task that is taken from the process which has the workflow in memory costs a replay.
+      // Short enough for a quick failover after a crash, but longer than the queueing delay when hundreds of workloads
+      // update at once. A task that times out of the sticky queue costs a replay.
       stickyQueueScheduleToStartTimeout: '5 seconds',
     },
     {
@@ -96,16 +96,22 @@ function workerOptions({
       taskQueue: MOVE_QUEUE,
       activities: { ...moves, ...rollouts, ...bookkeeping },
       maxConcurrentActivityTaskExecutions: slots.move,
-      shutdownGraceTime: WRITES_END_WITHIN,
+      shutdownGraceTime: WRITE_GRACE_TIME,
     },
     {
       ...shared,
       taskQueue: HOOK_QUEUE,
       activities: createHookActivities(ports),
       maxConcurrentActivityTaskExecutions: slots.hooks,
-      // Hundreds of polls beat at once, and each beat is a write of Temporal; what is lost by a death is measured again.
+      // Hundreds of hooks heartbeat at once, and each heartbeat is a database write in Temporal. Measurements lost in a
+      // crash are repeated.
       maxHeartbeatThrottleInterval: '5 seconds',
     },
-    { ...shared, taskQueue: DOORBELL_QUEUE, activities: { doorbell }, maxConcurrentActivityTaskExecutions: 1 },
+    {
+      ...shared,
+      taskQueue: DOORBELL_QUEUE,
+      activities: { doorbell: leaderActivity },
+      maxConcurrentActivityTaskExecutions: 1,
+    },
   ];
 }

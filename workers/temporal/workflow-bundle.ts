@@ -10,44 +10,44 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, type Logger, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** All that a bundle can hold. */
+/** Folders whose code can end up in the bundle. */
 const SOURCES = ['workflows', 'core', 'crds', 'activities'];
-/** What says how it is made: by which version of the SDK, with which options. */
-const MAKERS = ['package-lock.json', 'workers/temporal/workflow-bundle.ts'];
+/** Files that determine the SDK version and the bundler options. */
+const BUILD_INPUTS = ['package-lock.json', 'workers/temporal/workflow-bundle.ts'];
 
 /** The file name of the prebuilt bundle, at the top of the compiled code. */
 export const PREBUILT_BUNDLE = 'workflows.bundle.js';
 
-/** Path of the bundle. @throws Error when the workflows cannot be bundled. */
+/** Returns the path of the bundle. @throws if bundling fails. */
 export async function prepareWorkflowBundle(env: NodeJS.ProcessEnv, logger: Logger): Promise<string> {
   const prebuilt = join(ROOT, PREBUILT_BUNDLE);
   if (existsSync(prebuilt)) return prebuilt;
   const directory = join(env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'holdfast', 'workflow-bundles');
-  const path = join(directory, `${hashOfSources()}.js`);
+  const path = join(directory, `${hashSources()}.js`);
   if (existsSync(path)) return path;
   const { code } = await bundleWorkflows(join(ROOT, 'workflows', 'index.ts'), logger);
   mkdirSync(directory, { recursive: true });
-  // Whole or not at all: another process may be reading.
-  const draft = `${path}.${process.pid}`;
-  writeFileSync(draft, code);
-  renameSync(draft, path);
+  // Write atomically, because another process may be reading the file.
+  const tempPath = `${path}.${process.pid}`;
+  writeFileSync(tempPath, code);
+  renameSync(tempPath, path);
   return path;
 }
 
-/** Its modules are loaded once, not for each run: none of them keeps state (docs/adr/0021). */
+/** Modules are preloaded once instead of per run. This is safe because none keeps state (docs/adr/0021). */
 export const bundleWorkflows = (workflowsPath: string, logger: Logger): Promise<WorkflowBundleWithSourceMap> =>
   bundleWorkflowCode({ workflowsPath, preloadModules: [workflowsPath], logger });
 
-function hashOfSources(): string {
+function hashSources(): string {
   const hash = createHash('sha256').update(process.versions.node);
-  for (const file of [...MAKERS, ...SOURCES.flatMap(sourceFiles)]) {
+  for (const file of [...BUILD_INPUTS, ...SOURCES.flatMap(listSourceFiles)]) {
     const path = join(ROOT, file);
     if (existsSync(path)) hash.update(file).update('\0').update(readFileSync(path)).update('\0');
   }
   return hash.digest('hex').slice(0, 24);
 }
 
-function sourceFiles(folder: string): string[] {
+function listSourceFiles(folder: string): string[] {
   const names = readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' });
   return names
     .filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'))

@@ -4,133 +4,133 @@ import { type Doorbell, type DoorbellOptions, startDoorbell } from './dispatcher
 import type { Bell } from './work-queue.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
-const nothing = { list: () => [], onChange: () => () => undefined };
+const emptyStore = { list: () => [], onChange: () => () => undefined };
 const names = [
   ...['gameDeployments', 'gameStatefulSets', 'pods', 'controllerRevisions'],
   ...['hookRuns', 'hookTemplates', 'persistentVolumeClaims', 'nodes'],
 ];
-const emptyStores = Object.fromEntries(names.map((name) => [name, nothing])) as unknown as Stores;
+const emptyStores = Object.fromEntries(names.map((name) => [name, emptyStore])) as unknown as Stores;
 
-let doorbell: Doorbell;
-let rung: Bell[];
+let dispatcher: Doorbell;
+let sent: Bell[];
 
-const hear: DoorbellOptions['ring'] = async () => undefined;
+const succeed: DoorbellOptions['ring'] = async () => undefined;
 
-/** Nothing is stale unless a test says so. */
+/** Starts a dispatcher. By default no object is stale. */
 function start(options: Partial<DoorbellOptions>): void {
-  const { ring = hear } = options;
-  doorbell = startDoorbell({
+  const { ring: send = succeed } = options;
+  dispatcher = startDoorbell({
     ...{ stores: emptyStores, stale: async () => [], onRung: () => undefined },
     log: { info: () => undefined, warn: () => undefined },
     ...options,
-    ring: async (bell) => {
-      rung.push(bell);
-      await ring(bell);
+    ring: async (request) => {
+      sent.push(request);
+      await send(request);
     },
   });
 }
 
-/** The keys, the first time that they are asked for. */
+/** Builds a finder that returns `keys` on the first call only. */
 const once = (...keys: string[]) => {
   const left = [keys];
   return async () => left.shift() ?? [];
 };
 
 beforeEach(() => {
-  rung = [];
+  sent = [];
   vi.useFakeTimers({ now: 0 });
 });
 afterEach(async () => {
-  await doorbell.stop();
+  await dispatcher.stop();
   vi.useRealTimers();
 });
 
-describe('taking over', () => {
-  test('rings what looks stale, and what Temporal and the cluster do not agree about', async () => {
+describe('on becoming leader', () => {
+  test('reconciles stale objects and unmatched workflows', async () => {
     start({ stale: once(LOBBY), unmatched: async () => ['gamedeployment/default/lost'] });
     await vi.advanceTimersByTimeAsync(0);
-    expect(rung).toEqual([
+    expect(sent).toEqual([
       { key: LOBBY, reason: 'resync' },
       { key: 'gamedeployment/default/lost', reason: 'resync' },
     ]);
   });
 
-  test('rings no more than 20 at once, and all in the end', async () => {
-    const { promise: gate, resolve: open } = Promise.withResolvers<void>();
+  test('sends all requests, at most 20 at a time', async () => {
+    const { promise: blocked, resolve: unblock } = Promise.withResolvers<void>();
     const keys = Array.from({ length: 50 }, (_, index) => `gamedeployment/default/w${index}`);
-    start({ ring: () => gate, stale: once(...keys) });
+    start({ ring: () => blocked, stale: once(...keys) });
     await vi.advanceTimersByTimeAsync(1_000);
-    expect(rung).toHaveLength(20);
-    open();
+    expect(sent).toHaveLength(20);
+    unblock();
     await vi.advanceTimersByTimeAsync(1_000);
-    expect(new Set(rung.map(({ key }) => key))).toEqual(new Set(keys));
+    expect(new Set(sent.map(({ key }) => key))).toEqual(new Set(keys));
   });
 });
 
-describe('Temporal is away', () => {
-  test('the bell is rung again, ever more slowly, until it is heard', async () => {
+describe('when Temporal is unavailable', () => {
+  test('retries a request with backoff until it succeeds', async () => {
     let failures = 4;
-    const ring = async () => {
+    const send = async () => {
       failures -= 1;
       if (failures >= 0) throw new Error('unavailable');
     };
-    start({ ring, stale: once(LOBBY) });
+    start({ ring: send, stale: once(LOBBY) });
     await vi.advanceTimersByTimeAsync(60_000);
-    expect(rung).toHaveLength(5);
+    expect(sent).toHaveLength(5);
   });
 
-  test('it is asked again soon which runs are there', async () => {
-    const answers = [Promise.reject(new Error('unavailable')), Promise.resolve([LOBBY])];
-    start({ unmatched: async () => answers.shift() ?? [] });
+  test('retries the scan for unmatched workflows before the next resync', async () => {
+    const responses = [Promise.reject(new Error('unavailable')), Promise.resolve([LOBBY])];
+    start({ unmatched: async () => responses.shift() ?? [] });
     await vi.advanceTimersByTimeAsync(40_000);
-    expect(rung).toEqual([{ key: LOBBY, reason: 'resync' }]);
+    expect(sent).toEqual([{ key: LOBBY, reason: 'resync' }]);
   });
 
-  test('after a stop nothing is rung any more', async () => {
+  test('sends nothing after stop', async () => {
     start({ ring: () => Promise.reject(new Error('unavailable')), stale: once(LOBBY) });
     await vi.advanceTimersByTimeAsync(0);
-    await doorbell.stop();
+    await dispatcher.stop();
     await vi.advanceTimersByTimeAsync(600_000);
-    expect(rung).toHaveLength(1);
+    expect(sent).toHaveLength(1);
   });
 });
 
-test('what looks stale is rung about every 5 minutes', async () => {
+test('reconciles stale objects about every 5 minutes', async () => {
   start({ stale: async () => [LOBBY] });
   await vi.advanceTimersByTimeAsync(250_000);
-  expect(rung).toHaveLength(1);
+  expect(sent).toHaveLength(1);
   await vi.advanceTimersByTimeAsync(100_000);
-  expect(rung).toHaveLength(2);
+  expect(sent).toHaveLength(2);
   await vi.advanceTimersByTimeAsync(3_300_000);
-  expect(rung.length).toBeGreaterThanOrEqual(11);
+  expect(sent.length).toBeGreaterThanOrEqual(11);
 });
 
-test('a run that was lost rings its object within seconds, not at the next resync', async () => {
-  const answers = [[], [LOBBY]];
-  start({ lost: async () => answers.shift() ?? [] });
+test('reconciles the object of a terminated workflow within seconds, before the next resync', async () => {
+  const responses = [[], [LOBBY]];
+  start({ lost: async () => responses.shift() ?? [] });
   await vi.advanceTimersByTimeAsync(40_000);
-  expect(rung).toEqual([{ key: LOBBY, reason: 'resync' }]);
+  expect(sent).toEqual([{ key: LOBBY, reason: 'resync' }]);
 });
 
-test('a look for lost runs that fails is followed by the next one', async () => {
-  let looks = 0;
-  const lost = async () => {
-    looks += 1;
-    if (looks === 1) throw new Error('unavailable');
-    return looks === 2 ? [LOBBY] : [];
+test('keeps scanning for terminated workflows after a scan fails', async () => {
+  let scans = 0;
+  const findTerminated = async () => {
+    scans += 1;
+    if (scans === 1) throw new Error('unavailable');
+    return scans === 2 ? [LOBBY] : [];
   };
-  start({ lost });
+  start({ lost: findTerminated });
   await vi.advanceTimersByTimeAsync(40_000);
-  expect(rung).toHaveLength(1);
+  expect(sent).toHaveLength(1);
 });
 
-test('a resync that fails is tried again by the next one', async () => {
+test('keeps resyncing after a resync fails', async () => {
   let resyncs = 0;
-  const stale = async () => {
+  const findStale = async () => {
     resyncs += 1;
-    throw new Error('a fault');
+    throw new Error('injected error');
   };
-  start({ stale });
+  start({ stale: findStale });
   await vi.advanceTimersByTimeAsync(1_200_000);
   expect(resyncs).toBeGreaterThanOrEqual(3);
 });

@@ -1,6 +1,6 @@
 /**
- * The process that rings: listens to the stores, rings what the board lets through, and now and then what looks stale. Lives
- * as long as this process is the elected one.
+ * The dispatcher feeds store events and periodic resyncs into the work queue, and sends the reconcile requests that are
+ * due. It runs only on the leader.
  */
 import type { Logger, Stores } from '../../activities/ports.ts';
 import { sayError } from '../startup-error.ts';
@@ -11,143 +11,154 @@ import { type Bell, BellBoard } from './work-queue.ts';
 export interface DoorbellOptions {
   stores: Stores;
   ring: Ring;
-  /** Keys of what looks stale. */
+  /** Returns the keys of objects that may have missed a reconcile request. */
   stale: () => Promise<string[]>;
-  /** Says on objects what their stuck runs cannot say; answers keys to ring. Absent: nobody says it. */
+  /** Reports stuck workflows on their objects. Returns the keys of those that have recovered. */
   tellBlocked?: () => Promise<string[]>;
-  /** Keys of runs without their object, and of objects without their run. Absent: nobody looks for them. */
+  /** Returns the keys of workflows without an object and of workloads without a workflow. */
   unmatched?: () => Promise<string[]>;
-  /** Keys of objects whose run, or whose rollout's, was lost lately. Absent: the resync finds them. */
+  /**
+   * Returns the keys of objects whose workflow or rollout was recently terminated. Without it, the resync finds them.
+   */
   lost?: () => Promise<string[]>;
   log: Logger;
+  /** `result` is a label value of `holdfast_bells_total`; `rung` means sent. */
   onRung: (reason: string, result: 'rung' | 'failed') => void;
-  /** 5 minutes when absent. */
+  /** Defaults to 5 minutes. */
   resyncEveryMs?: number;
 }
 
 export interface Doorbell {
-  /** Ends after the bells that are being rung. */
+  /** Resolves when the in-flight requests have finished. */
   stop(): Promise<void>;
 }
 
 const RESYNC_MS = 300_000;
-const MATCH_AGAIN_MS = 30_000;
-/** One list of Temporal's, empty nearly always. */
-const LOST_EVERY_MS = 15_000;
+const UNMATCHED_RETRY_MS = 30_000;
+/** Each scan is a single list query, and its result is nearly always empty. */
+const TERMINATED_SCAN_INTERVAL_MS = 15_000;
 const JITTER = 0.2;
-const RINGS_AT_ONCE = 20;
+const MAX_CONCURRENT_SENDS = 20;
 
-/** Rings at once what looks stale: what happened while nobody listened is told by what it left behind (ADR 0007). */
+/** Starts with a resync, to catch up on changes made while there was no leader (docs/adr/0007). */
 export function startDoorbell(options: DoorbellOptions): Doorbell {
-  return new StoreDoorbell(options);
+  return new StoreDispatcher(options);
 }
 
-class StoreDoorbell implements Doorbell {
+class StoreDispatcher implements Doorbell {
   readonly #options: DoorbellOptions;
-  readonly #board = new BellBoard();
-  readonly #ringing = new Set<Promise<void>>();
+  readonly #queue = new BellBoard();
+  readonly #inFlight = new Set<Promise<void>>();
   readonly #stopListening: () => void;
   #timer: NodeJS.Timeout | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
-  #nextResync: NodeJS.Timeout | undefined;
-  #nextMatch: NodeJS.Timeout | undefined;
-  #nextLost: NodeJS.Timeout | undefined;
+  #resyncTimer: NodeJS.Timeout | undefined;
+  #unmatchedTimer: NodeJS.Timeout | undefined;
+  #terminatedTimer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
   constructor(options: DoorbellOptions) {
     this.#options = options;
     const { stores } = options;
-    this.#stopListening = listenForBells({ stores, board: this.#board, onPress: () => this.#schedule() });
+    this.#stopListening = listenForBells({ stores, board: this.#queue, onPress: () => this.#schedule() });
     this.#resync();
-    this.#seekLost();
+    this.#scheduleTerminatedScan();
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#stopListening();
     clearTimeout(this.#timer);
-    clearTimeout(this.#nextResync);
-    clearTimeout(this.#nextMatch);
-    clearTimeout(this.#nextLost);
-    await Promise.all(this.#ringing);
+    clearTimeout(this.#resyncTimer);
+    clearTimeout(this.#unmatchedTimer);
+    clearTimeout(this.#terminatedTimer);
+    await Promise.all(this.#inFlight);
   }
 
-  #pressAll(keys: string[]): void {
-    for (const key of keys) this.#board.press(key, 'resync', 'object');
+  #enqueueAll(keys: string[]): void {
+    for (const key of keys) this.#queue.press(key, 'resync', 'object');
     this.#schedule();
   }
 
   #resync(): void {
-    const { resyncEveryMs = RESYNC_MS, stale, tellBlocked } = this.#options;
+    const { resyncEveryMs = RESYNC_MS, stale: findStale, tellBlocked: reportStuck } = this.#options;
     const afterMs = resyncEveryMs * (1 + JITTER * (Math.random() - 0.5));
-    this.#nextResync = setTimeout(() => this.#resync(), afterMs);
-    void this.#pressFound(stale, 'stale objects could not be looked for');
-    void this.#pressFound(tellBlocked, 'stuck runs could not be looked for');
-    void this.#pressUnmatched();
+    this.#resyncTimer = setTimeout(() => this.#resync(), afterMs);
+    void this.#enqueueFound(findStale, 'failed to scan for stale objects');
+    void this.#enqueueFound(reportStuck, 'failed to scan for stuck workflows');
+    void this.#enqueueUnmatched();
   }
 
-  /** One look at a time, however slowly Temporal answers. */
-  async #pressLost(): Promise<void> {
-    await this.#pressFound(this.#options.lost, 'lost runs could not be looked for');
-    if (!this.#isStopped) this.#seekLost();
+  /** Schedules the next scan only after this one ends, so that scans do not overlap when Temporal is slow. */
+  async #enqueueTerminated(): Promise<void> {
+    await this.#enqueueFound(this.#options.lost, 'failed to scan for terminated workflows');
+    if (!this.#isStopped) this.#scheduleTerminatedScan();
   }
 
-  #seekLost(): void {
-    this.#nextLost = setTimeout(() => void this.#pressLost(), LOST_EVERY_MS);
+  #scheduleTerminatedScan(): void {
+    this.#terminatedTimer = setTimeout(() => void this.#enqueueTerminated(), TERMINATED_SCAN_INTERVAL_MS);
   }
 
-  /** A workload whose run is gone is looked after by nobody until that is found: it is asked again before the next resync. */
-  async #pressUnmatched(): Promise<void> {
-    clearTimeout(this.#nextMatch);
-    const isAnswered = await this.#pressFound(this.#options.unmatched, 'runs and objects could not be compared');
-    if (isAnswered || this.#isStopped) return;
-    this.#nextMatch = setTimeout(() => void this.#pressUnmatched(), MATCH_AGAIN_MS);
+  /**
+   * A failed scan is retried before the next resync, because a workload without a workflow is unmanaged until found.
+   */
+  async #enqueueUnmatched(): Promise<void> {
+    clearTimeout(this.#unmatchedTimer);
+    const succeeded = await this.#enqueueFound(this.#options.unmatched, 'failed to match workflows with objects');
+    if (succeeded || this.#isStopped) return;
+    this.#unmatchedTimer = setTimeout(() => void this.#enqueueUnmatched(), UNMATCHED_RETRY_MS);
   }
 
-  /** False: it could not be found out. That must not end the doorbell; the next resync asks again. */
-  async #pressFound(find: (() => Promise<string[]>) | undefined, trouble: string): Promise<boolean> {
+  /** Returns false if `find` fails. The error is only logged, because a later scan retries. */
+  async #enqueueFound(find: (() => Promise<string[]>) | undefined, failureMessage: string): Promise<boolean> {
     try {
       const keys = (await find?.()) ?? [];
-      if (!this.#isStopped) this.#pressAll(keys);
+      if (!this.#isStopped) this.#enqueueAll(keys);
       return true;
     } catch (error) {
-      this.#options.log.warn({ problem: sayError(error) }, trouble);
+      this.#options.log.warn({ problem: sayError(error) }, failureMessage);
       return false;
     }
   }
 
-  /** One timer, for the first bell that may be rung; a full house is continued by the next ring that ends. */
+  /**
+   * Keeps one timer, for the earliest due request. At the concurrency limit, the next send to finish calls this again.
+   */
   #schedule(): void {
-    if (this.#isStopped || this.#ringing.size >= RINGS_AT_ONCE) return;
-    const nextAt = this.#board.nextAt();
+    if (this.#isStopped || this.#inFlight.size >= MAX_CONCURRENT_SENDS) return;
+    const nextAt = this.#queue.nextAt();
     if (nextAt === undefined || nextAt >= this.#timerAt) return;
     clearTimeout(this.#timer);
     this.#timerAt = nextAt;
-    this.#timer = setTimeout(() => this.#ringDue(), Math.max(0, nextAt - performance.now()));
+    this.#timer = setTimeout(() => this.#sendDue(), Math.max(0, nextAt - performance.now()));
   }
 
-  #ringDue(): void {
+  #sendDue(): void {
     this.#timerAt = Number.POSITIVE_INFINITY;
-    for (const bell of this.#board.take(performance.now(), RINGS_AT_ONCE - this.#ringing.size)) {
-      const ringing = this.#ring(bell).finally(() => {
-        this.#ringing.delete(ringing);
+    for (const request of this.#queue.take(performance.now(), MAX_CONCURRENT_SENDS - this.#inFlight.size)) {
+      const sending = this.#send(request).finally(() => {
+        this.#inFlight.delete(sending);
         this.#schedule();
       });
-      this.#ringing.add(ringing);
+      this.#inFlight.add(sending);
     }
     this.#schedule();
   }
 
-  async #ring(bell: Bell): Promise<void> {
-    const { ring, log, onRung } = this.#options;
+  async #send(request: Bell): Promise<void> {
+    const { ring: send, log, onRung: onSendResult } = this.#options;
     try {
-      await ring(bell);
-      this.#board.rung(bell);
-      onRung(bell.reason, 'rung');
+      await send(request);
+      this.#queue.rung(request);
+      onSendResult(request.reason, 'rung');
     } catch (error) {
-      this.#board.failed(bell, performance.now());
-      onRung(bell.reason, 'failed');
-      log.warn({ bell: bell.key, reason: bell.reason, problem: sayError(error) }, 'a bell could not be rung yet');
+      this.#queue.failed(request, performance.now());
+      onSendResult(request.reason, 'failed');
+      // `bell` is the released name of the log field for the queue key.
+      log.warn(
+        { bell: request.key, reason: request.reason, problem: sayError(error) },
+        'failed to send a reconcile request; retrying',
+      );
     }
   }
 }

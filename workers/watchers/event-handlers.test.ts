@@ -6,252 +6,262 @@ import { aSet } from '../../test/support/fixtures/stateful-sets.ts';
 import { BellScene, hookRun, lobby, node, pod } from '../../test/support/fixtures/watchers.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
-const SEEN = { observedGeneration: 1 } as GameStatefulSet['status'];
+const OBSERVED_STATUS = { observedGeneration: 1 } as GameStatefulSet['status'];
 
-let scene: BellScene;
+let fixture: BellScene;
 beforeEach(() => {
-  scene = new BellScene();
+  fixture = new BellScene();
 });
 
-describe('a workload', () => {
-  const rings: Record<string, KubernetesObject> = {
+describe('workload events', () => {
+  const enqueued: Record<string, KubernetesObject> = {
     'a new generation': lobby({ generation: 2 }),
-    'an annotation of ours': lobby({ annotations: { [RESUME_ANNOTATION]: 'r2/1' } }),
+    'a Holdfast annotation': lobby({ annotations: { [RESUME_ANNOTATION]: 'r2/1' } }),
   };
-  test.each(Object.entries(rings))('%s rings', (_, object) => {
-    scene.put('gameDeployments', object);
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'modified' }]);
+  test.each(Object.entries(enqueued))('enqueues the workload on %s', (_, object) => {
+    fixture.put('gameDeployments', object);
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'modified' }]);
   });
 
-  const silent: Record<string, KubernetesObject> = {
-    'its status, which we write': lobby({ status: { replicas: 3 } }),
-    "somebody else's annotation": lobby({ annotations: { 'example.com/note': 'x' } }),
+  const ignored: Record<string, KubernetesObject> = {
+    'a status change': lobby({ status: { replicas: 3 } }),
+    'an unrelated annotation': lobby({ annotations: { 'example.com/note': 'x' } }),
   };
-  test.each(Object.entries(silent))('%s does not ring', (_, object) => {
-    scene.put('gameDeployments', object);
-    expect(scene.bells()).toEqual([]);
+  test.each(Object.entries(ignored))('ignores %s', (_, object) => {
+    fixture.put('gameDeployments', object);
+    expect(fixture.bells()).toEqual([]);
   });
 
-  test('a new one rings, and so does one that is gone', () => {
-    scene.remove('gameDeployments', lobby());
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'deleted' }]);
-    scene.put('gameDeployments', lobby());
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'added' }]);
+  test('enqueues a deleted and an added workload', () => {
+    fixture.remove('gameDeployments', lobby());
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'deleted' }]);
+    fixture.put('gameDeployments', lobby());
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'added' }]);
   });
 
-  test('one that moves already when listening begins has its pods held back', () => {
-    scene.put('gameDeployments', lobby({ status: { moving: true } }));
-    scene.put('pods', pod({ phase: 'Failed' }));
-    expect(scene.bells()).toEqual([]);
-    scene.put('gameDeployments', lobby({ status: { moving: false } }));
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'settled' }]);
+  test('defers pod events while status.moving is true', () => {
+    fixture.put('gameDeployments', lobby({ status: { moving: true } }));
+    fixture.put('pods', pod({ phase: 'Failed' }));
+    expect(fixture.bells()).toEqual([]);
+    fixture.put('gameDeployments', lobby({ status: { moving: false } }));
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'settled' }]);
   });
 });
 
-test('a workload whose spec no status tells of yet has its pods held back', () => {
-  scene.put('gameDeployments', lobby({ generation: 2 }));
-  expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'modified' }]);
-  scene.put('pods', pod({ phase: 'Failed' }));
-  expect(scene.bells()).toEqual([]);
-  scene.put('gameDeployments', lobby({ generation: 2, status: { observedGeneration: 2 } }));
-  expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'settled' }]);
+test('defers pod events until the generation is observed', () => {
+  fixture.put('gameDeployments', lobby({ generation: 2 }));
+  expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'modified' }]);
+  fixture.put('pods', pod({ phase: 'Failed' }));
+  expect(fixture.bells()).toEqual([]);
+  fixture.put('gameDeployments', lobby({ generation: 2, status: { observedGeneration: 2 } }));
+  expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'settled' }]);
 });
 
-test('so has one whose template the API refuses to record: its workflow asks again, and bells would pile up', () => {
+test('defers pod events while the workflow retries a rejected revision, so that signals do not pile up', () => {
   const conditions = [{ type: 'Stalled', status: 'True', reason: 'RevisionRefused' }];
-  scene.put('gameDeployments', lobby({ generation: 2, status: { observedGeneration: 2, conditions } }));
-  scene.bells();
-  scene.put('pods', pod({ phase: 'Failed' }));
-  expect(scene.bells()).toEqual([]);
+  fixture.put('gameDeployments', lobby({ generation: 2, status: { observedGeneration: 2, conditions } }));
+  fixture.bells();
+  fixture.put('pods', pod({ phase: 'Failed' }));
+  expect(fixture.bells()).toEqual([]);
 });
 
-describe('a pod', () => {
-  const rings: Record<string, Pod> = {
-    'its phase': pod({ phase: 'Running' }),
-    'its readiness': pod({ conditions: [{ type: 'Ready', status: 'True' }] }),
-    'its revision': pod({ labels: { 'controller-revision-hash': 'r2' } }),
-    'a mark of ours': pod({ annotations: { [MOVE_ANNOTATION]: '{}' } }),
-    'a restarted container': pod({
+describe('pod events', () => {
+  const enqueued: Record<string, Pod> = {
+    'a phase change': pod({ phase: 'Running' }),
+    'a readiness change': pod({ conditions: [{ type: 'Ready', status: 'True' }] }),
+    'a revision change': pod({ labels: { 'controller-revision-hash': 'r2' } }),
+    'a new move annotation': pod({ annotations: { [MOVE_ANNOTATION]: '{}' } }),
+    'a container restart': pod({
       containerStatuses: [{ name: 'game', image: 'i', imageID: 'i', containerID: 'c2', ready: true, restartCount: 1 }],
     }),
   };
-  test.each(Object.entries(rings))('%s rings its workload', (_, object) => {
-    scene.put('pods', object);
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
+  test.each(Object.entries(enqueued))('enqueues the owner on %s', (_, object) => {
+    fixture.put('pods', object);
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
   });
 
-  test('one whose readiness flips each second rings ever more rarely, although the status says moving each time', () => {
-    let rings = 0;
+  test('backs off if readiness flaps every second, even though status.moving flaps with it', () => {
+    let enqueued = 0;
     for (let second = 1; second <= 60; second += 1) {
       const isReady = second % 2 === 0;
-      scene.put('pods', pod({ conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] }));
-      const bells = scene.bells(1_000);
-      rings += bells.length;
-      if (bells.length > 0) scene.put('gameDeployments', lobby({ status: { moving: !isReady, replicas: 3 } }));
-      else if (isReady) scene.put('gameDeployments', lobby({ status: { moving: false, replicas: 3 } }));
+      fixture.put('pods', pod({ conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] }));
+      const requests = fixture.bells(1_000);
+      enqueued += requests.length;
+      if (requests.length > 0) fixture.put('gameDeployments', lobby({ status: { moving: !isReady, replicas: 3 } }));
+      else if (isReady) fixture.put('gameDeployments', lobby({ status: { moving: false, replicas: 3 } }));
     }
-    expect(rings).toBeLessThanOrEqual(12);
+    expect(enqueued).toBeLessThanOrEqual(12);
   });
 
-  test('a condition that nobody counts by does not ring', () => {
-    scene.put('pods', pod({ conditions: [{ type: 'example.com/Warm', status: 'True' }] }));
-    expect(scene.bells()).toEqual([]);
+  test('ignores unrelated conditions', () => {
+    fixture.put('pods', pod({ conditions: [{ type: 'example.com/Warm', status: 'True' }] }));
+    expect(fixture.bells()).toEqual([]);
   });
 
-  test('one that is gone rings its workload, one without an owner nobody', () => {
-    scene.remove('pods', pod());
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
-    scene.put('pods', { ...pod(), metadata: { name: 'stray', namespace: 'default' } });
-    expect(scene.bells()).toEqual([]);
+  test('enqueues the owner of a deleted pod, and nothing for an unrelated pod', () => {
+    fixture.remove('pods', pod());
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
+    fixture.put('pods', { ...pod(), metadata: { name: 'stray', namespace: 'default' } });
+    expect(fixture.bells()).toEqual([]);
   });
 
-  describe('that nobody controls', () => {
-    const loose = (name: string, labels: Record<string, string>, namespace = 'default') => ({
+  describe('for a pod without a controller', () => {
+    const unownedPod = (name: string, labels: Record<string, string>, namespace = 'default') => ({
       ...pod(),
       metadata: { name, namespace, labels },
     });
-    const SET = 'gamestatefulset/default/world';
-    const set = { ...aSet({ selector: { matchLabels: { app: 'world' } } }), status: SEEN };
+    const STATEFUL_SET_KEY = 'gamestatefulset/default/world';
+    const statefulSet = { ...aSet({ selector: { matchLabels: { app: 'world' } } }), status: OBSERVED_STATUS };
     beforeEach(() => {
-      scene.put('gameStatefulSets', { ...set, metadata: { ...set.metadata, name: 'world', uid: 'uid-world' } });
-      scene.bells();
+      fixture.put('gameStatefulSets', {
+        ...statefulSet,
+        metadata: { ...statefulSet.metadata, name: 'world', uid: 'uid-world' },
+      });
+      fixture.bells();
     });
 
     test.each([
-      ['rings the workload that selects it', loose('left', { app: 'lobby' }), [LOBBY]],
-      ['rings nobody else', loose('left', { app: 'arena' }), []],
-      ['rings nobody of another namespace', loose('left', { app: 'lobby' }, 'games'), []],
-      ['rings the set whose name it has, labels or not', loose('world-3', {}), [SET]],
-    ])('%s, when it comes and when it goes', (_, object, want) => {
-      scene.put('pods', object);
-      expect(scene.bells().map(({ key }) => key)).toEqual(want);
-      scene.remove('pods', object);
-      expect(scene.bells().map(({ key }) => key)).toEqual(want);
+      ['enqueues the workload that selects it', unownedPod('left', { app: 'lobby' }), [LOBBY]],
+      ['ignores workloads that do not select it', unownedPod('left', { app: 'arena' }), []],
+      ['ignores workloads in other namespaces', unownedPod('left', { app: 'lobby' }, 'games'), []],
+      [
+        'enqueues the GameStatefulSet that needs its name, regardless of labels',
+        unownedPod('world-3', {}),
+        [STATEFUL_SET_KEY],
+      ],
+    ])('%s, on creation and on deletion', (_, object, want) => {
+      fixture.put('pods', object);
+      expect(fixture.bells().map(({ key }) => key)).toEqual(want);
+      fixture.remove('pods', object);
+      expect(fixture.bells().map(({ key }) => key)).toEqual(want);
     });
   });
 
-  test('a label of the selector that is taken off rings its workload', () => {
-    scene.put('pods', pod({ labels: { app: 'lobby' } }));
-    scene.bells();
-    scene.put('pods', pod({ labels: { app: 'elsewhere' } }));
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
+  test('enqueues the owner when a pod stops matching the selector', () => {
+    fixture.put('pods', pod({ labels: { app: 'lobby' } }));
+    fixture.bells();
+    fixture.put('pods', pod({ labels: { app: 'elsewhere' } }));
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
   });
 
-  test('an orphaned one rings the workload that had it', () => {
+  test('enqueues the previous owner of an orphaned pod', () => {
     const orphan = pod();
-    scene.put('pods', { ...orphan, metadata: { ...orphan.metadata, ownerReferences: [] } });
-    scene.remove('pods', orphan);
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
+    fixture.put('pods', { ...orphan, metadata: { ...orphan.metadata, ownerReferences: [] } });
+    fixture.remove('pods', orphan);
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
   });
 });
 
-describe('what belongs to a workload', () => {
+describe('events of related objects', () => {
   const revision = (name: string, deletionTimestamp?: string) => ({
     metadata: { ...pod().metadata, name, deletionTimestamp },
   });
 
-  test('a revision that the workload stands on rings it when it is being deleted, and when it is gone', () => {
-    scene.put('gameDeployments', lobby({ status: { currentRevision: 'r1', updateRevision: 'r2' } }));
-    for (const name of ['r1', 'r2', 'r3']) scene.put('controllerRevisions', revision(name));
-    expect(scene.bells()).toEqual([]);
-    scene.put('controllerRevisions', revision('r1', '2026-01-01T00:00:00Z'));
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'revision' }]);
-    scene.put('controllerRevisions', revision('r1', '2026-01-01T00:00:00Z'));
-    expect(scene.bells()).toEqual([]);
-    scene.remove('controllerRevisions', revision('r2'));
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'revision' }]);
+  test('enqueues the workload when a revision in use starts terminating, and when it is deleted', () => {
+    fixture.put('gameDeployments', lobby({ status: { currentRevision: 'r1', updateRevision: 'r2' } }));
+    for (const name of ['r1', 'r2', 'r3']) fixture.put('controllerRevisions', revision(name));
+    expect(fixture.bells()).toEqual([]);
+    fixture.put('controllerRevisions', revision('r1', '2026-01-01T00:00:00Z'));
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'revision' }]);
+    fixture.put('controllerRevisions', revision('r1', '2026-01-01T00:00:00Z'));
+    expect(fixture.bells()).toEqual([]);
+    fixture.remove('controllerRevisions', revision('r2'));
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'revision' }]);
   });
 
-  test('a revision of its history is cut in silence', () => {
-    scene.put('gameDeployments', lobby({ status: { currentRevision: 'r1', updateRevision: 'r2' } }));
-    scene.put('controllerRevisions', revision('r3'));
-    scene.remove('controllerRevisions', revision('r3'));
-    expect(scene.bells()).toEqual([]);
+  test('ignores the deletion of an old revision', () => {
+    fixture.put('gameDeployments', lobby({ status: { currentRevision: 'r1', updateRevision: 'r2' } }));
+    fixture.put('controllerRevisions', revision('r3'));
+    fixture.remove('controllerRevisions', revision('r3'));
+    expect(fixture.bells()).toEqual([]);
   });
 
-  test('a new HookRun rings for itself and for its workload', () => {
-    scene.put('hookRuns', hookRun());
+  test('enqueues a new HookRun and its workload', () => {
+    fixture.put('hookRuns', hookRun());
     expect(
-      scene
+      fixture
         .bells()
         .map(({ key }) => key)
         .sort(),
     ).toEqual([LOBBY, 'hookrun/default/run']);
   });
 
-  test('a verdict rings the workload only', () => {
-    scene.put('hookRuns', hookRun('Running'));
-    scene.bells();
-    scene.put('hookRuns', hookRun('Successful'));
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'hook' }]);
+  test('enqueues only the workload when a HookRun finishes', () => {
+    fixture.put('hookRuns', hookRun('Running'));
+    fixture.bells();
+    fixture.put('hookRuns', hookRun('Successful'));
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'hook' }]);
   });
 
-  test('a measurement that decides nothing rings nobody', () => {
-    scene.put('hookRuns', hookRun('Running'));
-    scene.bells();
-    scene.put('hookRuns', { ...hookRun('Running'), status: { phase: 'Running', metricResults: [] } } as never);
-    expect(scene.bells()).toEqual([]);
+  test('ignores a measurement that does not change the phase', () => {
+    fixture.put('hookRuns', hookRun('Running'));
+    fixture.bells();
+    fixture.put('hookRuns', { ...hookRun('Running'), status: { phase: 'Running', metricResults: [] } } as never);
+    expect(fixture.bells()).toEqual([]);
   });
 
-  test('a person who ends a HookRun rings it', () => {
-    scene.put('hookRuns', hookRun('Running'));
-    scene.bells();
-    scene.put('hookRuns', hookRun('Running', 2));
-    expect(scene.bells()).toEqual([{ key: 'hookrun/default/run', reason: 'modified' }]);
+  test('enqueues a HookRun whose spec is edited, for example to terminate it', () => {
+    fixture.put('hookRuns', hookRun('Running'));
+    fixture.bells();
+    fixture.put('hookRuns', hookRun('Running', 2));
+    expect(fixture.bells()).toEqual([{ key: 'hookrun/default/run', reason: 'modified' }]);
   });
 
   const template = (name: string, namespace: string) => ({ metadata: { name, namespace } });
   const templates: [string, KubernetesObject, string[]][] = [
-    ['the template that a workload names rings it', template('drain', 'default'), [LOBBY]],
-    ['a template that it does not name is silent', template('other', 'default'), []],
-    ['a template of another namespace is silent', template('drain', 'games'), []],
+    ['enqueues the workload that references a HookTemplate', template('drain', 'default'), [LOBBY]],
+    ['ignores an unreferenced HookTemplate', template('other', 'default'), []],
+    ['ignores a HookTemplate in another namespace', template('drain', 'games'), []],
   ];
   test.each(templates)('%s', (_, object, want) => {
-    scene.put('hookTemplates', object);
-    expect(scene.bells().map(({ key }) => key)).toEqual(want);
+    fixture.put('hookTemplates', object);
+    expect(fixture.bells().map(({ key }) => key)).toEqual(want);
   });
 
-  describe('of a GameStatefulSet under the name of a GameDeployment', () => {
-    const SET = 'gamestatefulset/default/lobby';
-    const set = { ...aSet({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] }), status: SEEN };
+  describe('for a GameStatefulSet with the same name as a GameDeployment', () => {
+    const STATEFUL_SET_KEY = 'gamestatefulset/default/lobby';
+    const statefulSet = {
+      ...aSet({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] }),
+      status: OBSERVED_STATUS,
+    };
     const claim = (name: string, namespace = 'default') => ({ metadata: { name, namespace, uid: name } });
     beforeEach(() => {
-      scene.put('gameStatefulSets', set);
-      scene.bells();
+      fixture.put('gameStatefulSets', statefulSet);
+      fixture.bells();
     });
 
-    test('its pod rings it, and not its namesake', () => {
+    test('enqueues only the GameStatefulSet for its pod', () => {
       const ownerReferences = [{ ...pod().metadata.ownerReferences![0]!, kind: 'GameStatefulSet' }];
-      scene.put('pods', { ...pod(), metadata: { ...pod().metadata, name: 'lobby-0', ownerReferences } });
-      expect(scene.bells()).toEqual([{ key: SET, reason: 'pods' }]);
+      fixture.put('pods', { ...pod(), metadata: { ...pod().metadata, name: 'lobby-0', ownerReferences } });
+      expect(fixture.bells()).toEqual([{ key: STATEFUL_SET_KEY, reason: 'pods' }]);
     });
 
     const claims: [string, KubernetesObject, string[]][] = [
-      ['a claim of its pods that is gone rings it', claim('data-lobby-3'), [SET]],
-      ["another workload's claim is silent", claim('data-arena-3'), []],
-      ['a claim of another template is silent', claim('logs-lobby-3'), []],
-      ['a claim of another namespace is silent', claim('data-lobby-3', 'games'), []],
+      ['enqueues it when one of its claims is deleted', claim('data-lobby-3'), [STATEFUL_SET_KEY]],
+      ['ignores a claim of another workload', claim('data-arena-3'), []],
+      ['ignores a claim from another template', claim('logs-lobby-3'), []],
+      ['ignores a claim in another namespace', claim('data-lobby-3', 'games'), []],
     ];
     test.each(claims)('%s', (_, object, want) => {
-      scene.put('persistentVolumeClaims', object);
-      expect(scene.bells()).toEqual([]);
-      scene.remove('persistentVolumeClaims', object);
-      expect(scene.bells().map(({ key }) => key)).toEqual(want);
+      fixture.put('persistentVolumeClaims', object);
+      expect(fixture.bells()).toEqual([]);
+      fixture.remove('persistentVolumeClaims', object);
+      expect(fixture.bells().map(({ key }) => key)).toEqual(want);
     });
 
-    test('one that moves already has its pods held back', () => {
-      scene.put('gameStatefulSets', { ...set, status: { moving: true } } as KubernetesObject);
-      scene.remove('persistentVolumeClaims', claim('data-lobby-3'));
-      expect(scene.bells()).toEqual([]);
+    test('defers claim events while status.moving is true', () => {
+      fixture.put('gameStatefulSets', { ...statefulSet, status: { moving: true } } as KubernetesObject);
+      fixture.remove('persistentVolumeClaims', claim('data-lobby-3'));
+      expect(fixture.bells()).toEqual([]);
     });
   });
 
-  test('a node that is lost rings the workloads on it, its heartbeat rings nobody', () => {
-    scene.put('nodes', node('True'));
-    scene.bells();
-    scene.put('nodes', node('True'));
-    expect(scene.bells()).toEqual([]);
-    scene.put('nodes', node('Unknown'));
-    expect(scene.bells()).toEqual([{ key: LOBBY, reason: 'node' }]);
+  test('enqueues the workloads on an unreachable node, and ignores node heartbeats', () => {
+    fixture.put('nodes', node('True'));
+    fixture.bells();
+    fixture.put('nodes', node('True'));
+    expect(fixture.bells()).toEqual([]);
+    fixture.put('nodes', node('Unknown'));
+    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'node' }]);
   });
 });

@@ -1,4 +1,4 @@
-/** Turns changes of the stores into bells. Decides what rings, never when; knows nothing of Temporal. */
+/** Maps store events to work queue keys. The work queue decides when each request is sent. */
 
 import type { Stores } from '../../activities/ports.ts';
 import { ownerKeyOf, WORKLOAD_KINDS, workloadStoreOf, workloadsIn } from '../../activities/workload/kinds.ts';
@@ -26,112 +26,116 @@ import type { BellBoard } from './work-queue.ts';
 export interface BellSources {
   stores: Stores;
   board: BellBoard;
-  /** Told after each change that may have pressed a bell. */
+  /** Called after every event, because it may have enqueued a request. */
   onPress: () => void;
 }
 
-/** Listens until the answer is called. What moves already is learned at once. */
-export function listenForBells({ stores, board, onPress }: BellSources): () => void {
-  for (const workload of workloadsIn(stores)) board.sawMoving(workloadKey(workload), isUnderWay(workload));
-  const then =
-    <T>(hear: (change: StoreChange<T>) => void) =>
+/** Seeds the queue with the workloads that are already reconciling. Returns a function that removes the handlers. */
+export function listenForBells({ stores, board: queue, onPress: onEvent }: BellSources): () => void {
+  for (const workload of workloadsIn(stores)) queue.sawMoving(workloadKey(workload), isReconciling(workload));
+  const withNotify =
+    <T>(handle: (change: StoreChange<T>) => void) =>
     (change: StoreChange<T>) => {
-      hear(change);
-      onPress();
+      handle(change);
+      onEvent();
     };
   const stops = [
     ...WORKLOAD_KINDS.map((kind) =>
-      workloadStoreOf(stores, kind).onChange(then((change) => hearWorkload(board, change))),
+      workloadStoreOf(stores, kind).onChange(withNotify((change) => onWorkloadChange(queue, change))),
     ),
-    stores.pods.onChange(then((change) => hearPod(board, stores, change))),
-    stores.controllerRevisions.onChange(then((change) => hearRevision(board, stores, change))),
-    stores.hookRuns.onChange(then((change) => hearHookRun(board, change))),
-    stores.hookTemplates.onChange(then((change) => hearTemplate(board, stores, change))),
-    stores.persistentVolumeClaims.onChange(then((change) => hearClaim(board, stores, change))),
-    stores.nodes.onChange(then((change) => hearNode(board, stores, change))),
+    stores.pods.onChange(withNotify((change) => onPodChange(queue, stores, change))),
+    stores.controllerRevisions.onChange(withNotify((change) => onRevisionChange(queue, stores, change))),
+    stores.hookRuns.onChange(withNotify((change) => onHookRunChange(queue, change))),
+    stores.hookTemplates.onChange(withNotify((change) => onTemplateChange(queue, stores, change))),
+    stores.persistentVolumeClaims.onChange(withNotify((change) => onClaimChange(queue, stores, change))),
+    stores.nodes.onChange(withNotify((change) => onNodeChange(queue, stores, change))),
   ];
   return () => {
     for (const stop of stops) stop();
   };
 }
 
-function hearWorkload(board: BellBoard, change: StoreChange<GameWorkload>): void {
+function onWorkloadChange(queue: BellBoard, change: StoreChange<GameWorkload>): void {
   const { object } = change;
   const key = workloadKey(object);
-  if (differs(change, workloadProjection)) board.press(key, change.kind, 'object');
+  if (hasChanged(change, workloadProjection)) queue.press(key, change.kind, 'object');
   if (change.kind === 'deleted') {
-    board.forget(key);
+    queue.forget(key);
     return;
   }
-  if (differs(change, effectProjection)) board.sawEffect(key);
-  board.sawMoving(key, isUnderWay(object));
+  if (hasChanged(change, effectProjection)) queue.sawEffect(key);
+  queue.sawMoving(key, isReconciling(object));
 }
 
-/** Its workflow is at work, or about to be: it looks at pods by itself, and writes a status in any case when it has done so. */
-const isUnderWay = (workload: GameWorkload): boolean => workload.status?.moving === true || isUnseen(workload);
+/**
+ * True if the workflow is reconciling or about to. It then observes the pods itself, and always writes a status
+ * afterwards.
+ */
+const isReconciling = (workload: GameWorkload): boolean => workload.status?.moving === true || isUnseen(workload);
 
-/** One that nobody controls may be adopted, or have a name that is needed. */
-function hearPod(board: BellBoard, stores: Stores, change: StoreChange<Pod>): void {
-  if (!differs(change, podProjection)) return;
+/** A pod without a controller concerns every workload that could adopt it or needs its name. */
+function onPodChange(queue: BellBoard, stores: Stores, change: StoreChange<Pod>): void {
+  if (!hasChanged(change, podProjection)) return;
   const { object } = change;
-  const before = change.kind === 'modified' ? ownerKey(change.previous) : undefined;
+  const previousOwner = change.kind === 'modified' ? ownerKey(change.previous) : undefined;
   const concerned = hasController(object) ? [] : workloadsIn(stores).filter((each) => isConcernedBy(each, object));
-  const owners = new Set([ownerKey(object), before, ...concerned.map(workloadKey)]);
-  for (const key of owners) if (key !== undefined) board.press(key, 'pods', 'pods');
+  const owners = new Set([ownerKey(object), previousOwner, ...concerned.map(workloadKey)]);
+  for (const key of owners) if (key !== undefined) queue.press(key, 'pods', 'pods');
 }
 
-/** One that a workload stands on is to be recorded again when it is gone; of the others nobody misses any. */
-function hearRevision(board: BellBoard, stores: Stores, change: StoreChange<ControllerRevision>): void {
+/** A deleted revision must be recreated if the workload status refers to it. Other revisions are ignored. */
+function onRevisionChange(queue: BellBoard, stores: Stores, change: StoreChange<ControllerRevision>): void {
   const { metadata } = change.object;
-  const isLeaving =
-    metadata.deletionTimestamp !== undefined && differs(change, ({ metadata: m }) => `${m.deletionTimestamp}`);
+  const startedTerminating =
+    metadata.deletionTimestamp !== undefined && hasChanged(change, ({ metadata: m }) => `${m.deletionTimestamp}`);
   const owner = ownerKeyOf(change.object);
-  if (owner === undefined || !(isLeaving || change.kind === 'deleted')) return;
+  if (owner === undefined || !(startedTerminating || change.kind === 'deleted')) return;
   const workload = workloadStoreOf(stores, owner.kind).get(owner);
   if (workload !== undefined && standingNames(workload.status).has(metadata.name))
-    board.press(workloadKey(workload), 'revision', 'pods');
+    queue.press(workloadKey(workload), 'revision', 'pods');
 }
 
-function hearHookRun(board: BellBoard, change: StoreChange<HookRun>): void {
+function onHookRunChange(queue: BellBoard, change: StoreChange<HookRun>): void {
   const key = hookRunKey(change.object.metadata);
-  const isOver = isTerminal(change.object.status?.phase);
-  if (differs(change, workloadProjection) && (change.kind === 'deleted' || !isOver))
-    board.press(key, change.kind, 'object');
-  if (change.kind === 'deleted') board.forget(key);
+  const isFinished = isTerminal(change.object.status?.phase);
+  if (hasChanged(change, workloadProjection) && (change.kind === 'deleted' || !isFinished))
+    queue.press(key, change.kind, 'object');
+  if (change.kind === 'deleted') queue.forget(key);
   const owner = ownerKey(change.object);
-  if (owner !== undefined && differs(change, hookRunProjection)) board.press(owner, 'hook', 'pods');
+  if (owner !== undefined && hasChanged(change, hookRunProjection)) queue.press(owner, 'hook', 'pods');
 }
 
-/** A template that appears or changes may be the one that a workload waits for. */
-function hearTemplate(board: BellBoard, stores: Stores, change: StoreChange<HookTemplate>): void {
-  if (!differs(change, workloadProjection)) return;
+/** A workload may be waiting for a HookTemplate to be created or fixed. */
+function onTemplateChange(queue: BellBoard, stores: Stores, change: StoreChange<HookTemplate>): void {
+  if (!hasChanged(change, workloadProjection)) return;
   const { namespace, name } = change.object.metadata;
   for (const workload of workloadsIn(stores)) {
     if (workload.metadata.namespace !== namespace) continue;
     if (JSON.stringify(workload.spec).includes(`"templateName":${JSON.stringify(name)}`))
-      board.press(workloadKey(workload), 'hook-template', 'pods');
+      queue.press(workloadKey(workload), 'hook-template', 'pods');
   }
 }
 
-/** A pod may wait for a claim to go, or have lost it. One that comes shows by the pod that mounts it. */
-function hearClaim(board: BellBoard, { gameStatefulSets }: Stores, change: StoreChange<KubernetesObject>): void {
+/** A pod may be waiting for a claim's deletion, or may have lost its claim. Pod events already cover new claims. */
+function onClaimChange(queue: BellBoard, { gameStatefulSets }: Stores, change: StoreChange<KubernetesObject>): void {
   if (change.kind !== 'deleted') return;
   const { namespace, name } = change.object.metadata;
-  for (const set of gameStatefulSets.list())
-    if (set.metadata.namespace === namespace && isClaimOf(set, name)) board.press(workloadKey(set), 'claim', 'pods');
+  for (const statefulSet of gameStatefulSets.list())
+    if (statefulSet.metadata.namespace === namespace && isClaimOf(statefulSet, name))
+      queue.press(workloadKey(statefulSet), 'claim', 'pods');
 }
 
-function hearNode(board: BellBoard, { pods }: Stores, change: StoreChange<Node>): void {
-  if (!differs(change, nodeProjection)) return;
+function onNodeChange(queue: BellBoard, { pods }: Stores, change: StoreChange<Node>): void {
+  if (!hasChanged(change, nodeProjection)) return;
   const owners = new Set(
     pods
       .list()
       .filter(({ spec }) => spec.nodeName === change.object.metadata.name)
       .map(ownerKey),
   );
-  for (const key of owners) if (key !== undefined) board.press(key, 'node', 'pods');
+  for (const key of owners) if (key !== undefined) queue.press(key, 'node', 'pods');
 }
 
-function differs<T>(change: StoreChange<T>, projection: (object: T) => string): boolean {
+function hasChanged<T>(change: StoreChange<T>, projection: (object: T) => string): boolean {
   return change.kind !== 'modified' || projection(change.previous) !== projection(change.object);
 }

@@ -1,6 +1,7 @@
 /**
- * Pods that outlived their workload and still carry a mark or a closed gate: the run that was to let go of them was lost, or the
- * API refused it for too long. Found by the resync, so that they are let go however that ended. Reads the stores only.
+ * Finds pods that outlived their workload and still have a move annotation or a False readiness gate. This happens if
+ * the workflow was terminated before releasing them, or if the API server kept rejecting the release. The resync uses
+ * this to release them eventually.
  */
 
 import { isHeld } from '../../activities/pods/release.ts';
@@ -11,24 +12,24 @@ import { makerOf } from '../../core/pods/adoption.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { workloadId } from '../../workflows/ids.ts';
 
-const keyOf = (pod: Pod): string | undefined => {
-  const maker = isHeld(pod) ? makerOf(pod) : undefined;
-  return maker === undefined ? undefined : workloadId(maker);
+const getFormerOwnerKey = (pod: Pod): string | undefined => {
+  const formerOwner = isHeld(pod) ? makerOf(pod) : undefined;
+  return formerOwner === undefined ? undefined : workloadId(formerOwner);
 };
 
-/** Keys of workloads that are not there any more. One that is there again adopts its pods. */
+/** Returns the keys of deleted workloads with unreleased pods. A recreated workload adopts its pods instead. */
 export function leftBehind(stores: Stores): string[] {
-  const isGone = (pod: Pod) => {
-    const maker = makerOf(pod);
-    return maker !== undefined && workloadStoreOf(stores, maker.kind).get(maker) === undefined;
+  const isOwnerDeleted = (pod: Pod) => {
+    const formerOwner = makerOf(pod);
+    return formerOwner !== undefined && workloadStoreOf(stores, formerOwner.kind).get(formerOwner) === undefined;
   };
   const keys = stores.pods
     .list()
-    .filter((pod) => isHeld(pod) && isGone(pod))
-    .map(keyOf);
+    .filter((pod) => isHeld(pod) && isOwnerDeleted(pod))
+    .map(getFormerOwnerKey);
   return [...new Set(keys)].filter((key) => key !== undefined);
 }
 
-/** Did pods of this workload outlive it? To be asked of one that is gone. */
+/** Only meaningful for a workload that has been deleted. */
 export const hasLeftPods = ({ pods }: Stores, key: WorkloadKey): boolean =>
-  [...pods.byIndex(ORPHAN_INDEX, key.namespace)].some((pod) => keyOf(pod) === workloadId(key));
+  [...pods.byIndex(ORPHAN_INDEX, key.namespace)].some((pod) => getFormerOwnerKey(pod) === workloadId(key));

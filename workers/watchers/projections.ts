@@ -1,4 +1,7 @@
-/** What of an object rings a bell: two objects with the same projection are the same to a workflow. Pure. */
+/**
+ * A projection serializes the fields of an object that workflows depend on. Updates that leave it unchanged are
+ * ignored.
+ */
 
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import {
@@ -18,8 +21,8 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 
-/** Of annotations that people write for us. */
-const OUR_PREFIX = 'holdfast.dev/';
+/** Prefix of the annotations that users set to control Holdfast. */
+const ANNOTATION_PREFIX = 'holdfast.dev/';
 const WORKLOAD_ANNOTATIONS = new Set([INDEX_ON_ANNOTATION, INDEX_RANGE_ANNOTATION]);
 const POD_ANNOTATIONS = [
   MOVE_ANNOTATION,
@@ -32,19 +35,22 @@ const POD_ANNOTATIONS = [
 ];
 const POD_CONDITIONS = new Set(['Ready', 'PodScheduled', READINESS_GATE]);
 
-/** Generation, deletion and our annotations; never the status, which we write ourselves. */
+/** Covers generation, deletion and Holdfast's annotations. Excludes the status, which the controller writes itself. */
 export function workloadProjection({ metadata }: KubernetesObject): string {
   const { uid, generation, deletionTimestamp, annotations = {} } = metadata;
-  const isOurs = (key: string) => key.startsWith(OUR_PREFIX) || WORKLOAD_ANNOTATIONS.has(key);
-  const ours = Object.entries(annotations).filter(([key]) => isOurs(key));
-  return JSON.stringify([uid, generation, deletionTimestamp, ours.sort()]);
+  const isRelevant = (key: string) => key.startsWith(ANNOTATION_PREFIX) || WORKLOAD_ANNOTATIONS.has(key);
+  const relevant = Object.entries(annotations).filter(([key]) => isRelevant(key));
+  return JSON.stringify([uid, generation, deletionTimestamp, relevant.sort()]);
 }
 
-/** No status tells of its spec yet, but that the API refuses to record it. */
+/**
+ * True if the status does not cover the current generation. A status that only reports a rejected revision does not
+ * count.
+ */
 export const isUnseen = ({ metadata, status }: GameWorkload): boolean =>
   seenGeneration(status) < (metadata.generation ?? 0);
 
-/** Readiness, phase, deletion, whose it is by labels and controller, and what proves that containers run their new images. */
+/** Covers readiness, phase, deletion, ownership, and the fields that show whether an in-place update has finished. */
 export function podProjection(pod: Pod): string {
   const { metadata, spec, status } = pod;
   const { uid, deletionTimestamp, labels = {}, annotations, ownerReferences } = metadata;
@@ -57,7 +63,7 @@ export function podProjection(pod: Pod): string {
       state === undefined ? '' : Object.keys(state).join(),
     ],
   );
-  const marks = POD_ANNOTATIONS.map((key) => annotations?.[key]);
+  const annotationValues = POD_ANNOTATIONS.map((key) => annotations?.[key]);
   const controller = ownerReferences?.find(({ controller: isController }) => isController === true)?.uid;
   return JSON.stringify([
     uid,
@@ -68,15 +74,15 @@ export function podProjection(pod: Pod): string {
     spec.nodeName,
     conditions,
     containers,
-    marks,
+    annotationValues,
     // Covers status.observedGeneration only when it completes a patch or sets its deadline. Time 0 keeps this pure.
     patchStageOf(pod, 0),
   ]);
 }
 
 /**
- * What a bell is rung for: pods moved, steps done, a spec seen. Readiness alone is none, nor is `moving`, which follows it: a
- * pod whose readiness flips would ring each second for ever.
+ * Covers the status fields that show progress, which resets the work queue's backoff. Readiness is excluded, and so is
+ * `moving`, which follows it. Otherwise a flapping pod would cause a reconcile every second indefinitely.
  */
 export function effectProjection({ status = {} }: GameWorkload): string {
   const { observedGeneration, replicas, updatedReplicas, currentRevision, updateRevision, currentStepIndex } = status;
@@ -86,10 +92,10 @@ export function effectProjection({ status = {} }: GameWorkload): string {
   ]);
 }
 
-/** Where the run stands, for the workload that waits for it. */
+/** Covers the fields that the owning workload waits on. */
 export const hookRunProjection = ({ metadata, status }: HookRun): string =>
   JSON.stringify([metadata.uid, metadata.deletionTimestamp, status?.phase]);
 
-/** Whether pods on the node may be counted on. */
+/** Covers the Ready status only, so that node heartbeats are ignored. */
 export const nodeProjection = ({ metadata, status }: Node): string =>
   JSON.stringify([metadata.uid, status?.conditions?.find(({ type }) => type === 'Ready')?.status]);

@@ -1,15 +1,15 @@
-/** The keys of bells: the id of the workflow that is rung. Pure. */
+/** Work queue keys. The key of an object is the ID of its workflow. */
 import { ownerKeyOf, WORKLOAD_KINDS, type WorkloadKind } from '../../activities/workload/kinds.ts';
 import { HOOK_RUN } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { hookRunId, workloadId } from '../../workflows/ids.ts';
 
-type BellKind = WorkloadKind | typeof HOOK_RUN.kind;
-const KINDS: readonly BellKind[] = [...WORKLOAD_KINDS, HOOK_RUN.kind];
+type QueueKind = WorkloadKind | typeof HOOK_RUN.kind;
+const KINDS: readonly QueueKind[] = [...WORKLOAD_KINDS, HOOK_RUN.kind];
 
-interface BellTarget {
-  kind: BellKind;
+interface QueueTarget {
+  kind: QueueKind;
   namespace: string;
   name: string;
 }
@@ -25,14 +25,15 @@ export function ownerKey(object: KubernetesObject): string | undefined {
   return owner === undefined ? undefined : workloadId(owner);
 }
 
-/** As `targetOf` can read it: a run that somebody started under another id is not ours. */
-export const isBellKey = (id: string): boolean => IS_KEY.test(id);
-const IS_KEY = /^(gamedeployment|gamestatefulset|hookrun)\/[^/]+\/[^/]+$/;
+/** True if `parseQueueKey` accepts the workflow ID. Filters out workflows that Holdfast did not start. */
+export const isBellKey = (id: string): boolean => KEY_PATTERN.test(id);
+const KEY_PATTERN = /^(gamedeployment|gamestatefulset|hookrun)\/[^/]+\/[^/]+$/;
 
-/** @throws Error for a text that is no key of ours: a fault in this folder. */
-export function targetOf(key: string): BellTarget {
-  const [word, namespace, name] = key.split('/');
-  const kind = KINDS.find((each) => each.toLowerCase() === word);
-  if (kind === undefined || namespace === undefined || name === undefined) throw new Error(`${key} is no bell's key`);
+/** @throws if the key is invalid, which indicates a bug. */
+export function targetOf(key: string): QueueTarget {
+  const [prefix, namespace, name] = key.split('/');
+  const kind = KINDS.find((each) => each.toLowerCase() === prefix);
+  if (kind === undefined || namespace === undefined || name === undefined)
+    throw new Error(`${key} is not a work queue key`);
   return { kind, namespace, name };
 }

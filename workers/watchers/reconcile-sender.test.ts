@@ -10,44 +10,47 @@ const object = (name: string, status: object = {}) => ({
   spec: {},
   status,
 });
-const one = (found: object | undefined) => ({ get: () => found, list: () => (found === undefined ? [] : [found]) });
-
-let said: unknown[];
-let answer: () => Promise<void>;
-
-beforeEach(() => {
-  said = [];
-  answer = async () => undefined;
+const storeWith = (found: object | undefined) => ({
+  get: () => found,
+  list: () => (found === undefined ? [] : [found]),
 });
 
-function ringerOf(stores: Partial<Record<keyof Stores, object>>): Ring {
+let calls: unknown[];
+let respond: () => Promise<void>;
+
+beforeEach(() => {
+  calls = [];
+  respond = async () => undefined;
+});
+
+function createSender(stores: Partial<Record<keyof Stores, object>>): Ring {
   const workflow = {
     signalWithStart: async (type: string, { workflowId, args, signalArgs }: Record<string, unknown>) => {
-      said.push({ start: type, workflowId, args, signalArgs });
-      await answer();
+      calls.push({ start: type, workflowId, args, signalArgs });
+      await respond();
     },
     getHandle: (workflowId: string) => ({
       signal: async (_: unknown, ...signalArgs: unknown[]) => {
-        said.push({ workflowId, signalArgs });
-        await answer();
+        calls.push({ workflowId, signalArgs });
+        await respond();
       },
     }),
   };
   return createRinger({
     client: { workflow } as never,
     stores: {
-      gameDeployments: one(undefined),
-      hookRuns: one(undefined),
-      gameStatefulSets: one(undefined),
+      gameDeployments: storeWith(undefined),
+      hookRuns: storeWith(undefined),
+      gameStatefulSets: storeWith(undefined),
       pods: { byIndex: () => [] },
       ...stores,
     } as never,
   });
 }
 
-test('a workload is signalled, and started where it does not run; nothing of the object is sent', async () => {
-  await ringerOf({ gameDeployments: one(object('lobby')) })({ key: LOBBY, reason: 'pods' });
-  expect(said).toEqual([
+test('uses signal-with-start for a workload, without sending its spec or status', async () => {
+  await createSender({ gameDeployments: storeWith(object('lobby')) })({ key: LOBBY, reason: 'pods' });
+  expect(calls).toEqual([
     {
       ...{ start: 'workload', workflowId: LOBBY },
       args: [{ key: { kind: 'GameDeployment', namespace: 'default', name: 'lobby' } }],
@@ -56,24 +59,24 @@ test('a workload is signalled, and started where it does not run; nothing of the
   ]);
 });
 
-test('pods that outlived their workload get a run that lets go of them, also where none runs any more', async () => {
+test('starts a workflow to release the pods of a deleted workload', async () => {
   const pod = aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': '{}' }).build();
   const pods = { byIndex: () => [pod] };
-  await ringerOf({ pods })({ key: LOBBY, reason: 'resync' });
-  await ringerOf({ pods })({ key: 'gamedeployment/default/arena', reason: 'resync' });
+  await createSender({ pods })({ key: LOBBY, reason: 'resync' });
+  await createSender({ pods })({ key: 'gamedeployment/default/arena', reason: 'resync' });
   const key = { kind: 'GameDeployment', namespace: 'default', name: 'lobby' };
-  expect(said).toMatchObject([
+  expect(calls).toMatchObject([
     { start: 'workload', workflowId: LOBBY, args: [{ key, isLeftBehind: true }], signalArgs: [{ uid: '' }] },
     { workflowId: 'gamedeployment/default/arena', signalArgs: [{ uid: '' }] },
   ]);
 });
 
-test('a HookRun without a verdict gets its workflow', async () => {
-  await ringerOf({ hookRuns: one(object('run', { phase: 'Running' })) })({
+test('starts the workflow of an unfinished HookRun', async () => {
+  await createSender({ hookRuns: storeWith(object('run', { phase: 'Running' })) })({
     key: 'hookrun/default/run',
     reason: 'added',
   });
-  expect(said).toMatchObject([
+  expect(calls).toMatchObject([
     {
       start: 'hookRun',
       workflowId: 'hookrun/default/run',
@@ -82,19 +85,19 @@ test('a HookRun without a verdict gets its workflow', async () => {
   ]);
 });
 
-test('a HookRun that is over is left alone', async () => {
-  await ringerOf({ hookRuns: one(object('run', { phase: 'Failed' })) })({
+test('skips a finished HookRun', async () => {
+  await createSender({ hookRuns: storeWith(object('run', { phase: 'Failed' })) })({
     key: 'hookrun/default/run',
     reason: 'resync',
   });
-  expect(said).toEqual([]);
+  expect(calls).toEqual([]);
 });
 
-test('but for one that is to be deleted some day', async () => {
+test('starts the workflow of a finished HookRun that has a TTL', async () => {
   const status = { phase: 'Failed', finishedAt: '2026-01-01T00:00:00Z' };
   const run = { ...object('run', status), spec: { ttlSecondsAfterFinished: 60 } };
-  await ringerOf({ hookRuns: one(run) })({ key: 'hookrun/default/run', reason: 'resync' });
-  expect(said).toMatchObject([{ start: 'hookRun', workflowId: 'hookrun/default/run' }]);
+  await createSender({ hookRuns: storeWith(run) })({ key: 'hookrun/default/run', reason: 'resync' });
+  expect(calls).toMatchObject([{ start: 'hookRun', workflowId: 'hookrun/default/run' }]);
 });
 
 describe('a HookRun that a canary step waits for', () => {
@@ -106,39 +109,39 @@ describe('a HookRun that a canary step waits for', () => {
     kind: 'GameDeployment',
   };
 
-  test('its workflow is told whose step it is', async () => {
+  test('passes the owner of the step to its workflow', async () => {
     const run = object('run', { phase: 'Running' });
     Object.assign(run.metadata, { labels: { 'hookrun-type': 'canary-step' }, ownerReferences: [owner] });
-    await ringerOf({ hookRuns: one(run) })({ key, reason: 'added' });
-    expect(said).toMatchObject([{ start: 'hookRun', args: [{ uid: 'u1', step }] }]);
+    await createSender({ hookRuns: storeWith(run) })({ key, reason: 'added' });
+    expect(calls).toMatchObject([{ start: 'hookRun', args: [{ uid: 'u1', step }] }]);
   });
 
-  test('is looked for by a workflow when it is gone, as nobody else would tell the rollout', async () => {
-    await ringerOf({ gameDeployments: one(waiting) })({ key, reason: 'resync' });
-    expect(said).toEqual([
+  test('gets a workflow even if it was deleted, so that the rollout is notified', async () => {
+    await createSender({ gameDeployments: storeWith(waiting) })({ key, reason: 'resync' });
+    expect(calls).toEqual([
       {
         ...{ start: 'hookRun', workflowId: key },
         args: [{ namespace: 'default', name: 'run', uid: '', step }],
         signalArgs: [{ uid: '', reason: 'deleted' }],
       },
     ]);
-    said = [];
+    calls = [];
     const other = { ...waiting, status: { canary: { currentStepHookRun: 'another' } } };
-    await ringerOf({ gameDeployments: one(other) })({ key, reason: 'resync' });
-    expect(said).toEqual([{ workflowId: key, signalArgs: [{ uid: '', reason: 'deleted' }] }]);
+    await createSender({ gameDeployments: storeWith(other) })({ key, reason: 'resync' });
+    expect(calls).toEqual([{ workflowId: key, signalArgs: [{ uid: '', reason: 'deleted' }] }]);
   });
 
-  test('has its verdict told again where it was lost', async () => {
-    const hookRuns = one(object('run', { phase: 'Failed' }));
-    await ringerOf({ hookRuns, gameDeployments: one(waiting) })({ key, reason: 'resync' });
-    expect(said).toMatchObject([{ start: 'hookRun', args: [{ uid: 'u1', step }] }]);
+  test('gets a workflow even if it has finished, so that a lost result is sent again', async () => {
+    const hookRuns = storeWith(object('run', { phase: 'Failed' }));
+    await createSender({ hookRuns, gameDeployments: storeWith(waiting) })({ key, reason: 'resync' });
+    expect(calls).toMatchObject([{ start: 'hookRun', args: [{ uid: 'u1', step }] }]);
   });
 });
 
-test('a GameStatefulSet has a workflow of its own, also beside a GameDeployment of its name', async () => {
-  const both = { gameDeployments: one(object('lobby')), gameStatefulSets: one(object('lobby')) };
-  await ringerOf(both)({ key: 'gamestatefulset/default/lobby', reason: 'added' });
-  expect(said).toMatchObject([
+test('uses a separate workflow for a GameStatefulSet with the same name as a GameDeployment', async () => {
+  const both = { gameDeployments: storeWith(object('lobby')), gameStatefulSets: storeWith(object('lobby')) };
+  await createSender(both)({ key: 'gamestatefulset/default/lobby', reason: 'added' });
+  expect(calls).toMatchObject([
     {
       ...{ start: 'workload', workflowId: 'gamestatefulset/default/lobby' },
       args: [{ key: { kind: 'GameStatefulSet', namespace: 'default', name: 'lobby' } }],
@@ -146,27 +149,27 @@ test('a GameStatefulSet has a workflow of its own, also beside a GameDeployment 
   ]);
 });
 
-describe('an object that is gone', () => {
-  const bell = { key: LOBBY, reason: 'deleted' };
+describe('for a deleted object', () => {
+  const request = { key: LOBBY, reason: 'deleted' };
 
-  test('its workflow is told, and none is started', async () => {
-    await ringerOf({})(bell);
-    expect(said).toEqual([{ workflowId: LOBBY, signalArgs: [{ uid: '', reason: 'deleted' }] }]);
+  test('signals the workflow without starting one', async () => {
+    await createSender({})(request);
+    expect(calls).toEqual([{ workflowId: LOBBY, signalArgs: [{ uid: '', reason: 'deleted' }] }]);
   });
 
-  test('a workflow that does not run has nothing to end', async () => {
-    answer = () => Promise.reject(new WorkflowNotFoundError('no such run', LOBBY, undefined));
-    await ringerOf({})(bell);
+  test('succeeds if the workflow is not running', async () => {
+    respond = () => Promise.reject(new WorkflowNotFoundError('no such run', LOBBY, undefined));
+    await createSender({})(request);
   });
 
-  test('any other failure is thrown, so that it is told again', async () => {
-    answer = () => Promise.reject(new Error('unavailable'));
-    await expect(ringerOf({})(bell)).rejects.toThrow('unavailable');
+  test('throws any other error, so that the request is retried', async () => {
+    respond = () => Promise.reject(new Error('unavailable'));
+    await expect(createSender({})(request)).rejects.toThrow('unavailable');
   });
 });
 
-test('a key that is none of ours is a fault and not a silence', async () => {
-  await expect(ringerOf({})({ key: 'pod/default/x', reason: 'added' })).rejects.toThrow(
-    "pod/default/x is no bell's key",
+test('throws on an invalid key', async () => {
+  await expect(createSender({})({ key: 'pod/default/x', reason: 'added' })).rejects.toThrow(
+    'pod/default/x is not a work queue key',
   );
 });

@@ -1,4 +1,7 @@
-/** Rings one bell: signals the workflow of its object, starting it where it does not run (design §3). Carries no data. */
+/**
+ * Sends a reconcile request as a `wake` signal, starting the object's workflow if needed. The signal carries no spec or
+ * status.
+ */
 import type { Client } from '@temporalio/client';
 import { TypedSearchAttributes, WorkflowNotFoundError } from '@temporalio/common';
 import type { Stores } from '../../activities/ports.ts';
@@ -24,67 +27,67 @@ export interface RingerOptions {
   stores: Stores;
 }
 
-export type Ring = (bell: Bell) => Promise<void>;
+export type Ring = (request: Bell) => Promise<void>;
 
-/** The function @throws whatever Temporal answers; the bell is then to be rung again. */
+/** The returned function throws Temporal's errors. The caller must then retry the request. */
 export function createRinger(options: RingerOptions): Ring {
-  return async (bell) => {
-    const { kind, namespace, name } = targetOf(bell.key);
-    if (kind === HOOK_RUN.kind) await ringHookRun(options, bell, { namespace, name });
-    else await ringWorkload(options, bell, { kind, namespace, name });
+  return async (request) => {
+    const { kind, namespace, name } = targetOf(request.key);
+    if (kind === HOOK_RUN.kind) await signalHookRun(options, request, { namespace, name });
+    else await signalWorkload(options, request, { kind, namespace, name });
   };
 }
 
-async function ringWorkload({ client, stores }: RingerOptions, bell: Bell, key: WorkloadKey): Promise<void> {
+async function signalWorkload({ client, stores }: RingerOptions, request: Bell, key: WorkloadKey): Promise<void> {
   const object = workloadStoreOf(stores, key.kind).get(key);
-  if (object === undefined && !hasLeftPods(stores, key)) return await tellGone(client, bell);
+  if (object === undefined && !hasLeftPods(stores, key)) return await signalDeleted(client, request);
   await client.workflow.signalWithStart('workload', {
-    workflowId: bell.key,
+    workflowId: request.key,
     taskQueue: WORKFLOW_QUEUE,
     args: [object === undefined ? { key, isLeftBehind: true } : { key }],
     signal: wake,
-    signalArgs: [object === undefined ? GONE : wakeOf(object, bell)],
-    typedSearchAttributes: new TypedSearchAttributes([{ key: workloadAttribute, value: bell.key }]),
+    signalArgs: [object === undefined ? DELETED : buildWakeSignal(object, request)],
+    typedSearchAttributes: new TypedSearchAttributes([{ key: workloadAttribute, value: request.key }]),
     memo: rulesMemo(),
     staticSummary: `${key.kind} ${key.namespace}/${key.name}`,
   });
 }
 
-async function ringHookRun(
+async function signalHookRun(
   { client, stores }: RingerOptions,
-  bell: Bell,
+  request: Bell,
   ref: { namespace: string; name: string },
 ): Promise<void> {
   const run = stores.hookRuns.get(ref);
   const awaiting = rolloutAwaiting(stores, ref);
-  // A step that still waits hears how its run ended from a workflow only, be there a run or none.
+  // Only the HookRun workflow reports a result to a waiting step, so it must start even for a finished or deleted run.
   if (awaiting === undefined) {
-    if (run === undefined) return await tellGone(client, bell);
-    if (isOverForGood(run)) return;
+    if (run === undefined) return await signalDeleted(client, request);
+    if (isFinishedWithoutTtl(run)) return;
   }
   const { uid = '', generation } = run?.metadata ?? {};
   await client.workflow.signalWithStart(HOOK_RUN_WORKFLOW, {
     ...hookRunStart({ ...ref, uid, generation, step: awaiting ?? stepOwner(run) }),
     signal: wake,
-    signalArgs: [run === undefined ? GONE : wakeOf(run, bell)],
+    signalArgs: [run === undefined ? DELETED : buildWakeSignal(run, request)],
   });
 }
 
-/** One that is to be deleted some day has its workflow until then; a bell finds it again where it was lost. */
-const isOverForGood = (run: HookRun): boolean => isTerminal(run.status?.phase) && expiresAtMs(run) === undefined;
+/** A finished HookRun with a TTL still needs its workflow, which deletes the HookRun when it expires. */
+const isFinishedWithoutTtl = (run: HookRun): boolean => isTerminal(run.status?.phase) && expiresAtMs(run) === undefined;
 
-const GONE: Wake = { uid: '', reason: 'deleted' };
+const DELETED: Wake = { uid: '', reason: 'deleted' };
 
-const wakeOf = ({ metadata: { uid = '', generation } }: KubernetesObject, { reason }: Bell): Wake => ({
+const buildWakeSignal = ({ metadata: { uid = '', generation } }: KubernetesObject, { reason }: Bell): Wake => ({
   uid,
   generation,
   reason,
 });
 
-/** A workflow that does not run has nothing to end. */
-async function tellGone({ workflow }: RingerOptions['client'], { key }: Bell): Promise<void> {
+/** Never starts a workflow, because there is nothing to clean up if none is running. */
+async function signalDeleted({ workflow }: RingerOptions['client'], { key }: Bell): Promise<void> {
   try {
-    await workflow.getHandle(key).signal(wake, GONE);
+    await workflow.getHandle(key).signal(wake, DELETED);
   } catch (error) {
     if (!(error instanceof WorkflowNotFoundError)) throw error;
   }

@@ -1,6 +1,6 @@
 /**
- * Which objects look as if a bell had been lost: what a process rings that takes over, and each resync (design §3, §7, ADR
- * 0007). Reads the stores only; a run that is gone is found by unmatched-runs.ts.
+ * Finds objects that may have missed a reconcile request. Runs when a process becomes leader and on every resync
+ * (docs/adr/0007). Reads only the stores; unmatched-workflows.ts finds missing workflows.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Ports } from '../../activities/ports.ts';
@@ -17,25 +17,24 @@ import { isUnseen } from './projections.ts';
 import { hookRunKey, workloadKey } from './queue-keys.ts';
 import { unheardStepRuns } from './step-hook-runs.ts';
 
-/** A thousand workloads take a second to judge: heartbeats and watches must not wait for that. */
+/** Checking a thousand workloads takes a second. Yield this often, so that heartbeats and watches are not blocked. */
 const SLICE_MS = 20;
 
-/** Keys of what looks stale. */
 export async function whatIsStale(ports: Ports): Promise<string[]> {
   const { stores } = ports;
   return [
-    ...(await staleWorkloads(ports)),
-    ...lonelyHookRuns(ports),
+    ...(await findStaleWorkloads(ports)),
+    ...findOverdueHookRuns(ports),
     ...unheardStepRuns(stores),
     ...leftBehind(stores),
   ];
 }
 
-async function staleWorkloads(ports: Ports): Promise<string[]> {
+async function findStaleWorkloads(ports: Ports): Promise<string[]> {
   const stale: string[] = [];
   let sliceEndsAt = performance.now() + SLICE_MS;
   for (const workload of workloadsIn(ports.stores)) {
-    if (looksStale(ports, workload)) stale.push(workloadKey(workload));
+    if (mayBeStale(ports, workload)) stale.push(workloadKey(workload));
     if (performance.now() < sliceEndsAt) continue;
     await setImmediate();
     sliceEndsAt = performance.now() + SLICE_MS;
@@ -43,36 +42,41 @@ async function staleWorkloads(ports: Ports): Promise<string[]> {
   return stale;
 }
 
-const lonelyHookRuns = ({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): string[] =>
+const findOverdueHookRuns = ({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): string[] =>
   stores.hookRuns
     .list()
     .filter((run) => isLeftAlone(run, nowMs()))
     .map(({ metadata }) => hookRunKey(metadata));
 
-/** One that cannot be judged is rung, and keeps no other from being judged. */
-function looksStale(ports: Ports, workload: GameWorkload): boolean {
+/** An error marks this workload as stale and does not stop the scan. */
+function mayBeStale(ports: Ports, workload: GameWorkload): boolean {
   try {
     return isStale(ports, workload);
   } catch (err) {
     const { namespace, name } = workload.metadata;
-    ports.log.warn({ err, namespace, name }, 'whether a workload is stale could not be told');
+    ports.log.warn({ err, namespace, name }, 'failed to check whether a workload is stale');
     return true;
   }
 }
 
-/** Behind its spec, said to be moving, in an open rollout; with something to move, to record or to clear away; or it says what is not so. */
+/** A workload is stale unless it is settled, has nothing to write or clean up, and has an accurate status. */
 function isStale(ports: Ports, workload: GameWorkload): boolean {
   const { status } = workload;
   if (isUnseen(workload) || status?.moving === true || status?.updateRevision !== status?.currentRevision) return true;
-  const facts = readFacts(ports, workload);
-  if (facts === undefined || !facts.isRecorded) return true;
-  const plan = planOf(facts);
-  const isLitter = () => strayRuns(facts.input).length > 0;
-  return plan.moves.length > 0 || hasStrays(workload, plan) || isLitter() || !isToldAsItIs(facts, plan);
+  const snapshot = readCachedSnapshot(ports, workload);
+  if (snapshot === undefined || !snapshot.isRecorded) return true;
+  const plan = planOf(snapshot);
+  const hasUnusedHookRuns = () => strayRuns(snapshot.input).length > 0;
+  return (
+    plan.moves.length > 0 ||
+    hasPodsAtOtherRevisions(workload, plan) ||
+    hasUnusedHookRuns() ||
+    !isStatusUpToDate(snapshot, plan)
+  );
 }
 
-/** Without an allowance nothing moves to another revision: what remains is scaling and healing. */
-function readFacts(ports: Ports, { kind, metadata }: GameWorkload): Facts | undefined {
+/** The allowance is null, so the plan contains only scaling and pod replacement, and no updates. */
+function readCachedSnapshot(ports: Ports, { kind, metadata }: GameWorkload): Facts | undefined {
   const { namespace = '', name, uid } = metadata;
   return factsInStores(ports, {
     key: { kind, namespace, name },
@@ -82,15 +86,15 @@ function readFacts(ports: Ports, { kind, metadata }: GameWorkload): Facts | unde
   });
 }
 
-/** Pods of another revision where no rollout is open: the run that took them back was lost. */
-const hasStrays = ({ status }: GameWorkload, { counts }: Plan): boolean =>
+/** Outside a rollout, pods of another revision mean that a workflow was terminated while rolling them back. */
+const hasPodsAtOtherRevisions = ({ status }: GameWorkload, { counts }: Plan): boolean =>
   Object.keys(counts.perRevision).some((revision) => revision !== status?.currentRevision);
 
 /**
- * The status of a settled workload can be computed from the object and its pods alone: where a report would write another one,
- * something happened that nobody rang for, be it a pod's readiness or the annotation of a person.
+ * The status of a settled workload depends only on the object and its pods. A difference from the stored status means
+ * that an event was missed, such as a readiness change or a new annotation.
  */
-function isToldAsItIs({ input, workload }: Facts, plan: Plan): boolean {
+function isStatusUpToDate({ input, workload }: Facts, plan: Plan): boolean {
   const since = momentsToldBy(workload.status?.conditions);
   const status = computeStatus({ facts: input, plan, view: null, moving: false, consumedResume: [], since });
   return equalStatus(workload.status, status);

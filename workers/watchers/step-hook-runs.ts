@@ -1,6 +1,6 @@
 /**
- * HookRuns of canary steps: whose rollout waits for one, and which of those it waits for will never speak for themselves. A run
- * that was deleted while nobody listened, or whose workflow was lost, leaves only the name that the status of its workload tells.
+ * Matches the HookRuns of canary steps with the rollouts that wait for them. If a HookRun was deleted while there was
+ * no leader, or its workflow was terminated, the only trace is `status.canary.currentStepHookRun` of the workload.
  */
 
 import type { Stores } from '../../activities/ports.ts';
@@ -16,34 +16,34 @@ interface StepOwner {
   name: string;
 }
 
-const ownerOf = (kind: string, name: string): StepOwner => ({ kind, name });
+const toStepOwner = (kind: string, name: string): StepOwner => ({ kind, name });
 
-/** The workload whose step this run was made for. */
+/** Returns the workload that owns the run, if the run belongs to a canary step. */
 export function stepOwner(run: HookRun | undefined): StepOwner | undefined {
   const owner = run === undefined || !isOfStep(run) ? undefined : ownerKeyOf(run);
-  return owner === undefined ? undefined : ownerOf(owner.kind, owner.name);
+  return owner === undefined ? undefined : toStepOwner(owner.kind, owner.name);
 }
 
-const awaitedRun = ({ status }: GameWorkload): string | undefined => status?.canary?.currentStepHookRun;
+const getAwaitedRunName = ({ status }: GameWorkload): string | undefined => status?.canary?.currentStepHookRun;
 
-/** The workload whose status says that its step waits for the run of this name. */
+/** Returns the workload whose current step waits for this HookRun, according to its status. */
 export function rolloutAwaiting(
   stores: WorkloadStores,
   { namespace, name }: { namespace: string; name: string },
 ): StepOwner | undefined {
   const found = workloadsIn(stores).find(
-    (workload) => workload.metadata.namespace === namespace && awaitedRun(workload) === name,
+    (workload) => workload.metadata.namespace === namespace && getAwaitedRunName(workload) === name,
   );
-  return found === undefined ? undefined : ownerOf(found.kind, found.metadata.name);
+  return found === undefined ? undefined : toStepOwner(found.kind, found.metadata.name);
 }
 
 /**
- * Keys of runs that a step waits for though they are gone or over. A rollout that is paused has heard, or hears when it goes on; one
- * that hears twice takes the first word.
+ * Returns the keys of deleted or finished HookRuns that a step still waits for. A paused rollout is skipped, because it
+ * already has the result or gets it after resuming. Rollouts ignore duplicate results.
  */
 export function unheardStepRuns(stores: WorkloadStores & Pick<Stores, 'hookRuns'>): string[] {
   return workloadsIn(stores).flatMap((workload) => {
-    const name = awaitedRun(workload);
+    const name = getAwaitedRunName(workload);
     const isPaused = (workload.status?.pauseConditions ?? []).length > 0;
     if (name === undefined || isPaused) return [];
     const ref = { namespace: workload.metadata.namespace ?? '', name };

@@ -6,36 +6,36 @@ interface Run {
   workflowId: string;
 }
 
-function follow(answers: Run[][]) {
+function setUp(responses: Run[][]) {
   const queries: string[] = [];
   async function* list({ query }: { query: string }) {
     queries.push(query);
-    yield* answers.shift() ?? [];
+    yield* responses.shift() ?? [];
   }
-  const look = followLostRuns({ temporal: { workflow: { list } } as never, nowMs: () => Date.UTC(2026, 0, 1, 12) });
-  return { look, queries };
+  const scan = followLostRuns({ temporal: { workflow: { list } } as never, nowMs: () => Date.UTC(2026, 0, 1, 12) });
+  return { scan, queries };
 }
 
 const LOBBY = 'gamedeployment/default/lobby';
 
-test('a rollout stands for its workload, which is rung once for both', async () => {
+test('maps a rollout to its workload and returns each key once', async () => {
   const runs = [
     { runId: 'a', workflowId: `${LOBBY}/rollout` },
     { runId: 'b', workflowId: LOBBY },
     { runId: 'c', workflowId: 'hookrun/default/drain' },
     { runId: 'd', workflowId: 'somebody-else' },
   ];
-  expect(await follow([runs]).look()).toEqual([LOBBY, 'hookrun/default/drain']);
+  expect(await setUp([runs]).scan()).toEqual([LOBBY, 'hookrun/default/drain']);
 });
 
-test('a run is told once, the next run under its id anew', async () => {
+test('reports each run once, including a later run with the same workflow ID', async () => {
   const first = { runId: 'a', workflowId: LOBBY };
-  const { look } = follow([[first], [first], [first, { runId: 'b', workflowId: LOBBY }]]);
-  expect([await look(), await look(), await look()]).toEqual([[LOBBY], [], [LOBBY]]);
+  const { scan } = setUp([[first], [first], [first, { runId: 'b', workflowId: LOBBY }]]);
+  expect([await scan(), await scan(), await scan()]).toEqual([[LOBBY], [], [LOBBY]]);
 });
 
-test('only what ended lately is asked for: the answer does not grow with the number of workloads or of rollouts', async () => {
-  const { look, queries } = follow([]);
-  await look();
+test('queries only recently closed runs, so the response does not grow with the number of workloads or rollouts', async () => {
+  const { scan, queries } = setUp([]);
+  await scan();
   expect(queries).toEqual([expect.stringContaining("CloseTime > '2026-01-01T11:58:00.000Z'")]);
 });

@@ -1,36 +1,38 @@
 /**
- * Runs of ours that ended before their time: terminated by somebody, failed or timed out. An object whose run was lost is looked
- * after by nobody, and a workload that waits for its rollout would wait for the next resync. Temporal is asked for the few that
- * ended lately, whatever the number of workloads; a database that was lost tells of none, which the resync finds. Reads only.
+ * Finds workflow runs that were terminated, were canceled, failed or timed out. Their objects would otherwise be
+ * unmanaged until the next resync. Only recently closed runs are queried, so the cost does not depend on the number of
+ * workloads. Runs lost with Temporal's database are left to the resync.
  */
 import type { Client } from '@temporalio/client';
 import { HOOK_RUN_WORKFLOW } from '../../workflows/hooks/start.ts';
 import { isBellKey } from './queue-keys.ts';
 
-/** What ended longer ago was seen by a look before, or by the resync. Temporal's list and its clock may be behind ours. */
+/** Allows for visibility lag and clock skew. Older runs are covered by an earlier scan or by the resync. */
 const LOOK_BACK_MS = 120_000;
 const TYPES = `WorkflowType IN ('workload', 'rollout', '${HOOK_RUN_WORKFLOW}')`;
 const ENDED = "ExecutionStatus IN ('Terminated', 'Failed', 'TimedOut', 'Canceled')";
-const ROLLOUT = /\/rollout$/;
+const ROLLOUT_SUFFIX = /\/rollout$/;
 
-interface LostRunsPorts {
+interface TerminatedWorkflowPorts {
   temporal: { workflow: Pick<Client['workflow'], 'list'> };
   nowMs: () => number;
 }
 
 /**
- * Answers a function that answers the keys to ring, each lost run once. A run that another one follows already is only woken.
- * The function @throws what Temporal answers; the next look asks again.
+ * Returns a function that yields the keys to reconcile, once per terminated run. If a new run has already started, the
+ * extra request is harmless. The function throws Temporal's errors; the next scan retries.
  */
-export function followLostRuns({ temporal, nowMs }: LostRunsPorts): () => Promise<string[]> {
-  let seen = new Set<string>();
+export function followLostRuns({ temporal, nowMs }: TerminatedWorkflowPorts): () => Promise<string[]> {
+  let reportedRunIds = new Set<string>();
   return async () => {
     const since = new Date(nowMs() - LOOK_BACK_MS).toISOString();
     const runs = new Map<string, string>();
     const query = `${TYPES} AND ${ENDED} AND CloseTime > '${since}'`;
     for await (const { runId, workflowId } of temporal.workflow.list({ query })) runs.set(runId, workflowId);
-    const fresh = [...runs].filter(([runId]) => !seen.has(runId)).map(([, id]) => id.replace(ROLLOUT, ''));
-    seen = new Set(runs.keys());
-    return [...new Set(fresh)].filter(isBellKey);
+    const newKeys = [...runs]
+      .filter(([runId]) => !reportedRunIds.has(runId))
+      .map(([, id]) => id.replace(ROLLOUT_SUFFIX, ''));
+    reportedRunIds = new Set(runs.keys());
+    return [...new Set(newKeys)].filter(isBellKey);
   };
 }

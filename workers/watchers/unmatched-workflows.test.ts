@@ -6,14 +6,14 @@ const listOf = (kind: string, names: string[]) => ({
   list: () => names.map((name) => ({ kind, metadata: { namespace: 'default', name } })),
 });
 
-interface Scene {
+interface Fixture {
   open: string[];
   workloads: string[];
   sets?: string[];
   hookRuns?: string[];
 }
 
-function look({ open, workloads, sets = [], hookRuns = [] }: Scene) {
+function scan({ open, workloads, sets = [], hookRuns = [] }: Fixture) {
   async function* list() {
     for (const workflowId of open) yield { workflowId };
   }
@@ -25,7 +25,7 @@ function look({ open, workloads, sets = [], hookRuns = [] }: Scene) {
   return unmatchedRuns({ temporal: { workflow: { list } } as never, stores });
 }
 
-test('a run is rung when its object is not there', async () => {
+test('finds workflows whose object does not exist', async () => {
   const open = [
     'gamedeployment/default/lobby',
     'gamedeployment/default/gone',
@@ -33,22 +33,22 @@ test('a run is rung when its object is not there', async () => {
     'hookrun/default/drain-gone',
     'something-else',
   ];
-  expect(await look({ open, workloads: ['lobby'], hookRuns: ['drain'] })).toEqual([
+  expect(await scan({ open, workloads: ['lobby'], hookRuns: ['drain'] })).toEqual([
     'gamedeployment/default/gone',
     'hookrun/default/drain-gone',
   ]);
 });
 
-test('a workload is rung when its run is not there; a HookRun may be over', async () => {
+test('finds workloads without a workflow, but not HookRuns, which may have finished', async () => {
   const open = ['gamedeployment/default/lobby'];
-  expect(await look({ open, workloads: ['lobby', 'lost'], hookRuns: ['over'] })).toEqual([
+  expect(await scan({ open, workloads: ['lobby', 'lost'], hookRuns: ['over'] })).toEqual([
     'gamedeployment/default/lost',
   ]);
 });
 
-test('a run of one kind does not stand for an object of the other under the same name', async () => {
+test('does not match a workflow with an object of the same name but another kind', async () => {
   const open = ['gamedeployment/default/lobby'];
-  expect(await look({ open, workloads: [], sets: ['lobby'] })).toEqual([
+  expect(await scan({ open, workloads: [], sets: ['lobby'] })).toEqual([
     'gamedeployment/default/lobby',
     'gamestatefulset/default/lobby',
   ]);

@@ -1,7 +1,7 @@
 /**
- * Runs whose object is gone, and objects whose run is: what no store tells (design §3). A run that nobody told would wait for
- * ever, and pods that outlived their object would keep marks and closed gates; an object whose run was terminated, or lost with
- * Temporal's database, would be looked after by nobody. Reads only.
+ * Finds workflows without an object and workloads without a workflow, which the stores alone cannot reveal. A workflow
+ * that missed the deletion would wait forever and never release its pods. A workload whose workflow was terminated, or
+ * lost with Temporal's database, would stay unmanaged.
  */
 import type { Client } from '@temporalio/client';
 import type { Stores } from '../../activities/ports.ts';
@@ -11,22 +11,22 @@ import { hookRunKey, isBellKey, workloadKey } from './queue-keys.ts';
 
 const QUERY = `WorkflowType IN ('workload', '${HOOK_RUN_WORKFLOW}') AND ExecutionStatus = 'Running'`;
 
-interface UnmatchedRunsPorts {
+interface UnmatchedWorkflowPorts {
   temporal: { workflow: Pick<Client['workflow'], 'list'> };
   stores: WorkloadStores & Pick<Stores, 'hookRuns'>;
 }
 
 /**
- * Keys to ring. A run then asks the apiserver itself whether its object is gone, and a run that is there after all is only
- * woken: neither a store nor Temporal's list does harm where it is behind.
- * @throws what Temporal answers; the next resync tries again.
+ * Returns the keys to reconcile. A lagging store or workflow list is harmless: a workflow confirms a deletion with the
+ * API server, and a workflow that does exist only gets an extra signal.
+ * @throws errors from Temporal. The next resync retries.
  */
-export async function unmatchedRuns({ temporal, stores }: UnmatchedRunsPorts): Promise<string[]> {
-  const open = new Set<string>();
-  for await (const { workflowId } of temporal.workflow.list({ query: QUERY })) open.add(workflowId);
-  // Read after the list: a run that was just started has its object in the store.
+export async function unmatchedRuns({ temporal, stores }: UnmatchedWorkflowPorts): Promise<string[]> {
+  const running = new Set<string>();
+  for await (const { workflowId } of temporal.workflow.list({ query: QUERY })) running.add(workflowId);
+  // Read the stores after the list, so that they include the object of a workflow that just started.
   const workloads = workloadsIn(stores).map(workloadKey);
   const present = new Set([...workloads, ...stores.hookRuns.list().map(({ metadata }) => hookRunKey(metadata))]);
-  const orphaned = [...open].filter((key) => isBellKey(key) && !present.has(key));
-  return [...orphaned, ...workloads.filter((key) => !open.has(key))];
+  const orphaned = [...running].filter((key) => isBellKey(key) && !present.has(key));
+  return [...orphaned, ...workloads.filter((key) => !running.has(key))];
 }

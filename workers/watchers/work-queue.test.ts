@@ -4,135 +4,135 @@ import { BellBoard } from './work-queue.ts';
 const KEY = 'gamedeployment/default/lobby';
 const OTHER = 'gamedeployment/default/arena';
 
-/** Presses and takes until nothing waits any more; answers when bells were rung, in milliseconds. */
-function ringTimes(board: BellBoard, untilMs: number, pressEveryMs: number): number[] {
+/** Enqueues a pod event at a fixed interval. Returns the times, in milliseconds, at which a request was taken. */
+function collectSendTimes(queue: BellBoard, untilMs: number, intervalMs: number): number[] {
   const times: number[] = [];
-  for (let now = 0; now <= untilMs; now += pressEveryMs) {
-    board.press(KEY, 'pods', 'pods');
-    if (board.take(now).length > 0) times.push(now);
+  for (let now = 0; now <= untilMs; now += intervalMs) {
+    queue.press(KEY, 'pods', 'pods');
+    if (queue.take(now).length > 0) times.push(now);
   }
   return times;
 }
 
-describe('merging', () => {
-  test('the first bell is rung at once', () => {
-    const board = new BellBoard();
-    board.press(KEY, 'added', 'object');
-    expect(board.nextAt()).toBe(Number.NEGATIVE_INFINITY);
-    expect(board.take(0)).toEqual([{ key: KEY, reason: 'added' }]);
-    expect(board.nextAt()).toBeUndefined();
+describe('deduplication and rate limiting', () => {
+  test('the first request is due immediately', () => {
+    const queue = new BellBoard();
+    queue.press(KEY, 'added', 'object');
+    expect(queue.nextAt()).toBe(Number.NEGATIVE_INFINITY);
+    expect(queue.take(0)).toEqual([{ key: KEY, reason: 'added' }]);
+    expect(queue.nextAt()).toBeUndefined();
   });
 
-  test('bells that change nothing come after 1, 2, 4, 8 and then every 10 seconds', () => {
-    expect(ringTimes(new BellBoard(), 40_000, 100)).toEqual([0, 1_000, 3_000, 7_000, 15_000, 25_000, 35_000]);
+  test('backs off by 1, 2, 4, 8 and then 10 seconds without progress', () => {
+    expect(collectSendTimes(new BellBoard(), 40_000, 100)).toEqual([0, 1_000, 3_000, 7_000, 15_000, 25_000, 35_000]);
   });
 
-  test('a bell that changed something makes the next one come after a second', () => {
-    const board = new BellBoard();
-    ringTimes(board, 6_900, 100);
-    board.sawEffect(KEY);
-    board.press(KEY, 'pods', 'pods');
-    expect(board.take(7_000)).toHaveLength(1);
-    board.press(KEY, 'pods', 'pods');
-    expect(board.take(7_999)).toHaveLength(0);
-    expect(board.take(8_000)).toHaveLength(1);
+  test('progress resets the interval to one second', () => {
+    const queue = new BellBoard();
+    collectSendTimes(queue, 6_900, 100);
+    queue.sawEffect(KEY);
+    queue.press(KEY, 'pods', 'pods');
+    expect(queue.take(7_000)).toHaveLength(1);
+    queue.press(KEY, 'pods', 'pods');
+    expect(queue.take(7_999)).toHaveLength(0);
+    expect(queue.take(8_000)).toHaveLength(1);
   });
 
-  test('a change of the object itself does not wait for the slow rhythm of its pods', () => {
-    const board = new BellBoard();
-    ringTimes(board, 14_900, 100);
-    board.press(KEY, 'modified', 'object');
-    expect(board.take(14_950)).toEqual([{ key: KEY, reason: 'modified' }]);
+  test('an object event bypasses the backoff caused by pod events', () => {
+    const queue = new BellBoard();
+    collectSendTimes(queue, 14_900, 100);
+    queue.press(KEY, 'modified', 'object');
+    expect(queue.take(14_950)).toEqual([{ key: KEY, reason: 'modified' }]);
   });
 
-  test('many bells of one key are one, and the reason of the object wins', () => {
-    const board = new BellBoard();
-    board.press(KEY, 'pods', 'pods');
-    board.press(KEY, 'modified', 'object');
-    board.press(KEY, 'pods', 'pods');
-    expect(board.take(0)).toEqual([{ key: KEY, reason: 'modified' }]);
+  test('merges the requests for a key and prefers the reason of an object event', () => {
+    const queue = new BellBoard();
+    queue.press(KEY, 'pods', 'pods');
+    queue.press(KEY, 'modified', 'object');
+    queue.press(KEY, 'pods', 'pods');
+    expect(queue.take(0)).toEqual([{ key: KEY, reason: 'modified' }]);
   });
 
-  test('keys do not slow each other', () => {
-    const board = new BellBoard();
-    ringTimes(board, 15_000, 100);
-    board.press(OTHER, 'added', 'object');
-    expect(board.take(15_001).map(({ key }) => key)).toContain(OTHER);
+  test('rate limits each key separately', () => {
+    const queue = new BellBoard();
+    collectSendTimes(queue, 15_000, 100);
+    queue.press(OTHER, 'added', 'object');
+    expect(queue.take(15_001).map(({ key }) => key)).toContain(OTHER);
   });
 
-  test('no more are taken than asked for, and the rest stay', () => {
-    const board = new BellBoard();
-    board.press(KEY, 'added', 'object');
-    board.press(OTHER, 'added', 'object');
-    expect(board.take(0, 1)).toEqual([{ key: KEY, reason: 'added' }]);
-    expect(board.take(0, 1)).toEqual([{ key: OTHER, reason: 'added' }]);
-  });
-});
-
-describe('while the workload moves', () => {
-  test('bells of pods are held back and rung once when it has settled', () => {
-    const board = new BellBoard();
-    board.sawMoving(KEY, true);
-    board.press(KEY, 'pods', 'pods');
-    board.press(KEY, 'pods', 'pods');
-    expect(board.nextAt()).toBeUndefined();
-    board.sawMoving(KEY, false);
-    expect(board.take(0)).toEqual([{ key: KEY, reason: 'settled' }]);
-    board.sawMoving(KEY, false);
-    expect(board.nextAt()).toBeUndefined();
-  });
-
-  test('a settled workload that missed nothing is not rung', () => {
-    const board = new BellBoard();
-    board.sawMoving(KEY, true);
-    board.sawMoving(KEY, false);
-    expect(board.take(0)).toEqual([]);
-  });
-
-  test('a change of the object is not held back', () => {
-    const board = new BellBoard();
-    board.sawMoving(KEY, true);
-    board.press(KEY, 'modified', 'object');
-    expect(board.take(0)).toHaveLength(1);
+  test('takes at most the limit and keeps the rest queued', () => {
+    const queue = new BellBoard();
+    queue.press(KEY, 'added', 'object');
+    queue.press(OTHER, 'added', 'object');
+    expect(queue.take(0, 1)).toEqual([{ key: KEY, reason: 'added' }]);
+    expect(queue.take(0, 1)).toEqual([{ key: OTHER, reason: 'added' }]);
   });
 });
 
-describe('bells that could not be rung', () => {
-  test('they are rung again, after 0.5, 1, 2 … and at most 30 seconds', () => {
-    const board = new BellBoard();
-    board.press(KEY, 'added', 'object');
+describe('while the workload is reconciling', () => {
+  test('defers pod events and enqueues one request when it settles', () => {
+    const queue = new BellBoard();
+    queue.sawMoving(KEY, true);
+    queue.press(KEY, 'pods', 'pods');
+    queue.press(KEY, 'pods', 'pods');
+    expect(queue.nextAt()).toBeUndefined();
+    queue.sawMoving(KEY, false);
+    expect(queue.take(0)).toEqual([{ key: KEY, reason: 'settled' }]);
+    queue.sawMoving(KEY, false);
+    expect(queue.nextAt()).toBeUndefined();
+  });
+
+  test('enqueues nothing on settling if no event was deferred', () => {
+    const queue = new BellBoard();
+    queue.sawMoving(KEY, true);
+    queue.sawMoving(KEY, false);
+    expect(queue.take(0)).toEqual([]);
+  });
+
+  test('does not defer object events', () => {
+    const queue = new BellBoard();
+    queue.sawMoving(KEY, true);
+    queue.press(KEY, 'modified', 'object');
+    expect(queue.take(0)).toHaveLength(1);
+  });
+});
+
+describe('failed requests', () => {
+  test('are retried with exponential backoff of at most 30 seconds', () => {
+    const queue = new BellBoard();
+    queue.press(KEY, 'added', 'object');
     const waits: number[] = [];
     let now = 0;
     for (let failures = 0; failures < 9; failures += 1) {
-      const [bell] = board.take(now);
-      expect(bell).toEqual({ key: KEY, reason: 'added' });
-      board.failed(bell!, now);
-      const next = board.nextAt() ?? Number.NaN;
+      const [request] = queue.take(now);
+      expect(request).toEqual({ key: KEY, reason: 'added' });
+      queue.failed(request!, now);
+      const next = queue.nextAt() ?? Number.NaN;
       waits.push(next - now);
       now = next;
     }
-    // The rhythm of bells that change nothing goes on beside the back-off.
+    // The no-progress backoff applies too, and the longer delay wins.
     expect(waits).toEqual([1_000, 2_000, 4_000, 8_000, 10_000, 16_000, 30_000, 30_000, 30_000]);
   });
 
-  test('after a success the next failure begins anew', () => {
-    const board = new BellBoard();
-    const bell = { key: KEY, reason: 'pods' };
-    for (let failures = 0; failures < 5; failures += 1) board.failed(bell, 0);
-    board.rung(bell);
-    board.take(60_000);
-    board.sawEffect(KEY);
-    board.failed(bell, 60_000);
-    expect(board.nextAt()).toBe(61_000);
+  test('start again from the initial backoff after a success', () => {
+    const queue = new BellBoard();
+    const request = { key: KEY, reason: 'pods' };
+    for (let failures = 0; failures < 5; failures += 1) queue.failed(request, 0);
+    queue.rung(request);
+    queue.take(60_000);
+    queue.sawEffect(KEY);
+    queue.failed(request, 60_000);
+    expect(queue.nextAt()).toBe(61_000);
   });
 });
 
-test('a deleted object is forgotten once its last bell was rung', () => {
-  const board = new BellBoard();
-  board.press(KEY, 'deleted', 'object');
-  board.forget(KEY);
-  expect(board.take(0)).toEqual([{ key: KEY, reason: 'deleted' }]);
-  board.forget(KEY);
-  board.press(KEY, 'added', 'object');
-  expect(board.take(1)).toHaveLength(1);
+test('forgets a deleted object only after its last request was taken', () => {
+  const queue = new BellBoard();
+  queue.press(KEY, 'deleted', 'object');
+  queue.forget(KEY);
+  expect(queue.take(0)).toEqual([{ key: KEY, reason: 'deleted' }]);
+  queue.forget(KEY);
+  queue.press(KEY, 'added', 'object');
+  expect(queue.take(1)).toHaveLength(1);
 });

@@ -1,10 +1,10 @@
 /**
- * Which bells wait to be rung, and when each may be (design §3). Merges bells per key: one a second, growing to ten for a
- * key whose bells change nothing. Bells of pods are held back while the workload's status says that it is moving. Pure: the
- * clock is handed in; ringing is done elsewhere.
+ * A deduplicating, rate-limited queue of reconcile requests. Each key gets at most one request per second, backing off
+ * to one per ten seconds while there is no progress. Pod events are deferred while the workload is reconciling. The
+ * caller supplies the time and sends the requests.
  */
 
-/** `object`: a person or the API changed the workload itself. `pods`: something about what belongs to it. */
+/** `object`: the object itself changed. `pods`: one of its pods or another related object changed. */
 export type BellClass = 'object' | 'pods';
 
 export interface Bell {
@@ -13,112 +13,111 @@ export interface Bell {
 }
 
 interface Entry {
-  /** Why, while a bell waits. */
   pending: { reason: string; class: BellClass } | undefined;
-  /** Bells of pods that came while the workload moved. */
+  /** True if a pod event was deferred while the workload was reconciling. */
   isDirty: boolean;
-  isMoving: boolean;
-  /** Monotonic milliseconds, as all times here. */
-  rungAt: number;
-  /** Rings since something changed. */
-  quietRings: number;
+  isReconciling: boolean;
+  /** Monotonic milliseconds, like all times in this file. */
+  lastTakenAt: number;
+  /** Requests taken since the last progress. */
+  noProgressCount: number;
   retryAt: number;
   failures: number;
 }
 
 const FIRST_INTERVAL_MS = 1_000;
 const MAX_INTERVAL_MS = 10_000;
-/** After such a silence a bell is the first one again. */
-const CALM_MS = 60_000;
+/** The no-progress backoff resets after this long without a request. */
+const BACKOFF_RESET_MS = 60_000;
 const FIRST_RETRY_MS = 500;
 const MAX_RETRY_MS = 30_000;
 
 export class BellBoard {
   readonly #entries = new Map<string, Entry>();
-  /** Keys with a bell that waits, the oldest first. */
+  /** Keys with a pending request, oldest first. */
   readonly #waiting = new Set<string>();
 
-  /** A bell wants to be rung. An `object` bell is never held back and makes the key lively again. */
-  press(key: string, reason: string, bellClass: BellClass): void {
-    const entry = this.#entry(key);
-    if (bellClass === 'object') entry.quietRings = 0;
-    else if (entry.isMoving) {
+  /** An `object` event is never deferred, and resets the no-progress backoff. */
+  press(key: string, reason: string, eventClass: BellClass): void {
+    const entry = this.#getOrCreateEntry(key);
+    if (eventClass === 'object') entry.noProgressCount = 0;
+    else if (entry.isReconciling) {
       entry.isDirty = true;
       return;
     }
-    if (entry.pending === undefined || (entry.pending.class === 'pods' && bellClass === 'object'))
-      this.#await(key, entry, { reason, class: bellClass });
+    if (entry.pending === undefined || (entry.pending.class === 'pods' && eventClass === 'object'))
+      this.#setPending(key, entry, { reason, class: eventClass });
   }
 
-  /** What the workload's status says of it; a workload that has come to rest gets the one bell it was owed. */
-  sawMoving(key: string, isMoving: boolean): void {
-    const entry = this.#entry(key);
-    entry.isMoving = isMoving;
-    if (isMoving || !entry.isDirty) return;
+  /** When the workload stops reconciling, enqueues one request for all deferred events. */
+  sawMoving(key: string, isReconciling: boolean): void {
+    const entry = this.#getOrCreateEntry(key);
+    entry.isReconciling = isReconciling;
+    if (isReconciling || !entry.isDirty) return;
     entry.isDirty = false;
     this.press(key, 'settled', 'pods');
   }
 
-  /** The last bell changed something: the next one may come sooner. */
+  /** Resets the no-progress backoff. */
   sawEffect(key: string): void {
-    this.#entry(key).quietRings = 0;
+    this.#getOrCreateEntry(key).noProgressCount = 0;
   }
 
-  /** Takes the bells that may be rung now. Each must be answered by `rung` or `failed`. */
+  /** Removes and returns the requests that are due. The caller must call `markSent` or `markFailed` for each. */
   take(now: number, limit = Number.POSITIVE_INFINITY): Bell[] {
-    const bells: Bell[] = [];
+    const requests: Bell[] = [];
     for (const key of this.#waiting) {
-      if (bells.length >= limit) break;
-      const entry = this.#entry(key);
+      if (requests.length >= limit) break;
+      const entry = this.#getOrCreateEntry(key);
       if (entry.pending === undefined || dueAt(entry) > now) continue;
-      bells.push({ key, reason: entry.pending.reason });
+      requests.push({ key, reason: entry.pending.reason });
       this.#waiting.delete(key);
-      const quietRings = now - entry.rungAt > CALM_MS ? 1 : entry.quietRings + 1;
-      Object.assign(entry, { pending: undefined, rungAt: now, quietRings });
+      const noProgressCount = now - entry.lastTakenAt > BACKOFF_RESET_MS ? 1 : entry.noProgressCount + 1;
+      Object.assign(entry, { pending: undefined, lastTakenAt: now, noProgressCount });
     }
-    return bells;
+    return requests;
   }
 
   rung({ key }: Bell): void {
-    this.#entry(key).failures = 0;
+    this.#getOrCreateEntry(key).failures = 0;
   }
 
-  /** The bell is not lost: it waits again, longer with each failure. */
+  /** Requeues the request with exponential backoff. */
   failed({ key, reason }: Bell, now: number): void {
-    const entry = this.#entry(key);
-    if (entry.pending === undefined) this.#await(key, entry, { reason, class: 'object' });
+    const entry = this.#getOrCreateEntry(key);
+    if (entry.pending === undefined) this.#setPending(key, entry, { reason, class: 'object' });
     entry.retryAt = now + Math.min(FIRST_RETRY_MS * 2 ** entry.failures, MAX_RETRY_MS);
     entry.failures += 1;
   }
 
-  /** When `take` will have something; undefined while nothing waits. */
+  /** Returns the time at which the next request is due, or undefined if the queue is empty. */
   nextAt(): number | undefined {
     if (this.#waiting.size === 0) return undefined;
     let next = Number.POSITIVE_INFINITY;
-    for (const key of this.#waiting) next = Math.min(next, dueAt(this.#entry(key)));
+    for (const key of this.#waiting) next = Math.min(next, dueAt(this.#getOrCreateEntry(key)));
     return next;
   }
 
-  /** The object is gone; a bell that waits is still rung. */
+  /** Drops the state of a deleted object, unless a request for it is still pending. */
   forget(key: string): void {
     if (!this.#waiting.has(key)) this.#entries.delete(key);
   }
 
-  #await(key: string, entry: Entry, pending: NonNullable<Entry['pending']>): void {
+  #setPending(key: string, entry: Entry, pending: NonNullable<Entry['pending']>): void {
     entry.pending = pending;
     this.#waiting.add(key);
   }
 
-  #entry(key: string): Entry {
+  #getOrCreateEntry(key: string): Entry {
     const known = this.#entries.get(key);
     if (known !== undefined) return known;
     const never = Number.NEGATIVE_INFINITY;
     const fresh: Entry = {
       pending: undefined,
       isDirty: false,
-      isMoving: false,
-      rungAt: never,
-      quietRings: 0,
+      isReconciling: false,
+      lastTakenAt: never,
+      noProgressCount: 0,
       retryAt: never,
       failures: 0,
     };
@@ -127,8 +126,8 @@ export class BellBoard {
   }
 }
 
-/** The first ring is at once, the second a second later, then 2, 4, 8 and 10 s while nothing changes. */
-function dueAt({ rungAt, quietRings, retryAt }: Entry): number {
-  const interval = Math.min(FIRST_INTERVAL_MS * 2 ** Math.max(0, quietRings - 1), MAX_INTERVAL_MS);
-  return Math.max(rungAt + interval, retryAt);
+/** The first request is due immediately. Without progress, the next ones follow after 1, 2, 4, 8 and then 10 s. */
+function dueAt({ lastTakenAt, noProgressCount, retryAt }: Entry): number {
+  const interval = Math.min(FIRST_INTERVAL_MS * 2 ** Math.max(0, noProgressCount - 1), MAX_INTERVAL_MS);
+  return Math.max(lastTakenAt + interval, retryAt);
 }
