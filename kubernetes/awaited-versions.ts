@@ -1,31 +1,31 @@
 /**
- * Versions that somebody waits for. How long the oldest of them has been missing says whether a watch is behind: on a busy server
- * somebody always waits, each for a moment.
+ * Tracks the resourceVersions that readers are waiting for. Watch lag is the age of the oldest missing one. The mere
+ * presence of waiters does not indicate lag, because a busy cluster always has some.
  */
 
 interface Awaited {
   version: bigint;
-  /** Of the clock of whoever asks. */
+  /** On the caller's clock. */
   sinceMs: number;
 }
 
 export class AwaitedVersions {
-  /** Ascending in both. */
+  /** Sorted by both `version` and `sinceMs`. */
   #awaited: Awaited[] = [];
 
-  /** One that a later version covers is waited for already. */
+  /** Does nothing if the same or a later version is already awaited. */
   add(version: bigint, nowMs: number): void {
     const last = this.#awaited.at(-1);
     if (last === undefined || version > last.version) this.#awaited.push({ version, sinceMs: nowMs });
   }
 
-  /** Since when the first one is missing; undefined where none is. */
+  /** Returns when the wait for the oldest missing version began, or undefined if none is missing. */
   missingSince(hasReached: (version: bigint) => boolean): number | undefined {
     while (this.#awaited.length > 0 && hasReached(this.#awaited[0]!.version)) this.#awaited.shift();
     return this.#awaited[0]?.sinceMs;
   }
 
-  /** Those that somebody has waited for since before then are not missing any more. */
+  /** Drops the versions whose wait began before `sinceMs`. */
   forgetBefore(sinceMs: number): void {
     this.#awaited = this.#awaited.filter((awaited) => awaited.sinceMs >= sinceMs);
   }

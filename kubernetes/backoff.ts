@@ -1,4 +1,4 @@
-/** Growing pauses between attempts, with jitter so that many clients do not return in the same instant. */
+/** Exponential backoff, with jitter so that clients do not retry at the same time. */
 
 export interface BackoffOptions {
   firstMs: number;
@@ -14,7 +14,7 @@ export class Backoff {
     this.#options = options;
   }
 
-  /** The next pause: doubles from `firstMs` to `maxMs`, and half of it is random. */
+  /** Returns the next delay. It doubles from `firstMs` up to `maxMs`, with jitter of up to half. */
   next(): number {
     const { firstMs, maxMs, random = Math.random } = this.#options;
     const full = Math.min(maxMs, firstMs * 2 ** this.#failures);

@@ -3,14 +3,14 @@ import { Calls } from './calls.ts';
 import { TokenBucket } from './token-bucket.ts';
 import type { HttpAnswer, HttpRequest } from './transport.ts';
 
-/** Answers in order; the last one again and again. Conformance: throttling.test.ts does the same with a real server. */
-function answering(...answers: HttpAnswer[]) {
+/** Returns the responses in order and repeats the last. throttling.test.ts covers a real API server. */
+function fakeTransport(...responses: HttpAnswer[]) {
   const sent: { request: HttpRequest; at: number; timeoutMs: number }[] = [];
   const transport = {
     send: async (request: HttpRequest, limits: { timeoutMs: number }) => {
       sent.push({ request, at: performance.now(), timeoutMs: limits.timeoutMs });
-      const answer = answers.length > 1 ? answers.shift() : answers[0];
-      return answer!;
+      const response = responses.length > 1 ? responses.shift() : responses[0];
+      return response!;
     },
   };
   return { transport, sent };
@@ -36,8 +36,8 @@ async function settle<T>(call: Promise<T>): Promise<{ value?: T; error?: unknown
   return settled;
 }
 
-test('both sides have a time limit, the server the shorter one', async () => {
-  const { transport, sent } = answering(ok);
+test('sets a server timeout that is shorter than the client timeout', async () => {
+  const { transport, sent } = fakeTransport(ok);
   await new Calls(transport, undefined).send(get, {});
   await new Calls(transport, undefined).send(get, { timeoutMs: 3_000 });
   expect(sent.map(({ request, timeoutMs }) => [request.query?.get('timeout'), timeoutMs])).toEqual([
@@ -46,60 +46,60 @@ test('both sides have a time limit, the server the shorter one', async () => {
   ]);
 });
 
-describe('repetition', () => {
+describe('retries', () => {
   test.each<[string, HttpRequest, HttpAnswer, number]>([
-    ['a write after 429 with Retry-After', post, busy, 2],
-    ['a read after 429 with Retry-After', get, busy, 2],
-    ['a read after 503 with Retry-After', get, overloaded, 2],
-    ['no write after 503: it may have been carried out', post, overloaded, 1],
-    ['nothing after 429 without Retry-After', post, { ...busy, retryAfter: undefined }, 1],
-    ['nothing after 500', get, { ...overloaded, status: 500 }, 1],
-    ['nothing after 409', post, { ...busy, status: 409 }, 1],
-  ])('%s', async (_what, request, first, wantSent) => {
-    const { transport, sent } = answering(first, ok);
+    ['retries a write after 429 with Retry-After', post, busy, 2],
+    ['retries a read after 429 with Retry-After', get, busy, 2],
+    ['retries a read after 503 with Retry-After', get, overloaded, 2],
+    ['does not retry a write after 503, because it may have been applied', post, overloaded, 1],
+    ['does not retry 429 without Retry-After', post, { ...busy, retryAfter: undefined }, 1],
+    ['does not retry 500', get, { ...overloaded, status: 500 }, 1],
+    ['does not retry 409', post, { ...busy, status: 409 }, 1],
+  ])('%s', async (_title, request, first, wantSent) => {
+    const { transport, sent } = fakeTransport(first, ok);
     const { value } = await settle(new Calls(transport, undefined).send(request, {}));
     expect(sent).toHaveLength(wantSent);
     expect(value).toEqual(wantSent === 2 ? { ok: true } : undefined);
     if (wantSent === 2) expect(sent[1]!.at - sent[0]!.at).toBeGreaterThanOrEqual(1_000);
   });
 
-  test('ends after a few tries', async () => {
-    const { transport, sent } = answering(busy);
+  test('stops after six attempts', async () => {
+    const { transport, sent } = fakeTransport(busy);
     const { error } = await settle(new Calls(transport, undefined).send(post, {}));
     expect(error).toMatchObject({ reason: 'tooManyRequests' });
     expect(sent).toHaveLength(6);
   });
 
-  test('ends at once when the server wants a longer wait than a call may last', async () => {
-    const { transport, sent } = answering({ ...busy, retryAfter: '60' });
+  test('fails immediately if Retry-After exceeds the retry budget', async () => {
+    const { transport, sent } = fakeTransport({ ...busy, retryAfter: '60' });
     const { error } = await settle(new Calls(transport, undefined).send(post, {}));
     expect(error).toMatchObject({ reason: 'tooManyRequests', retryAfterMs: 60_000 });
     expect(sent).toHaveLength(1);
   });
 });
 
-describe('the bucket', () => {
-  test('holds writes back and lets reads pass', async () => {
-    const { transport, sent } = answering(ok);
-    const calls = new Calls(transport, new TokenBucket({ qps: 1, burst: 1 }));
-    await settle(Promise.all([calls.send(post, {}), calls.send(post, {}), calls.send(get, {})]));
+describe('client-side rate limiting', () => {
+  test('throttles writes but not reads', async () => {
+    const { transport, sent } = fakeTransport(ok);
+    const client = new Calls(transport, new TokenBucket({ qps: 1, burst: 1 }));
+    await settle(Promise.all([client.send(post, {}), client.send(post, {}), client.send(get, {})]));
     const startedAt = sent[0]!.at;
-    const held = sent.map(({ request, at }) => `${request.method} ${Math.round(at - startedAt)}`);
-    expect(held.sort()).toEqual(['GET 0', 'POST 0', 'POST 1000']);
+    const timings = sent.map(({ request, at }) => `${request.method} ${Math.round(at - startedAt)}`);
+    expect(timings.sort()).toEqual(['GET 0', 'POST 0', 'POST 1000']);
   });
 
-  test('a write that would get its token after the fence is given up unsent', async () => {
-    const { transport, sent } = answering(ok);
-    const calls = new Calls(transport, new TokenBucket({ qps: 1, burst: 1 }));
-    await calls.send(post, {});
-    const { error } = await settle(calls.send(post, { notAfter: performance.now() + 100 }));
+  test('does not send a write whose token would arrive after notAfter', async () => {
+    const { transport, sent } = fakeTransport(ok);
+    const client = new Calls(transport, new TokenBucket({ qps: 1, burst: 1 }));
+    await client.send(post, {});
+    const { error } = await settle(client.send(post, { notAfter: performance.now() + 100 }));
     expect(error).toMatchObject({ reason: 'aborted', sent: false });
     expect(sent).toHaveLength(1);
   });
 });
 
-test('an answer that is no JSON is an error of its own', async () => {
-  const { transport } = answering({ ...ok, body: '<html>' });
+test('reports a non-JSON response as an ApiError', async () => {
+  const { transport } = fakeTransport({ ...ok, body: '<html>' });
   const { error } = await settle(new Calls(transport, undefined).send(get, {}));
   expect(error).toMatchObject({ reason: 'other', sent: true });
 });

@@ -1,6 +1,6 @@
 /**
- * The one client of a cluster: plain JSON in and out, every call bounded in time, every error an ApiError. Owns how
- * calls are addressed and encoded; decides nothing about what to write.
+ * A Kubernetes client for plain JSON objects, like client-go's dynamic client. Every request has a timeout, and every
+ * failure is an ApiError.
  */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type CallOptions, Calls, type ThrottleListener } from './calls.ts';
@@ -21,23 +21,23 @@ import { type HttpRequest, Transport } from './transport.ts';
 import { readEvents, type WatchEvent } from './watch-stream.ts';
 
 interface KubernetesClientOptions extends KubeconfigSource {
-  /** `holdfast/<version>`: the audit log tells our writes by it. */
+  /** `holdfast/<version>`. Identifies the controller's writes in the audit log. */
   userAgent?: string;
   fieldManager?: string;
-  /** How many connections carry calls; 24 when absent. */
+  /** Pool size for non-watch requests. Defaults to 24. */
   connections?: number;
-  /** Limit of writes; none when absent. */
+  /** Client-side rate limit for writes. Unlimited by default. */
   writes?: { qps: number; burst: number };
   onThrottle?: ThrottleListener;
 }
 
 export interface WriteOptions extends CallOptions {
-  /** Everything is checked and nothing is kept. */
+  /** Server-side dry run: the request is validated but not persisted. */
   dryRun?: boolean;
 }
 
 export interface Selection {
-  /** All namespaces when absent. */
+  /** Defaults to all namespaces. */
   namespace?: string;
   labelSelector?: string;
   fieldSelector?: string;
@@ -47,7 +47,7 @@ export interface ListOptions extends CallOptions, Selection {}
 
 interface ObjectList<T> {
   items: T[];
-  /** Of the list: runs ahead of every object; never a fence. */
+  /** Can be newer than every item, so it must not be used as a fence (a minimum resourceVersion to wait for). */
   resourceVersion: string;
 }
 
@@ -66,30 +66,29 @@ export interface DeleteOptions extends CallOptions {
 
 export interface LogOptions extends CallOptions {
   container: string;
-  /** The last lines only. */
   tailLines: number;
   limitBytes: number;
 }
 
 export interface WatchOptions extends Selection {
   signal: AbortSignal;
-  /** Continue after this; absent: the server chooses a start. */
+  /** Resumes after this version. If unset, the server chooses where to start. */
   resourceVersion?: string;
-  /** First all objects as ADDED, then a bookmark with `initialEnd` (watch-list). */
+  /** Watch-list: streams all existing objects as ADDED, then a bookmark with `initialEnd`. */
   sendInitialEvents?: boolean;
-  /** After this many seconds the server ends the watch in peace. */
+  /** The server closes the watch normally after this long. */
   timeoutSeconds: number;
-  /** Called for each piece of the stream that arrives, before it is parsed. */
+  /** Called for each received chunk, before parsing. */
   onBytes?: () => void;
 }
 
-/** Whatever goes wrong with the cluster, every method throws ApiError and nothing else. */
+/** All cluster and network failures are thrown as ApiError. */
 export interface KubernetesClient {
-  /** A quorum read. */
+  /** A consistent read. */
   get<T extends KubernetesObject>(type: ResourceType<T>, ref: ObjectRef, options?: CallOptions): Promise<T>;
-  /** A quorum read of all pages. Items come with the apiVersion and kind that the server leaves out. */
+  /** A consistent read of all pages. Fills in the apiVersion and kind that the server omits from items. */
   list<T extends KubernetesObject>(type: ResourceType<T>, options?: ListOptions): Promise<ObjectList<T>>;
-  /** The version that the resource has reached now, by a quorum read over the watches' connections. @throws ApiError as all calls. */
+  /** Returns the collection's current resourceVersion, from a consistent read on the watch connections. */
   latestVersion<T extends KubernetesObject>(type: ResourceType<T>, options?: LatestOptions): Promise<string>;
   create<T extends KubernetesObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>;
   patch<T extends KubernetesObject>(
@@ -101,47 +100,47 @@ export interface KubernetesClient {
   /** PUT on `/status`; `metadata.resourceVersion` of the object is the precondition. */
   replaceStatus<T extends KubernetesObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>;
   /**
-   * The object as it was when it was deleted or began to terminate: its resourceVersion is that of the event. undefined
-   * when the server answers with a bare Status, as it does for kinds without graceful deletion.
+   * Returns the deleted or terminating object, with the resourceVersion of the matching watch event. Returns undefined
+   * if the server responds with a Status, as it does for kinds without graceful deletion.
    */
   delete<T extends KubernetesObject>(
     type: ResourceType<T>,
     ref: ObjectRef,
     options?: DeleteOptions,
   ): Promise<T | undefined>;
-  /** What a container wrote; its kubelet is asked, and is not always there. */
+  /** Reads a container's log. Fails if the kubelet is unreachable. */
   readLog(pod: ObjectRef, options: LogOptions): Promise<string>;
-  /** Ends when the server ends it; leaving the loop or aborting the signal closes it. */
+  /** Yields events until the server closes the watch, the caller stops iterating or the signal is aborted. */
   watch<T extends KubernetesObject>(type: ResourceType<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>>;
-  /** Does the server answer at all? Asked over the watches' connections. Never throws. */
+  /** Returns whether the server responds on the watch connections. Never throws. */
   probe(timeoutMs: number, signal?: AbortSignal): Promise<boolean>;
-  /** Drops every connection, also those in use. */
+  /** Closes all connections, including those in use. */
   close(): Promise<void>;
 }
 
-/** Under which the controller writes; other writers of ours have names of their own. */
+/** The controller's field manager. Other Holdfast components use their own. */
 export const FIELD_MANAGER = 'holdfast';
 const PAGE_SIZE = '500';
 const OPEN_WATCH_TIMEOUT_MS = 15_000;
-/** A watch waits for it. */
-const LATEST_WITHIN_MS = 5_000;
+/** Kept short because resuming a watch waits for this request. */
+const LATEST_VERSION_TIMEOUT_MS = 5_000;
 
-/** Nothing is read or connected before the first call. */
+/** The client loads credentials and connects on the first request. */
 export function createKubernetesClient(options: KubernetesClientOptions = {}): KubernetesClient {
   const { userAgent = 'holdfast/dev', connections = 24, fieldManager = FIELD_MANAGER, writes } = options;
   const transport = new Transport({ ...options, userAgent, connections });
-  const calls = new Calls(transport, writes && new TokenBucket(writes), options.onThrottle);
-  return new HttpKubernetesClient(transport, calls, fieldManager);
+  const restClient = new Calls(transport, writes && new TokenBucket(writes), options.onThrottle);
+  return new HttpKubernetesClient(transport, restClient, fieldManager);
 }
 
 class HttpKubernetesClient implements KubernetesClient {
   readonly #transport: Transport;
-  readonly #calls: Calls;
+  readonly #restClient: Calls;
   readonly #fieldManager: string;
 
-  constructor(transport: Transport, calls: Calls, fieldManager: string) {
+  constructor(transport: Transport, restClient: Calls, fieldManager: string) {
     this.#transport = transport;
-    this.#calls = calls;
+    this.#restClient = restClient;
     this.#fieldManager = fieldManager;
   }
 
@@ -170,14 +169,17 @@ class HttpKubernetesClient implements KubernetesClient {
       path: collectionPath(type, namespace),
       query: new URLSearchParams({ limit: '1' }),
     } as const;
-    const options = { signal, pool: 'watches', timeoutMs: LATEST_WITHIN_MS } as const;
-    const page = await this.#send<ListPage<T>>(request, { ...options, notAfter: performance.now() + LATEST_WITHIN_MS });
+    const options = { signal, pool: 'watches', timeoutMs: LATEST_VERSION_TIMEOUT_MS } as const;
+    const page = await this.#send<ListPage<T>>(request, {
+      ...options,
+      notAfter: performance.now() + LATEST_VERSION_TIMEOUT_MS,
+    });
     return page.metadata.resourceVersion;
   }
 
   create<T extends KubernetesObject>(type: ResourceType<T>, object: T, options: WriteOptions = {}): Promise<T> {
     const path = collectionPath(type, object.metadata.namespace);
-    return this.#send(this.#write('POST', path, jsonText(object), options), options);
+    return this.#send(this.#buildWrite('POST', path, jsonText(object), options), options);
   }
 
   patch<T extends KubernetesObject>(
@@ -187,14 +189,14 @@ class HttpKubernetesClient implements KubernetesClient {
     options: WriteOptions & { subresource?: Subresource } = {},
   ): Promise<T> {
     const path = objectPath(type, ref, options.subresource);
-    const request = this.#write('PATCH', path, bodyOf(patch), options);
+    const request = this.#buildWrite('PATCH', path, bodyOf(patch), options);
     if (patch.kind === 'apply') request.query?.set('force', String(patch.force));
     return this.#send({ ...request, contentType: contentTypeOf(patch) }, options);
   }
 
   replaceStatus<T extends KubernetesObject>(type: ResourceType<T>, object: T, options: WriteOptions = {}): Promise<T> {
     const path = objectPath(type, object.metadata, 'status');
-    return this.#send(this.#write('PUT', path, JSON.stringify(object), options), options);
+    return this.#send(this.#buildWrite('PUT', path, JSON.stringify(object), options), options);
   }
 
   async delete<T extends KubernetesObject>(
@@ -211,14 +213,14 @@ class HttpKubernetesClient implements KubernetesClient {
       propagationPolicy,
       dryRun: dryRun ? ['All'] : undefined,
     });
-    const answer = await this.#send<T>({ method: 'DELETE', path: objectPath(type, ref), body }, options);
-    return answer.kind === 'Status' ? undefined : answer;
+    const response = await this.#send<T>({ method: 'DELETE', path: objectPath(type, ref), body }, options);
+    return response.kind === 'Status' ? undefined : response;
   }
 
   readLog(pod: ObjectRef, { container, tailLines, limitBytes, ...options }: LogOptions): Promise<string> {
     const limits = { tailLines: String(tailLines), limitBytes: String(limitBytes) };
     const query = new URLSearchParams({ container, ...limits });
-    return this.#calls.sendForText({ method: 'GET', path: objectPath(pods, pod, 'log'), query }, options);
+    return this.#restClient.sendForText({ method: 'GET', path: objectPath(pods, pod, 'log'), query }, options);
   }
 
   watch<T extends KubernetesObject>(type: ResourceType<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>> {
@@ -241,14 +243,14 @@ class HttpKubernetesClient implements KubernetesClient {
     return this.#transport.close();
   }
 
-  #write(method: 'POST' | 'PUT' | 'PATCH', path: string, body: string, options: WriteOptions): HttpRequest {
+  #buildWrite(method: 'POST' | 'PUT' | 'PATCH', path: string, body: string, options: WriteOptions): HttpRequest {
     const query = new URLSearchParams({ fieldManager: this.#fieldManager });
     if (options.dryRun) query.set('dryRun', 'All');
     return { method, path, query, body };
   }
 
   async #send<T>(request: HttpRequest, options: CallOptions): Promise<T> {
-    return (await this.#calls.send(request, options)) as T;
+    return (await this.#restClient.send(request, options)) as T;
   }
 }
 

@@ -1,7 +1,7 @@
-/** Why a connection did not come to be, in words, and whether time heals it. The only place that knows Node's codes of TLS. */
+/** Classifies and describes Node's DNS and TLS connection errors. */
 
-/** What this side says of the certificate it was shown; nothing was sent then. */
-const REFUSED_HERE: ReadonlySet<string> = new Set([
+/** The client rejected the server's certificate, so no request was sent. */
+const SERVER_CERT_REJECTED: ReadonlySet<string> = new Set([
   'CERT_CHAIN_TOO_LONG',
   'CERT_HAS_EXPIRED',
   'CERT_NOT_YET_VALID',
@@ -23,49 +23,51 @@ const REFUSED_HERE: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-/** The other side wants another certificate of ours, or does not speak TLS; the first may come after a request was sent. */
-const REFUSED_THERE = /^ERR_SSL_.*(?:ALERT_.*CERTIFICATE|ALERT_UNKNOWN_CA|ALERT_ACCESS_DENIED)/;
+/** The server rejected the client certificate. This alert can arrive after a request was sent. */
+const CLIENT_CERT_REJECTED = /^ERR_SSL_.*(?:ALERT_.*CERTIFICATE|ALERT_UNKNOWN_CA|ALERT_ACCESS_DENIED)/;
 const NO_TLS = /^ERR_SSL_(?:WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|RECORD_LAYER_FAILURE|HTTP_REQUEST)$/;
 
-/** The code of an error or of what caused it. */
+/** Returns the first `code` in the error's cause chain. */
 export function errorCode(error: unknown): string | undefined {
   if (typeof error !== 'object' || error === null) return undefined;
   if ('code' in error && typeof error.code === 'string') return error.code;
   return 'cause' in error ? errorCode(error.cause) : undefined;
 }
 
-/** The request was never sent, since the certificate of the server is not accepted. */
-export const isRefusedHere = (code: string): boolean => REFUSED_HERE.has(code);
+/** If true, the request was never sent. */
+export const isRefusedHere = (code: string): boolean => SERVER_CERT_REJECTED.has(code);
 
-/** The two sides do not accept each other's certificates, until somebody changes one or the clock. */
+/** Returns true for TLS failures that persist until a certificate, the configuration or the clock is fixed. */
 export function isUntrusted(error: unknown): boolean {
   const code = errorCode(error);
-  return code !== undefined && (REFUSED_HERE.has(code) || REFUSED_THERE.test(code) || NO_TLS.test(code));
+  return code !== undefined && (SERVER_CERT_REJECTED.has(code) || CLIENT_CERT_REJECTED.test(code) || NO_TLS.test(code));
 }
 
-/** A few words with the code that people look for. */
+/** Returns a short message that includes the searchable error code. */
 export function sayConnectionProblem(error: unknown): string {
   const code = errorCode(error);
-  const said = messageOf(error).slice(0, 120);
-  if (code === undefined) return said;
-  const words = NO_TLS.test(code) ? 'the server does not speak TLS' : wordsFor(code, error);
-  return words === undefined ? code : `${words} (${code})`;
+  const message = messageOf(error).slice(0, 120);
+  if (code === undefined) return message;
+  const description = NO_TLS.test(code) ? 'the server does not speak TLS' : describeCode(code, error);
+  return description === undefined ? code : `${description} (${code})`;
 }
 
-function wordsFor(code: string, error: unknown): string | undefined {
+function describeCode(code: string, error: unknown): string | undefined {
   const name = hostnameOf(error);
   if (code === 'ENOTFOUND') return `there is no host ${name}`;
   if (code === 'EAI_AGAIN') return `the host ${name} cannot be looked up now`;
-  if (REFUSED_THERE.test(code)) return 'the server does not accept our certificate';
-  return REFUSED_HERE.has(code) ? `certificate not accepted: ${innermost(error).slice(0, 200)}` : undefined;
+  if (CLIENT_CERT_REJECTED.test(code)) return 'the server rejected the client certificate';
+  return SERVER_CERT_REJECTED.has(code)
+    ? `certificate not accepted: ${getCauseMessage(error).slice(0, 200)}`
+    : undefined;
 }
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : 'unknown error');
 
-/** Where the code stands is the message that belongs to it. */
-function innermost(error: unknown): string {
+/** Returns the message of the error in the cause chain that has the code. */
+function getCauseMessage(error: unknown): string {
   const isOuter = error instanceof Error && !('code' in error) && error.cause !== undefined;
-  return isOuter ? innermost(error.cause) : messageOf(error);
+  return isOuter ? getCauseMessage(error.cause) : messageOf(error);
 }
 
 function hostnameOf(error: unknown): string {

@@ -1,23 +1,23 @@
 /**
- * Where the apiserver is and how to prove who we are, out of a kubeconfig or the pod's service account. Loads
- * `@kubernetes/client-node` lazily (it costs 400 ms and 90 MB) and uses nothing of it but KubeConfig.
+ * Loads the API server address and credentials from a kubeconfig or the in-cluster config. Only KubeConfig is used from
+ * `@kubernetes/client-node`, which is imported lazily because it costs 400 ms and 90 MB.
  */
 import { createHash } from 'node:crypto';
 import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
 
 export interface KubeconfigSource {
-  /** Without a path: `$KUBECONFIG`, the home directory or the pod's service account, in that order. */
+  /** Defaults to `$KUBECONFIG`, the home directory or the in-cluster config, in that order. */
   kubeconfigPath?: string;
-  /** Without a context: the current one. */
+  /** Defaults to the current context. */
   context?: string;
 }
 
-/** What a connection is made with. Two with the same fingerprint can share connections. */
+/** Like client-go's rest.Config. Configs with the same fingerprint can share connections. */
 export interface Connection {
   /** Scheme, host and port. */
   origin: string;
-  /** Path under which the API lives; empty in most clusters. */
+  /** Path prefix of the API. Empty in most clusters. */
   basePath: string;
   proxyUrl: string | undefined;
   tls: { ca?: Buffer; cert?: Buffer; key?: Buffer; rejectUnauthorized?: boolean; servername?: string };
@@ -25,45 +25,45 @@ export interface Connection {
   fingerprint: string;
 }
 
-/** Certificates and tokens are looked at again after this long; client-node itself re-reads token files each minute. */
+/** Reload interval for certificates and tokens. client-node itself rereads token files every minute. */
 const REREAD_AFTER_MS = 30_000;
 
-/** The current credentials, re-read when old and after `invalidate`. */
+/** Caches the credentials. Reloads them periodically and after `invalidate`. */
 export class Credentials {
   readonly #source: KubeconfigSource;
-  #config: Promise<KubeConfig> | undefined;
-  #connection: Promise<Connection> | undefined;
+  #kubeConfig: Promise<KubeConfig> | undefined;
+  #restConfig: Promise<Connection> | undefined;
   #readAt = 0;
 
   constructor(source: KubeconfigSource) {
     this.#source = source;
   }
 
-  /** @throws Error when there is no usable kubeconfig; the message says which. */
+  /** @throws Error if there is no usable kubeconfig. */
   current(): Promise<Connection> {
-    if (this.#connection === undefined || performance.now() - this.#readAt > REREAD_AFTER_MS) {
+    if (this.#restConfig === undefined || performance.now() - this.#readAt > REREAD_AFTER_MS) {
       this.#readAt = performance.now();
-      this.#connection = this.#read().catch((error: unknown) => {
-        this.#connection = undefined;
+      this.#restConfig = this.#read().catch((error: unknown) => {
+        this.#restConfig = undefined;
         throw error;
       });
     }
-    return this.#connection;
+    return this.#restConfig;
   }
 
-  /** The server refused `refused`: read kubeconfig and token again, unless that has been done since. */
-  async invalidate(refused: Connection): Promise<void> {
-    if ((await this.#connection) !== refused) return;
-    this.#config = undefined;
-    this.#connection = undefined;
+  /** Forces a reload after a 401, unless `rejected` has already been replaced. */
+  async invalidate(rejected: Connection): Promise<void> {
+    if ((await this.#restConfig) !== rejected) return;
+    this.#kubeConfig = undefined;
+    this.#restConfig = undefined;
   }
 
   async #read(): Promise<Connection> {
-    this.#config ??= loadKubeConfig(this.#source);
+    this.#kubeConfig ??= loadKubeConfig(this.#source);
     try {
-      return await readConnection(await this.#config);
+      return await buildRestConfig(await this.#kubeConfig);
     } catch (error) {
-      this.#config = undefined;
+      this.#kubeConfig = undefined;
       throw error;
     }
   }
@@ -78,7 +78,7 @@ async function loadKubeConfig(source: KubeconfigSource): Promise<KubeConfig> {
   return config;
 }
 
-async function readConnection(config: KubeConfig): Promise<Connection> {
+async function buildRestConfig(config: KubeConfig): Promise<Connection> {
   const cluster = config.getCurrentCluster();
   if (cluster === null) throw new Error(`kubeconfig has no cluster for context "${config.getCurrentContext()}"`);
   const options: RequestOptions = {};
@@ -91,11 +91,11 @@ async function readConnection(config: KubeConfig): Promise<Connection> {
     rejectUnauthorized: options.rejectUnauthorized,
     servername: options.servername,
   });
-  const known = { origin: url.origin, basePath: url.pathname.replace(/\/+$/, ''), proxyUrl: cluster.proxyUrl, tls };
-  return { ...known, headers: headersOf(options), fingerprint: fingerprintOf(known) };
+  const endpoint = { origin: url.origin, basePath: url.pathname.replace(/\/+$/, ''), proxyUrl: cluster.proxyUrl, tls };
+  return { ...endpoint, headers: buildHeaders(options), fingerprint: fingerprintOf(endpoint) };
 }
 
-function headersOf(options: RequestOptions): Record<string, string> {
+function buildHeaders(options: RequestOptions): Record<string, string> {
   const headers: Record<string, string> = {};
   for (const [name, value] of Object.entries(options.headers ?? {})) {
     if (value !== undefined) headers[name.toLowerCase()] = String(value).trim();
@@ -104,9 +104,9 @@ function headersOf(options: RequestOptions): Record<string, string> {
   return headers;
 }
 
-function fingerprintOf(known: Omit<Connection, 'headers' | 'fingerprint'>): string {
-  const hash = createHash('sha256').update(JSON.stringify([known.origin, known.proxyUrl ?? '']));
-  const { ca, cert, key, rejectUnauthorized, servername } = known.tls;
+function fingerprintOf(endpoint: Omit<Connection, 'headers' | 'fingerprint'>): string {
+  const hash = createHash('sha256').update(JSON.stringify([endpoint.origin, endpoint.proxyUrl ?? '']));
+  const { ca, cert, key, rejectUnauthorized, servername } = endpoint.tls;
   for (const part of [ca, cert, key]) hash.update(part ?? '').update('\0');
   return hash.update(JSON.stringify([rejectUnauthorized ?? true, servername ?? ''])).digest('hex');
 }

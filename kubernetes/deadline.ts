@@ -1,44 +1,44 @@
 /**
- * One abort signal out of a caller's signal and a time limit. Unlike `AbortSignal.any` it leaves nothing behind on a
- * long-lived caller's signal.
+ * Combines a caller's abort signal with a timeout, like Go's context.WithTimeout. Unlike `AbortSignal.any`, it leaks
+ * nothing on a long-lived parent signal.
  */
 
 export type Ending = 'expired' | 'aborted';
 
 export interface Deadline {
   readonly signal: AbortSignal;
-  /** Which of the two ended it, if one did. */
+  /** Returns why the signal was aborted, if it was. */
   ended(): Ending | undefined;
-  /** Takes the time limit away; the caller's signal still counts. */
+  /** Cancels the timeout. The parent signal still applies. */
   lift(): void;
-  /** Must be called once the guarded work is over. */
+  /** Must be called when the work is done. */
   release(): void;
 }
 
-export function startDeadline(timeoutMs: number, outer: AbortSignal | undefined): Deadline {
+export function startDeadline(timeoutMs: number, parent: AbortSignal | undefined): Deadline {
   const controller = new AbortController();
   let ended: Ending | undefined;
-  const end = (why: Ending) => {
-    ended ??= why;
+  const end = (reason: Ending) => {
+    ended ??= reason;
     controller.abort();
   };
   const onAbort = () => end('aborted');
   const timer = setTimeout(end, timeoutMs, 'expired');
-  if (outer?.aborted) onAbort();
-  else outer?.addEventListener('abort', onAbort, { once: true });
-  const lift = () => clearTimeout(timer);
+  if (parent?.aborted) onAbort();
+  else parent?.addEventListener('abort', onAbort, { once: true });
+  const cancelTimeout = () => clearTimeout(timer);
   return {
     signal: controller.signal,
     ended: () => ended,
-    lift,
+    lift: cancelTimeout,
     release: () => {
-      lift();
-      outer?.removeEventListener('abort', onAbort);
+      cancelTimeout();
+      parent?.removeEventListener('abort', onAbort);
     },
   };
 }
 
-/** Waits; returns false at once when the signal is or gets aborted. */
+/** Sleeps for `ms`. Resolves to false as soon as the signal is aborted. */
 export function pause(ms: number, signal: AbortSignal | undefined): Promise<boolean> {
   if (signal?.aborted) return Promise.resolve(false);
   return new Promise((resolve) => {

@@ -1,15 +1,12 @@
-/**
- * Turns an HTTP answer or a failed connection into an ApiError. The only place that looks at status codes, Status
- * objects and undici's error codes.
- */
+/** Converts HTTP responses, Status objects and undici errors to ApiError. */
 import { errorCode, isRefusedHere, sayConnectionProblem } from './connection-errors.ts';
 import type { Ending } from './deadline.ts';
 import { ApiError, type ApiErrorDetails, type ApiErrorReason } from './errors.ts';
 
-const MAX_MESSAGE = 512;
+const MAX_MESSAGE_LENGTH = 512;
 const MAX_CAUSES = 8;
 
-/** `metav1.Status` as far as it is read. */
+/** The fields of `metav1.Status` that the client uses. */
 export interface KubernetesStatus {
   kind: 'Status';
   message?: string;
@@ -24,12 +21,12 @@ export interface KubernetesStatus {
   };
 }
 
-/** An answer that is no success. `retryAfter` is the header as it came (seconds; dates are not used by apiservers). */
+/** Converts a non-2xx response. `retryAfter` is the raw header. API servers send seconds, never dates. */
 export function errorFromAnswer(status: number, body: string, retryAfter?: string): ApiError {
   return errorFromStatus(parseStatus(body), status, retryAfter);
 }
 
-/** A Status that came inside a stream (a watch's ERROR event), or the body of a failed answer. */
+/** Converts the Status from a watch ERROR event or an error response. */
 export function errorFromStatus(status: KubernetesStatus | undefined, code: number, retryAfter?: string): ApiError {
   const reason = reasonOf(code, status?.reason);
   const details = status === undefined ? undefined : detailsOf(status);
@@ -42,34 +39,34 @@ export function errorFromStatus(status: KubernetesStatus | undefined, code: numb
   });
 }
 
-/** A request that got no answer. `ended` says whether the time limit or the caller ended it. ApiErrors pass through. */
-export function errorFromTransport(cause: unknown, what: string, ended: Ending | undefined): ApiError {
+/** Converts a failure with no response. `ended` is set on timeout or cancellation. ApiErrors pass through. */
+export function errorFromTransport(cause: unknown, operation: string, ended: Ending | undefined): ApiError {
   if (cause instanceof ApiError) return cause;
   const code = errorCode(cause);
   const sent = code === undefined || !(NEVER_SENT.has(code) || isRefusedHere(code));
-  if (ended === 'aborted') return new ApiError(`${what} was cancelled`, { reason: 'aborted', sent, cause });
+  if (ended === 'aborted') return new ApiError(`${operation} was cancelled`, { reason: 'aborted', sent, cause });
   if (ended === 'expired' || (code !== undefined && TIMED_OUT.has(code))) {
-    return new ApiError(`${what} got no answer in time`, { reason: 'timeout', sent, cause });
+    return new ApiError(`${operation} timed out`, { reason: 'timeout', sent, cause });
   }
-  return new ApiError(`${what} failed: ${sayConnectionProblem(cause)}`, { reason: 'network', sent, cause });
+  return new ApiError(`${operation} failed: ${sayConnectionProblem(cause)}`, { reason: 'network', sent, cause });
 }
 
-/** No request was made because kubeconfig, token or certificates could not be read. */
+/** The kubeconfig, token or certificates could not be read, so no request was sent. */
 export function errorFromSetup(cause: unknown): ApiError {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return new ApiError(shorten(`no access to the cluster: ${why}`), { reason: 'other', sent: false, cause });
+  const detail = cause instanceof Error ? cause.message : String(cause);
+  return new ApiError(truncate(`no access to the cluster: ${detail}`), { reason: 'other', sent: false, cause });
 }
 
-/** The server answered with something that is not the API's JSON: a proxy's page, or a stream gone astray. */
-export function errorFromGarbage(cause: unknown, what: string): ApiError {
-  return new ApiError(`${what} was answered with something that is no JSON of the API`, {
+/** The response could not be decoded, such as a proxy's HTML page or a corrupt stream. */
+export function errorFromGarbage(cause: unknown, operation: string): ApiError {
+  return new ApiError(`${operation} returned a response that is not Kubernetes API JSON`, {
     reason: 'other',
     sent: true,
     cause,
   });
 }
 
-/** The call was given up before anything was sent: the outcome is known. */
+/** The request was aborted before it was sent, so its outcome is known. */
 export function errorBeforeSending(message: string): ApiError {
   return new ApiError(message, { reason: 'aborted', sent: false });
 }
@@ -150,30 +147,30 @@ function messageOf(
   status: KubernetesStatus | undefined,
   details: ApiErrorDetails | undefined,
 ): string {
-  // The text of a 422 quotes field values; it is told again from the causes, which are stripped of them.
+  // The message of a 422 quotes field values, so rebuild it from the sanitized causes.
   if (reason === 'invalid') {
     const causes = details?.causes?.map((cause) => (cause.field ? `${cause.field}: ${cause.message}` : cause.message));
     const object = [details?.kind, details?.name].filter(Boolean).join(' ') || 'object';
-    return shorten(`${object} is invalid${causes?.length ? `: ${causes.join('; ')}` : ''}`);
+    return truncate(`${object} is invalid${causes?.length ? `: ${causes.join('; ')}` : ''}`);
   }
-  return shorten(status?.message ?? `the server answered ${code}`);
+  return truncate(status?.message ?? `the server returned ${code}`);
 }
 
-/** `Invalid value: "secret": must be x` → `Invalid value: must be x`; a pod diff is cut at its first line. */
+/** `Invalid value: "secret": must be x` → `Invalid value: must be x`. Keeps only the first line of a pod diff. */
 function withoutValue(message: string): string {
   const line = message.split('\n', 1)[0] ?? '';
   const quoting = /^(Invalid value|Unsupported value|Duplicate value|Too long|Not found): /.exec(line);
-  if (quoting === null) return shorten(line);
+  if (quoting === null) return truncate(line);
   const rest = line.slice(quoting[0].length);
   const quoted = /^"(?:[^"\\]|\\.)*"/.exec(rest);
   const after = quoted === null ? rest.slice(rest.lastIndexOf(': ') + 1) : rest.slice(quoted[0].length);
-  const complaint = after.replace(/^:?\s*/, '');
-  const hasComplaint = complaint !== '' && (quoted !== null || rest.includes(': '));
-  return shorten(hasComplaint ? `${quoting[1]}: ${complaint}` : `${quoting[1]}`);
+  const detail = after.replace(/^:?\s*/, '');
+  const hasDetail = detail !== '' && (quoted !== null || rest.includes(': '));
+  return truncate(hasDetail ? `${quoting[1]}: ${detail}` : `${quoting[1]}`);
 }
 
-function shorten(text: string): string {
-  return text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`;
+function truncate(text: string): string {
+  return text.length <= MAX_MESSAGE_LENGTH ? text : `${text.slice(0, MAX_MESSAGE_LENGTH - 1)}…`;
 }
 
 function retryAfterMs(header: string | undefined, status: KubernetesStatus | undefined): number | undefined {

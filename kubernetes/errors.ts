@@ -1,31 +1,31 @@
 /**
- * What can go wrong in a call to the apiserver, classified once. Owns the class, the closed list of reasons and the
- * shortening of the server's text: neither headers nor bodies nor field values may travel on, they can hold secrets.
+ * The client's error type and predicates, like apimachinery's `errors` package. Errors must not carry headers, bodies
+ * or field values, because those can contain secrets.
  */
 
 export type ApiErrorReason =
   | 'notFound'
   | 'conflict'
   | 'alreadyExists'
-  /** 410: the history asked for is compacted away, list again. */
+  /** 410: the requested history was compacted. The caller must relist. */
   | 'gone'
-  /** 410 with reason Expired: the same for a continue token or a resourceVersion. */
+  /** 410 with reason Expired: the continue token or resourceVersion is too old. */
   | 'expired'
   | 'forbidden'
   | 'unauthorized'
   | 'invalid'
   | 'tooManyRequests'
   | 'unavailable'
-  /** The server's (504, 408) or our own deadline passed. */
+  /** A server (504, 408) or client timeout. */
   | 'timeout'
   | 'network'
-  /** The caller's signal or its time fence ended the call. */
+  /** The caller's signal was aborted, or `notAfter` passed. */
   | 'aborted'
   | 'badRequest'
   | 'other';
 
 export interface ApiErrorDetails {
-  /** Field path and complaint, without the field's value. */
+  /** Field paths and messages, without field values. */
   causes?: { field?: string; message: string }[];
   kind?: string;
   name?: string;
@@ -34,7 +34,7 @@ export interface ApiErrorDetails {
 
 interface ApiErrorFields {
   reason: ApiErrorReason;
-  /** HTTP status; absent when no answer came. */
+  /** HTTP status code. Absent if there was no response. */
   status?: number;
   /** False only when it is certain that the server never saw the request. */
   sent: boolean;
@@ -43,7 +43,7 @@ interface ApiErrorFields {
   cause?: unknown;
 }
 
-/** The one error every method of the client throws. Its message is short and safe to show. */
+/** Thrown by all client methods. The message is short and safe to show to users. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly reason: ApiErrorReason;
@@ -62,19 +62,19 @@ export class ApiError extends Error {
   }
 }
 
-/** Is it an ApiError, and (when reasons are given) one for one of these reasons? */
+/** Returns true for an ApiError. If `reasons` are given, it must match one of them. */
 export function isApiError(error: unknown, ...reasons: ApiErrorReason[]): error is ApiError {
   return error instanceof ApiError && (reasons.length === 0 || reasons.includes(error.reason));
 }
 
-/** No answer arrived although the request may have: a write may have happened, or may still happen. */
+/** The request may have arrived but got no response. A write may have been applied, or may still be. */
 export function isTransport(error: unknown): boolean {
   return error instanceof ApiError && error.status === undefined && error.sent;
 }
 
 /**
- * Can a write that failed like this have been carried out? True without an answer, and for 5xx and 408: the server
- * gives up waiting for etcd while the write goes on. Not an ApiError: unknown too.
+ * Returns true if a failed write may have been applied. This covers transport errors and any error that is not an
+ * ApiError. It also covers 5xx and 408, because etcd can commit a write after the API server stops waiting.
  */
 export function isOutcomeUnknown(error: unknown): boolean {
   if (!(error instanceof ApiError)) return true;

@@ -1,10 +1,9 @@
 /**
- * What an event says, and its form in the API. Pure: no clock, no I/O. The form is that of `v1`, since `events.k8s.io/v1`
- * refuses the times by which `kubectl describe` puts events in order.
+ * Builds Event objects. Uses core `v1`, because `events.k8s.io/v1` rejects the timestamps that `kubectl describe` sorts
+ * by.
  */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 
-/** The object an event is about, or one that had a part in it. */
 interface ObjectReference {
   apiVersion: string;
   kind: string;
@@ -17,49 +16,49 @@ export interface EventNote {
   regarding: ObjectReference;
   related?: ObjectReference;
   type: 'Normal' | 'Warning';
-  /** Why, one CamelCase word, at most 128 characters. */
+  /** One CamelCase word, at most 128 characters. */
   reason: string;
-  /** What was done or tried, one CamelCase word. */
+  /** The action taken or attempted, as one CamelCase word. */
   action: string;
-  /** One sentence; cut at 1 KiB. */
+  /** The event message. Truncated to 1 KiB. */
   note: string;
 }
 
-/** Who reports: `controller` is a qualified name, `instance` tells processes apart. */
+/** The event source. `controller` is a qualified name, and `instance` identifies the process. */
 export interface EventReporter {
   controller: string;
   instance: string;
 }
 
-/** As far as others look into it. */
+/** The Event fields that callers read. */
 export interface KubernetesEvent extends KubernetesObject, EventTimes {
   eventTime: string;
   firstTimestamp: string;
   message: string;
 }
 
-/** What changes when the same thing happens again. */
+/** The fields that are patched when an event repeats. */
 export interface EventTimes {
   lastTimestamp: string;
   series?: { count: number; lastObservedTime: string };
 }
 
 const MAX_NOTE_BYTES = 1024;
-const MAX_WORD = 128;
-const MAX_NAME = 200;
+const MAX_FIELD_LENGTH = 128;
+const MAX_NAME_LENGTH = 200;
 
 export function referenceTo(object: KubernetesObject & { apiVersion: string; kind: string }): ObjectReference {
   const { name, namespace, uid } = object.metadata;
   return { apiVersion: object.apiVersion, kind: object.kind, name, namespace, uid };
 }
 
-/** Notes with the same key are the same event happening again. */
+/** Events with the same key belong to one series. */
 export function keyOfNote({ regarding, type, reason, action, note }: EventNote): string {
   const { kind, namespace, name, uid } = regarding;
   return JSON.stringify([kind, namespace, name, uid, type, reason, action, note]);
 }
 
-/** `suffix` makes the name unique; a repeated POST of the same event must carry the same one. */
+/** `suffix` makes the name unique. A retried create must use the same suffix. */
 export function eventObject(
   note: EventNote,
   reporter: EventReporter,
@@ -70,8 +69,8 @@ export function eventObject(
     apiVersion: 'v1',
     kind: 'Event',
     metadata: {
-      name: `${note.regarding.name.slice(0, MAX_NAME)}.${suffix}`,
-      // Events about cluster-wide objects live in `default`.
+      name: `${note.regarding.name.slice(0, MAX_NAME_LENGTH)}.${suffix}`,
+      // Events for cluster-scoped objects go in the `default` namespace.
       namespace: note.regarding.namespace ?? 'default',
     },
     eventTime: microTime(at),
@@ -79,41 +78,41 @@ export function eventObject(
     ...times,
     source: { component: reporter.controller },
     reportingComponent: reporter.controller,
-    reportingInstance: reporter.instance.slice(0, MAX_WORD),
+    reportingInstance: reporter.instance.slice(0, MAX_FIELD_LENGTH),
     involvedObject: note.regarding,
     related: note.related,
     type: note.type,
-    reason: note.reason.slice(0, MAX_WORD),
-    action: note.action.slice(0, MAX_WORD),
+    reason: note.reason.slice(0, MAX_FIELD_LENGTH),
+    action: note.action.slice(0, MAX_FIELD_LENGTH),
     message: cutBytes(note.note, MAX_NOTE_BYTES),
   };
   return body;
 }
 
-/** The times of something that happened `count` times, lastly at `at`. */
+/** Builds the fields for an event that occurred `count` times, most recently at `at`. */
 export function eventTimes(count: number, at: Date): EventTimes {
   const lastTimestamp = secondTime(at);
   return count < 2 ? { lastTimestamp } : { lastTimestamp, series: { count, lastObservedTime: microTime(at) } };
 }
 
 /**
- * Names sort by time: kubectl keeps their order where the times of two events are in one second. `order` tells those of one
- * millisecond apart, `random` those of two processes.
+ * Makes event names sort by time, because kubectl keeps name order within one second. `order` separates events within a
+ * millisecond, and `random` separates processes.
  */
 export function eventSuffix(at: Date, order: number, random: string): string {
   const hex = (value: number, digits: number) => value.toString(16).padStart(digits, '0').slice(-digits);
   return `${hex(at.getTime(), 11)}${hex(order, 4)}${random}`;
 }
 
-/** RFC 3339 with whole seconds: the API keeps no more here. */
+/** Formats a `metav1.Time`, which has one-second precision. */
 const secondTime = (at: Date): string => at.toISOString().replace(/\.\d+Z$/, 'Z');
 
-/** RFC 3339 with six digits: the API refuses milliseconds here. */
+/** Formats a `metav1.MicroTime`. The API server requires six fractional digits. */
 export function microTime(at: Date): string {
   return at.toISOString().replace('Z', '000Z');
 }
 
-/** At most `limit` bytes of UTF-8, never half a character. */
+/** Truncates to at most `limit` bytes of UTF-8 without splitting a character. */
 export function cutBytes(text: string, limit: number): string {
   if (Buffer.byteLength(text) <= limit) return text;
   const ellipsis = '…';

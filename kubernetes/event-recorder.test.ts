@@ -12,14 +12,14 @@ const note: EventNote = {
   note: 'paused',
 };
 
-/** Fails with these reasons first. */
+/** The fake client fails once for each entry in `failures`, then succeeds. */
 function setUp(failures: ApiErrorReason[] = [], capacity = 10) {
   const written: string[] = [];
-  const problems: unknown[] = [];
-  const attempt = (what: string) => {
+  const errors: unknown[] = [];
+  const attempt = (operation: string) => {
     const reason = failures.shift();
     if (reason !== undefined) throw new ApiError(reason, { reason, status: STATUS[reason], sent: true });
-    written.push(what);
+    written.push(operation);
   };
   const client = {
     create: async (_type: unknown, object: KubernetesObject & { message?: string; series?: { count: number } }) => {
@@ -27,7 +27,7 @@ function setUp(failures: ApiErrorReason[] = [], capacity = 10) {
       return object;
     },
     patch: async (_type: unknown, _ref: unknown, patch: { body: { series: { count: number } } }) => {
-      attempt(`raise ${patch.body.series.count}`);
+      attempt(`patch ${patch.body.series.count}`);
       return {};
     },
   };
@@ -36,9 +36,9 @@ function setUp(failures: ApiErrorReason[] = [], capacity = 10) {
     controller: 'c',
     instance: 'i',
     capacity,
-    onProblem: (problem) => problems.push(problem),
+    onProblem: (error) => errors.push(error),
   });
-  return { recorder, written, problems };
+  return { recorder, written, problems: errors };
 }
 
 const STATUS: Partial<Record<ApiErrorReason, number>> = { unavailable: 503, forbidden: 403, notFound: 404 };
@@ -48,17 +48,17 @@ beforeEach(() => {
   return () => vi.useRealTimers();
 });
 
-describe('repetition', () => {
+describe('a repeated event', () => {
   test('is written at most every 5 s', async () => {
     const { recorder, written } = setUp();
     for (let second = 0; second < 12; second += 1) {
       recorder.record(note);
       await vi.advanceTimersByTimeAsync(1_000);
     }
-    expect(written).toEqual(['create paused 1', 'raise 5', 'raise 10']);
+    expect(written).toEqual(['create paused 1', 'patch 5', 'patch 10']);
   });
 
-  test('after 10 quiet minutes is a new event', async () => {
+  test('starts a new series after 10 idle minutes', async () => {
     const { recorder, written } = setUp();
     recorder.record(note);
     await vi.advanceTimersByTimeAsync(10 * 60_000);
@@ -67,51 +67,51 @@ describe('repetition', () => {
     expect(written).toEqual(['create paused 1', 'create paused 1']);
   });
 
-  test('of an event that has expired in the cluster creates it anew', async () => {
+  test('is created again if it has expired in the cluster', async () => {
     const failures: ApiErrorReason[] = [];
-    const { recorder, written, problems } = setUp(failures);
+    const { recorder, written, problems: errors } = setUp(failures);
     recorder.record(note);
     await recorder.flush();
     failures.push('notFound');
     recorder.record(note);
     await recorder.flush();
-    expect([written, problems]).toEqual([['create paused 1', 'create paused 1'], []]);
+    expect([written, errors]).toEqual([['create paused 1', 'create paused 1'], []]);
   });
 });
 
-describe('failure', () => {
-  test('that may pass is tried again', async () => {
-    const { recorder, written, problems } = setUp(['unavailable', 'network']);
+describe('write errors', () => {
+  test('retries transient errors', async () => {
+    const { recorder, written, problems: errors } = setUp(['unavailable', 'network']);
     recorder.record(note);
     await vi.advanceTimersByTimeAsync(10_000);
-    expect([written, problems]).toEqual([['create paused 1'], []]);
+    expect([written, errors]).toEqual([['create paused 1'], []]);
   });
 
-  test('that stays is given up after four tries', async () => {
-    const { recorder, written, problems } = setUp(['unavailable', 'unavailable', 'unavailable', 'unavailable']);
+  test('drops the event after four attempts', async () => {
+    const { recorder, written, problems: errors } = setUp(['unavailable', 'unavailable', 'unavailable', 'unavailable']);
     recorder.record(note);
     await vi.advanceTimersByTimeAsync(60_000);
-    expect([written, problems]).toEqual([[], [expect.objectContaining({ reason: 'unavailable' })]]);
+    expect([written, errors]).toEqual([[], [expect.objectContaining({ reason: 'unavailable' })]]);
   });
 
-  test('that cannot pass is reported at once and holds nobody up', async () => {
-    const { recorder, written, problems } = setUp(['forbidden']);
+  test('reports a permanent error immediately and continues with other events', async () => {
+    const { recorder, written, problems: errors } = setUp(['forbidden']);
     recorder.record(note);
     recorder.record({ ...note, note: 'resumed' });
     await vi.advanceTimersByTimeAsync(0);
     expect(written).toEqual(['create resumed 1']);
-    expect(problems).toMatchObject([{ reason: 'forbidden' }]);
+    expect(errors).toMatchObject([{ reason: 'forbidden' }]);
   });
 
-  test('of a lost answer is no failure: the name is known to be ours', async () => {
-    const { recorder, written, problems } = setUp(['network', 'alreadyExists']);
+  test('treats AlreadyExists after a lost response as success', async () => {
+    const { recorder, written, problems: errors } = setUp(['network', 'alreadyExists']);
     recorder.record(note);
     await vi.advanceTimersByTimeAsync(10_000);
-    expect([written, problems]).toEqual([[], []]);
+    expect([written, errors]).toEqual([[], []]);
   });
 });
 
-test('too many at once are dropped and counted', async () => {
+test('drops and counts events when the queue is full', async () => {
   const { recorder, written } = setUp([], 3);
   for (let i = 0; i < 5; i += 1) recorder.record({ ...note, note: `note ${i}` });
   expect(recorder.dropped).toBe(2);
@@ -121,7 +121,7 @@ test('too many at once are dropped and counted', async () => {
   expect(recorder.dropped).toBe(2);
 });
 
-test('flush gives up when its time is over', async () => {
+test('flush returns false on timeout', async () => {
   const { recorder } = setUp();
   recorder.record(note);
   await vi.advanceTimersByTimeAsync(0);
@@ -137,21 +137,21 @@ test('flush gives up when its time is over', async () => {
   expect(await flushed).toBe(false);
 });
 
-test('names of events sort by when they were told', () => {
+test('event names sort in recording order', () => {
   const at = (ms: number, order: number) => eventSuffix(new Date(1_796_000_000_000 + ms), order, 'ffff');
   const inOrder = [at(0, 9), at(0, 10), at(1, 0), at(16, 11)];
   expect(inOrder.toSorted()).toEqual(inOrder);
 });
 
-test('times have six digits', () => {
+test('microTime has six fractional digits', () => {
   expect(microTime(new Date('2026-01-02T03:04:05.678Z'))).toBe('2026-01-02T03:04:05.678000Z');
 });
 
 test.each([
-  ['short enough', 'abc', 3, 'abc'],
-  ['too long', 'abcdefgh', 6, 'abc…'],
-  ['never half a character', 'äöü', 5, 'ä…'],
-  ['never half a pair', '😀😀', 7, '😀…'],
-])('a text that is %s', (_what, text, limit, want) => {
+  ['keeps a short string', 'abc', 3, 'abc'],
+  ['truncates a long string', 'abcdefgh', 6, 'abc…'],
+  ['does not split a multi-byte character', 'äöü', 5, 'ä…'],
+  ['does not split a surrogate pair', '😀😀', 7, '😀…'],
+])('truncateUtf8 %s', (_title, text, limit, want) => {
   expect(cutBytes(text, limit)).toBe(want);
 });

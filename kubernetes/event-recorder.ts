@@ -1,6 +1,6 @@
 /**
- * Tells people what happened, as Kubernetes events. Telling is never worth a failure: nothing here throws into the
- * caller, waits for the caller or grows without bound; what cannot be written is counted and dropped.
+ * Records Kubernetes events on a best-effort basis. Recording never throws or blocks, and the queue is bounded. Events
+ * that cannot be written are dropped.
  */
 import { randomBytes } from 'node:crypto';
 import { Backoff } from './backoff.ts';
@@ -13,19 +13,19 @@ import { events } from './resource-types.ts';
 
 interface EventRecorderOptions extends EventReporter {
   client: Pick<KubernetesClient, 'create' | 'patch'>;
-  /** How many different events may wait or be remembered; 1,000 when absent. */
+  /** Maximum number of distinct events queued or cached. Defaults to 1,000. */
   capacity?: number;
   clock?: SeriesClock;
-  /** Told of events that could not be written. */
+  /** Called when an event could not be written. */
   onProblem?: (error: unknown) => void;
 }
 
 export interface EventRecorder {
-  /** Returns at once. The same note within 10 minutes raises the count of the first one. */
+  /** Returns immediately. An identical event within 10 minutes increments the series count. */
   record(note: EventNote): void;
-  /** Notes lost because too many were waiting. */
+  /** Number of events dropped because the queue was full. */
   readonly dropped: number;
-  /** Waits until everything recorded is written or given up; false when the time is over. */
+  /** Waits until all queued events are written or dropped. Returns false on timeout. */
   flush(timeoutMs?: number): Promise<boolean>;
 }
 
@@ -41,18 +41,18 @@ class QueueingRecorder implements EventRecorder {
   readonly #series: EventSeries;
   readonly #backoff = new Backoff({ firstMs: 500, maxMs: 10_000 });
   #isWriting = false;
-  #begun = 0;
-  /** Ends the pause between two writings. */
+  #sequence = 0;
+  /** Interrupts the wait between writes. */
   #wake = new AbortController();
   #flushes = 0;
-  #idle: (() => void)[] = [];
+  #idleWaiters: (() => void)[] = [];
 
   constructor(options: EventRecorderOptions) {
     this.#options = options;
     this.#series = new EventSeries({
       capacity: options.capacity ?? 1_000,
       clock: options.clock ?? SYSTEM_CLOCK,
-      newSuffix: (at) => eventSuffix(at, this.#begun++, randomBytes(4).toString('hex')),
+      newSuffix: (at) => eventSuffix(at, this.#sequence++, randomBytes(4).toString('hex')),
     });
   }
 
@@ -62,25 +62,25 @@ class QueueingRecorder implements EventRecorder {
 
   record(note: EventNote): void {
     this.#series.add(note);
-    this.#work();
+    this.#wakeWriter();
   }
 
   async flush(timeoutMs = 5_000): Promise<boolean> {
     if (this.#series.unwritten === 0) return true;
-    const timeUp = new AbortController();
-    const idle = new Promise<boolean>((resolve) => this.#idle.push(() => resolve(true)));
+    const timer = new AbortController();
+    const idle = new Promise<boolean>((resolve) => this.#idleWaiters.push(() => resolve(true)));
     this.#flushes += 1;
-    this.#work();
+    this.#wakeWriter();
     try {
-      const isLate = pause(timeoutMs, timeUp.signal).then(() => false);
-      return await Promise.race([idle, isLate]);
+      const timeout = pause(timeoutMs, timer.signal).then(() => false);
+      return await Promise.race([idle, timeout]);
     } finally {
       this.#flushes -= 1;
-      timeUp.abort();
+      timer.abort();
     }
   }
 
-  #work(): void {
+  #wakeWriter(): void {
     this.#wake.abort();
     if (this.#isWriting) return;
     this.#isWriting = true;
@@ -96,50 +96,50 @@ class QueueingRecorder implements EventRecorder {
       else await this.#write(next);
     }
     this.#isWriting = false;
-    for (const resolve of this.#idle.splice(0)) resolve();
+    for (const resolve of this.#idleWaiters.splice(0)) resolve();
   }
 
   async #write(series: Series): Promise<void> {
     const { count } = series;
     try {
       if (series.writtenCount === 0) await this.#create(series, count);
-      else await this.#raise(series, count);
+      else await this.#patchSeries(series, count);
       this.#backoff.reset();
     } catch (error) {
-      this.#failed(series, error);
+      this.#handleWriteError(series, error);
     }
   }
 
   async #create(series: Series, count: number): Promise<void> {
     try {
-      await this.#options.client.create(events, this.#event(series, count));
+      await this.#options.client.create(events, this.#buildEvent(series, count));
     } catch (error) {
-      // Ours, of an attempt whose answer was lost: the name is random.
+      // The name is random, so AlreadyExists means that an earlier attempt succeeded and its response was lost.
       if (!isApiError(error, 'alreadyExists')) throw error;
     }
     this.#series.written(series, count);
   }
 
-  async #raise(series: Series, count: number): Promise<void> {
-    const { name, namespace } = this.#event(series, count).metadata;
+  async #patchSeries(series: Series, count: number): Promise<void> {
+    const { name, namespace } = this.#buildEvent(series, count).metadata;
     const body = { ...eventTimes(count, series.lastAt) };
     try {
       await this.#options.client.patch(events, { name, namespace }, { kind: 'merge', body });
       this.#series.written(series, count);
     } catch (error) {
-      // Events live an hour.
+      // The API server expires events after an hour.
       if (!isApiError(error, 'notFound')) throw error;
       this.#series.vanished(series);
     }
   }
 
-  #event({ note, suffix, firstAt: at, lastAt }: Series, count: number) {
+  #buildEvent({ note, suffix, firstAt: at, lastAt }: Series, count: number) {
     return eventObject(note, this.#options, suffix, { at, ...eventTimes(count, lastAt) });
   }
 
-  #failed(series: Series, error: unknown): void {
-    const mayPass = isOutcomeUnknown(error) || isApiError(error, 'network', 'timeout', 'tooManyRequests');
-    if (mayPass && series.failures + 1 < MAX_FAILURES) {
+  #handleWriteError(series: Series, error: unknown): void {
+    const isTransient = isOutcomeUnknown(error) || isApiError(error, 'network', 'timeout', 'tooManyRequests');
+    if (isTransient && series.failures + 1 < MAX_FAILURES) {
       this.#series.retryIn(series, this.#backoff.next());
       return;
     }
@@ -147,7 +147,7 @@ class QueueingRecorder implements EventRecorder {
     try {
       this.#options.onProblem?.(error);
     } catch {
-      // A listener that fails must not stop the telling.
+      // A failing error handler must not stop the recorder.
     }
   }
 }

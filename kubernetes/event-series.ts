@@ -1,12 +1,12 @@
 /**
- * Remembers which events were told lately, so that the same thing happening again raises a count instead of making a
- * new object, and says which of them still have to be written. Bounded in memory; no I/O.
+ * A bounded cache of recent events, like client-go's EventCorrelator. A repeated event increments the count of its
+ * series instead of creating an object. Also tracks which series have unwritten changes.
  */
 import { type EventNote, keyOfNote } from './event-format.ts';
 
-/** The same event within this time is one series. */
+/** Identical events within this window form one series. */
 const SERIES_WINDOW_MS = 10 * 60_000;
-/** A series is written again at most this often. */
+/** Minimum interval between writes of one series. */
 const REWRITE_AFTER_MS = 5_000;
 
 export interface Series {
@@ -16,7 +16,7 @@ export interface Series {
   readonly firstAt: Date;
   lastAt: Date;
   count: number;
-  /** What the apiserver knows; 0: not created yet. */
+  /** The count stored in the API server. 0 if the event has not been created. */
   writtenCount: number;
   /** Monotonic milliseconds. */
   notBefore: number;
@@ -32,7 +32,7 @@ export class EventSeries {
   readonly #capacity: number;
   readonly #clock: SeriesClock;
   readonly #newSuffix: (at: Date) => string;
-  /** In the order of the last occurrence. */
+  /** Ordered by last occurrence. */
   readonly #byKey = new Map<string, Series>();
   readonly #unwritten = new Set<Series>();
   #dropped = 0;
@@ -43,7 +43,7 @@ export class EventSeries {
     this.#newSuffix = options.newSuffix;
   }
 
-  /** How many notes were lost because too many were waiting. */
+  /** Number of events dropped because the queue was full. */
   get dropped(): number {
     return this.#dropped;
   }
@@ -55,33 +55,33 @@ export class EventSeries {
   add(note: EventNote): void {
     const key = keyOfNote(note);
     const at = this.#clock.wall();
-    this.#forgetOld(at);
-    const known = this.#byKey.get(key);
-    if (known === undefined && this.#unwritten.size >= this.#capacity) {
+    this.#evictExpired(at);
+    const existing = this.#byKey.get(key);
+    if (existing === undefined && this.#unwritten.size >= this.#capacity) {
       this.#dropped += 1;
       return;
     }
-    const series = known ?? this.#begin(note, at);
+    const series = existing ?? this.#newSeries(note, at);
     series.count += 1;
     series.lastAt = at;
     this.#byKey.delete(key);
     this.#byKey.set(key, series);
     this.#unwritten.add(series);
-    this.#bound();
+    this.#evictOverCapacity();
   }
 
-  /** The first one that may be written now (any, when `isUrgent`), or in how many milliseconds to ask again. */
-  next(isUrgent: boolean): Series | number | undefined {
+  /** Returns the first series that is due (any, if `isFlushing`), or the milliseconds until one is. */
+  next(isFlushing: boolean): Series | number | undefined {
     const now = this.#clock.monotonic();
     let waitMs: number | undefined;
     for (const series of this.#unwritten) {
-      if (isUrgent || series.notBefore <= now) return series;
+      if (isFlushing || series.notBefore <= now) return series;
       waitMs = Math.min(waitMs ?? Number.POSITIVE_INFINITY, series.notBefore - now);
     }
     return waitMs;
   }
 
-  /** The apiserver knows `count` occurrences now. */
+  /** Records that the API server has stored `count` occurrences. */
   written(series: Series, count: number): void {
     series.writtenCount = count;
     series.failures = 0;
@@ -89,7 +89,7 @@ export class EventSeries {
     if (series.count === count) this.#unwritten.delete(series);
   }
 
-  /** The event is gone from the cluster: the next writing creates it anew. */
+  /** Starts a new series for an event that no longer exists in the cluster. */
   vanished(series: Series): void {
     this.abandon(series);
     this.add(series.note);
@@ -100,13 +100,13 @@ export class EventSeries {
     series.notBefore = this.#clock.monotonic() + ms;
   }
 
-  /** Given up: not written, and a repetition starts a new series. */
+  /** Drops the series without writing it. The next occurrence starts a new one. */
   abandon(series: Series): void {
     this.#unwritten.delete(series);
     this.#byKey.delete(keyOfNote(series.note));
   }
 
-  #begin(note: EventNote, at: Date): Series {
+  #newSeries(note: EventNote, at: Date): Series {
     return {
       note,
       suffix: this.#newSuffix(at),
@@ -119,14 +119,14 @@ export class EventSeries {
     };
   }
 
-  #forgetOld(now: Date): void {
+  #evictExpired(now: Date): void {
     for (const [key, series] of this.#byKey) {
       if (now.getTime() - series.lastAt.getTime() < SERIES_WINDOW_MS) return;
       if (!this.#unwritten.has(series)) this.#byKey.delete(key);
     }
   }
 
-  #bound(): void {
+  #evictOverCapacity(): void {
     for (const [key, series] of this.#byKey) {
       if (this.#byKey.size <= this.#capacity) return;
       if (!this.#unwritten.has(series)) this.#byKey.delete(key);

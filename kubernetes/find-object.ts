@@ -3,7 +3,7 @@ import type { KubernetesClient } from './client.ts';
 import { isApiError } from './errors.ts';
 import type { ObjectRef, ResourceType } from './resource-types.ts';
 
-/** The object as the apiserver has it now; undefined when there is none. @throws ApiError for everything else. */
+/** Reads an object from the API server. Returns undefined on NotFound. @throws ApiError for other errors. */
 export async function findObject<T extends KubernetesObject>(
   client: Pick<KubernetesClient, 'get'>,
   type: ResourceType<T>,

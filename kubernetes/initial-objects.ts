@@ -1,4 +1,4 @@
-/** Collects the first objects of a watch-list beside the store, which is filled in one step when they are complete. */
+/** Buffers the initial events of a watch-list, then replaces the store's contents atomically. */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { ObjectStore } from './store.ts';
 import type { WatchEvent } from './watch-stream.ts';
@@ -11,7 +11,7 @@ export class InitialObjects<T extends KubernetesObject> {
     this.#store = store;
   }
 
-  /** True once the event completed the collection and the store holds it. */
+  /** Returns true if the event ended the initial list and the store was replaced. */
   take(event: WatchEvent<T>): boolean {
     switch (event.type) {
       case 'BOOKMARK':

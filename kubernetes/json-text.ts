@@ -1,11 +1,10 @@
 /**
- * JSON as the API server writes it itself. What it keeps as raw text (the `data` of a ControllerRevision) it writes anew
- * when somebody patches anything of the object, and it takes other bytes for a change of what must not change: an orphan
- * delete would wait for ever.
+ * Serializes JSON with Go's escaping. The API server re-encodes raw fields, such as a ControllerRevision's `data`, on
+ * every patch. Different bytes count as a change to an immutable field, which would block an orphaning delete forever.
  */
 
-/** These stand in JSON as they are, but a Go program escapes them. */
+/** Valid unescaped in JSON, but escaped by Go's encoding/json. */
 const ESCAPED = /[<>&\u2028\u2029]/g;
 
 export const jsonText = (value: unknown): string =>
-  JSON.stringify(value).replace(ESCAPED, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  JSON.stringify(value).replace(ESCAPED, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);

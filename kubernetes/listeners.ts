@@ -1,4 +1,4 @@
-/** Who wants to hear of changes, for everything or for one key. A listener that throws harms nobody else. */
+/** Event listeners by topic. A listener that throws does not affect the others. */
 
 export type Unsubscribe = () => void;
 
@@ -11,7 +11,7 @@ export class Listeners<E> {
   }
 
   add(topic: string, listener: (event: E) => void): Unsubscribe {
-    // Wrapped: the same function may be added twice and each is removed on its own.
+    // Wrap the listener so that two registrations of one function can be removed separately.
     const entry = (event: E) => listener(event);
     const found = this.#byTopic.get(topic);
     if (found === undefined) this.#byTopic.set(topic, new Set([entry]));
@@ -22,7 +22,7 @@ export class Listeners<E> {
   emit(topic: string, event: E): void {
     const found = this.#byTopic.get(topic);
     if (found === undefined) return;
-    // A copy: listeners may unsubscribe while they are called.
+    // Iterate over a copy, because listeners may unsubscribe during the call.
     for (const listener of [...found]) {
       try {
         listener(event);

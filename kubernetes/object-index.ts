@@ -1,11 +1,11 @@
-/** Objects by some text of theirs, kept in step with a store. One object may stand under many keys. */
+/** A secondary index of a store, like client-go's cache.Index. An object can have several keys. */
 
 export class ObjectIndex<T> {
-  readonly #keysOf: (object: T) => readonly string[];
+  readonly #indexFunc: (object: T) => readonly string[];
   readonly #byKey = new Map<string, Set<T>>();
 
-  constructor(keysOf: (object: T) => readonly string[]) {
-    this.#keysOf = keysOf;
+  constructor(indexFunc: (object: T) => readonly string[]) {
+    this.#indexFunc = indexFunc;
   }
 
   get(key: string): readonly T[] {
@@ -18,11 +18,11 @@ export class ObjectIndex<T> {
   }
 
   keysOf(object: T): readonly string[] {
-    return this.#keysOf(object);
+    return this.#indexFunc(object);
   }
 
   add(object: T): void {
-    for (const key of this.#keysOf(object)) {
+    for (const key of this.#indexFunc(object)) {
       const found = this.#byKey.get(key);
       if (found === undefined) this.#byKey.set(key, new Set([object]));
       else found.add(object);
@@ -30,7 +30,7 @@ export class ObjectIndex<T> {
   }
 
   remove(object: T): void {
-    for (const key of this.#keysOf(object)) {
+    for (const key of this.#indexFunc(object)) {
       const found = this.#byKey.get(key);
       found?.delete(object);
       if (found?.size === 0) this.#byKey.delete(key);

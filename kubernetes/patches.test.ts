@@ -10,16 +10,16 @@ test.each<[Patch, string]>([
   expect(contentTypeOf(patch)).toBe(want);
 });
 
-test('preconditions stand beside the metadata that changes', () => {
-  const seen = { uid: 'u', resourceVersion: '7' };
-  const patch = mergePatch(seen, { metadata: { labels: { a: null } }, spec: { x: 1 } });
+test('merges preconditions into the patched metadata', () => {
+  const preconditions = { uid: 'u', resourceVersion: '7' };
+  const patch = mergePatch(preconditions, { metadata: { labels: { a: null } }, spec: { x: 1 } });
   expect(JSON.parse(bodyOf(patch))).toEqual({
     metadata: { labels: { a: null }, uid: 'u', resourceVersion: '7' },
     spec: { x: 1 },
   });
 });
 
-test('a precondition that is not known is not sent', () => {
+test('omits unset preconditions', () => {
   expect(bodyOf(strategicPatch({ uid: 'u' }, {}))).toBe('{"metadata":{"uid":"u"}}');
 });
 

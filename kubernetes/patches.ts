@@ -1,16 +1,13 @@
-/**
- * The four kinds of patch, each with its content type. A patch is always one of these values: the apiserver's default
- * is never relied on.
- */
+/** The four patch types and their content types. The type is always explicit. */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 
-/** What the patched object must still be; a wrong uid answers 422, a stale resourceVersion 409. */
+/** A UID mismatch fails with 422, and a stale resourceVersion with 409. */
 interface Preconditions {
   uid?: string;
   resourceVersion?: string;
 }
 
-/** An object given in part; `metadata` may hold just what is to change. */
+/** A partial object. */
 export type PatchBody = { metadata?: Record<string, unknown>; [field: string]: unknown };
 
 type JsonPatchOperation =
@@ -20,20 +17,20 @@ type JsonPatchOperation =
 export type Patch =
   /** RFC 7386: null removes, lists are replaced whole. */
   | { kind: 'merge'; body: PatchBody }
-  /** Lists are merged by their key (containers by name); built-in kinds only, the API refuses it for our own. */
+  /** Merges lists by key, such as containers by name. Not supported for custom resources. */
   | { kind: 'strategic'; body: PatchBody }
   | { kind: 'json'; operations: readonly JsonPatchOperation[] }
   /** Server-side apply. `force` takes fields from other managers. */
   | { kind: 'apply'; body: KubernetesObject; force: boolean };
 
-/** A merge patch that is applied only to the object that was seen. */
-export function mergePatch(seen: Preconditions, body: PatchBody): Patch {
-  return { kind: 'merge', body: withPreconditions(seen, body) };
+/** Builds a merge patch that applies only if the preconditions hold. */
+export function mergePatch(preconditions: Preconditions, body: PatchBody): Patch {
+  return { kind: 'merge', body: withPreconditions(preconditions, body) };
 }
 
-/** A strategic merge patch that is applied only to the object that was seen. */
-export function strategicPatch(seen: Preconditions, body: PatchBody): Patch {
-  return { kind: 'strategic', body: withPreconditions(seen, body) };
+/** Builds a strategic merge patch that applies only if the preconditions hold. */
+export function strategicPatch(preconditions: Preconditions, body: PatchBody): Patch {
+  return { kind: 'strategic', body: withPreconditions(preconditions, body) };
 }
 
 export function contentTypeOf(patch: Patch): string {
@@ -53,8 +50,8 @@ export function bodyOf(patch: Patch): string {
   return JSON.stringify(patch.kind === 'json' ? patch.operations : patch.body);
 }
 
-function withPreconditions(seen: Preconditions, body: PatchBody): PatchBody {
-  const { uid, resourceVersion } = seen;
+function withPreconditions(preconditions: Preconditions, body: PatchBody): PatchBody {
+  const { uid, resourceVersion } = preconditions;
   return {
     ...body,
     metadata: {

@@ -1,4 +1,4 @@
-/** What a real apiserver does not do on demand; test/integration/kubernetes/reflector.test.ts has the rest. */
+/** Cases that a real API server cannot produce on demand. See also test/integration/kubernetes/reflector.test.ts. */
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient, WatchOptions } from './client.ts';
@@ -9,20 +9,24 @@ import { ServerPulse } from './server-health.ts';
 import { ObjectStore } from './store.ts';
 import type { WatchEvent } from './watch-stream.ts';
 
-/** One watch as the fake server plays it. */
+/** The fake server's behavior for one watch. */
 type Script = (options: WatchOptions) => AsyncGenerator<WatchEvent<Pod>>;
 
 const pod = (name: string, resourceVersion: string) =>
   ({ metadata: { name, namespace: 'n', uid: `uid-${name}`, resourceVersion } }) as Pod;
 const added = (name: string, version: string): WatchEvent<Pod> => ({ type: 'ADDED', object: pod(name, version) });
-const end = (resourceVersion: string): WatchEvent<Pod> => ({ type: 'BOOKMARK', resourceVersion, initialEnd: true });
+const initialEventsEnd = (resourceVersion: string): WatchEvent<Pod> => ({
+  type: 'BOOKMARK',
+  resourceVersion,
+  initialEnd: true,
+});
 
 async function untilAborted(signal: AbortSignal): Promise<never> {
   await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   throw new ApiError('cancelled', { reason: 'aborted', sent: true });
 }
 
-/** Sends these events and then stays open in silence. */
+/** Sends the events and then stays open. */
 const sending = (...events: WatchEvent<Pod>[]): Script =>
   async function* send(options) {
     options.onBytes?.();
@@ -30,7 +34,7 @@ const sending = (...events: WatchEvent<Pod>[]): Script =>
     await untilAborted(options.signal);
   };
 
-/** Sends these events; `lifeMs` after them the server ends the stream in peace. */
+/** Sends the events and closes the watch normally after `lifeMs`. */
 const ending = (lifeMs: number, ...events: WatchEvent<Pod>[]): Script =>
   async function* send(options) {
     options.onBytes?.();
@@ -44,15 +48,15 @@ const failing = (reason: ApiError['reason'], status: number): Script =>
     throw new ApiError(reason, { reason, status, sent: true });
   };
 
-interface Played extends Partial<ReflectorOptions<Pod>> {
-  /** The version that the server is at when a watch is to be resumed; far ahead when absent. */
+interface FixtureOptions extends Partial<ReflectorOptions<Pod>> {
+  /** The server's resourceVersion when a watch resumes. Defaults to far ahead. */
   latest?: string;
 }
 
-function play(scripts: Script[], { latest = '1000000', ...options }: Played = {}) {
+function setUp(scripts: Script[], { latest = '1000000', ...options }: FixtureOptions = {}) {
   const opened: WatchOptions[] = [];
   const lists: string[] = [];
-  const problems: ApiError[] = [];
+  const errors: ApiError[] = [];
   const store = new ObjectStore<Pod>();
   const watch = (_type: unknown, watchOptions: WatchOptions) => {
     opened.push(watchOptions);
@@ -69,36 +73,36 @@ function play(scripts: Script[], { latest = '1000000', ...options }: Played = {}
     latestVersion: async () => latest,
     probe: async () => true,
   } as unknown as KubernetesClient;
-  const onProblem = (problem: ApiError) => problems.push(problem);
-  const pulse = new ServerPulse(client);
-  const reflector = startReflector({ client, type: pods, store, pulse, onProblem, ...options });
-  return { reflector, store, opened, lists, problems };
+  const onWatchError = (error: ApiError) => errors.push(error);
+  const prober = new ServerPulse(client);
+  const reflector = startReflector({ client, type: pods, store, pulse: prober, onProblem: onWatchError, ...options });
+  return { reflector, store, opened, lists, problems: errors };
 }
 
 const names = (store: ObjectStore<Pod>) => store.list().map((object) => object.metadata.name);
-const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
+const advance = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 
 beforeEach(() => {
   vi.useFakeTimers();
   return () => vi.useRealTimers();
 });
 
-describe('the first objects', () => {
-  test('are asked for as a watch-list and shown in one step, when they are complete', async () => {
+describe('initial sync', () => {
+  test('uses a watch-list and fills the store atomically', async () => {
     const finished = Promise.withResolvers<void>();
     const script: Script = async function* slow(options) {
       options.onBytes?.();
       yield added('a', '1');
       await finished.promise;
       yield added('b', '2');
-      yield end('9');
+      yield initialEventsEnd('9');
       await untilAborted(options.signal);
     };
-    const { reflector, store, opened } = play([script]);
-    await pass(0);
+    const { reflector, store, opened } = setUp([script]);
+    await advance(0);
     expect([names(store), store.isFresh()]).toEqual([[], false]);
     finished.resolve();
-    await pass(0);
+    await advance(0);
     expect([names(store), store.isFresh()]).toEqual([['a', 'b'], true]);
     expect(opened[0]).toMatchObject({ sendInitialEvents: true, resourceVersion: undefined });
     await reflector.stop();
@@ -109,64 +113,69 @@ describe('the first objects', () => {
     ['badRequest', 400],
     ['unavailable', 500],
     ['other', 405],
-  ] as const)('come by LIST when the watch-list is refused as %s', async (reason, status) => {
-    const { reflector, store, opened, lists } = play([failing(reason, status), sending()]);
-    await pass(1_000);
+  ] as const)('falls back to LIST if the watch-list is rejected as %s', async (reason, status) => {
+    const { reflector, store, opened, lists } = setUp([failing(reason, status), sending()]);
+    await advance(1_000);
     expect([names(store), lists, store.isFresh()]).toEqual([['listed'], ['list'], true]);
     expect(opened[1]).toMatchObject({ sendInitialEvents: false, resourceVersion: '50' });
     await reflector.stop();
   });
 
-  test('come by LIST when the watch-list brings nothing', async () => {
-    const { reflector, store, problems } = play([sending(), sending()]);
-    await pass(20_000);
+  test('falls back to LIST if the watch-list sends no data', async () => {
+    const { reflector, store, problems: errors } = setUp([sending(), sending()]);
+    await advance(20_000);
     expect(names(store)).toEqual(['listed']);
-    expect(problems.map((problem) => problem.message)).toEqual(['the watch-list brought nothing']);
+    expect(errors.map((error) => error.message)).toEqual(['the watch-list sent no data']);
     await reflector.stop();
   });
 
-  test('that replace older ones leave the store unfresh until they are complete', async () => {
+  test('leaves the store stale until a relist completes', async () => {
     const expired: Script = async function* expire(options) {
       options.onBytes?.();
       yield added('a', '1');
-      yield end('9');
+      yield initialEventsEnd('9');
       throw new ApiError('too old', { reason: 'expired', status: 410, sent: true });
     };
-    const { reflector, store } = play([expired, sending(added('b', '20'))]);
-    await pass(1_000);
+    const { reflector, store } = setUp([expired, sending(added('b', '20'))]);
+    await advance(1_000);
     expect([names(store), store.isFresh()]).toEqual([['a'], false]);
     await reflector.stop();
   });
 });
 
-describe('a resumed stream', () => {
-  /** A server says within this time that history is gone, if it does. */
+describe('a resumed watch', () => {
+  /** How long the reflector waits for a 410 event. */
   const SETTLE_MS = 300;
 
-  test('is not believed before the server can have said that history is gone', async () => {
+  test('is not fresh while a 410 event may still arrive', async () => {
     const historyIsGone = Promise.withResolvers<void>();
-    const refusing: Script = async function* refuse(options) {
+    const rejecting: Script = async function* reject(options) {
       options.onBytes?.();
       await historyIsGone.promise;
       yield* failing('expired', 410)(options);
     };
-    const { reflector, store, opened, problems } = play([ending(2_000, end('9')), refusing, sending(end('30'))]);
-    await pass(2_000 + SETTLE_MS - 1);
+    const {
+      reflector,
+      store,
+      opened,
+      problems: errors,
+    } = setUp([ending(2_000, initialEventsEnd('9')), rejecting, sending(initialEventsEnd('30'))]);
+    await advance(2_000 + SETTLE_MS - 1);
     expect([opened.length, store.isFresh()]).toEqual([2, false]);
     historyIsGone.resolve();
-    await vi.waitFor(() => expect(problems.map(({ reason }) => reason)).toEqual(['expired']), { interval: 0 });
+    await vi.waitFor(() => expect(errors.map(({ reason }) => reason)).toEqual(['expired']), { interval: 0 });
     expect([opened.length, store.isFresh()]).toEqual([2, false]);
-    await pass(1_000);
+    await advance(1_000);
     expect([opened.length, store.isFresh()]).toEqual([3, true]);
     await reflector.stop();
   });
 
-  test('is believed once the server has had that time and said nothing', async () => {
-    const { reflector, store, opened } = play([ending(2_000, end('9')), sending()]);
-    await pass(2_000 + SETTLE_MS - 1);
+  test('is fresh once the settle time passes without an error', async () => {
+    const { reflector, store, opened } = setUp([ending(2_000, initialEventsEnd('9')), sending()]);
+    await advance(2_000 + SETTLE_MS - 1);
     expect([opened.length, store.isFresh()]).toEqual([2, false]);
-    // One more turn of the event loop, in which what has arrived would be read.
-    await pass(2);
+    // Allow one more event loop turn for pending I/O.
+    await advance(2);
     expect([opened.length, store.isFresh()]).toEqual([2, true]);
     await reflector.stop();
   });
@@ -174,89 +183,103 @@ describe('a resumed stream', () => {
 
 test.each([
   {
-    what: 'has not come so far: everything is read anew',
+    what: 'relists if the server is behind',
     latest: '8',
     resumed: { sendInitialEvents: true, resourceVersion: undefined },
   },
-  { what: 'has come just so far', latest: '9', resumed: { sendInitialEvents: false, resourceVersion: '9' } },
-])('a stream is not resumed ahead of its server, which $what', async ({ latest, resumed }) => {
-  const { reflector, opened } = play([ending(2_000, end('9')), sending()], { latest });
-  await pass(2_000);
+  {
+    what: 'resumes if the server is exactly at',
+    latest: '9',
+    resumed: { sendInitialEvents: false, resourceVersion: '9' },
+  },
+])('$what the last synced resourceVersion', async ({ latest, resumed }) => {
+  const { reflector, opened } = setUp([ending(2_000, initialEventsEnd('9')), sending()], { latest });
+  await advance(2_000);
   expect(opened[1]).toMatchObject(resumed);
   await reflector.stop();
 });
 
-describe('a stream that ends', () => {
-  test('in peace goes on at the last version, without reading everything again', async () => {
+describe('when a watch ends', () => {
+  test('resumes from the last resourceVersion after a normal close', async () => {
     const modified: WatchEvent<Pod> = { type: 'MODIFIED', object: pod('a', '12') };
-    const { reflector, opened, problems } = play([ending(2_000, added('a', '1'), end('9'), modified), sending()]);
-    await pass(2_000);
+    const {
+      reflector,
+      opened,
+      problems: errors,
+    } = setUp([ending(2_000, added('a', '1'), initialEventsEnd('9'), modified), sending()]);
+    await advance(2_000);
     expect(opened[1]).toMatchObject({ resourceVersion: '12', sendInitialEvents: false });
-    expect(problems).toEqual([]);
+    expect(errors).toEqual([]);
     await reflector.stop();
   });
 
-  test('at once, again and again, is asked for ever less often', async () => {
-    const { reflector, opened } = play([ending(0, end('9'))]);
-    await pass(60_000);
+  test('backs off after repeated very short watches', async () => {
+    const { reflector, opened } = setUp([ending(0, initialEventsEnd('9'))]);
+    await advance(60_000);
     expect(opened.length).toBeGreaterThan(5);
     expect(opened.length).toBeLessThan(30);
     await reflector.stop();
   });
 
-  test('by an error goes on after a pause, whatever the error', async () => {
-    const scripts = [sending(end('9')), failing('forbidden', 403), failing('unavailable', 503)];
-    const { reflector, problems, opened } = play(scripts.slice(1).concat(scripts[0]!));
-    await pass(5_000);
-    expect(problems.map((problem) => problem.reason)).toEqual(['forbidden', 'unavailable']);
+  test('retries with backoff after any error', async () => {
+    const scripts = [sending(initialEventsEnd('9')), failing('forbidden', 403), failing('unavailable', 503)];
+    const { reflector, problems: errors, opened } = setUp(scripts.slice(1).concat(scripts[0]!));
+    await advance(5_000);
+    expect(errors.map((error) => error.reason)).toEqual(['forbidden', 'unavailable']);
     expect(opened).toHaveLength(3);
     await reflector.stop();
   });
 });
 
-test('a stream that withholds what is known to have happened is replaced and not believed meanwhile', async () => {
-  const { reflector, store, opened, problems } = play([
-    sending(added('a', '1'), end('9')),
-    sending({ type: 'MODIFIED', object: pod('a', '15') }),
-  ]);
-  await pass(0);
+test('marks the store stale and restarts a watch that misses a known change', async () => {
+  const {
+    reflector,
+    store,
+    opened,
+    problems: errors,
+  } = setUp([sending(added('a', '1'), initialEventsEnd('9')), sending({ type: 'MODIFIED', object: pod('a', '15') })]);
+  await advance(0);
   const waiting = store.whenReached('15', { timeoutMs: 30_000 });
-  await pass(4_900);
+  await advance(4_900);
   expect([store.isFresh(), opened.length]).toEqual([true, 1]);
-  await pass(200);
+  await advance(200);
   expect(store.isFresh()).toBe(false);
-  await pass(5_000);
+  await advance(5_000);
   expect(await waiting).toBe(true);
   expect([store.isFresh(), opened.length]).toEqual([true, 2]);
-  expect(problems.map((problem) => problem.message)).toEqual([
-    'the watch withholds a change that is known to have happened',
-  ]);
+  expect(errors.map((error) => error.message)).toEqual(['the watch has not delivered a known change']);
   await reflector.stop();
 });
 
-test('one that goes on and withholds again is not gone on with: everything is read anew', async () => {
-  const { reflector, store, opened } = play([sending(end('9')), sending(), sending(end('20'))]);
-  await pass(0);
+test('relists if the restarted watch also misses the change', async () => {
+  const { reflector, store, opened } = setUp([
+    sending(initialEventsEnd('9')),
+    sending(),
+    sending(initialEventsEnd('20')),
+  ]);
+  await advance(0);
   const waiting = store.whenReached('15', { timeoutMs: 60_000 });
-  await pass(20_000);
+  await advance(20_000);
   expect(opened.map(({ sendInitialEvents }) => sendInitialEvents)).toEqual([true, false, true]);
   expect(await waiting).toBe(true);
   await reflector.stop();
 });
 
-test('a listener of problems that throws does not end the watch', async () => {
-  const onProblem = () => {
+test('keeps watching if the error handler throws', async () => {
+  const onWatchError = () => {
     throw new Error('bad listener');
   };
-  const { reflector, store } = play([failing('unavailable', 503), sending(end('9'))], { onProblem });
-  await pass(2_000);
+  const { reflector, store } = setUp([failing('unavailable', 503), sending(initialEventsEnd('9'))], {
+    onProblem: onWatchError,
+  });
+  await advance(2_000);
   expect(store.isFresh()).toBe(true);
   await reflector.stop();
 });
 
-test('stopping while everything is read leaves no stream behind', async () => {
-  const { reflector, opened } = play([sending()], { start: 'list' });
+test('leaves no watch open if stopped during a list', async () => {
+  const { reflector, opened } = setUp([sending()], { start: 'list' });
   await reflector.stop();
-  await pass(10_000);
+  await advance(10_000);
   expect(opened.every((options) => options.signal.aborted)).toBe(true);
 });

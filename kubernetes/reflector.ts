@@ -1,6 +1,6 @@
 /**
- * Keeps one store in step with the apiserver for as long as it runs: fills it, follows the watch, fills it anew when
- * history is gone, and never gives up. Owns connections and resume points; what objects mean is not its business.
+ * Keeps a store in sync with the API server, like client-go's Reflector. It lists, watches, relists when the
+ * resourceVersion expires, and retries until stopped.
  */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { Backoff, type BackoffOptions } from './backoff.ts';
@@ -15,40 +15,38 @@ import type { ObjectStore } from './store.ts';
 import { UNANSWERED_AFTER_MS } from './watch-health.ts';
 import type { WatchEvent } from './watch-stream.ts';
 
-/**
- * A selection makes objects that stop matching look deleted; stores whose `isGone` matters are best left without one.
- */
+/** An object that stops matching a selector appears deleted. Avoid selectors if readers rely on `isGone`. */
 export interface ReflectorOptions<T extends KubernetesObject> extends Selection {
   client: Pick<KubernetesClient, 'list' | 'watch' | 'latestVersion'>;
   type: ResourceType<T>;
   store: ObjectStore<T>;
   pulse: ServerPulse;
-  /** Told of every failure; the reflector goes on by itself. */
-  onProblem?: (problem: ApiError) => void;
+  /** Called for every list or watch error. The reflector retries on its own. */
+  onProblem?: (watchError: ApiError) => void;
   backoff?: BackoffOptions;
-  /** After this long the server ends a stream in peace; 5 to 10 minutes, by chance, when absent. */
+  /** Server-side watch timeout. Defaults to a random 5 to 10 minutes. */
   streamSeconds?: number;
-  /** `list`: never ask for a watch-list. Chosen by itself where the server does not know it. */
+  /** `list` disables watch-list. The reflector falls back to it if the server lacks watch-list support. */
   start?: 'watch-list' | 'list';
 }
 
 export interface Reflector {
-  /** Ends the watch and waits until nothing of it runs any more. The store keeps what it has and is not fresh. */
+  /** Stops the watch and waits for the loop to exit. The store keeps its objects but is no longer fresh. */
   stop(): Promise<void>;
 }
 
 const BACKOFF: BackoffOptions = { firstMs: 250, maxMs: 5_000 };
-/** A stream that lived this long was healthy: the next failure starts with the shortest pause. */
+/** A watch that lasts this long resets the backoff. */
 const STABLE_AFTER_MS = 30_000;
-/** A stream that the server ends sooner counts as a failure, or an odd server would be asked without pause. */
-const TOO_SHORT_MS = 1_000;
+/** A watch that closes sooner triggers backoff, to avoid a hot loop against a misbehaving server. */
+const VERY_SHORT_WATCH_MS = 1_000;
 /**
- * A server accepts any resume point with 200 and says only then, as an event, that its history is gone: a resumed
- * stream is believed after it has been open for this long.
+ * The server accepts any resourceVersion with 200 and reports 410 afterwards, as an event. A resumed watch therefore
+ * counts as connected only after it has been open for this long.
  */
 const SETTLE_MS = 300;
-/** A server that was asked for a watch-list and says nothing for this long does not know it. */
-const WATCH_LIST_SILENCE_MS = 15_000;
+/** If a watch-list is idle for this long, the server is assumed not to support it. */
+const WATCH_LIST_IDLE_MS = 15_000;
 
 export function startReflector<T extends KubernetesObject>(options: ReflectorOptions<T>): Reflector {
   const loop = new ReflectorLoop(options);
@@ -64,11 +62,11 @@ export function startReflector<T extends KubernetesObject>(options: ReflectorOpt
 interface Stream<T extends KubernetesObject> {
   abort: AbortController;
   lastBytesAt: number;
-  /** Present until the first objects are complete. */
+  /** Set until the initial events of a watch-list are complete. */
   initial: InitialObjects<T> | undefined;
-  /** Runs until a resumed stream is believed. */
+  /** The SETTLE_MS timer of a resumed watch. */
   settling: NodeJS.Timeout | undefined;
-  /** Why it was cut, where the reflector did it. */
+  /** Set if the reflector aborted this watch as unhealthy. */
   distrust: string | undefined;
 }
 
@@ -78,11 +76,11 @@ class ReflectorLoop<T extends KubernetesObject> {
   readonly #stopped = new AbortController();
   readonly #backoff: Backoff;
   #start: 'watch-list' | 'list';
-  /** Where the next watch goes on; undefined: everything must be read first. */
-  #resumeFrom: string | undefined;
+  /** The next watch resumes from this version. Undefined forces a relist. */
+  #lastSyncVersion: string | undefined;
   #stream: Stream<T> | undefined;
-  /** When a stream was last found to withhold something. */
-  #distrustedAt = Number.NEGATIVE_INFINITY;
+  /** When a watch was last found to be missing a known change. */
+  #lastOverdueAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: ReflectorOptions<T>) {
     this.#options = options;
@@ -97,28 +95,28 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
 
   async run(): Promise<void> {
-    const unlisten = this.#options.pulse.listen((beat) => this.#onBeat(beat));
+    const unsubscribe = this.#options.pulse.listen((probe) => this.#checkHealth(probe));
     try {
       while (!this.#stopped.signal.aborted) {
         const startedAt = performance.now();
-        const problem = await this.#follow();
+        const watchError = await this.#listAndWatch();
         if (this.#stopped.signal.aborted) return;
-        await this.#rest(performance.now() - startedAt, problem);
+        await this.#backOff(performance.now() - startedAt, watchError);
       }
     } finally {
-      unlisten();
+      unsubscribe();
     }
   }
 
-  /** One stream from its opening to its end; returns what ended it, undefined when the server did so in peace. */
-  async #follow(): Promise<ApiError | undefined> {
+  /** Runs one watch, listing first if needed. Returns the error that ended it, or undefined on a normal close. */
+  async #listAndWatch(): Promise<ApiError | undefined> {
     try {
-      await this.#checkHistory();
-      if (this.#resumeFrom === undefined && this.#start === 'list') await this.#readList();
-      if (!this.#stopped.signal.aborted) await this.#readStream();
+      await this.#detectEtcdRestore();
+      if (this.#lastSyncVersion === undefined && this.#start === 'list') await this.#list();
+      if (!this.#stopped.signal.aborted) await this.#watch();
       return undefined;
     } catch (error) {
-      return this.#judge(error);
+      return this.#handleWatchError(error);
     } finally {
       clearTimeout(this.#stream?.settling);
       this.#stream = undefined;
@@ -127,29 +125,29 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
 
   /**
-   * A server takes a resume point that is ahead of all it has, and says nothing until it gets there: so it is when etcd was put back
-   * to a state of before. Then everything is read anew.
+   * After an etcd restore, the last synced resourceVersion can be ahead of the server. The server would accept such a
+   * watch and send nothing until it catches up, so relist instead.
    */
-  async #checkHistory(): Promise<void> {
-    if (this.#resumeFrom === undefined) return;
+  async #detectEtcdRestore(): Promise<void> {
+    if (this.#lastSyncVersion === undefined) return;
     const { client, type, namespace } = this.#options;
     const latest = await client.latestVersion(type, { namespace, signal: this.#stopped.signal });
-    if (compareResourceVersions(latest, this.#resumeFrom) < 0) this.#resumeFrom = undefined;
+    if (compareResourceVersions(latest, this.#lastSyncVersion) < 0) this.#lastSyncVersion = undefined;
   }
 
-  async #readList(): Promise<void> {
+  async #list(): Promise<void> {
     const { client, type, store } = this.#options;
     const { namespace, labelSelector, fieldSelector } = this.#options;
     const signal = this.#stopped.signal;
     store.readingBegins();
     const list = await client.list(type, { namespace, labelSelector, fieldSelector, signal });
     store.replace(list.items, list.resourceVersion);
-    this.#resumeFrom = list.resourceVersion;
+    this.#lastSyncVersion = list.resourceVersion;
   }
 
-  async #readStream(): Promise<void> {
+  async #watch(): Promise<void> {
     const { client, type, namespace, labelSelector, fieldSelector } = this.#options;
-    const initial = this.#resumeFrom === undefined ? new InitialObjects<T>(this.#store) : undefined;
+    const initial = this.#lastSyncVersion === undefined ? new InitialObjects<T>(this.#store) : undefined;
     if (initial !== undefined) this.#store.readingBegins();
     const abort = new AbortController();
     const lastBytesAt = performance.now();
@@ -160,12 +158,12 @@ class ReflectorLoop<T extends KubernetesObject> {
       labelSelector,
       fieldSelector,
       signal: stream.abort.signal,
-      resourceVersion: this.#resumeFrom,
+      resourceVersion: this.#lastSyncVersion,
       sendInitialEvents: initial !== undefined,
       timeoutSeconds: this.#options.streamSeconds ?? Math.round(300 + 300 * Math.random()),
       onBytes: () => this.#onBytes(),
     });
-    for await (const event of events) this.#take(event);
+    for await (const event of events) this.#handleEvent(event);
   }
 
   #onBytes(): void {
@@ -173,100 +171,100 @@ class ReflectorLoop<T extends KubernetesObject> {
     if (stream === undefined) return;
     stream.lastBytesAt = performance.now();
     this.#store.health.answered();
-    // While the first objects come in, the store still holds the past.
+    // The store is still stale while the initial events arrive.
     if (stream.initial !== undefined || this.#store.health.isConnected) return;
-    stream.settling ??= setTimeout(() => this.#settled(stream), SETTLE_MS);
+    stream.settling ??= setTimeout(() => this.#onSettled(stream), SETTLE_MS);
   }
 
-  /** Once more around the event loop, so that what has arrived is read before it counts. */
-  #settled(stream: Stream<T>): void {
+  /** Waits one more event loop turn, so that a 410 event that has already arrived is handled first. */
+  #onSettled(stream: Stream<T>): void {
     setImmediate(() => {
-      if (this.#stream === stream && !this.#store.health.isConnected) this.#connected();
+      if (this.#stream === stream && !this.#store.health.isConnected) this.#markConnected();
     });
   }
 
-  #connected(): void {
+  #markConnected(): void {
     this.#store.health.connected();
-    if (this.#resumeFrom !== undefined) this.#store.bookmark(this.#resumeFrom);
+    if (this.#lastSyncVersion !== undefined) this.#store.bookmark(this.#lastSyncVersion);
   }
 
-  #take(event: WatchEvent<T>): void {
+  #handleEvent(event: WatchEvent<T>): void {
     const stream = this.#stream;
     if (stream?.initial !== undefined) {
       if (!stream.initial.take(event)) return;
       stream.initial = undefined;
-      this.#resumeFrom = event.type === 'BOOKMARK' ? event.resourceVersion : undefined;
-      this.#connected();
+      this.#lastSyncVersion = event.type === 'BOOKMARK' ? event.resourceVersion : undefined;
+      this.#markConnected();
       return;
     }
     if (event.type === 'BOOKMARK') {
       this.#store.bookmark(event.resourceVersion);
-      this.#resumeFrom = event.resourceVersion;
+      this.#lastSyncVersion = event.resourceVersion;
     } else {
       this.#store.apply(event.type, event.object);
-      this.#resumeFrom = event.object.metadata.resourceVersion;
+      this.#lastSyncVersion = event.object.metadata.resourceVersion;
     }
   }
 
-  /** Ends a stream that is not to be believed any more; the loop opens another one. */
-  #onBeat(beat: Beat): void {
+  /** Aborts an unhealthy watch. The loop then opens a new one. */
+  #checkHealth(probe: Beat): void {
     const { health } = this.#store;
     const stream = this.#stream;
     if (stream === undefined) return;
-    if (beat.answeredAt !== undefined) health.answered(beat.answeredAt);
-    const silentMs = performance.now() - stream.lastBytesAt;
-    if (stream.initial !== undefined && silentMs > WATCH_LIST_SILENCE_MS) {
+    if (probe.answeredAt !== undefined) health.answered(probe.answeredAt);
+    const idleMs = performance.now() - stream.lastBytesAt;
+    if (stream.initial !== undefined && idleMs > WATCH_LIST_IDLE_MS) {
       this.#start = 'list';
-      cut(stream, 'the watch-list brought nothing');
+      abortWatch(stream, 'the watch-list sent no data');
     } else if (health.isConnected && health.silentMs() > UNANSWERED_AFTER_MS) {
-      cut(stream, 'the server of the watch went silent');
+      abortWatch(stream, 'the API server stopped responding');
     } else if (health.isConnected && health.isOverdue()) {
-      this.#distrustHistory();
-      cut(stream, 'the watch withholds a change that is known to have happened');
+      this.#recordOverdue();
+      abortWatch(stream, 'the watch has not delivered a known change');
     }
   }
 
   /**
-   * A stream that goes on where it was and withholds again, soon after, is not the server's: no stream may ever bring the version that is
-   * awaited (after etcd was put back), and a new reading has come further than it.
+   * Forces a relist if the watch is overdue twice within STABLE_AFTER_MS. The awaited version may never arrive, for
+   * example after an etcd restore, and a relist supersedes it.
    */
-  #distrustHistory(): void {
-    const isAgain = performance.now() - this.#distrustedAt < STABLE_AFTER_MS;
-    this.#distrustedAt = isAgain ? Number.NEGATIVE_INFINITY : performance.now();
-    if (isAgain) this.#resumeFrom = undefined;
+  #recordOverdue(): void {
+    const isRepeated = performance.now() - this.#lastOverdueAt < STABLE_AFTER_MS;
+    this.#lastOverdueAt = isRepeated ? Number.NEGATIVE_INFINITY : performance.now();
+    if (isRepeated) this.#lastSyncVersion = undefined;
   }
 
-  #judge(error: unknown): ApiError {
-    const problem = problemOf(error, this.#stream?.distrust);
-    const isAnswered = problem.status !== undefined;
-    if (isApiError(problem, 'gone', 'expired')) this.#resumeFrom = undefined;
+  #handleWatchError(error: unknown): ApiError {
+    const watchError = toApiError(error, this.#stream?.distrust);
+    const hasResponse = watchError.status !== undefined;
+    if (isApiError(watchError, 'gone', 'expired')) this.#lastSyncVersion = undefined;
     // Servers reject a watch-list in several ways: 400 or 422 with the feature off, 500 on an old etcd. A list always works.
-    else if (this.#resumeFrom === undefined && isAnswered) this.#start = 'list';
-    return problem;
+    else if (this.#lastSyncVersion === undefined && hasResponse) this.#start = 'list';
+    return watchError;
   }
 
-  async #rest(livedMs: number, problem: ApiError | undefined): Promise<void> {
-    if (livedMs >= STABLE_AFTER_MS) this.#backoff.reset();
-    if (problem !== undefined) this.#tell(problem);
-    else if (livedMs >= TOO_SHORT_MS) return;
-    await pause(Math.max(this.#backoff.next(), problem?.retryAfterMs ?? 0), this.#stopped.signal);
+  async #backOff(durationMs: number, watchError: ApiError | undefined): Promise<void> {
+    if (durationMs >= STABLE_AFTER_MS) this.#backoff.reset();
+    if (watchError !== undefined) this.#reportError(watchError);
+    else if (durationMs >= VERY_SHORT_WATCH_MS) return;
+    await pause(Math.max(this.#backoff.next(), watchError?.retryAfterMs ?? 0), this.#stopped.signal);
   }
-  #tell(problem: ApiError): void {
+  #reportError(watchError: ApiError): void {
     try {
-      this.#options.onProblem?.(problem);
+      this.#options.onProblem?.(watchError);
     } catch {
-      // A listener that fails must not end the watch.
+      // A failing error handler must not stop the reflector.
     }
   }
 }
 
-function cut<T extends KubernetesObject>(stream: Stream<T>, why: string): void {
-  stream.distrust = why;
+function abortWatch<T extends KubernetesObject>(stream: Stream<T>, reason: string): void {
+  stream.distrust = reason;
   stream.abort.abort();
 }
 
-function problemOf(error: unknown, distrust: string | undefined): ApiError {
-  if (distrust !== undefined) return new ApiError(distrust, { reason: 'timeout', sent: true });
+function toApiError(error: unknown, abortReason: string | undefined): ApiError {
+  if (abortReason !== undefined) return new ApiError(abortReason, { reason: 'timeout', sent: true });
   if (isApiError(error)) return error;
-  return new ApiError('an event of a watch could not be used', { reason: 'other', sent: true, cause: error });
+  return new ApiError('failed to process a watch event', { reason: 'other', sent: true, cause: error });
 }

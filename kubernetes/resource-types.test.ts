@@ -6,17 +6,17 @@ test.each([
   ['pods of a namespace', collectionPath(pods, 'a'), '/api/v1/namespaces/a/pods'],
   ['nodes have no namespace', collectionPath(nodes, 'a'), '/api/v1/nodes'],
   ['a pod', objectPath(pods, { namespace: 'a', name: 'b' }), '/api/v1/namespaces/a/pods/b'],
-  ['a name cannot leave its place', objectPath(nodes, { name: '../x' }), '/api/v1/nodes/..%2Fx'],
+  ['a name is escaped', objectPath(nodes, { name: '../x' }), '/api/v1/nodes/..%2Fx'],
   [
-    'a status of our own',
+    'the status of a custom resource',
     objectPath(gameDeployments, { namespace: 'a', name: 'b' }, 'status'),
     '/apis/tkex.tencent.com/v1alpha1/namespaces/a/gamedeployments/b/status',
   ],
-])('%s', (_what, path, want) => {
+])('%s', (_title, path, want) => {
   expect(path).toBe(want);
 });
 
-test('a path that would mean something else is refused', () => {
+test('rejects a missing name or namespace', () => {
   expect(() => objectPath(pods, { name: 'b' })).toThrow('Pod b was addressed without a namespace');
   expect(() => objectPath(nodes, { name: '' })).toThrow('a Node was addressed without a name');
 });

@@ -1,7 +1,4 @@
-/**
- * Which kinds of objects the cluster is asked about, and the URL path of each. Owns addressing and nothing else: no
- * requests are made here.
- */
+/** The API resources that Holdfast uses, and their URL paths. */
 import {
   API_GROUP,
   API_VERSION_NAME,
@@ -16,7 +13,7 @@ import type { HookRun } from '../crds/hook-run.ts';
 import type { HookTemplate } from '../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Node, Pod } from '../crds/kubernetes.ts';
 
-/** One resource of the API. `T` is what its objects look like; it exists for the type checker only. */
+/** A GroupVersionResource with its kind and scope. `T` is the object type, used only at compile time. */
 export interface ResourceType<T extends KubernetesObject = KubernetesObject> {
   /** Empty for the core group. */
   readonly group: string;
@@ -28,7 +25,7 @@ export interface ResourceType<T extends KubernetesObject = KubernetesObject> {
   readonly example?: T;
 }
 
-/** Names one object; the namespace is left out for cluster-wide resources. */
+/** Like a NamespacedName. Cluster-scoped objects have no namespace. */
 export interface ObjectRef {
   namespace?: string;
   name: string;
@@ -38,7 +35,7 @@ export type Subresource = 'status' | 'scale' | 'eviction' | 'binding' | 'log';
 
 export const pods: ResourceType<Pod> = core('pods', 'Pod', true);
 export const nodes: ResourceType<Node> = core('nodes', 'Node', false);
-/** Only ever created: nobody here reads what is in them. */
+/** Untyped, because the controller only creates claims and never reads their fields. */
 export const persistentVolumeClaims: ResourceType = core('persistentvolumeclaims', 'PersistentVolumeClaim', true);
 export const namespaces: ResourceType = core('namespaces', 'Namespace', false);
 export const secrets: ResourceType = core('secrets', 'Secret', true);
@@ -63,12 +60,12 @@ export const gameStatefulSets: ResourceType<GameStatefulSet> = tkex(GAME_STATEFU
 export const hookTemplates: ResourceType<HookTemplate> = tkex(HOOK_TEMPLATE);
 export const hookRuns: ResourceType<HookRun> = tkex(HOOK_RUN);
 
-/** `apps/v1`, or `v1` for the core group: what stands in an object's `apiVersion`. */
+/** Returns the `apiVersion`, such as `apps/v1`, or `v1` for the core group. */
 export function apiVersionOf(type: ResourceType): string {
   return type.group === '' ? type.version : `${type.group}/${type.version}`;
 }
 
-/** Path of the collection; all namespaces when none is given. */
+/** Without a namespace, the path covers all namespaces. */
 export function collectionPath(type: ResourceType, namespace?: string): string {
   const root = type.group === '' ? `/api/${type.version}` : `/apis/${type.group}/${type.version}`;
   const scope = type.namespaced && namespace !== undefined ? `/namespaces/${encodeURIComponent(namespace)}` : '';
@@ -76,8 +73,8 @@ export function collectionPath(type: ResourceType, namespace?: string): string {
 }
 
 /**
- * Path of one object or of its subresource.
- * @throws Error when a namespaced object is addressed without its namespace: the path would mean something else.
+ * Returns the path of an object or its subresource.
+ * @throws Error if the name or a required namespace is missing, because the path would address something else.
  */
 export function objectPath(type: ResourceType, ref: ObjectRef, subresource?: Subresource): string {
   if (ref.name === '') throw new Error(`a ${type.kind} was addressed without a name`);

@@ -7,11 +7,11 @@ test.each([
   ['10', '10', 0],
   ['9007199254740993', '9007199254740992', 1],
   [5n, '4', 1],
-])('%s against %s', (left, right, want) => {
+])('compares %s with %s', (left, right, want) => {
   expect(compareResourceVersions(left, right)).toBe(want);
 });
 
-test('a version that is no number is refused, not guessed', () => {
+test('rejects a non-numeric resourceVersion', () => {
   expect(() => compareResourceVersions('abc', '1')).toThrow('resourceVersion "abc" is not a number');
   expect(() => compareResourceVersions('', '1')).toThrow();
 });

@@ -1,26 +1,25 @@
 /**
- * Asks the apiserver every 2 s whether it is there, for all reflectors of a client together. A quiet watch brings a
- * bookmark only each minute, so its own silence proves nothing; HTTP/2 pings find dead connections but say nothing to a
- * process that was itself frozen.
+ * Probes the API server every 2 s for all reflectors of a client. An idle watch receives only one bookmark a minute,
+ * which is too rare to show liveness. HTTP/2 pings detect dead connections, but not that this process was frozen.
  */
 import type { KubernetesClient } from './client.ts';
 import { pause } from './deadline.ts';
 import { Listeners, type Unsubscribe } from './listeners.ts';
 
-/** One question. `answeredAt` is when it was *sent* (monotonic milliseconds): the server lived then or later. */
+/** `aliveAt` is when a successful probe was *sent*, in monotonic milliseconds. Undefined if the probe failed. */
 export interface Beat {
   answeredAt: number | undefined;
 }
 
 const INTERVAL_MS = 2_000;
 const TIMEOUT_MS = 3_000;
-const BEATS = 'beats';
+const TOPIC = 'probes';
 
-/** Beats only while somebody listens. */
+/** Probes only while it has listeners. */
 export class ServerPulse {
   readonly #client: Pick<KubernetesClient, 'probe'>;
   readonly #listeners: Listeners<Beat>;
-  #listening = 0;
+  #listenerCount = 0;
   #stop: AbortController | undefined;
 
   constructor(client: Pick<KubernetesClient, 'probe'>, onError: (error: unknown) => void = () => undefined) {
@@ -28,28 +27,28 @@ export class ServerPulse {
     this.#listeners = new Listeners(onError);
   }
 
-  listen(listener: (beat: Beat) => void): Unsubscribe {
-    const remove = this.#listeners.add(BEATS, listener);
-    this.#listening += 1;
+  listen(listener: (result: Beat) => void): Unsubscribe {
+    const remove = this.#listeners.add(TOPIC, listener);
+    this.#listenerCount += 1;
     if (this.#stop === undefined) {
       this.#stop = new AbortController();
-      void this.#beat(this.#stop.signal);
+      void this.#probeLoop(this.#stop.signal);
     }
     return () => {
       remove();
-      this.#listening -= 1;
-      if (this.#listening > 0) return;
+      this.#listenerCount -= 1;
+      if (this.#listenerCount > 0) return;
       this.#stop?.abort();
       this.#stop = undefined;
     };
   }
 
-  async #beat(signal: AbortSignal): Promise<void> {
+  async #probeLoop(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const sentAt = performance.now();
-      const isAnswered = await this.#client.probe(TIMEOUT_MS, signal);
+      const isAlive = await this.#client.probe(TIMEOUT_MS, signal);
       if (signal.aborted) return;
-      this.#listeners.emit(BEATS, { answeredAt: isAnswered ? sentAt : undefined });
+      this.#listeners.emit(TOPIC, { answeredAt: isAlive ? sentAt : undefined });
       await pause(Math.max(0, sentAt + INTERVAL_MS - performance.now()), signal);
     }
   }

@@ -1,4 +1,4 @@
-/** What the rest of the program sees of a store: reading, waiting and listening. Objects are shared and never changed. */
+/** The read-only interface of a store. Returned objects are shared and must not be mutated. */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { Unsubscribe } from './listeners.ts';
 
@@ -12,38 +12,38 @@ export interface WaitOptions {
   signal?: AbortSignal;
 }
 
-/** What readers see of a store. */
+/** Comparable to a client-go lister plus informer event handlers. */
 export interface StoreReader<T extends KubernetesObject> {
   readonly size: number;
   get(ref: { namespace?: string; name: string }): T | undefined;
   getByUid(uid: string): T | undefined;
   list(): T[];
-  /** @throws Error for an index the store was not made with. */
+  /** @throws Error if the index does not exist. */
   byIndex(index: string, key: string): readonly T[];
   indexKeys(index: string): string[];
   /**
-   * Highest resourceVersion of an *object* seen, deleted ones included; 0n at first. Never of a list or a bookmark: those
-   * run ahead of every object, and a fence made of one would wait on a quiet watch.
+   * The highest resourceVersion of any observed *object*, including deleted ones. Initially 0n. List and bookmark
+   * versions are excluded: they can be newer than every object, so a fence based on one would block on an idle watch.
    */
   readonly highestResourceVersion: bigint;
-  /** Does the store hold everything up to this object version? */
+  /** Returns true if the store reflects all changes up to this resourceVersion. */
   hasReached(resourceVersion: string | bigint): boolean;
-  /** Was this uid seen here and is it gone? False for a uid never seen. */
+  /** Returns true if the store observed the deletion of this UID. False for an unknown UID. */
   isGone(uid: string): boolean;
-  /** See WatchHealth: connected, synced, answered lately, nothing overdue. */
+  /** Returns true if the watch is synced, connected, responsive and not overdue. See WatchHealth. */
   isFresh(): boolean;
-  /** How old the store may be at most, in milliseconds; 0 where nothing is known to be missing. */
+  /** Returns the known watch lag, or 0 if no awaited version is missing. */
   behindMs(): number;
-  /** When the server last proved to be there; monotonic milliseconds. */
+  /** When the API server was last known to be reachable, in monotonic milliseconds. */
   readonly answersAt: number;
-  /** Has the store ever been filled? */
+  /** True once the initial list has completed. */
   readonly isSynced: boolean;
-  /** Called after each change, in order. Must be quick; a throw is reported, not passed on. */
+  /** Calls `listener` after each change, in order. It must be fast. Its errors go to `onError`. */
   onChange(listener: (change: StoreChange<T>) => void): Unsubscribe;
-  /** The same for objects that stand, or stood before the change, under one key of an index. */
+  /** Like `onChange`, for objects that have the index key before or after the change. */
   subscribe(index: string, key: string, listener: (change: StoreChange<T>) => void): Unsubscribe;
-  /** Waits until `holds()` does, asked after each change. False when the time is over. @throws the signal's reason. */
-  waitFor(holds: () => boolean, options: WaitOptions): Promise<boolean>;
-  /** Waits until `hasReached`. False when the time is over. @throws the signal's reason. */
+  /** Waits for `condition`, checking after each change. Returns false on timeout. @throws the abort reason. */
+  waitFor(condition: () => boolean, options: WaitOptions): Promise<boolean>;
+  /** Waits for `hasReached`. Returns false on timeout. @throws the abort reason. */
   whenReached(resourceVersion: string | bigint, options: WaitOptions): Promise<boolean>;
 }

@@ -24,35 +24,35 @@ beforeEach(() => {
   store.onChange((change) => changes.push(change));
 });
 
-const story = () => changes.map((change) => `${change.kind} ${change.object.metadata.uid}`);
+const changeLog = () => changes.map((change) => `${change.kind} ${change.object.metadata.uid}`);
 
-describe('what it holds', () => {
-  test('events in order', () => {
+describe('contents', () => {
+  test('applies events in order', () => {
     store.apply('ADDED', make('a', '1'));
     store.apply('MODIFIED', make('a', '2'));
     store.apply('DELETED', make('a', '3'));
-    expect(story()).toEqual(['added uid-a', 'modified uid-a', 'deleted uid-a']);
+    expect(changeLog()).toEqual(['added uid-a', 'modified uid-a', 'deleted uid-a']);
     expect(store.size).toBe(0);
     expect(store.highestResourceVersion).toBe(3n);
   });
 
-  test('an older version of what is known is ignored', () => {
+  test('ignores an older version of a cached object', () => {
     store.apply('ADDED', make('a', '10'));
     store.apply('MODIFIED', make('a', '9'));
     expect(store.get({ namespace: 'n', name: 'a' })?.metadata.resourceVersion).toBe('10');
-    expect(story()).toEqual(['added uid-a']);
+    expect(changeLog()).toEqual(['added uid-a']);
   });
 
   test('the same name with another uid is a deletion and an addition', () => {
     store.apply('ADDED', make('a', '1', { uid: 'old' }));
     store.apply('MODIFIED', make('a', '5', { uid: 'new' }));
-    expect(story()).toEqual(['added old', 'deleted old', 'added new']);
+    expect(changeLog()).toEqual(['added old', 'deleted old', 'added new']);
     expect(store.isGone('old')).toBe(true);
     expect(store.getByUid('old')).toBeUndefined();
     expect(store.getByUid('new')).toBeDefined();
   });
 
-  test('a late deletion of an earlier uid does not take the new object', () => {
+  test('a late deletion of an earlier UID does not remove the new object', () => {
     store.apply('ADDED', make('a', '5', { uid: 'new' }));
     store.apply('DELETED', make('a', '4', { uid: 'old' }));
     expect(store.getByUid('new')).toBeDefined();
@@ -71,40 +71,40 @@ describe('what it holds', () => {
     });
   });
 
-  test('a replacement tells only what differs, and what went unseen', () => {
+  test('replace emits only differences, including missed deletions', () => {
     store.apply('ADDED', make('same', '1'));
     store.apply('ADDED', make('changed', '2'));
     store.apply('ADDED', make('gone', '3'));
     changes = [];
     store.replace([make('same', '1'), make('changed', '8'), make('new', '9')], '20');
-    expect(story()).toEqual(['modified uid-changed', 'added uid-new', 'deleted uid-gone']);
+    expect(changeLog()).toEqual(['modified uid-changed', 'added uid-new', 'deleted uid-gone']);
     expect(store.isGone('uid-gone')).toBe(true);
   });
 });
 
 describe('indexes', () => {
-  const labelled = (name: string, version: string, app: string) => make(name, version, { labels: { app } });
+  const labeled = (name: string, version: string, app: string) => make(name, version, { labels: { app } });
 
-  test('follow an object from key to key', () => {
-    store.apply('ADDED', labelled('a', '1', 'x'));
-    store.apply('MODIFIED', labelled('a', '2', 'y'));
+  test('reindexes an object when its key changes', () => {
+    store.apply('ADDED', labeled('a', '1', 'x'));
+    store.apply('MODIFIED', labeled('a', '2', 'y'));
     expect(store.byIndex('app', 'x')).toEqual([]);
     expect(store.byIndex('app', 'y')).toHaveLength(1);
     expect(store.indexKeys('app')).toEqual(['y']);
-    store.apply('DELETED', labelled('a', '3', 'y'));
+    store.apply('DELETED', labeled('a', '3', 'y'));
     expect(store.indexKeys('app')).toEqual([]);
   });
 
-  test('a subscriber hears of objects that come to, change under and leave its key', () => {
-    const heard: string[] = [];
-    const unsubscribe = store.subscribe('app', 'x', (change) => heard.push(change.kind));
-    store.apply('ADDED', labelled('a', '1', 'x'));
-    store.apply('ADDED', labelled('b', '2', 'y'));
-    store.apply('MODIFIED', labelled('a', '3', 'y'));
-    store.apply('MODIFIED', labelled('a', '4', 'y'));
+  test('notifies a subscriber of objects that enter or leave its key', () => {
+    const received: string[] = [];
+    const unsubscribe = store.subscribe('app', 'x', (change) => received.push(change.kind));
+    store.apply('ADDED', labeled('a', '1', 'x'));
+    store.apply('ADDED', labeled('b', '2', 'y'));
+    store.apply('MODIFIED', labeled('a', '3', 'y'));
+    store.apply('MODIFIED', labeled('a', '4', 'y'));
     unsubscribe();
-    store.apply('MODIFIED', labelled('a', '5', 'x'));
-    expect(heard).toEqual(['added', 'modified']);
+    store.apply('MODIFIED', labeled('a', '5', 'x'));
+    expect(received).toEqual(['added', 'modified']);
   });
 
   test('an unknown index is a programming error', () => {
@@ -122,7 +122,7 @@ describe('fences', () => {
     expect(store.highestResourceVersion).toBe(5n);
   });
 
-  test('what a list or bookmark covers has been reached', () => {
+  test('lists and bookmarks advance hasReached', () => {
     store.replace([make('a', '5')], '100');
     expect(store.hasReached('100')).toBe(true);
     expect(store.hasReached('101')).toBe(false);
@@ -135,7 +135,7 @@ describe('fences', () => {
     expect(store.hasReached('5')).toBe(false);
   });
 
-  test('the waiting ends with the event', async () => {
+  test('whenReached resolves when the event arrives', async () => {
     store.replace([], '1');
     const waiting = wait('7', 10_000);
     store.apply('ADDED', make('a', '6'));
@@ -143,12 +143,12 @@ describe('fences', () => {
     expect(await waiting).toBe(true);
   });
 
-  test('the waiting ends with the time', async () => {
+  test('whenReached returns false on timeout', async () => {
     store.replace([], '1');
     expect(await wait('7', 5)).toBe(false);
   });
 
-  test('the waiting ends with the signal', async () => {
+  test('whenReached rejects on abort', async () => {
     store.replace([], '1');
     const stop = new AbortController();
     const waiting = store.whenReached('7', { timeoutMs: 10_000, signal: stop.signal });
@@ -162,7 +162,7 @@ describe('fences', () => {
     expect(store.isGone('unknown')).toBe(false);
   });
 
-  test('a history that went back voids what was reached', () => {
+  test('resets the reached version after an etcd restore', () => {
     store.replace([make('a', '500')], '600');
     store.replace([make('a', '3')], '10');
     expect(store.highestResourceVersion).toBe(3n);
@@ -177,7 +177,7 @@ describe('freshness', () => {
     store.health.answered();
   };
 
-  test('needs a sync, a connection and a recent answer', () => {
+  test('requires a sync, a connection and a recent response', () => {
     expect(store.isFresh()).toBe(false);
     store.health.connected();
     store.health.answered();
@@ -188,7 +188,7 @@ describe('freshness', () => {
     expect(store.isFresh()).toBe(false);
   });
 
-  test('ends when the server is silent, or when this process itself was frozen', () => {
+  test('is lost if the server stops responding or the process was frozen', () => {
     openAndSync();
     now += UNANSWERED_AFTER_MS;
     expect(store.isFresh()).toBe(false);
@@ -196,15 +196,15 @@ describe('freshness', () => {
     expect(store.isFresh()).toBe(true);
   });
 
-  test('an answer to an old question does not make it young', () => {
+  test('is not restored by a late response to an old probe', () => {
     openAndSync();
-    const askedAt = now;
+    const sentAt = now;
     now += UNANSWERED_AFTER_MS;
-    store.health.answered(askedAt);
+    store.health.answered(sentAt);
     expect(store.isFresh()).toBe(false);
   });
 
-  test('ends when a version that we were told of does not come', async () => {
+  test('is lost if an awaited version does not arrive', async () => {
     openAndSync();
     await store.whenReached('9', { timeoutMs: 1 });
     expect(store.isFresh()).toBe(true);
@@ -215,7 +215,7 @@ describe('freshness', () => {
     expect(store.isFresh()).toBe(true);
   });
 
-  test('comes back with a new reading, which no version that is still missing can be older than', async () => {
+  test('is restored by a relist that started after the wait', async () => {
     openAndSync();
     await store.whenReached('900', { timeoutMs: 1 });
     now += UNANSWERED_AFTER_MS;
@@ -227,7 +227,7 @@ describe('freshness', () => {
     expect(store.isFresh()).toBe(true);
   });
 
-  test('does not come back with a reading that was asked for before the version was known', async () => {
+  test('is not restored by a relist that started before the wait', async () => {
     store.readingBegins();
     await store.whenReached('900', { timeoutMs: 1 });
     openAndSync();
@@ -236,7 +236,7 @@ describe('freshness', () => {
     expect(store.isFresh()).toBe(false);
   });
 
-  test('goes on while somebody always waits, each for a moment only', async () => {
+  test('is kept during overlapping short waits', async () => {
     openAndSync();
     for (let version = 2; version < 20; version += 1) {
       await store.whenReached(String(version + 1), { timeoutMs: 0 });
@@ -250,7 +250,7 @@ describe('freshness', () => {
     expect(store.isFresh()).toBe(false);
   });
 
-  test('a new stream has its time to bring what is missing', async () => {
+  test('gives a new watch time to deliver a missing version', async () => {
     openAndSync();
     await store.whenReached('9', { timeoutMs: 0 });
     now += UNANSWERED_AFTER_MS;
@@ -263,14 +263,14 @@ describe('freshness', () => {
   });
 });
 
-test('a listener that throws is reported and harms nobody else', () => {
-  const heard: string[] = [];
+test('reports a listener that throws and still calls the others', () => {
+  const received: string[] = [];
   store.onChange(() => {
     throw new Error('bad listener');
   });
-  store.onChange((change) => heard.push(change.kind));
+  store.onChange((change) => received.push(change.kind));
   store.apply('ADDED', make('a', '1'));
-  expect(heard).toEqual(['added']);
+  expect(received).toEqual(['added']);
   expect(errors).toMatchObject([{ message: 'bad listener' }]);
   expect(store.size).toBe(1);
 });

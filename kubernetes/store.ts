@@ -1,6 +1,6 @@
 /**
- * The objects of one resource as this process knows them, kept current by a reflector. Owns indexes, the fence
- * (highest object resourceVersion seen) and notification. Objects in it are shared: nobody may change them.
+ * An indexed cache of one resource type, filled by a reflector, like the store of a client-go informer. It also tracks
+ * the highest observed resourceVersion and notifies listeners. Cached objects are shared and must not be mutated.
  */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { AwaitedVersions } from './awaited-versions.ts';
@@ -12,17 +12,17 @@ import { Tombstones } from './tombstones.ts';
 import { WatchHealth } from './watch-health.ts';
 
 export interface StoreOptions<T extends KubernetesObject> {
-  /** Named indexes: each gives the keys under which an object is found. */
+  /** Index functions by name, like client-go's Indexers. */
   indexes?: Readonly<Record<string, (object: T) => readonly string[]>>;
-  /** Drops more than managedFields and the last-applied annotation before an object is kept; may change it in place. */
+  /** Strips more fields before caching, like client-go's TransformFunc. May mutate the object. */
   trim?: (object: T) => T;
-  /** Told of listeners that throw. */
+  /** Called when a listener throws. */
   onError?: (error: unknown) => void;
   health?: WatchHealth;
 }
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-const EVERYTHING = '';
+const ALL_OBJECTS = '';
 
 export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   readonly health: WatchHealth;
@@ -31,14 +31,14 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   readonly #indexes: ReadonlyMap<string, ObjectIndex<T>>;
   readonly #tombstones = new Tombstones();
   readonly #listeners: Listeners<StoreChange<T>>;
-  /** Waiters are asked after changes and after bookmarks, which change nothing but what has been reached. */
-  readonly #progress: Listeners<undefined>;
+  /** Wakes waiters after changes, and also after bookmarks because those advance `hasReached`. */
+  readonly #waiters: Listeners<undefined>;
   readonly #trim: ((object: T) => T) | undefined;
-  #highest = 0n;
-  /** Of lists and bookmarks: what they cover has been seen, though no object bears this version. */
-  #covered = 0n;
+  #highestVersion = 0n;
+  /** The latest list or bookmark version. All changes up to it were observed, even if no object has it. */
+  #syncedVersion = 0n;
   readonly #awaited = new AwaitedVersions();
-  #readingSinceMs = Number.NEGATIVE_INFINITY;
+  #listStartedAtMs = Number.NEGATIVE_INFINITY;
   #isSynced = false;
 
   constructor(options: StoreOptions<T> = {}) {
@@ -46,7 +46,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     this.#indexes = new Map(Object.entries(options.indexes ?? {}).map(([name, f]) => [name, new ObjectIndex(f)]));
     this.#trim = options.trim;
     this.#listeners = new Listeners(onError);
-    this.#progress = new Listeners(onError);
+    this.#waiters = new Listeners(onError);
     this.health = options.health ?? new WatchHealth();
   }
 
@@ -75,12 +75,12 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   }
 
   get highestResourceVersion(): bigint {
-    return this.#highest;
+    return this.#highestVersion;
   }
 
   hasReached(resourceVersion: string | bigint): boolean {
     const wanted = toBigInt(resourceVersion);
-    return this.#isSynced && (wanted <= this.#highest || wanted <= this.#covered);
+    return this.#isSynced && (wanted <= this.#highestVersion || wanted <= this.#syncedVersion);
   }
 
   isGone(uid: string): boolean {
@@ -104,7 +104,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   }
 
   onChange(listener: (change: StoreChange<T>) => void): Unsubscribe {
-    return this.#listeners.add(EVERYTHING, listener);
+    return this.#listeners.add(ALL_OBJECTS, listener);
   }
 
   subscribe(index: string, key: string, listener: (change: StoreChange<T>) => void): Unsubscribe {
@@ -112,10 +112,10 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     return this.#listeners.add(topicOf(index, key), listener);
   }
 
-  waitFor(holds: () => boolean, options: WaitOptions): Promise<boolean> {
+  waitFor(condition: () => boolean, options: WaitOptions): Promise<boolean> {
     const { signal, timeoutMs } = options;
     if (signal?.aborted) return Promise.reject(signal.reason);
-    if (holds()) return Promise.resolve(true);
+    if (condition()) return Promise.resolve(true);
     return new Promise((resolve, reject) => {
       const settle = (finish: () => void) => {
         clearTimeout(timer);
@@ -124,10 +124,10 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
         finish();
       };
       const onAbort = () => settle(() => reject(signal?.reason));
-      const unsubscribe = this.#progress.add(EVERYTHING, () => {
-        if (holds()) settle(() => resolve(true));
+      const unsubscribe = this.#waiters.add(ALL_OBJECTS, () => {
+        if (condition()) settle(() => resolve(true));
       });
-      const timer = setTimeout(() => settle(() => resolve(holds())), timeoutMs);
+      const timer = setTimeout(() => settle(() => resolve(condition())), timeoutMs);
       signal?.addEventListener('abort', onAbort, { once: true });
     });
   }
@@ -135,54 +135,57 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   whenReached(resourceVersion: string | bigint, options: WaitOptions): Promise<boolean> {
     const wanted = toBigInt(resourceVersion);
     this.#awaited.add(wanted, this.health.nowMs());
-    this.#noteOverdue();
+    this.#updateLag();
     return this.waitFor(() => this.hasReached(wanted), options);
   }
 
-  /** Reflector only: one event of the watch. An older version of what is known is ignored. */
+  /** Reflector only. Applies a watch event, unless the cached object is newer. */
   apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void {
-    const version = this.#see(object);
-    const known = this.#objects.get(keyOf(object.metadata));
+    const version = this.#observeVersion(object);
+    const cached = this.#objects.get(keyOf(object.metadata));
     if (type === 'DELETED') this.#tombstones.add(object.metadata.uid);
-    const isStale = known !== undefined && version < versionOf(known);
-    if (!isStale) this.#change(type === 'DELETED' ? undefined : this.trimmed(object), known, object);
-    this.#advance();
+    const isStale = cached !== undefined && version < versionOf(cached);
+    if (!isStale) this.#change(type === 'DELETED' ? undefined : this.trimmed(object), cached, object);
+    this.#notifyProgress();
   }
 
-  /** Reflector only: all is asked for now. What was awaited before, and is later than the answer then, never comes. */
+  /**
+   * Reflector only. Call before a list. A version awaited earlier that the list does not cover will never arrive, so
+   * `replace` stops tracking it.
+   */
   readingBegins(): void {
-    this.#readingSinceMs = this.health.nowMs();
+    this.#listStartedAtMs = this.health.nowMs();
   }
 
-  /** Reflector only: all objects there are, as of the list's version; what is missing was deleted unseen. */
+  /** Reflector only. Replaces the contents with a full list. Objects missing from it are reported as deleted. */
   replace(objects: Iterable<T>, listVersion: string): void {
-    const covered = parseResourceVersion(listVersion);
-    // Versions that went back mean that the cluster's history was replaced (a restored etcd): old fences are void.
-    if (covered < this.#highest) this.#highest = 0n;
+    const version = parseResourceVersion(listVersion);
+    // A resourceVersion that moves backward means that etcd was restored. Earlier fences are invalid.
+    if (version < this.#highestVersion) this.#highestVersion = 0n;
     const gone = new Map(this.#objects);
     for (const object of objects) {
-      this.#see(object);
+      this.#observeVersion(object);
       const key = keyOf(object.metadata);
-      const known = gone.get(key);
+      const cached = gone.get(key);
       gone.delete(key);
-      if (known === undefined || !isSameVersion(known, object)) this.#change(this.trimmed(object), known, object);
+      if (cached === undefined || !isSameVersion(cached, object)) this.#change(this.trimmed(object), cached, object);
     }
     for (const object of gone.values()) this.#change(undefined, object, object);
-    this.#covered = covered;
-    this.#awaited.forgetBefore(this.#readingSinceMs);
+    this.#syncedVersion = version;
+    this.#awaited.forgetBefore(this.#listStartedAtMs);
     this.#isSynced = true;
     this.health.synced();
-    this.#advance();
+    this.#notifyProgress();
   }
 
-  /** Reflector only: everything up to this version has been seen. */
+  /** Reflector only. Records that all changes up to this version were observed. */
   bookmark(resourceVersion: string): void {
-    const covered = parseResourceVersion(resourceVersion);
-    if (covered > this.#covered) this.#covered = covered;
-    this.#advance();
+    const version = parseResourceVersion(resourceVersion);
+    if (version > this.#syncedVersion) this.#syncedVersion = version;
+    this.#notifyProgress();
   }
 
-  /** Drops what no reader needs, in place. Doing it twice changes nothing. */
+  /** Strips unused fields in place. Idempotent. */
   trimmed(object: T): T {
     const metadata: T['metadata'] & { managedFields?: unknown } = object.metadata;
     delete metadata.managedFields;
@@ -190,11 +193,11 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     return this.#trim === undefined ? object : this.#trim(object);
   }
 
-  #change(next: T | undefined, known: T | undefined, seen: T): void {
-    const isSame = known !== undefined && known.metadata.uid === seen.metadata.uid;
-    if (known !== undefined && (next === undefined || !isSame)) this.#remove(known, isSame ? seen : known);
+  #change(next: T | undefined, cached: T | undefined, observed: T): void {
+    const isSame = cached !== undefined && cached.metadata.uid === observed.metadata.uid;
+    if (cached !== undefined && (next === undefined || !isSame)) this.#remove(cached, isSame ? observed : cached);
     if (next === undefined) return;
-    if (known !== undefined && isSame) this.#update(known, next);
+    if (cached !== undefined && isSame) this.#update(cached, next);
     else this.#insert(next);
   }
 
@@ -209,13 +212,13 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     this.#notify({ kind: 'modified', object, previous }, object, previous);
   }
 
-  /** `last` is the object as it was when it went. */
-  #remove(known: T, last: T): void {
-    this.#objects.delete(keyOf(known.metadata));
-    if (known.metadata.uid !== undefined) this.#byUid.delete(known.metadata.uid);
-    for (const index of this.#indexes.values()) index.remove(known);
-    this.#tombstones.add(known.metadata.uid);
-    this.#notify({ kind: 'deleted', object: last }, known);
+  /** `finalState` is the last known state of the deleted object. */
+  #remove(cached: T, finalState: T): void {
+    this.#objects.delete(keyOf(cached.metadata));
+    if (cached.metadata.uid !== undefined) this.#byUid.delete(cached.metadata.uid);
+    for (const index of this.#indexes.values()) index.remove(cached);
+    this.#tombstones.add(cached.metadata.uid);
+    this.#notify({ kind: 'deleted', object: finalState }, cached);
   }
 
   #put(object: T): void {
@@ -224,26 +227,26 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     for (const index of this.#indexes.values()) index.add(object);
   }
 
-  #notify(change: StoreChange<T>, ...concerned: T[]): void {
-    this.#listeners.emit(EVERYTHING, change);
+  #notify(change: StoreChange<T>, ...affected: T[]): void {
+    this.#listeners.emit(ALL_OBJECTS, change);
     for (const [name, index] of this.#indexes) {
-      const keys = new Set(concerned.flatMap((object) => index.keysOf(object)));
+      const keys = new Set(affected.flatMap((object) => index.keysOf(object)));
       for (const key of keys) this.#listeners.emit(topicOf(name, key), change);
     }
   }
 
-  #see(object: T): bigint {
+  #observeVersion(object: T): bigint {
     const version = versionOf(object);
-    if (version > this.#highest) this.#highest = version;
+    if (version > this.#highestVersion) this.#highestVersion = version;
     return version;
   }
 
-  #advance(): void {
-    this.#noteOverdue();
-    this.#progress.emit(EVERYTHING, undefined);
+  #notifyProgress(): void {
+    this.#updateLag();
+    this.#waiters.emit(ALL_OBJECTS, undefined);
   }
 
-  #noteOverdue(): void {
+  #updateLag(): void {
     this.health.missing(this.#awaited.missingSince((version) => this.hasReached(version)));
   }
 
@@ -254,7 +257,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   }
 }
 
-/** `namespace/name`, or the name alone for cluster-wide objects. */
+/** Returns `namespace/name`, or just the name for cluster-scoped objects. */
 function keyOf(ref: { namespace?: string; name: string }): string {
   return ref.namespace === undefined ? ref.name : `${ref.namespace}/${ref.name}`;
 }
@@ -272,7 +275,7 @@ function toBigInt(resourceVersion: string | bigint): bigint {
   return typeof resourceVersion === 'bigint' ? resourceVersion : parseResourceVersion(resourceVersion);
 }
 
-/** A space cannot stand in an index's name, so topics never collide with each other or with everything. */
+/** Index names contain no spaces, so topics cannot collide with each other or with ALL_OBJECTS. */
 function topicOf(index: string, key: string): string {
   return `${index} ${key}`;
 }

@@ -8,7 +8,7 @@ describe('the token bucket', () => {
     return () => vi.useRealTimers();
   });
 
-  test('lets a burst pass and then the rate, in order', async () => {
+  test('allows a burst, then limits to qps in FIFO order', async () => {
     const bucket = new TokenBucket({ qps: 10, burst: 2 });
     const startedAt = performance.now();
     const passed: [number, number][] = [];
@@ -26,14 +26,14 @@ describe('the token bucket', () => {
     ]);
   });
 
-  test('a token that would come too late is not waited for', async () => {
+  test('returns false if the token would arrive too late or the signal is aborted', async () => {
     const bucket = new TokenBucket({ qps: 1, burst: 1 });
     await bucket.take();
     expect(await bucket.take({ notAfter: performance.now() + 500 })).toBe(false);
     expect(await bucket.take({ signal: AbortSignal.abort() })).toBe(false);
   });
 
-  test('a waiter that is aborted gives its place back', async () => {
+  test('refunds the token of an aborted waiter', async () => {
     const bucket = new TokenBucket({ qps: 1, burst: 1 });
     await bucket.take();
     const stop = new AbortController();
@@ -45,7 +45,7 @@ describe('the token bucket', () => {
     expect(await next).toBe(true);
   });
 
-  test('a long quiet time fills it to the burst and no further', async () => {
+  test('refills no further than the burst size', async () => {
     const bucket = new TokenBucket({ qps: 1, burst: 2 });
     await vi.advanceTimersByTimeAsync(60_000);
     await bucket.take();
@@ -54,11 +54,11 @@ describe('the token bucket', () => {
   });
 });
 
-test('pauses double up to their limit, half of each is chance, and a reset starts over', () => {
-  const certain = new Backoff({ firstMs: 100, maxMs: 500, random: () => 1 });
-  expect([1, 2, 3, 4, 5].map(() => certain.next())).toEqual([100, 200, 400, 500, 500]);
-  certain.reset();
-  expect(certain.next()).toBe(100);
+test('backoff doubles up to its cap, jitters by half and resets', () => {
+  const high = new Backoff({ firstMs: 100, maxMs: 500, random: () => 1 });
+  expect([1, 2, 3, 4, 5].map(() => high.next())).toEqual([100, 200, 400, 500, 500]);
+  high.reset();
+  expect(high.next()).toBe(100);
   const low = new Backoff({ firstMs: 100, maxMs: 500, random: () => 0 });
   expect([1, 2].map(() => low.next())).toEqual([50, 100]);
 });

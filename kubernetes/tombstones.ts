@@ -1,6 +1,6 @@
 /**
- * Uids that were seen to go, so that "this pod must be gone" has a positive answer: absence alone may mean that the
- * store has not seen the pod yet. Bounded: the oldest are forgotten first.
+ * UIDs of recently deleted objects. Absence from the store does not prove deletion, because the store may not have
+ * observed the object yet. The oldest entries are evicted first.
  */
 
 export class Tombstones {

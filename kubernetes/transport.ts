@@ -1,7 +1,4 @@
-/**
- * HTTP to one apiserver. Knows nothing of Kubernetes objects and repeats nothing, except once a request that was
- * refused with 401, after reading the token again.
- */
+/** The HTTP transport to one API server. It retries only a 401, once, after reloading the credentials. */
 import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
 import { type Connection, Credentials, type KubeconfigSource } from './credentials.ts';
@@ -10,13 +7,13 @@ import { errorFromAnswer, errorFromSetup, errorFromTransport } from './error-cla
 
 interface TransportOptions extends KubeconfigSource {
   userAgent: string;
-  /** How many connections carry calls. */
+  /** Pool size for non-watch requests. */
   connections: number;
 }
 
 export interface HttpRequest {
   method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /** Path below the server's address. */
+  /** Relative to the server's base URL. */
   path: string;
   query?: URLSearchParams;
   body?: string;
@@ -26,7 +23,7 @@ export interface HttpRequest {
 export interface HttpAnswer {
   status: number;
   body: string;
-  /** The header as it came. */
+  /** The raw Retry-After header. */
   retryAfter: string | undefined;
 }
 
@@ -44,8 +41,8 @@ export class Transport {
   }
 
   /**
-   * Sends one request and reads the whole answer, whatever its status.
-   * @throws ApiError (timeout, network, aborted, other) when no answer came.
+   * Sends a request and reads the full response, regardless of status.
+   * @throws ApiError (timeout, network, aborted, other) if there is no response.
    */
   async send(
     request: HttpRequest,
@@ -53,7 +50,7 @@ export class Transport {
   ): Promise<HttpAnswer> {
     const deadline = startDeadline(limits.timeoutMs, limits.signal);
     try {
-      const response = await this.#exchange(request, limits.pool ?? 'calls', deadline.signal);
+      const response = await this.#roundTrip(request, limits.pool ?? 'calls', deadline.signal);
       const retryAfter = response.headers['retry-after'];
       return { status: response.statusCode, body: await response.body.text(), retryAfter: retryAfter?.toString() };
     } catch (error) {
@@ -64,9 +61,8 @@ export class Transport {
   }
 
   /**
-   * Opens a stream of bytes on the watches' connections. Leaving the iteration or aborting the signal closes it; a slow
-   * reader slows the server down.
-   * @throws ApiError when the answer is no success, when none comes in time, and when the stream breaks.
+   * Streams a response on the watch connections, with backpressure. Closes when the caller stops iterating or aborts.
+   * @throws ApiError on a non-200 response, a timeout while opening, or a broken stream.
    */
   async *stream(
     request: HttpRequest,
@@ -74,8 +70,8 @@ export class Transport {
   ): AsyncGenerator<Buffer> {
     const deadline = startDeadline(limits.openTimeoutMs, limits.signal);
     try {
-      const response = await this.#exchange(request, 'watches', deadline.signal);
-      if (response.statusCode !== 200) throw await failedStream(response);
+      const response = await this.#roundTrip(request, 'watches', deadline.signal);
+      if (response.statusCode !== 200) throw await readStreamError(response);
       deadline.lift();
       limits.onBytes?.();
       for await (const chunk of response.body) {
@@ -93,35 +89,35 @@ export class Transport {
     await this.#pools.close();
   }
 
-  async #exchange(request: HttpRequest, pool: Pool, signal: AbortSignal): Promise<Dispatcher.ResponseData> {
-    const connection = await this.#connection();
-    const response = await this.#dispatch(connection, request, pool, signal);
+  async #roundTrip(request: HttpRequest, pool: Pool, signal: AbortSignal): Promise<Dispatcher.ResponseData> {
+    const config = await this.#loadConfig();
+    const response = await this.#dispatch(config, request, pool, signal);
     if (response.statusCode !== 401) return response;
     await response.body.dump();
-    await this.#credentials.invalidate(connection);
-    return this.#dispatch(await this.#connection(), request, pool, signal);
+    await this.#credentials.invalidate(config);
+    return this.#dispatch(await this.#loadConfig(), request, pool, signal);
   }
 
-  #dispatch(connection: Connection, request: HttpRequest, pool: Pool, signal: AbortSignal) {
+  #dispatch(config: Connection, request: HttpRequest, pool: Pool, signal: AbortSignal) {
     const query = request.query?.toString();
-    return this.#pools.for(connection)[pool].request({
-      origin: connection.origin,
-      path: `${connection.basePath}${request.path}${query ? `?${query}` : ''}`,
+    return this.#pools.for(config)[pool].request({
+      origin: config.origin,
+      path: `${config.basePath}${request.path}${query ? `?${query}` : ''}`,
       method: request.method,
       headers: {
         accept: 'application/json',
         'user-agent': this.#userAgent,
         ...(request.body === undefined ? {} : { 'content-type': request.contentType ?? 'application/json' }),
-        ...connection.headers,
+        ...config.headers,
       },
       body: request.body,
-      // A DELETE has a body here: undici takes that for unusual, and would close the connection after each.
+      // By default, undici closes the connection after a DELETE that has a body.
       reset: false,
       signal,
     });
   }
 
-  async #connection(): Promise<Connection> {
+  async #loadConfig(): Promise<Connection> {
     try {
       return await this.#credentials.current();
     } catch (error) {
@@ -130,12 +126,12 @@ export class Transport {
   }
 }
 
-async function failedStream(response: Dispatcher.ResponseData): Promise<Error> {
+async function readStreamError(response: Dispatcher.ResponseData): Promise<Error> {
   const retryAfter = response.headers['retry-after'];
   return errorFromAnswer(response.statusCode, await response.body.text(), retryAfter?.toString());
 }
 
-/** Names the request in an error: no query, it may hold selectors with user data. */
+/** Omits the query string, because selectors may contain user data. */
 function describe(request: HttpRequest): string {
   return `${request.method} ${request.path}`;
 }

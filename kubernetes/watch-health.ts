@@ -1,17 +1,16 @@
 /**
- * Is what a store says still the truth? A watch is believed only while its stream is open, the first sync is done, the
- * server has answered lately, and nothing that we know to exist is missing for long. Monotonic clock, so that a process
- * which was frozen does not believe its own past.
+ * Tracks whether a store is fresh: it has synced, its watch is open, the server responded recently and no awaited
+ * resourceVersion is overdue. Uses a monotonic clock, so a process that was frozen finds its store stale.
  */
 
-/** Without any answer for this long a watch is not believed. Probes go out every 2 s. */
+/** A watch is stale after this long without a response. Probes are sent every 2 s. */
 export const UNANSWERED_AFTER_MS = 5_000;
 
 export class WatchHealth {
   readonly #now: () => number;
   #isConnected = false;
   #isSynced = false;
-  #answeredAt = Number.NEGATIVE_INFINITY;
+  #lastContactAt = Number.NEGATIVE_INFINITY;
   #connectedAt = Number.NEGATIVE_INFINITY;
   #missingSince: number | undefined;
 
@@ -19,7 +18,7 @@ export class WatchHealth {
     this.#now = now;
   }
 
-  /** May writes that spend availability be made on what the store says? */
+  /** Returns true if the store is current enough to base disruptive writes on. */
   isFresh(): boolean {
     return this.#isSynced && this.#isConnected && this.silentMs() < UNANSWERED_AFTER_MS && !this.isOverdue();
   }
@@ -28,27 +27,26 @@ export class WatchHealth {
     return this.#isConnected;
   }
 
-  /** When the server last proved to be there; monotonic milliseconds. */
+  /** When the API server was last known to be reachable, in monotonic milliseconds. */
   get answersAt(): number {
-    return this.#answeredAt;
+    return this.#lastContactAt;
   }
 
-  /** How long the server has been silent. */
   silentMs(): number {
-    return this.#now() - this.#answeredAt;
+    return this.#now() - this.#lastContactAt;
   }
 
-  /** For how long something that is known to exist has been missing: what the store says is as old as that. 0 where nothing is. */
+  /** Returns how long the oldest awaited version has been missing, or 0 if none is. */
   behindMs(): number {
     return this.#missingSince === undefined ? 0 : this.#now() - this.#missingSince;
   }
 
-  /** An object version that the server told us elsewhere has not come through the watch for too long. */
+  /** Returns true if a resourceVersion known from another response has not arrived on the watch in time. */
   isOverdue(): boolean {
     return Math.min(this.behindMs(), this.#now() - this.#connectedAt) >= UNANSWERED_AFTER_MS;
   }
 
-  /** A stream is open. What is missing gets its time anew: the stream may be about to bring it. */
+  /** Restarts the overdue timer, because the new watch may be about to deliver the missing version. */
   connected(): void {
     this.#isConnected = true;
     this.#connectedAt = this.#now();
@@ -62,17 +60,17 @@ export class WatchHealth {
     this.#isSynced = true;
   }
 
-  /** The server was there at this monotonic moment; now when absent. */
+  /** Records that the server was reachable at monotonic time `at`. */
   answered(at: number = this.#now()): void {
-    this.#answeredAt = Math.max(this.#answeredAt, at);
+    this.#lastContactAt = Math.max(this.#lastContactAt, at);
   }
 
-  /** Since when something known to exist is missing from the watch, monotonic milliseconds; undefined where nothing is. */
+  /** Records since when an awaited version has been missing, or undefined if none is. */
   missing(sinceMs: number | undefined): void {
     this.#missingSince = sinceMs;
   }
 
-  /** Of the clock that all moments here are of. */
+  /** Reads the monotonic clock that all timestamps in this class use. */
   nowMs(): number {
     return this.#now();
   }

@@ -17,11 +17,11 @@ describe('lines', () => {
   test.each<[string, (string | Buffer)[], string[]]>([
     ['several in one chunk', ['a\nb\n'], ['a', 'b']],
     ['one over several chunks', ['a', 'b', 'c\n'], ['abc']],
-    ['a character cut in two', [umlaut.subarray(0, 1), umlaut.subarray(1)], ['ä']],
-    ['a last one without its end is dropped', ['a\nb'], ['a']],
-    ['empty ones are kept apart', ['\n\na\n'], ['', '', 'a']],
-    ['an end alone in its chunk', ['a', '\n', 'b\n'], ['a', 'b']],
-  ])('%s', async (_what, texts, want) => {
+    ['a character split across chunks', [umlaut.subarray(0, 1), umlaut.subarray(1)], ['ä']],
+    ['an unterminated last line is dropped', ['a\nb'], ['a']],
+    ['empty lines are kept', ['\n\na\n'], ['', '', 'a']],
+    ['a newline in its own chunk', ['a', '\n', 'b\n'], ['a', 'b']],
+  ])('%s', async (_title, texts, want) => {
     expect(await collect(readLines(chunks(...texts)))).toEqual(want);
   });
 });
@@ -42,15 +42,15 @@ describe('events', () => {
     ]);
   });
 
-  test('an ERROR event is the error it tells of', async () => {
+  test('throws an ERROR event as an ApiError', async () => {
     const status = { kind: 'Status', code: 410, reason: 'Expired', message: 'too old resource version' };
     await expect(read(event('ERROR', status))).rejects.toMatchObject({ reason: 'expired', status: 410 });
   });
 
   test.each([
-    ['a line that is no JSON', 'oops\n'],
+    ['a line that is not JSON', 'oops\n'],
     ['an unknown type', event('RENAMED', {})],
-  ])('%s ends the stream', async (_what, text) => {
+  ])('%s ends the stream', async (_title, text) => {
     await expect(read(text)).rejects.toMatchObject({ reason: 'other' });
   });
 

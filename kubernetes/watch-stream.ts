@@ -1,22 +1,16 @@
-/**
- * The bytes of a watch as events: splits lines, parses JSON, turns ERROR events into ApiErrors. Pulls: nothing is read
- * that the consumer has not asked for.
- */
+/** Decodes a watch response into events. Reads only as fast as the consumer iterates. */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { errorFromGarbage, errorFromStatus, type KubernetesStatus } from './error-classification.ts';
 
 export type WatchEvent<T> =
   | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: T }
-  /** Everything up to this resourceVersion has been sent; with `initialEnd` the initial objects are complete. */
+  /** All changes up to this resourceVersion were sent. `initialEnd` ends the initial events of a watch-list. */
   | { type: 'BOOKMARK'; resourceVersion: string; initialEnd: boolean };
 
 const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 const NEWLINE = 0x0a;
 
-/**
- * @throws ApiError for an ERROR event (410 comes as one), and for a line that is no event: the stream cannot be trusted
- * any more.
- */
+/** @throws ApiError for an ERROR event (including 410) or a malformed line. Either one ends the watch. */
 export async function* readEvents<T extends KubernetesObject>(
   chunks: AsyncIterable<Buffer>,
 ): AsyncGenerator<WatchEvent<T>> {
@@ -25,7 +19,7 @@ export async function* readEvents<T extends KubernetesObject>(
   }
 }
 
-/** Lines without their end; an unfinished last line is dropped, since its stream was cut. */
+/** Yields lines without their newline. Drops an unterminated last line, because the stream was interrupted. */
 export async function* readLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
   let unfinished: Buffer[] = [];
   for await (const chunk of chunks) {
@@ -36,7 +30,7 @@ export async function* readLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<
       unfinished = [];
       from = end + 1;
     }
-    // Copied, so that a short rest does not keep a large chunk alive.
+    // Copy the remainder so that it does not keep a large chunk in memory.
     if (from < chunk.length) unfinished.push(Buffer.from(chunk.subarray(from)));
   }
 }

@@ -1,4 +1,4 @@
-/** The edge to Temporal of the hook activities: attempts, heartbeats, cancellation and the failure that means "later". */
+/** Temporal bindings for the hook activities: heartbeats, cancellation and delayed retries. */
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/common';
 import type { HookRunStatus } from '../../crds/hook-run.ts';
@@ -7,32 +7,34 @@ import { type HookAttempt, type HookPorts, measureRun } from './measure-run.ts';
 import { notBehind } from './server-clock.ts';
 import type { HookActivities } from './types.ts';
 
-/** Type of the failure by which an attempt says that there is nothing to do for some time. It leaves no trace in the history. */
+/** Failure type that an attempt throws to be retried later. Retries add no events to the workflow history. */
 const WAITING_FAILURE = 'HookRunWaiting';
 
-/** The activities of the task queue for hooks. */
+/** Creates the activities of the hooks task queue. */
 export function createHookActivities(ports: HookPorts & ExpiryPorts): HookActivities {
   return {
     async measureHookRun(request) {
       const nowMs = notBehind(ports.nowMs, Context.current().info.currentAttemptScheduledTimestampMs);
-      return outcomeOf(await measureRun({ ...ports, nowMs }, request, currentAttempt()));
+      return unwrapResult(await measureRun({ ...ports, nowMs }, request, currentAttempt()));
     },
     async expireHookRun(request) {
-      return outcomeOf(await expireRun(ports, request, Context.current().cancellationSignal));
+      return unwrapResult(await expireRun(ports, request, Context.current().cancellationSignal));
     },
   };
 }
 
-type End<Outcome> = { state: 'ended'; outcome: Outcome } | { state: 'waiting'; againInMs: number; message: string };
+type ActivityResult<Outcome> =
+  | { state: 'ended'; outcome: Outcome }
+  | { state: 'waiting'; againInMs: number; message: string };
 
-/** @throws ApplicationFailure, benign, when the attempt is to be made again later. */
-function outcomeOf<Outcome>(end: End<Outcome>): Outcome {
-  if (end.state === 'ended') return end.outcome;
+/** @throws a benign ApplicationFailure if the activity should be retried later. */
+function unwrapResult<Outcome>(result: ActivityResult<Outcome>): Outcome {
+  if (result.state === 'ended') return result.outcome;
   throw ApplicationFailure.create({
-    message: end.message,
+    message: result.message,
     type: WAITING_FAILURE,
     category: ApplicationFailureCategory.BENIGN,
-    nextRetryDelay: end.againInMs,
+    nextRetryDelay: result.againInMs,
   });
 }
 

@@ -1,87 +1,87 @@
-/** Metrics of one run beside each other, and what a workflow is told of a run that goes on. */
+/** Concurrent metrics in one HookRun, and progress reports to the workflow. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { secrets } from '../../kubernetes/resource-types.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
 
-let scene: MeasuringScene;
+let fixture: MeasuringScene;
 
 beforeEach(async () => {
-  scene = await MeasuringScene.open();
+  fixture = await MeasuringScene.open();
 });
-afterEach(() => scene.close());
+afterEach(() => fixture.close());
 
-const resultOf = (name: string) => scene.api.run?.status?.metricResults?.find((result) => result.name === name);
+const resultOf = (name: string) => fixture.api.run?.status?.metricResults?.find((result) => result.name === name);
 
-describe('Parallel', () => {
-  it('a metric that gets no answer holds up no other', async () => {
-    scene.answers = ['12'];
-    scene.given([{ interval: '100ms', count: 5, failureLimit: 5 }, scene.never()]);
-    const measuring = scene.measure();
-    await eventually('the other one has ended', () => resultOf('m')?.phase === 'Successful');
-    expect([scene.asked, resultOf('never')]).toEqual([5, undefined]);
-    scene.cancelling.abort(new Error('enough'));
+describe('parallel metrics', () => {
+  it('a hanging metric does not block the others', async () => {
+    fixture.answers = ['12'];
+    fixture.given([{ interval: '100ms', count: 5, failureLimit: 5 }, fixture.never()]);
+    const measuring = fixture.measure();
+    await eventually('the other metric finishes', () => resultOf('m')?.phase === 'Successful');
+    expect([fixture.asked, resultOf('never')]).toEqual([5, undefined]);
+    fixture.cancelling.abort(new Error('enough'));
     await expect(measuring).rejects.toThrow('enough');
   });
 
-  it('and goes on holding up none when the minute of an attempt is over; at last it is given up', async () => {
-    let passedMs = 0;
-    scene.nowMs = () => Date.now() + passedMs;
-    scene.answers = ['12'];
-    scene.given([{ interval: '100ms', successfulLimit: 1 }, scene.never()]);
-    const measuring = scene.measure();
-    await eventually('both are asked', () => scene.asked >= 2);
-    passedMs = 61_000;
-    const asked = scene.asked;
-    await eventually('the other one is asked again and again', () => scene.asked >= asked + 5);
-    passedMs += 1_860_000;
+  it('a hanging metric blocks no other past the attempt deadline, and is eventually aborted', async () => {
+    let elapsedMs = 0;
+    fixture.nowMs = () => Date.now() + elapsedMs;
+    fixture.answers = ['12'];
+    fixture.given([{ interval: '100ms', successfulLimit: 1 }, fixture.never()]);
+    const measuring = fixture.measure();
+    await eventually('polling starts', () => fixture.asked >= 2);
+    elapsedMs = 61_000;
+    const requestCount = fixture.asked;
+    await eventually('the other metric keeps polling', () => fixture.asked >= requestCount + 5);
+    elapsedMs += 1_860_000;
     expect(await measuring).toMatchObject({ state: 'waiting', againInMs: 1 });
-    expect([resultOf('m')?.count, resultOf('never')]).toEqual([scene.asked, undefined]);
+    expect([resultOf('m')?.count, resultOf('never')]).toEqual([fixture.asked, undefined]);
   });
 
-  it('a metric that meets a fault of ours takes none along', async () => {
-    const get = scene.api.client.get;
+  it('an internal error in one metric does not affect the others', async () => {
+    const get = fixture.api.client.get;
     const faulty: typeof get = (type, ...rest) =>
-      type === secrets ? Promise.reject(new TypeError('a fault')) : get(type, ...rest);
-    Object.assign(scene.api.client, { get: faulty });
+      type === secrets ? Promise.reject(new TypeError('bug')) : get(type, ...rest);
+    Object.assign(fixture.api.client, { get: faulty });
     const headers = [{ key: 'Token', valueFrom: { secretKeyRef: { name: 's', key: 'k' } } }];
-    const provider = { web: { url: scene.url, headers, jsonPath: '{.value}' } };
-    scene.given([
+    const provider = { web: { url: fixture.url, headers, jsonPath: '{.value}' } };
+    fixture.given([
       { interval: '10ms', count: 3 },
       { name: 'faulty', provider, consecutiveErrorLimit: 0, initialDelay: '1s' },
     ]);
     const message = 'metric faulty could not be measured: a fault of Holdfast: TypeError';
-    expect(await scene.measure()).toMatchObject({ outcome: { phase: 'Error', message } });
+    expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Error', message } });
     expect(resultOf('m')).toMatchObject({ phase: 'Successful', count: 3 });
-    expect(scene.warnings).toEqual(['a measurement broke down']);
+    expect(fixture.warnings).toEqual(['internal error in measurement']);
   });
 
-  it('R3, R4: one that breaks ends the run, and what still goes on is given up and counts for nothing', async () => {
-    scene.answers = ['12'];
-    scene.given([scene.never(), {}]);
-    expect(await scene.measure()).toMatchObject({ outcome: { phase: 'Failed' } });
-    expect(scene.api.run?.status?.metricResults).toMatchObject([
+  it('a failed metric ends the run and skips measurements in flight', async () => {
+    fixture.answers = ['12'];
+    fixture.given([fixture.never(), {}]);
+    expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Failed' } });
+    expect(fixture.api.run?.status?.metricResults).toMatchObject([
       { name: 'm', phase: 'Failed', count: 1 },
       { name: 'never', phase: 'Skipped' },
     ]);
   });
 
-  it('33: a deadline ends a measurement that goes on', async () => {
-    scene.given([scene.never()]);
-    scene.api.run!.spec.activeDeadlineSeconds = 1;
+  it('activeDeadlineSeconds aborts a measurement in flight', async () => {
+    fixture.given([fixture.never()]);
+    fixture.api.run!.spec.activeDeadlineSeconds = 1;
     const message = 'metric never not finished within activeDeadlineSeconds 1';
-    expect(await scene.measure()).toMatchObject({ outcome: { phase: 'Error', message } });
+    expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Error', message } });
   });
 });
 
-describe('what a workflow shows', () => {
-  const nothing = { state: '', untilMs: Number.POSITIVE_INFINITY };
+describe('progress reports', () => {
+  const unreported = { state: '', untilMs: Number.POSITIVE_INFINITY };
 
-  it('hears once that a metric has begun', async () => {
-    scene.answers = ['12'];
-    scene.hurry();
-    scene.given([{ interval: '200ms', successfulLimit: 1 }]);
-    const end = await scene.measure({ shown: nothing });
+  it('reports once that a metric has started', async () => {
+    fixture.answers = ['12'];
+    fixture.hurry();
+    fixture.given([{ interval: '200ms', successfulLimit: 1 }]);
+    const end = await fixture.measure({ shown: unreported });
     expect(end).toMatchObject({
       outcome: {
         phase: 'Running',
@@ -94,49 +94,49 @@ describe('what a workflow shows', () => {
         ],
       },
     });
-    expect(resultOf('m')?.count).toBe(scene.asked);
-    expect(scene.api.run?.status).toMatchObject({ metric: 'm', value: '12' });
-    expect(scene.api.run?.status?.nextMeasurementAt).toBeDefined();
+    expect(resultOf('m')?.count).toBe(fixture.asked);
+    expect(fixture.api.run?.status).toMatchObject({ metric: 'm', value: '12' });
+    expect(fixture.api.run?.status?.nextMeasurementAt).toBeDefined();
     const { shown } = (end as { outcome: { shown: { state: string; untilMs: number } } }).outcome;
-    expect(await scene.measure({ shown: { ...shown, untilMs: Number.POSITIVE_INFINITY } })).toMatchObject({
+    expect(await fixture.measure({ shown: { ...shown, untilMs: Number.POSITIVE_INFINITY } })).toMatchObject({
       state: 'waiting',
     });
   });
 
-  it('hears again of a long wait once what it shows has grown old', async () => {
-    scene.answers = ['12'];
-    scene.given([{ interval: '1h', successfulLimit: 1 }]);
-    const first = await scene.measure({ shown: nothing });
+  it('reports again during a long wait once the last report is stale', async () => {
+    fixture.answers = ['12'];
+    fixture.given([{ interval: '1h', successfulLimit: 1 }]);
+    const first = await fixture.measure({ shown: unreported });
     const { state } = (first as { outcome: { shown: { state: string } } }).outcome.shown;
-    expect(await scene.measure({ shown: { state, untilMs: Date.now() - 1 } })).toMatchObject({
+    expect(await fixture.measure({ shown: { state, untilMs: Date.now() - 1 } })).toMatchObject({
       outcome: { phase: 'Running', metrics: [{ measured: 1 }] },
     });
-    expect(await scene.measure({ shown: { state, untilMs: Number.POSITIVE_INFINITY } })).toMatchObject({
+    expect(await fixture.measure({ shown: { state, untilMs: Number.POSITIVE_INFINITY } })).toMatchObject({
       state: 'waiting',
     });
   });
 
-  it('never hears a value', async () => {
-    scene.answers = ['12345678'];
-    scene.given([{ successCondition: 'asInt(result) < 5', interval: '1h', successfulLimit: 1 }]);
-    const progress = await scene.measure({ shown: nothing });
+  it('never includes measured values', async () => {
+    fixture.answers = ['12345678'];
+    fixture.given([{ successCondition: 'asInt(result) < 5', interval: '1h', successfulLimit: 1 }]);
+    const progress = await fixture.measure({ shown: unreported });
     expect(progress).toMatchObject({ outcome: { phase: 'Running' } });
     expect(JSON.stringify(progress)).not.toContain('12345678');
-    scene.given([{ successCondition: 'asInt(result) < 5' }]);
-    const verdict = await scene.measure();
-    expect(verdict).toMatchObject({ outcome: { phase: 'Failed' } });
-    expect(JSON.stringify(verdict)).not.toContain('12345678');
+    fixture.given([{ successCondition: 'asInt(result) < 5' }]);
+    const result = await fixture.measure();
+    expect(result).toMatchObject({ outcome: { phase: 'Failed' } });
+    expect(JSON.stringify(result)).not.toContain('12345678');
   });
 
-  it('a run that is over in a moment has no news before its verdict', async () => {
-    scene.answers = ['12', '45'];
-    scene.given([{ interval: '100ms', successfulLimit: 1 }]);
-    expect(await scene.measure({ shown: nothing })).toMatchObject({ outcome: { phase: 'Successful' } });
+  it('reports only the result of a short run', async () => {
+    fixture.answers = ['12', '45'];
+    fixture.given([{ interval: '100ms', successfulLimit: 1 }]);
+    expect(await fixture.measure({ shown: unreported })).toMatchObject({ outcome: { phase: 'Successful' } });
   });
 
-  it('one that shows nothing hears of a verdict only', async () => {
-    scene.answers = ['12'];
-    scene.given([{ interval: '1h', successfulLimit: 1 }]);
-    expect(await scene.measure()).toMatchObject({ state: 'waiting' });
+  it('reports no progress unless the workflow requests it', async () => {
+    fixture.answers = ['12'];
+    fixture.given([{ interval: '1h', successfulLimit: 1 }]);
+    expect(await fixture.measure()).toMatchObject({ state: 'waiting' });
   });
 });

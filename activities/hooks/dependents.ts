@@ -1,4 +1,7 @@
-/** Who still needs a HookRun that has ended: it reads the verdict from the object, and would ask the game once more if it found none. */
+/**
+ * Finds the pod or canary step that still depends on a finished HookRun. Dependents read the result from the object and
+ * would run the hook again if it were deleted.
+ */
 
 import { isOfStep, isStepOpen } from '../../core/hooks/expiry.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
@@ -13,15 +16,17 @@ import { WORKLOAD_KINDS, workloadTypeOf } from '../workload/kinds.ts';
 type Reader = Pick<KubernetesClient, 'get'>;
 type Owner = NonNullable<HookRun['metadata']['ownerReferences']>[number];
 
-/** In words; undefined when nobody needs it. @throws ApiError when the API server does not answer. */
+/** Returns a description of the dependent, if any. @throws ApiError if a read fails. */
 export async function holderOf(client: Reader, run: HookRun, signal?: AbortSignal): Promise<string | undefined> {
   const owner = controllerOf(run);
   if (owner === undefined) return undefined;
-  return isOfStep(run) ? await stepOf(client, run, owner, signal) : await gateOf(client, run, owner, signal);
+  return isOfStep(run)
+    ? await findDependentStep(client, run, owner, signal)
+    : await findDependentPod(client, run, owner, signal);
 }
 
-/** The pod whose mark names this run (decision 36). Pods of both kinds are named after their workload and instance. */
-async function gateOf(
+/** Finds the pod whose annotations reference this run. Both workload kinds name pods `<workload>-<instance>`. */
+async function findDependentPod(
   client: Reader,
   { metadata: { namespace, name, labels = {} } }: HookRun,
   owner: Owner,
@@ -30,12 +35,12 @@ async function gateOf(
   const [uid, instance] = [labels[POD_UID_LABEL], labels[INSTANCE_LABEL]];
   if (uid === undefined || instance === undefined) return undefined;
   const pod = await findObject(client, pods, { namespace, name: `${owner.name}-${instance}` }, { signal });
-  const isHeld = pod !== undefined && pod.metadata.uid === uid && runsNamedBy(pod).includes(name);
-  return isHeld ? `the gate of pod ${pod.metadata.name}` : undefined;
+  const isNeeded = pod !== undefined && pod.metadata.uid === uid && runsNamedBy(pod).includes(name);
+  return isNeeded ? `the lifecycle hook of pod ${pod.metadata.name}` : undefined;
 }
 
-/** The step of a canary that is not known to be passed. */
-async function stepOf(
+/** Finds the canary step of this run, unless the rollout is known to have passed it. */
+async function findDependentStep(
   client: Reader,
   run: HookRun,
   owner: Owner,
@@ -45,6 +50,6 @@ async function stepOf(
   const kind = WORKLOAD_KINDS.find((known) => known === owner.kind);
   if (kind === undefined) return undefined;
   const workload = await findObject(client, workloadTypeOf(kind), { namespace, name: owner.name }, { signal });
-  const isHeld = workload !== undefined && workload.metadata.uid === owner.uid && isStepOpen(run, workload);
-  return isHeld ? `step ${labels?.[CANARY_STEP_LABEL]} of ${kind} ${owner.name}` : undefined;
+  const isNeeded = workload !== undefined && workload.metadata.uid === owner.uid && isStepOpen(run, workload);
+  return isNeeded ? `step ${labels?.[CANARY_STEP_LABEL]} of ${kind} ${owner.name}` : undefined;
 }

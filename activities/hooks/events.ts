@@ -1,4 +1,4 @@
-/** What a finished run tells: the activity's answer to the workflow and the events on the HookRun (game-workloads §4). */
+/** Builds the activity result, progress reports and Kubernetes events for a HookRun. */
 
 import { expiresAtMs } from '../../core/hooks/expiry.ts';
 import { measurementsMade } from '../../core/hooks/metric-result.ts';
@@ -12,11 +12,11 @@ import type { HookRun, HookRunStatus, MetricResult } from '../../crds/hook-run.t
 import { type EventNote, referenceTo } from '../../kubernetes/event-format.ts';
 import type { HookRunVerdict, MetricProgress } from './types.ts';
 
-/** What goes into a history stays there: enough to see what happened, no more. */
-const SHOWN_METRICS = 16;
-const SHOWN_MESSAGE_LENGTH = 160;
+/** Activity results are stored in the workflow history, so their size is limited. */
+const MAX_REPORTED_METRICS = 16;
+const MAX_MESSAGE_LENGTH = 160;
 
-/** The verdict of a run that has ended. */
+/** Builds the activity result for a finished run. */
 export function verdictOf(run: HookRun): HookRunVerdict {
   const { metadata, status } = run;
   const expiresAt = expiresAtMs(run);
@@ -36,60 +36,60 @@ export function verdictOf(run: HookRun): HookRunVerdict {
   };
 }
 
-/** The metrics of a run as the workflow shows them: phases, numbers and messages, never values. */
+/** Reports phases, counts and messages. Measured values must stay out of the workflow history. */
 export function progressOf(status: HookRunStatus | undefined): MetricProgress[] {
-  return (status?.metricResults ?? []).slice(0, SHOWN_METRICS).map((result) => {
+  return (status?.metricResults ?? []).slice(0, MAX_REPORTED_METRICS).map((result) => {
     const { name, phase } = result;
-    return { name, phase, measured: measurementsMade(result), ...lastOf(result) };
+    return { name, phase, measured: measurementsMade(result), ...summarizeLastMeasurement(result) };
   });
 }
 
-/** What must change for the progress to be worth showing again; empty while nothing was measured. */
+/** Hashes the metric phases. A new hash triggers a progress report. Empty before the first measurement. */
 export function shownState({ metricResults = [] }: HookRunStatus): string {
   if (metricResults.length === 0) return '';
   return shortHash(JSON.stringify(metricResults.map(({ name, phase }) => [name, phase])));
 }
 
-function lastOf({ measurements = [] }: MetricResult): Pick<MetricProgress, 'last'> {
-  const made = measurements.at(-1);
-  if (made === undefined) return {};
-  const { phase, finishedAt: at, message } = made;
-  const shown = cutText(message ?? '', SHOWN_MESSAGE_LENGTH);
-  return { last: { phase, ...(at !== undefined && { at }), ...(shown !== '' && { message: shown }) } };
+function summarizeLastMeasurement({ measurements = [] }: MetricResult): Pick<MetricProgress, 'last'> {
+  const last = measurements.at(-1);
+  if (last === undefined) return {};
+  const { phase, finishedAt: at, message } = last;
+  const truncated = cutText(message ?? '', MAX_MESSAGE_LENGTH);
+  return { last: { phase, ...(at !== undefined && { at }), ...(truncated !== '' && { message: truncated }) } };
 }
 
-/** Only a run that has ended has a verdict; anything else would be a fault of ours and must not pass for a success. */
+/** A non-terminal phase here is a bug. It maps to Error so that it cannot be mistaken for success. */
 function terminalPhase(phase: HookPhase | undefined): HookRunVerdict['phase'] {
   return phase === undefined || phase === 'Pending' || phase === 'Running' ? 'Error' : phase;
 }
 
-/** One event for each metric and one for the run, named as the existing operator names them. */
+/** Builds one event per metric and one for the run, with the same reasons as the BCS operators. */
 export function endNotes(run: HookRun): EventNote[] {
   const { phase = 'Error', message = '', metricResults = [] } = run.status ?? {};
-  const metrics = metricResults.map((result) => note(run, result.phase, `metric ${result.name}`, result.message));
-  return [...metrics, note(run, phase, 'hook run', message)];
+  const metrics = metricResults.map((result) => buildEvent(run, result.phase, `metric ${result.name}`, result.message));
+  return [...metrics, buildEvent(run, phase, 'hook run', message)];
 }
 
-/** Decision 35: who gave arguments that the template does not declare is told so. */
+/** Warns the user about arguments that the HookTemplate does not declare. */
 export function droppedArgumentsNote(run: HookRun): EventNote | undefined {
-  const sentence = droppedArguments(run);
-  if (sentence === undefined) return undefined;
+  const message = droppedArguments(run);
+  if (message === undefined) return undefined;
   const regarding = referenceTo(run);
-  return { regarding, type: 'Warning', reason: 'ArgumentsDropped', action: 'Measure', note: sentence };
+  return { regarding, type: 'Warning', reason: 'ArgumentsDropped', action: 'Measure', note: message };
 }
 
-/** The same for the HookRun's message. */
+/** Do not reword: `withDroppedArguments` searches the stored status.message for this text. */
 export function droppedArguments({ metadata }: HookRun): string | undefined {
   const names = metadata.annotations?.[DROPPED_ARGUMENTS_ANNOTATION];
   return names ? `arguments that the HookTemplate does not declare were dropped: ${names}` : undefined;
 }
 
-function note(run: HookRun, phase: HookPhase, subject: string, message = ''): EventNote {
-  const isGood = phase === 'Successful' || phase === 'Terminated' || phase === 'Skipped';
+function buildEvent(run: HookRun, phase: HookPhase, subject: string, message = ''): EventNote {
+  const isNormal = phase === 'Successful' || phase === 'Terminated' || phase === 'Skipped';
   return {
     regarding: referenceTo(run),
-    type: isGood ? 'Normal' : 'Warning',
-    reason: isGood ? 'Complete' : 'Failed',
+    type: isNormal ? 'Normal' : 'Warning',
+    reason: isNormal ? 'Complete' : 'Failed',
     action: 'Measure',
     note: message === '' ? `${subject}: ${phase}` : `${subject}: ${phase}, ${message}`,
   };

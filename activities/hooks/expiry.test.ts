@@ -1,4 +1,4 @@
-/** Decision 33: a finished HookRun is deleted after its time, by its uid; not while a pod's gate needs it (decision 36). */
+/** A finished HookRun is deleted after its TTL, unless a pod or canary step still depends on it. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -37,48 +37,48 @@ const podWith = (hookRun: string, uid = 'p1') =>
     },
   }) as unknown as Pod;
 
-describe('a run that has ended', () => {
-  it('is kept until its time has come', async () => {
+describe('a finished run', () => {
+  it('is kept until its TTL expires', async () => {
     expect(await expireAfter(59)).toEqual({
       state: 'waiting',
       againInMs: 1000,
-      message: 'is deleted at 2026-01-01T00:01:00.000Z',
+      message: 'will be deleted at 2026-01-01T00:01:00.000Z',
     });
     expect(api.run).toBeDefined();
   });
 
-  it('is deleted then', async () => {
+  it('is deleted when its TTL expires', async () => {
     expect(await expireAfter(60)).toEqual({ state: 'ended', outcome: { phase: 'Gone' } });
     expect(api.run).toBeUndefined();
   });
 
-  it('with time 0 at once', async () => {
+  it('is deleted immediately with a TTL of 0', async () => {
     api.run!.spec.ttlSecondsAfterFinished = 0;
     expect(await expireAfter(0)).toMatchObject({ outcome: { phase: 'Gone' } });
     expect(api.run).toBeUndefined();
   });
 
-  it('without a time is kept', async () => {
+  it('is kept if it has no TTL', async () => {
     delete api.run!.spec.ttlSecondsAfterFinished;
     expect(await expireAfter(9999)).toEqual({ state: 'ended', outcome: { phase: 'Kept' } });
     expect(api.run).toBeDefined();
   });
 
-  it('is kept while the mark of its pod names it', async () => {
+  it('is kept while the move annotation of its pod references it', async () => {
     api.pod = podWith('drain');
     expect(await expireAfter(9999)).toEqual({
       state: 'waiting',
       againInMs: 60_000,
-      message: 'the gate of pod lobby-abcde still needs it',
+      message: 'the lifecycle hook of pod lobby-abcde still needs it',
     });
     expect(api.run).toBeDefined();
   });
 
   it.each([
-    ['another attempt is asked', podWith('drain-2')],
-    ['another pod has its name', podWith('drain', 'p2')],
-    ['the mark is off', { metadata: { name: 'lobby-abcde', uid: 'p1' } } as Pod],
-  ])('is deleted where %s', async (_title, pod) => {
+    ['the pod references a later attempt', podWith('drain-2')],
+    ['the pod was recreated', podWith('drain', 'p2')],
+    ['the annotation was removed', { metadata: { name: 'lobby-abcde', uid: 'p1' } } as Pod],
+  ])('is deleted if %s', async (_title, pod) => {
     api.pod = pod;
     expect(await expireAfter(9999)).toMatchObject({ outcome: { phase: 'Gone' } });
     expect(api.run).toBeUndefined();
@@ -99,20 +99,20 @@ describe('the run of a canary step', () => {
   };
   const held = { state: 'waiting', againInMs: 60_000, message: 'step 1 of GameDeployment lobby still needs it' };
 
-  it('stays five minutes with time 0, too: its creation may be tried again, and the status be old', async () => {
+  it('is kept for five minutes even with a TTL of 0, to cover a retried create or a stale status', async () => {
     given({ updateRevision: 'lobby-1', currentStepIndex: 2 });
     expect(await expireAfter(299)).toMatchObject({
       state: 'waiting',
       againInMs: 1000,
-      message: 'is deleted at 2026-01-01T00:05:00.000Z',
+      message: 'will be deleted at 2026-01-01T00:05:00.000Z',
     });
     expect(api.run).toBeDefined();
   });
 
   it.each([
-    ['has not come to the step', statusOf(0, 'canary-lobby-2-0-good')],
-    ['is at the step and has no answer', statusOf(1)],
-    ['is at the step and knows the run', statusOf(1, 'drain')],
+    ['has not reached the step', statusOf(0, 'canary-lobby-2-0-good')],
+    ['is at the step and has not recorded the run', statusOf(1)],
+    ['is at the step and has recorded the run', statusOf(1, 'drain')],
   ])('is kept while its rollout %s', async (_title, status) => {
     given(status);
     expect(await expireAfter(9999)).toEqual(held);
@@ -121,10 +121,10 @@ describe('the run of a canary step', () => {
 
   it.each([
     ['has passed the step', statusOf(2), 'w'],
-    ['is another one', { ...statusOf(1), updateRevision: 'lobby-3' }, 'w'],
+    ['is superseded', { ...statusOf(1), updateRevision: 'lobby-3' }, 'w'],
     ['was aborted', { ...statusOf(0), conditions: [{ type: 'Progressing', reason: 'RolloutAborted' }] }, 'w'],
-    ['has no steps any more', { updateRevision: 'lobby-2' }, 'w'],
-    ['went with its workload, which was made again', statusOf(1), 'w2'],
+    ['no longer has steps', { updateRevision: 'lobby-2' }, 'w'],
+    ['belongs to a workload that was recreated', statusOf(1), 'w2'],
   ])('is deleted once its rollout %s', async (_title, status, uid) => {
     given(status, uid);
     expect(await expireAfter(300)).toMatchObject({ outcome: { phase: 'Gone' } });
@@ -138,13 +138,13 @@ describe('the run of a canary step', () => {
   });
 });
 
-describe('a run that is another one', () => {
-  it('is not touched', async () => {
+describe('other runs', () => {
+  it('does not delete a run with a different UID', async () => {
     expect(await expireAfter(9999, 'u0')).toEqual({ state: 'ended', outcome: { phase: 'Gone', liveUid: 'u1' } });
     expect(api.run).toBeDefined();
   });
 
-  it('is kept while it has no verdict', async () => {
+  it('keeps an unfinished run', async () => {
     api.run!.status = { phase: 'Running', startedAt: '2026-01-01T00:00:00Z' };
     expect(await expireAfter(9999)).toMatchObject({ outcome: { phase: 'Kept' } });
   });

@@ -1,4 +1,4 @@
-/** Deletes a HookRun that has ended once its time has come, by its uid, and never while a gate or a canary step still needs it. */
+/** Deletes a finished HookRun after its TTL, unless a lifecycle hook or canary step still depends on it. */
 import { expiresAtMs } from '../../core/hooks/expiry.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -17,10 +17,9 @@ export type ExpiryEnd =
   | { state: 'ended'; outcome: HookRunGone | { phase: 'Kept' } }
   | { state: 'waiting'; againInMs: number; message: string };
 
-/** How often whoever holds a run is looked at. */
-const HELD_MS = 60_000;
+const DEPENDENT_RECHECK_MS = 60_000;
 
-/** @throws ApiError when the API server does not answer. */
+/** @throws ApiError if a request to the API server fails. */
 export async function expireRun(
   { client, nowMs }: ExpiryPorts,
   request: HookRunRequest,
@@ -32,18 +31,18 @@ export async function expireRun(
   if (expiresAt === undefined) return { state: 'ended', outcome: { phase: 'Kept' } };
   const againInMs = expiresAt - nowMs();
   if (againInMs > 0) {
-    return { state: 'waiting', againInMs, message: `is deleted at ${new Date(expiresAt).toISOString()}` };
+    return { state: 'waiting', againInMs, message: `will be deleted at ${new Date(expiresAt).toISOString()}` };
   }
-  const holder = await holderOf(client, found.run, signal);
-  if (holder !== undefined) {
-    return { state: 'waiting', againInMs: HELD_MS, message: `${holder} still needs it` };
+  const dependent = await holderOf(client, found.run, signal);
+  if (dependent !== undefined) {
+    return { state: 'waiting', againInMs: DEPENDENT_RECHECK_MS, message: `${dependent} still needs it` };
   }
-  await remove(client, request, signal);
+  await deleteRun(client, request, signal);
   return { state: 'ended', outcome: { phase: 'Gone' } };
 }
 
-/** Another object under the name is somebody else's. */
-async function remove(
+/** The UID precondition protects a newer HookRun with the same name. */
+async function deleteRun(
   client: ExpiryPorts['client'],
   { namespace, name, uid }: HookRunRequest,
   signal: AbortSignal | undefined,

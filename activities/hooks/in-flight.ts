@@ -1,4 +1,4 @@
-/** The measurements of one run that go on side by side. Whoever waits is woken by the first that comes back. */
+/** Tracks the concurrent measurements of one HookRun. */
 import type { FinishedMeasurement, OpenMeasurement } from '../../core/hooks/metric-result.ts';
 import type { Metric } from '../../crds/metric.ts';
 
@@ -8,33 +8,33 @@ export interface Made {
 }
 
 export class InFlight {
-  /** When each began, by the name of its metric; epoch milliseconds. */
-  readonly #begunMs = new Map<string, number>();
-  readonly #giveUp = new AbortController();
-  #made: Made[] = [];
+  /** Start times by metric name, in epoch milliseconds. */
+  readonly #startedAtMs = new Map<string, number>();
+  readonly #abortController = new AbortController();
+  #results: Made[] = [];
   #failure: { error: unknown } | undefined;
   #wake = () => {};
 
   get isEmpty(): boolean {
-    return this.#begunMs.size === 0;
+    return this.#startedAtMs.size === 0;
   }
 
   isMeasuring({ name }: Metric): boolean {
-    return this.#begunMs.has(name);
+    return this.#startedAtMs.has(name);
   }
 
-  /** When the one began that goes on for the longest time; never, where none does. */
+  /** Start time of the oldest measurement, or Infinity if none is in flight. */
   get oldestMs(): number {
-    return Math.min(...this.#begunMs.values());
+    return Math.min(...this.#startedAtMs.values());
   }
 
-  /** Begins one; `measure` is given the signal that gives it up. */
+  /** Starts a measurement. `abort` cancels the signal passed to `measure`. */
   start(metric: Metric, nowMs: number, measure: (signal: AbortSignal) => Promise<Made['measurement']>): void {
-    this.#begunMs.set(metric.name, nowMs);
+    this.#startedAtMs.set(metric.name, nowMs);
     const done = (): void => this.#wake();
-    measure(this.#giveUp.signal).then(
+    measure(this.#abortController.signal).then(
       (measurement) => {
-        this.#made.push({ metric, measurement });
+        this.#results.push({ metric, measurement });
         done();
       },
       (error: unknown) => {
@@ -44,9 +44,9 @@ export class InFlight {
     );
   }
 
-  /** Ends when one comes back, when the time is over or when the signal is aborted. */
+  /** Resolves when a measurement returns, `ms` elapses or the signal is aborted. */
   async wait(ms: number, signal: AbortSignal): Promise<void> {
-    if (this.#made.length > 0 || this.#failure !== undefined || signal.aborted) return;
+    if (this.#results.length > 0 || this.#failure !== undefined || signal.aborted) return;
     await new Promise<void>((resolve) => {
       const end = () => {
         clearTimeout(timer);
@@ -60,19 +60,20 @@ export class InFlight {
   }
 
   /**
-   * What has come back since; until then a metric counts as being measured, or it would be asked again before its answer is known.
-   * @throws what a measurement threw: a fault of ours, never of what is measured.
+   * Returns the results since the last call. A metric stays in flight until its result is taken, so that it is not
+   * measured again before that result is recorded.
+   * @throws the error of a measurement. This is always an internal error, not a failure of the target.
    */
   take(): Made[] {
     if (this.#failure !== undefined) throw this.#failure.error;
-    const made = this.#made;
-    this.#made = [];
-    for (const { metric } of made) this.#begunMs.delete(metric.name);
-    return made;
+    const results = this.#results;
+    this.#results = [];
+    for (const { metric } of results) this.#startedAtMs.delete(metric.name);
+    return results;
   }
 
-  /** What still goes on is given up: it is no measurement. */
+  /** Aborts the measurements in flight. They are not counted. */
   giveUp(): void {
-    this.#giveUp.abort(new Error('the measurement is not needed any more'));
+    this.#abortController.abort(new Error('the measurement is no longer needed'));
   }
 }

@@ -1,4 +1,4 @@
-/** HookTemplates as users of the existing operators wrote them, from the template to the verdict; only addresses are replaced. */
+/** Runs HookTemplates written for the BCS operators to completion. Only their addresses are changed. */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -7,24 +7,24 @@ import { validateHookTemplate } from '../../core/hooks/validation.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
 
-let scene: MeasuringScene;
+let fixture: MeasuringScene;
 
 beforeEach(async () => {
-  scene = await MeasuringScene.open();
+  fixture = await MeasuringScene.open();
 });
-afterEach(() => scene.close());
+afterEach(() => fixture.close());
 
 const INPUTS = new URL('../../test/integration/hooks/inputs/', import.meta.url);
 
-/** The template with the server's address in place of the one that stands there. */
+/** Reads a template and points it at the test server. */
 function readTemplate(file: string): HookTemplate {
-  const { host, port } = new URL(scene.url);
+  const { host, port } = new URL(fixture.url);
   const text = readFileSync(new URL(file, INPUTS), 'utf8');
   return parse(text.replace('1.1.1.1:9091', host).replace(':8080', `:${port}`)) as HookTemplate;
 }
 
-/** The run of one pod's gate, measured to its end; waits of a minute pass at once. */
-async function outcomeOf(template: HookTemplate): Promise<{ phase: string; waited: number[] }> {
+/** Runs the template as a pre-delete hook, advancing the clock over long waits. */
+async function runToCompletion(template: HookTemplate): Promise<{ phase: string; waited: number[] }> {
   const owner = { kind: 'GameDeployment', metadata: { name: 'lobby', namespace: 'default', uid: 'w' } };
   const purpose = {
     type: 'gate',
@@ -40,17 +40,17 @@ async function outcomeOf(template: HookTemplate): Promise<{ phase: string; waite
   ];
   const built = buildHookRun({ template, step: { templateName: template.metadata.name }, owner, purpose, builtIns });
   if (!('hookRun' in built)) throw new Error(built.message);
-  scene.given([]);
-  scene.api.change((run) => {
+  fixture.given([]);
+  fixture.api.change((run) => {
     run.spec = built.hookRun.spec;
   });
   const waited: number[] = [];
-  let passedMs = 0;
-  scene.nowMs = () => Date.now() + passedMs;
+  let elapsedMs = 0;
+  fixture.nowMs = () => Date.now() + elapsedMs;
   for (;;) {
-    const end = await scene.measure();
+    const end = await fixture.measure();
     if (end.state === 'ended') return { phase: end.outcome.phase, waited };
-    passedMs += end.againInMs;
+    elapsedMs += end.againInMs;
     waited.push(Math.round(end.againInMs / 1000));
   }
 }
@@ -64,9 +64,9 @@ it.each<[string, string[], string, number[]]>([
   ['web.yaml', ages(12), 'Successful', [60]],
   ['web.yaml', ages(12, 45), 'Failed', [60]],
   ['web.yaml', ages(45), 'Failed', []],
-])('%s where the answers are %j is %s', async (file, answers, phase, waited) => {
+])('%s with responses %j is %s', async (file, responses, phase, waited) => {
   const template = readTemplate(file);
   expect(validateHookTemplate(template.spec)).toEqual([]);
-  scene.answers = answers;
-  expect(await outcomeOf(template)).toEqual({ phase, waited });
+  fixture.answers = responses;
+  expect(await runToCompletion(template)).toEqual({ phase, waited });
 });

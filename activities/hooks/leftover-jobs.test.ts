@@ -1,23 +1,23 @@
-/** Jobs of a run with a verdict that may not be ended: told, and the verdict goes its way. */
+/** A failure to delete the Jobs of a finished HookRun is reported and does not block its result. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { ApiError, type ApiErrorReason } from '../../kubernetes/errors.ts';
 import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
 
-let scene: MeasuringScene;
-/** Names of the Jobs whose deletion was asked for. */
+let fixture: MeasuringScene;
+/** Names of the Jobs that received a delete request. */
 let deleted: string[];
 
 beforeEach(async () => {
-  scene = await MeasuringScene.open();
+  fixture = await MeasuringScene.open();
   const provider = { job: { spec: { template: { spec: { containers: [] } } } } };
   const finishedAt = new Date().toISOString();
-  scene.given([{ provider } as never], { status: { phase: 'Failed', message: 'metric m failed', finishedAt } });
+  fixture.given([{ provider } as never], { status: { phase: 'Failed', message: 'metric m failed', finishedAt } });
   deleted = [];
 });
-afterEach(() => scene.close());
+afterEach(() => fixture.close());
 
-const jobsAre = (list: () => string[], remove: (name: string) => void) => {
+const stubJobs = (list: () => string[], remove: (name: string) => void) => {
   const jobs: Partial<KubernetesClient> = {
     list: async () => ({ items: list().map((name) => ({ metadata: { name, uid: name } })) }) as never,
     delete: async (_type, { name }) => {
@@ -25,26 +25,26 @@ const jobsAre = (list: () => string[], remove: (name: string) => void) => {
       remove(name);
     },
   };
-  Object.assign(scene.api.client, jobs);
+  Object.assign(fixture.api.client, jobs);
 };
 
-const refuse = (reason: ApiErrorReason, status: number) => {
+const reject = (reason: ApiErrorReason, status: number) => {
   throw new ApiError(`no: ${reason}`, { reason, status, sent: true });
 };
 
-const VERDICT = { state: 'ended', outcome: { phase: 'Failed', message: 'metric m failed' } };
+const RESULT = { state: 'ended', outcome: { phase: 'Failed', message: 'metric m failed' } };
 
-describe('a run that has ended with Jobs that go on', () => {
-  it('says so where they may not be listed, and answers its verdict', async () => {
-    jobsAre(
-      () => refuse('forbidden', 403),
+describe('a finished run with active Jobs', () => {
+  it('warns and returns its result if listing Jobs is forbidden', async () => {
+    stubJobs(
+      () => reject('forbidden', 403),
       () => undefined,
     );
-    expect(await scene.measure()).toMatchObject(VERDICT);
-    expect(scene.events()).toEqual([
-      'Warning JobsNotEnded Jobs of this run that still go on could not be ended, they go with it: no: forbidden',
+    expect(await fixture.measure()).toMatchObject(RESULT);
+    expect(fixture.events()).toEqual([
+      'Warning JobsNotEnded Failed to delete active Jobs, which will be garbage collected with the HookRun: no: forbidden',
     ]);
-    expect(scene.warnings).toEqual(['Jobs of a HookRun that has ended could not be ended']);
+    expect(fixture.warnings).toEqual(['failed to delete the Jobs of a finished HookRun']);
   });
 
   it.each([
@@ -52,43 +52,43 @@ describe('a run that has ended with Jobs that go on', () => {
     ['invalid', 422],
     ['badRequest', 400],
     ['other', 405],
-  ] as const)('and where one may not be deleted (%s), which keeps none of the others', async (reason, status) => {
-    jobsAre(
+  ] as const)('warns and deletes the remaining Jobs if one delete is rejected (%s)', async (reason, status) => {
+    stubJobs(
       () => ['a', 'b'],
-      (name) => (name === 'a' ? refuse(reason, status) : undefined),
+      (name) => (name === 'a' ? reject(reason, status) : undefined),
     );
-    expect(await scene.measure()).toMatchObject(VERDICT);
+    expect(await fixture.measure()).toMatchObject(RESULT);
     expect(deleted).toEqual(['a', 'b']);
-    expect(scene.events()).toEqual([expect.stringContaining('Warning JobsNotEnded')]);
+    expect(fixture.events()).toEqual([expect.stringContaining('Warning JobsNotEnded')]);
   });
 
   it.each([
     ['unavailable', 503],
     ['tooManyRequests', 429],
     ['unauthorized', 401],
-  ] as const)('tries again where the API server cannot just now (%s), also after a refusal', async (reason, status) => {
-    jobsAre(
+  ] as const)('retries on a transient error (%s), even after a rejection', async (reason, status) => {
+    stubJobs(
       () => ['a', 'b'],
-      (name) => (name === 'a' ? refuse('forbidden', 403) : refuse(reason, status)),
+      (name) => (name === 'a' ? reject('forbidden', 403) : reject(reason, status)),
     );
-    await expect(scene.measure()).rejects.toThrow(`no: ${reason}`);
-    expect(scene.events()).toEqual([]);
+    await expect(fixture.measure()).rejects.toThrow(`no: ${reason}`);
+    expect(fixture.events()).toEqual([]);
   });
 
   it.each([
-    [59_999, 'holds it up'],
-    [60_000, 'is told, and the verdict goes its way'],
-  ])('what cannot be done %i ms after the end %s', async (ms, what) => {
+    [59_999, 'is retried'],
+    [60_000, 'is reported without blocking the result'],
+  ])('a transient error %i ms after the run finished %s', async (ms, expected) => {
     const endedAtMs = Date.parse('2026-01-01T00:00:00Z');
-    scene.api.run!.status!.finishedAt = new Date(endedAtMs).toISOString();
-    scene.nowMs = () => endedAtMs + ms;
-    jobsAre(
+    fixture.api.run!.status!.finishedAt = new Date(endedAtMs).toISOString();
+    fixture.nowMs = () => endedAtMs + ms;
+    stubJobs(
       () => ['a', 'b'],
-      () => refuse('unavailable', 500),
+      () => reject('unavailable', 500),
     );
-    const outcome = await scene.measure().catch((error: Error) => error.message);
-    if (what === 'holds it up') expect(outcome).toBe('no: unavailable');
-    else expect(outcome).toMatchObject(VERDICT);
-    expect(scene.events().length).toBe(what === 'holds it up' ? 0 : 1);
+    const outcome = await fixture.measure().catch((error: Error) => error.message);
+    if (expected === 'is retried') expect(outcome).toBe('no: unavailable');
+    else expect(outcome).toMatchObject(RESULT);
+    expect(fixture.events().length).toBe(expected === 'is retried' ? 0 : 1);
   });
 });

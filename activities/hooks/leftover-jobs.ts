@@ -1,4 +1,4 @@
-/** Ends the Jobs that a run with a verdict has left. Where that is refused, people are told: the verdict is not held up by it. */
+/** Deletes the active Jobs of a finished HookRun. A rejected delete is reported and does not block the result. */
 import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -16,31 +16,31 @@ export interface LeftoverPorts {
   nowMs: () => number;
 }
 
-/** What comes of narrowed rights, a webhook or an apiserver without Jobs: asking again gets the same answer. */
-const REFUSALS = ['forbidden', 'invalid', 'badRequest', 'notFound', 'other'] as const;
-/** So long a verdict may be held up by an API server that cannot just now: a webhook that does not answer may never come back. */
-const PATIENCE_MS = 60_000;
+/** Retrying does not fix these. Causes include restricted RBAC, an admission webhook or a missing Job API. */
+const PERMANENT_ERRORS = ['forbidden', 'invalid', 'badRequest', 'notFound', 'other'] as const;
+/** How long transient errors may delay the result. An unavailable webhook may never recover. */
+const RETRY_WINDOW_MS = 60_000;
 
-/** @throws ApiError to be tried again; never for a refusal, and not for long. */
+/** @throws ApiError for a transient error within RETRY_WINDOW_MS, so that the activity is retried. */
 export async function endLeftoverJobs(ports: LeftoverPorts, run: HookRun, signal: AbortSignal): Promise<void> {
   const { namespace = '', name, uid = '' } = run.metadata;
   try {
     await endJobs(ports.client, { namespace, uid }, signal);
   } catch (error) {
     signal.throwIfAborted();
-    if (isApiError(error) && !isApiError(error, ...REFUSALS) && isRecent(run, ports.nowMs())) throw error;
-    const why = isApiError(error) ? { err: error } : traceFault(error);
-    ports.log.warn({ ...why, namespace, hookRun: name }, 'Jobs of a HookRun that has ended could not be ended');
-    ports.recorder.record(refusalNote(run, isApiError(error) ? error.message : describeFault(error)));
+    if (isApiError(error) && !isApiError(error, ...PERMANENT_ERRORS) && isRecent(run, ports.nowMs())) throw error;
+    const errorFields = isApiError(error) ? { err: error } : traceFault(error);
+    ports.log.warn({ ...errorFields, namespace, hookRun: name }, 'failed to delete the Jobs of a finished HookRun');
+    ports.recorder.record(buildCleanupFailedEvent(run, isApiError(error) ? error.message : describeFault(error)));
   }
 }
 
-/** A run without an end has ended just now: what was read of it is older. */
+/** A missing `finishedAt` counts as recent: the run was read before this attempt finished it. */
 function isRecent({ status }: HookRun, nowMs: number): boolean {
-  return !(nowMs - Date.parse(status?.finishedAt ?? '') >= PATIENCE_MS);
+  return !(nowMs - Date.parse(status?.finishedAt ?? '') >= RETRY_WINDOW_MS);
 }
 
-function refusalNote(run: HookRun, message: string) {
-  const note = `Jobs of this run that still go on could not be ended, they go with it: ${message}`;
+function buildCleanupFailedEvent(run: HookRun, message: string) {
+  const note = `Failed to delete active Jobs, which will be garbage collected with the HookRun: ${message}`;
   return { regarding: referenceTo(run), type: 'Warning', reason: 'JobsNotEnded', action: 'EndJobs', note } as const;
 }

@@ -1,18 +1,18 @@
-/** One attempt at a HookRun that nobody disturbs, and what it says of bad input. */
+/** A single uninterrupted attempt at a HookRun, and invalid input. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
 
-let scene: MeasuringScene;
+let fixture: MeasuringScene;
 
 beforeEach(async () => {
-  scene = await MeasuringScene.open();
+  fixture = await MeasuringScene.open();
 });
-afterEach(() => scene.close());
+afterEach(() => fixture.close());
 
 describe('an attempt', () => {
-  it('measures, writes the status on transitions and answers what the caller needs', async () => {
-    scene.given([{}]);
-    expect(await scene.measure()).toMatchObject({
+  it('measures, writes the status on transitions and returns the result', async () => {
+    fixture.given([{}]);
+    expect(await fixture.measure()).toMatchObject({
       state: 'ended',
       outcome: {
         phase: 'Successful',
@@ -24,94 +24,96 @@ describe('an attempt', () => {
         workload: { kind: 'GameDeployment', name: 'lobby' },
       },
     });
-    expect(scene.phases()).toEqual(['Running', 'Successful']);
-    expect(scene.api.run?.status).toMatchObject({ metric: 'm', value: '45' });
-    expect(scene.api.run?.status?.metricResults?.[0]).toMatchObject({ phase: 'Successful', successful: 1, count: 1 });
-    expect(scene.api.run?.status?.metricResults?.[0]?.measurements?.[0]).toMatchObject({
+    expect(fixture.phases()).toEqual(['Running', 'Successful']);
+    expect(fixture.api.run?.status).toMatchObject({ metric: 'm', value: '45' });
+    expect(fixture.api.run?.status?.metricResults?.[0]).toMatchObject({ phase: 'Successful', successful: 1, count: 1 });
+    expect(fixture.api.run?.status?.metricResults?.[0]?.measurements?.[0]).toMatchObject({
       phase: 'Successful',
       value: '45',
     });
-    expect(scene.events()).toEqual(['Normal Complete metric m: Successful', 'Normal Complete hook run: Successful']);
+    expect(fixture.events()).toEqual(['Normal Complete metric m: Successful', 'Normal Complete hook run: Successful']);
   });
 
-  it('a failed check ends the run and says so', async () => {
-    scene.answers = ['12'];
-    scene.given([{}]);
-    expect(await scene.measure()).toMatchObject({
+  it('fails the run and records events if the condition is false', async () => {
+    fixture.answers = ['12'];
+    fixture.given([{}]);
+    expect(await fixture.measure()).toMatchObject({
       outcome: { phase: 'Failed', message: 'metric m failed: successCondition does not hold' },
     });
-    expect(scene.events()).toEqual([
+    expect(fixture.events()).toEqual([
       'Warning Failed metric m: Failed, failed: successCondition does not hold',
       'Warning Failed hook run: Failed, metric m failed: successCondition does not hold',
     ]);
   });
 
   it('polls short intervals inside one attempt', async () => {
-    scene.answers = ['12', '12', 503, '12', '45'];
-    scene.given([{ interval: '100ms', successfulLimit: 1 }]);
-    expect(await scene.measure()).toMatchObject({ outcome: { phase: 'Successful' } });
-    expect(scene.api.run?.status?.metricResults?.[0]).toMatchObject({ count: 4, failed: 3, error: 1, successful: 1 });
-    expect(scene.phases()).toEqual(['Running', 'Running', 'Successful']);
+    fixture.answers = ['12', '12', 503, '12', '45'];
+    fixture.given([{ interval: '100ms', successfulLimit: 1 }]);
+    expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Successful' } });
+    expect(fixture.api.run?.status?.metricResults?.[0]).toMatchObject({ count: 4, failed: 3, error: 1, successful: 1 });
+    expect(fixture.phases()).toEqual(['Running', 'Running', 'Successful']);
   });
 
-  it('32: a one-shot error is asked again after 10 s; a long wait ends the attempt', async () => {
-    scene.answers = [503];
-    scene.given([{ interval: '30s', count: 1 }]);
-    const end = await scene.measure();
+  it('records an error and returns if the next measurement is more than 10 s away', async () => {
+    fixture.answers = [503];
+    fixture.given([{ interval: '30s', count: 1 }]);
+    const end = await fixture.measure();
     expect(end).toMatchObject({ state: 'waiting', message: expect.stringContaining('HTTP status 503') });
     expect(end.state === 'waiting' && end.againInMs).toBeGreaterThan(28_000);
-    expect(scene.api.run?.status).toMatchObject({
+    expect(fixture.api.run?.status).toMatchObject({
       phase: 'Running',
       metricResults: [{ error: 1, consecutiveError: 1 }],
     });
   });
 
-  it('ends after a minute without a verdict, with everything written', async () => {
-    scene.answers = ['12'];
-    scene.hurry();
-    scene.given([{ interval: '100ms', successfulLimit: 1 }]);
-    expect(await scene.measure()).toMatchObject({ state: 'waiting' });
-    expect(scene.api.run?.status?.metricResults?.[0]?.count).toBe(scene.asked);
-    expect(scene.api.writes.length).toBeLessThanOrEqual(9);
+  it('writes its progress and returns after a minute without a result', async () => {
+    fixture.answers = ['12'];
+    fixture.hurry();
+    fixture.given([{ interval: '100ms', successfulLimit: 1 }]);
+    expect(await fixture.measure()).toMatchObject({ state: 'waiting' });
+    expect(fixture.api.run?.status?.metricResults?.[0]?.count).toBe(fixture.asked);
+    expect(fixture.api.writes.length).toBeLessThanOrEqual(9);
   });
 });
 
 describe('bad input', () => {
-  it('nonsense is Error with the path of the field, and nothing is asked', async () => {
-    scene.given([{ successCondition: 'result >' }]);
-    expect(await scene.measure()).toMatchObject({
+  it('reports an invalid spec as Error with the field path, and sends no request', async () => {
+    fixture.given([{ successCondition: 'result >' }]);
+    expect(await fixture.measure()).toMatchObject({
       outcome: {
         phase: 'Error',
         message: 'spec.metrics[0].successCondition: The expression ends too early (column 9).',
       },
     });
-    expect([scene.asked, scene.phases()]).toEqual([0, ['Error']]);
-    expect(scene.events()[0]).toContain('Warning Failed hook run: Error, spec.metrics[0].successCondition');
+    expect([fixture.asked, fixture.phases()]).toEqual([0, ['Error']]);
+    expect(fixture.events()[0]).toContain('Warning Failed hook run: Error, spec.metrics[0].successCondition');
   });
 
-  it('a fault of ours is an Error that says so, and no silence', async () => {
-    scene.given([{}], { args: [null as never] });
+  it('reports an internal error as Error and logs it', async () => {
+    fixture.given([{}], { args: [null as never] });
     const message = 'a fault of Holdfast: TypeError';
-    expect(await scene.measure()).toMatchObject({ state: 'ended', outcome: { phase: 'Error', message } });
-    expect([scene.phases(), scene.warnings]).toEqual([['Error'], ['a HookRun broke down']]);
+    expect(await fixture.measure()).toMatchObject({ state: 'ended', outcome: { phase: 'Error', message } });
+    expect([fixture.phases(), fixture.warnings]).toEqual([['Error'], ['internal error in HookRun']]);
   });
 
-  it('35: dropped arguments are named in an event and in the message', async () => {
-    scene.given([{}]);
-    scene.api.change((run) => {
+  it('lists dropped arguments in an event and in the message', async () => {
+    fixture.given([{}]);
+    fixture.api.change((run) => {
       run.metadata.annotations = { 'holdfast.dev/dropped-arguments': 'c,d' };
     });
-    const sentence = 'arguments that the HookTemplate does not declare were dropped: c,d';
-    expect(await scene.measure()).toMatchObject({ outcome: { phase: 'Successful', message: sentence } });
-    expect(scene.events()[0]).toBe(`Warning ArgumentsDropped ${sentence}`);
+    const message = 'arguments that the HookTemplate does not declare were dropped: c,d';
+    expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Successful', message } });
+    expect(fixture.events()[0]).toBe(`Warning ArgumentsDropped ${message}`);
   });
 
-  it('arguments are filled in, and a measured type error is a measurement that failed to be', async () => {
-    scene.answers = ['many'];
+  it('substitutes arguments and records a type mismatch as an Error measurement', async () => {
+    fixture.answers = ['many'];
     const web = { url: '{{ args.where }}', jsonPath: '{.value}' };
-    scene.given([{ provider: { web }, interval: '60s', count: 1 }], { args: [{ name: 'where', value: scene.url }] });
-    expect(await scene.measure()).toMatchObject({ state: 'waiting' });
-    expect(scene.api.run?.status?.metricResults?.[0]?.measurements?.[0]).toMatchObject({
+    fixture.given([{ provider: { web }, interval: '60s', count: 1 }], {
+      args: [{ name: 'where', value: fixture.url }],
+    });
+    expect(await fixture.measure()).toMatchObject({ state: 'waiting' });
+    expect(fixture.api.run?.status?.metricResults?.[0]?.measurements?.[0]).toMatchObject({
       phase: 'Error',
       message: 'successCondition: asInt cannot read a text of 4 characters as a whole number (column 1)',
     });

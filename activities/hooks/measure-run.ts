@@ -1,6 +1,6 @@
 /**
- * One attempt at measuring a HookRun: take it up where it stands, measure what is due, write its status, and either end
- * with a verdict or say when to look again. Knows nothing of Temporal; all rules are in core/hooks.
+ * One activity attempt for a HookRun: resumes it, measures the metrics that are due and writes the status. Returns a
+ * result or a retry delay. This file does not depend on Temporal, and the decision logic is in core/hooks.
  */
 import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
 import { measurementsMade, openMeasurement } from '../../core/hooks/metric-result.ts';
@@ -25,109 +25,106 @@ export interface HookPorts extends MeasurementPorts, LeftoverPorts {
   client: HookRunClient & ProviderPorts['client'];
 }
 
-/** One attempt, as Temporal gives it. */
+/** The parts of the Temporal activity context that an attempt uses. */
 export interface HookAttempt {
   signal: AbortSignal;
-  /** What the attempt before told last. */
+  /** Heartbeat details from the previous attempt. */
   told: HookRunStatus | undefined;
-  /** Tells how far the run is; what is told counts as measured. */
+  /** Records progress. A retry does not repeat the measurements in `status`. */
   tell(status: HookRunStatus): void;
 }
 
 export type AttemptEnd =
   | { state: 'ended'; outcome: HookRunOutcome }
-  /** To be tried again after this; `message` says what the run waits for. */
+  /** Retry after `againInMs`. `message` describes what the run is waiting for. */
   | { state: 'waiting'; againInMs: number; message: string };
 
-/** Waits up to this long are spent in the attempt; longer ones cost no slot. */
+/** A longer wait ends the attempt, to free its activity slot. */
 const SHORT_WAIT_MS = 10_000;
 const ATTEMPT_MS = 60_000;
-/** A measurement that goes on so long holds up no other at the end of an attempt; the others are over until then. */
-const SLOW_MS = 2_000;
-/** Slow ones that are never over at a time are given up after this, and asked again by the next attempt. */
-const LONGEST_ATTEMPT_MS = 1_800_000;
-const WRITE_EVERY_MS = 10_000;
-const TELL_EVERY_MS = 2_000;
-const LAST_WRITE_MS = 5_000;
-/** Each time it costs the workflow six events. */
-const SHOW_EVERY_MS = 600_000;
+/** Past ATTEMPT_MS, new measurements are deferred unless one in flight has been running for this long. */
+const SLOW_MEASUREMENT_MS = 2_000;
+/** Overlapping slow measurements can extend an attempt by this much. The next attempt then repeats them. */
+const MAX_OVERRUN_MS = 1_800_000;
+const WRITE_INTERVAL_MS = 10_000;
+const HEARTBEAT_INTERVAL_MS = 2_000;
+const FINAL_WRITE_TIMEOUT_MS = 5_000;
+/** Each progress report adds six events to the workflow history. */
+const REPORT_INTERVAL_MS = 600_000;
 
-/**
- * @throws ApiError when the API server does not answer, the signal's reason when the attempt is cancelled.
- */
+/** @throws ApiError if a request to the API server fails, or the abort reason on cancellation. */
 export async function measureRun(ports: HookPorts, request: MeasureRequest, attempt: HookAttempt): Promise<AttemptEnd> {
   const found = await findRun(ports.client, request, attempt.signal);
   if (!('run' in found)) return ended({ phase: 'Gone', liveUid: found.liveUid });
   const { run } = found;
-  const end = isTerminal(run.status?.phase)
+  const result = isTerminal(run.status?.phase)
     ? ended(verdictOf(run))
-    : await workTold(new Measuring(ports, attempt, run, request.shown), attempt.signal);
-  // Gone while it was measured: what stands in its place is found anew.
-  if (end === undefined) return measureRun(ports, request, attempt);
-  // After the verdict is written: whoever dies in between does this again, and no Job is made again.
-  if (end.state === 'ended' && end.outcome.phase !== 'Running' && hasJobs(run))
+    : await runWithHeartbeats(new MeasurementLoop(ports, attempt, run, request.shown), attempt.signal);
+  // The run was deleted during the attempt. Read again to find out whether it was recreated.
+  if (result === undefined) return measureRun(ports, request, attempt);
+  // Delete Jobs only after the result is written. A retry after a crash then repeats the cleanup and creates no Job.
+  if (result.state === 'ended' && result.outcome.phase !== 'Running' && hasJobs(run))
     await endLeftoverJobs(ports, run, attempt.signal);
-  return end;
+  return result;
 }
 
-/** Tells how far it is at short intervals; Temporal learns by it that the attempt lives. */
-async function workTold(measuring: Measuring, signal: AbortSignal): Promise<AttemptEnd | undefined> {
-  const timer = setInterval(() => measuring.tell(), TELL_EVERY_MS);
+async function runWithHeartbeats(loop: MeasurementLoop, signal: AbortSignal): Promise<AttemptEnd | undefined> {
+  const timer = setInterval(() => loop.tell(), HEARTBEAT_INTERVAL_MS);
   try {
-    return await measuring.work();
+    return await loop.work();
   } catch (error) {
     if (!signal.aborted && isApiError(error)) throw error;
-    if (!signal.aborted) return await measuring.breakDown(error);
-    await measuring.saveWhatIsLeft();
+    if (!signal.aborted) return await loop.breakDown(error);
+    await loop.saveWhatIsLeft();
     throw signal.reason;
   } finally {
     clearInterval(timer);
-    measuring.giveUp();
+    loop.giveUp();
   }
 }
 
-class Measuring {
+class MeasurementLoop {
   readonly #ports: HookPorts;
   readonly #attempt: HookAttempt;
-  readonly #shown: ShownProgress | undefined;
-  readonly #endMs: number;
+  readonly #reported: ShownProgress | undefined;
+  readonly #deadlineMs: number;
   readonly #inFlight = new InFlight();
   #run: HookRun;
   #status: HookRunStatus;
   #writtenAtMs: number;
-  /** The status says more than the object does. */
+  /** True if `#status` has unwritten changes. */
   #isDirty = false;
 
-  constructor(ports: HookPorts, attempt: HookAttempt, run: HookRun, shown: ShownProgress | undefined) {
+  constructor(ports: HookPorts, attempt: HookAttempt, run: HookRun, reported: ShownProgress | undefined) {
     const nowMs = ports.nowMs();
     this.#ports = ports;
     this.#attempt = attempt;
-    this.#shown = shown;
-    this.#endMs = nowMs + ATTEMPT_MS;
+    this.#reported = reported;
+    this.#deadlineMs = nowMs + ATTEMPT_MS;
     this.#run = run;
     this.#status = resumeStatus(run, attempt.told, nowMs);
     this.#writtenAtMs = nowMs;
   }
 
-  /** undefined when the run is gone from under it. */
+  /** Returns undefined if the run was deleted. */
   async work(): Promise<AttemptEnd | undefined> {
-    this.#refuseNonsense();
+    this.#validateSpec();
     for (;;) {
       this.#attempt.signal.throwIfAborted();
-      for (const made of this.#inFlight.take()) this.#add(made);
+      for (const result of this.#inFlight.take()) this.#add(result);
       const nowMs = this.#ports.nowMs();
       this.#status = settleRun(this.#run.spec, this.#status, nowMs);
       if (this.#mustWrite(nowMs) && !(await this.#write())) return undefined;
       if (isTerminal(this.#status.phase)) return ended(verdictOf(this.#run));
-      if (nowMs >= this.#endMs + LONGEST_ATTEMPT_MS) return await this.#lookAgainAt(nowMs);
-      const nextAtMs = this.#startWhatIsDue(nowMs);
+      if (nowMs >= this.#deadlineMs + MAX_OVERRUN_MS) return await this.#retryAt(nowMs);
+      const nextAtMs = this.#startDueMetrics(nowMs);
       if (this.#inFlight.isEmpty) {
         const isLong = this.#isLongWait(nextAtMs, nowMs);
-        if (this.#isNews(isLong, nowMs)) return await this.#showProgress(nowMs);
-        if (isLong) return await this.#lookAgainAt(nextAtMs);
+        if (this.#shouldReportProgress(isLong, nowMs)) return await this.#reportProgress(nowMs);
+        if (isLong) return await this.#retryAt(nextAtMs);
       }
-      // What has arrived is to be written in time, too.
-      await this.#inFlight.wait(Math.min(nextAtMs - nowMs, WRITE_EVERY_MS), this.#attempt.signal);
+      // Wake up in time for the next periodic status write.
+      await this.#inFlight.wait(Math.min(nextAtMs - nowMs, WRITE_INTERVAL_MS), this.#attempt.signal);
     }
   }
 
@@ -135,55 +132,55 @@ class Measuring {
     this.#attempt.tell(briefStatus(this.#status));
   }
 
-  /** Best effort of an attempt that is cancelled: what was measured need not be measured again. */
+  /** Best-effort save on cancellation, so that the next attempt does not repeat measurements. */
   async saveWhatIsLeft(): Promise<void> {
     this.tell();
     if (!this.#isDirty) return;
-    const signal = AbortSignal.timeout(LAST_WRITE_MS);
+    const signal = AbortSignal.timeout(FINAL_WRITE_TIMEOUT_MS);
     await writeStatus(this.#ports.client, this.#run, this.#status, signal).catch(() => undefined);
   }
 
-  /** A fault of ours, which would come again with each attempt: a run without a verdict would be waited for in silence. */
+  /** Ends the run with Error. An internal error would recur on every retry, leaving the run silently stuck. */
   async breakDown(error: unknown): Promise<AttemptEnd | undefined> {
     if (isTerminal(this.#run.status?.phase)) throw error;
     const { namespace, name } = this.#run.metadata;
-    this.#ports.log.warn({ ...traceFault(error), namespace, hookRun: name }, 'a HookRun broke down');
-    this.#refuse(describeFault(error));
+    this.#ports.log.warn({ ...traceFault(error), namespace, hookRun: name }, 'internal error in HookRun');
+    this.#fail(describeFault(error));
     return (await this.#write()) ? ended(verdictOf(this.#run)) : undefined;
   }
 
-  #refuseNonsense(): void {
+  #validateSpec(): void {
     const problems = validateHookRun(this.#run.spec);
-    if (problems.length > 0) this.#refuse(describeProblems(problems));
+    if (problems.length > 0) this.#fail(describeProblems(problems));
   }
 
-  #refuse(message: string): void {
+  #fail(message: string): void {
     this.#status = refuseRun(this.#status, message, this.#ports.nowMs());
     this.#isDirty = true;
   }
 
-  /** What still goes on when there is nothing more to be learned from it. */
   giveUp(): void {
     this.#inFlight.giveUp();
   }
 
   /**
-   * Each metric by itself: a slow one holds up no other. An attempt that is over begins nothing, so that it can end, but does where
-   * it cannot for a slow one. Answers when to look again: now, if what is due must wait for the next attempt.
+   * Starts each due metric independently, so that a slow one does not block the others. Past its deadline, the attempt
+   * starts nothing so that it can end, unless a slow measurement keeps it open anyway.
+   * Returns the next wake-up time, which is `nowMs` if a due metric is left for the next attempt.
    */
-  #startWhatIsDue(nowMs: number): number {
-    const { due, nextAtMs = nowMs + WRITE_EVERY_MS } = planMeasurements(this.#run.spec, this.#status, nowMs);
-    const open = due.filter((metric) => !this.#inFlight.isMeasuring(metric));
-    const slowFromMs = this.#inFlight.oldestMs + SLOW_MS;
-    const isOver = nowMs >= this.#endMs && nowMs < slowFromMs;
-    if (!isOver) for (const metric of open) this.#start(metric, nowMs);
-    if (!isOver || open.length === 0) return nextAtMs;
+  #startDueMetrics(nowMs: number): number {
+    const { due, nextAtMs = nowMs + WRITE_INTERVAL_MS } = planMeasurements(this.#run.spec, this.#status, nowMs);
+    const startable = due.filter((metric) => !this.#inFlight.isMeasuring(metric));
+    const slowFromMs = this.#inFlight.oldestMs + SLOW_MEASUREMENT_MS;
+    const isDraining = nowMs >= this.#deadlineMs && nowMs < slowFromMs;
+    if (!isDraining) for (const metric of startable) this.#start(metric, nowMs);
+    if (!isDraining || startable.length === 0) return nextAtMs;
     return this.#inFlight.isEmpty ? nowMs : Math.min(nextAtMs, slowFromMs);
   }
 
   #start(metric: Metric, nowMs: number): void {
-    const order = this.#orderOf(metric);
-    this.#inFlight.start(metric, nowMs, (signal) => makeMeasurement(metric, order, this.#ports, signal));
+    const input = this.#buildInput(metric);
+    this.#inFlight.start(metric, nowMs, (signal) => makeMeasurement(metric, input, this.#ports, signal));
   }
 
   #add({ metric, measurement }: Made): void {
@@ -195,7 +192,7 @@ class Measuring {
     this.tell();
   }
 
-  #orderOf({ name }: Metric): MeasurementOrder {
+  #buildInput({ name }: Metric): MeasurementOrder {
     const { args } = this.#run.spec;
     const result = resultOf(this.#status, name) ?? { name, phase: 'Pending' };
     return {
@@ -207,15 +204,15 @@ class Measuring {
   }
 
   #mustWrite(nowMs: number): boolean {
-    if (phasesOf(this.#status) !== phasesOf(this.#run.status)) return true;
-    return this.#isDirty && nowMs - this.#writtenAtMs >= WRITE_EVERY_MS;
+    if (transitionKey(this.#status) !== transitionKey(this.#run.status)) return true;
+    return this.#isDirty && nowMs - this.#writtenAtMs >= WRITE_INTERVAL_MS;
   }
 
-  /** False when the run is gone. Afterwards run and status are what the API server holds. */
+  /** Writes the status and updates `#run` and `#status` from the response. Returns false if the run is gone. */
   async #write(): Promise<boolean> {
     const { client, recorder, nowMs } = this.#ports;
     const isFirst = this.#run.status?.startedAt === undefined;
-    const status = summarize(this.#run.spec, withNote(this.#run, this.#status), nowMs());
+    const status = summarize(this.#run.spec, withDroppedArguments(this.#run, this.#status), nowMs());
     const written = await writeStatus(client, this.#run, status, this.#attempt.signal);
     if (written === undefined) return false;
     this.#run = written.run;
@@ -231,29 +228,29 @@ class Measuring {
   }
 
   #isLongWait(nextAtMs: number, nowMs: number): boolean {
-    return nextAtMs - nowMs > SHORT_WAIT_MS || nextAtMs >= this.#endMs;
+    return nextAtMs - nowMs > SHORT_WAIT_MS || nextAtMs >= this.#deadlineMs;
   }
 
-  /** A metric began or ended some time ago, or what the workflow shows is old; a run that is over in a moment needs no news. */
-  #isNews(isLongWait: boolean, nowMs: number): boolean {
-    if (this.#shown === undefined) return false;
-    const { state, untilMs } = this.#shown;
-    const hasLasted = isLongWait || nowMs >= this.#endMs - ATTEMPT_MS + SHORT_WAIT_MS;
+  /** True if a metric changed phase or the last report is stale. Short runs report only their result. */
+  #shouldReportProgress(isLongWait: boolean, nowMs: number): boolean {
+    if (this.#reported === undefined) return false;
+    const { state, untilMs } = this.#reported;
+    const hasLasted = isLongWait || nowMs >= this.#deadlineMs - ATTEMPT_MS + SHORT_WAIT_MS;
     return hasLasted && (shownState(this.#status) !== state || nowMs >= untilMs);
   }
 
-  async #showProgress(nowMs: number): Promise<AttemptEnd | undefined> {
+  async #reportProgress(nowMs: number): Promise<AttemptEnd | undefined> {
     if (this.#isDirty && !(await this.#write())) return undefined;
-    const shown = { state: shownState(this.#status), untilMs: nowMs + SHOW_EVERY_MS };
-    return ended({ phase: 'Running', metrics: progressOf(this.#status), shown });
+    const reported = { state: shownState(this.#status), untilMs: nowMs + REPORT_INTERVAL_MS };
+    return ended({ phase: 'Running', metrics: progressOf(this.#status), shown: reported });
   }
 
-  async #lookAgainAt(nextAtMs: number): Promise<AttemptEnd | undefined> {
+  async #retryAt(nextAtMs: number): Promise<AttemptEnd | undefined> {
     if (this.#isDirty && !(await this.#write())) return undefined;
     const { message = '' } = this.#status;
     const next = new Date(nextAtMs).toISOString();
-    const sentence = message === '' ? `the first measurement is at ${next}` : `${message}; the next is at ${next}`;
-    return { state: 'waiting', againInMs: Math.max(nextAtMs - this.#ports.nowMs(), 1), message: sentence };
+    const waitMessage = message === '' ? `the first measurement is at ${next}` : `${message}; the next is at ${next}`;
+    return { state: 'waiting', againInMs: Math.max(nextAtMs - this.#ports.nowMs(), 1), message: waitMessage };
   }
 }
 
@@ -270,13 +267,13 @@ function ended(outcome: HookRunOutcome): AttemptEnd {
   return { state: 'ended', outcome };
 }
 
-/** Everything whose change is a transition; a status that was never written has none of it. */
-function phasesOf(status: HookRunStatus | undefined): string {
+/** A change in this key is a transition, which is written immediately. */
+function transitionKey(status: HookRunStatus | undefined): string {
   const metrics = (status?.metricResults ?? []).map(({ name, phase }) => `${name}=${phase}`);
   return [status?.startedAt === undefined ? '' : 'started', status?.phase ?? '', ...metrics].join();
 }
 
-function withNote(run: HookRun, status: HookRunStatus): HookRunStatus {
+function withDroppedArguments(run: HookRun, status: HookRunStatus): HookRunStatus {
   const note = droppedArguments(run);
   if (note === undefined || status.message?.includes(note)) return status;
   return { ...status, message: status.message ? `${status.message}; ${note}` : note };

@@ -1,4 +1,4 @@
-/** What is told of a measurement whose value holds a Secret. */
+/** Secret redaction in measurements and internal errors. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -6,32 +6,32 @@ import { ProviderScene } from '../../test/support/fixtures/provider.ts';
 import { makeMeasurement } from './measurement.ts';
 import { SecretReader } from './secrets.ts';
 
-const TOKEN = 'this-token-is-told-to-the-server-and-to-nobody-else';
-const scene = new ProviderScene();
+const TOKEN = 'this-token-is-sent-to-the-server-and-to-nobody-else';
+const fixture = new ProviderScene();
 let server: Server;
 
 beforeAll(async () => {
-  scene.secrets.game = { token: TOKEN };
-  server = createServer((request, response) => response.end(JSON.stringify({ told: `${request.headers['x-token']}` })));
+  fixture.secrets.game = { token: TOKEN };
+  server = createServer((request, response) => response.end(JSON.stringify({ echo: `${request.headers['x-token']}` })));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 });
 
 afterAll(async () => {
-  await scene.close();
+  await fixture.close();
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
 });
 
 async function measure(conditions: { successCondition?: string; failureCondition?: string }) {
-  const { ports, ...order } = scene.context();
+  const { ports, ...input } = fixture.context();
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   const headers = [{ key: 'X-Token', valueFrom: { secretKeyRef: { name: 'game', key: 'token' } } }];
-  const metric = { name: 'm', provider: { web: { url, headers, jsonPath: '{.told}' } }, ...conditions };
+  const metric = { name: 'm', provider: { web: { url, headers, jsonPath: '{.echo}' } }, ...conditions };
   const secrets = new SecretReader(ports.client, Date.now);
-  return makeMeasurement(metric, order, { ...ports, secrets }, order.signal);
+  return makeMeasurement(metric, input, { ...ports, secrets }, input.signal);
 }
 
-describe('the conditions see the value, nobody else does', () => {
+describe('only conditions see the unredacted value', () => {
   it.each<[string, object, string, string]>([
     ['successCondition', { successCondition: `result == "${TOKEN}"` }, 'Successful', ''],
     ['successCondition', { successCondition: 'result == ""' }, 'Failed', 'successCondition does not hold'],
@@ -48,37 +48,39 @@ describe('the conditions see the value, nobody else does', () => {
       'failureCondition: asFloat cannot read a text',
     ],
   ])('%s %j is %s', async (_name, conditions, phase, message) => {
-    const made = await measure(conditions);
-    expect(made).toMatchObject({ phase, value: '***' });
-    expect(made.message ?? '').toContain(message);
-    expect(JSON.stringify(made)).not.toContain('this-token');
+    const measurement = await measure(conditions);
+    expect(measurement).toMatchObject({ phase, value: '***' });
+    expect(measurement.message ?? '').toContain(message);
+    expect(JSON.stringify(measurement)).not.toContain('this-token');
   });
 });
 
-describe('a fault of ours', () => {
+describe('an internal error', () => {
   const metric = { name: 'm', provider: { web: { url: 'http://127.0.0.1/' } } };
-  const breaking = (signal: AbortSignal) => {
-    const { ports, ...order } = scene.context();
+  const measureWithBug = (signal: AbortSignal) => {
+    const { ports, ...input } = fixture.context();
     const warnings: unknown[] = [];
-    const log = { warn: (...said: unknown[]) => void warnings.push(said) };
+    const log = { warn: (...args: unknown[]) => void warnings.push(args) };
     const secrets = {
       open: () => {
         throw new TypeError(`cannot read ${TOKEN}`);
       },
     };
-    const made = makeMeasurement(metric, order, { ...ports, log, secrets: secrets as never }, signal);
-    return { made, warnings };
+    const measurement = makeMeasurement(metric, input, { ...ports, log, secrets: secrets as never }, signal);
+    return { made: measurement, warnings };
   };
 
-  it('is an Error that names it and no more, and is logged with the place', async () => {
-    const { made, warnings } = breaking(new AbortController().signal);
-    expect(await made).toMatchObject({ phase: 'Error', message: 'a fault of Holdfast: TypeError' });
-    expect(warnings).toMatchObject([[{ fault: 'TypeError', hookRun: 'run', metric: 'm' }, 'a measurement broke down']]);
+  it('becomes an Error with only the error name, and is logged with its stack', async () => {
+    const { made: measurement, warnings } = measureWithBug(new AbortController().signal);
+    expect(await measurement).toMatchObject({ phase: 'Error', message: 'a fault of Holdfast: TypeError' });
+    expect(warnings).toMatchObject([
+      [{ fault: 'TypeError', hookRun: 'run', metric: 'm' }, 'internal error in measurement'],
+    ]);
     expect(JSON.stringify(warnings)).toContain('measurement.test.ts');
-    expect(JSON.stringify([await made, warnings])).not.toContain(TOKEN);
+    expect(JSON.stringify([await measurement, warnings])).not.toContain(TOKEN);
   });
 
-  it('is none where the measurement was given up', async () => {
-    await expect(breaking(AbortSignal.abort(new Error('given up'))).made).rejects.toThrow('given up');
+  it('is not recorded if the measurement was aborted', async () => {
+    await expect(measureWithBug(AbortSignal.abort(new Error('aborted'))).made).rejects.toThrow('aborted');
   });
 });

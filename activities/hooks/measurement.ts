@@ -1,4 +1,4 @@
-/** Makes one measurement of one metric: a provider is asked, its answer judged, and everything that is told freed of secrets. */
+/** Takes one measurement: calls the provider, evaluates the conditions and redacts Secret values. */
 
 import { type Assessment, assess } from '../../core/hooks/condition.ts';
 import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
@@ -14,61 +14,63 @@ export interface MeasurementPorts extends ProviderPorts {
   secrets: SecretReader;
 }
 
-/** What a measurement is made for. */
 export type MeasurementOrder = Pick<ProviderContext, 'run' | 'args' | 'number' | 'begunAt'>;
 
-/** What is kept of a measured value; the conditions see all of it. */
+/** Limits the stored value. Conditions see the full value. */
 const MAX_VALUE_LENGTH = 1024;
 const MAX_MESSAGE_LENGTH = 512;
 
 /**
- * The measurement, whatever comes of it: a fault of ours is an Error, which its metric tolerates or not, and no metric beside it.
- * @throws the signal's reason when it is aborted: a measurement that was given up is none.
+ * Measures a metric. An internal error becomes an Error measurement, which counts against this metric only.
+ * @throws the abort reason if the signal is aborted. An aborted measurement is not counted.
  */
 export async function makeMeasurement(
   metric: Metric,
-  order: MeasurementOrder,
+  input: MeasurementOrder,
   ports: MeasurementPorts,
   signal: AbortSignal,
 ): Promise<FinishedMeasurement | OpenMeasurement> {
-  const begun = new Date(ports.nowMs()).toISOString();
+  const calledAt = new Date(ports.nowMs()).toISOString();
   try {
-    return await measure(metric, order, ports, { begun, signal });
+    return await measure(metric, input, ports, { calledAt, signal });
   } catch (error) {
     signal.throwIfAborted();
-    const { namespace, name } = order.run;
-    ports.log.warn({ ...traceFault(error), namespace, hookRun: name, metric: metric.name }, 'a measurement broke down');
+    const { namespace, name } = input.run;
+    ports.log.warn(
+      { ...traceFault(error), namespace, hookRun: name, metric: metric.name },
+      'internal error in measurement',
+    );
     const finishedAt = new Date(ports.nowMs()).toISOString();
-    return { phase: 'Error', startedAt: begun, finishedAt, message: describeFault(error) };
+    return { phase: 'Error', startedAt: calledAt, finishedAt, message: describeFault(error) };
   }
 }
 
 async function measure(
   metric: Metric,
-  order: MeasurementOrder,
+  input: MeasurementOrder,
   ports: MeasurementPorts,
-  { begun, signal }: { begun: string; signal: AbortSignal },
+  { calledAt, signal }: { calledAt: string; signal: AbortSignal },
 ): Promise<FinishedMeasurement | OpenMeasurement> {
-  const secrets = ports.secrets.open(order.run.namespace);
-  const answer = await ask(metric, { ...order, ports, metricName: metric.name, secrets, signal });
+  const secrets = ports.secrets.open(input.run.namespace);
+  const result = await tryProvider(metric, { ...input, ports, metricName: metric.name, secrets, signal });
   const nowMs = ports.nowMs();
-  if ('pending' in answer) {
-    const { pending, againInMs, startedAt } = answer;
+  if ('pending' in result) {
+    const { pending, againInMs, startedAt } = result;
     const resumeAt = new Date(nowMs + againInMs).toISOString();
     return { phase: 'Running', message: pending, resumeAt, ...(startedAt !== undefined && { startedAt }) };
   }
-  const { phase, message } = judge(metric, answer);
-  const shown = shownOf(answer);
+  const { phase, message } = evaluate(metric, result);
+  const displayValue = formatValue(result);
   return {
     phase,
-    startedAt: ('startedAt' in answer && answer.startedAt) || begun,
+    startedAt: ('startedAt' in result && result.startedAt) || calledAt,
     finishedAt: new Date(nowMs).toISOString(),
     ...(message !== undefined && { message: cutText(secrets.redact(message), MAX_MESSAGE_LENGTH) }),
-    ...(shown !== undefined && { value: cutText(secrets.redact(shown), MAX_VALUE_LENGTH) }),
+    ...(displayValue !== undefined && { value: cutText(secrets.redact(displayValue), MAX_VALUE_LENGTH) }),
   };
 }
 
-async function ask({ provider }: Metric, context: ProviderContext): Promise<ProviderAnswer> {
+async function tryProvider({ provider }: Metric, context: ProviderContext): Promise<ProviderAnswer> {
   try {
     return await askProvider(provider, context);
   } catch (error) {
@@ -78,15 +80,15 @@ async function ask({ provider }: Metric, context: ProviderContext): Promise<Prov
   }
 }
 
-type Judged = Exclude<ProviderAnswer, { pending: string }>;
+type FinishedResult = Exclude<ProviderAnswer, { pending: string }>;
 
-function judge(metric: Metric, answer: Judged): Assessment {
-  if ('verdict' in answer) return { phase: answer.verdict, message: answer.message };
-  const { phase, message } = assess(metric, answer.value);
-  return { phase, message: [message, answer.note].filter(Boolean).join('; ') || undefined };
+function evaluate(metric: Metric, result: FinishedResult): Assessment {
+  if ('verdict' in result) return { phase: result.verdict, message: result.message };
+  const { phase, message } = assess(metric, result.value);
+  return { phase, message: [message, result.note].filter(Boolean).join('; ') || undefined };
 }
 
-function shownOf(answer: Judged): string | undefined {
-  if (answer.shown !== undefined || 'verdict' in answer) return answer.shown;
-  return typeof answer.value === 'string' ? answer.value : JSON.stringify(answer.value);
+function formatValue(result: FinishedResult): string | undefined {
+  if (result.shown !== undefined || 'verdict' in result) return result.shown;
+  return typeof result.value === 'string' ? result.value : JSON.stringify(result.value);
 }

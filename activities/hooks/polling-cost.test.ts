@@ -1,63 +1,63 @@
-/** What an hour of asking all the time costs: docs/hooks.md says it, people plan by it. */
+/** Checks the documented cost of an hour of polling, which users rely on for capacity planning. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
 import type { ShownProgress } from './types.ts';
 
 const HOUR_MS = 3_600_000;
-/** Scheduled, started and completed, of the activity and of the workflow's task. */
-const EVENTS_OF_A_SHOW = 6;
+/** Scheduled, started and completed, for both the activity and the workflow task. */
+const EVENTS_PER_REPORT = 6;
 
-let scene: MeasuringScene;
+let fixture: MeasuringScene;
 
 beforeEach(async () => {
-  scene = await MeasuringScene.open();
+  fixture = await MeasuringScene.open();
 });
-afterEach(() => scene.close());
+afterEach(() => fixture.close());
 
-it('36 events, 60 attempts and as many writes as there are times ten seconds', async () => {
-  scene.answers = ['12'];
-  scene.given([{ interval: '1s', successfulLimit: 1 }]);
-  const begunMs = Date.now();
-  let clock = begunMs;
-  // Each look at the clock takes a second, else an hour would.
-  scene.nowMs = () => {
+it('polling every second costs 36 events and 60 attempts per hour, and one write per 10 s', async () => {
+  fixture.answers = ['12'];
+  fixture.given([{ interval: '1s', successfulLimit: 1 }]);
+  const startMs = Date.now();
+  let clock = startMs;
+  // Each clock read advances one second, so the test does not take an hour.
+  fixture.nowMs = () => {
     clock += 1_000;
     return clock;
   };
   let shown: ShownProgress = { state: '', untilMs: 0 };
-  const seen = { shows: 0, attempts: 0 };
-  while (clock < begunMs + HOUR_MS) {
-    const end = await scene.measure({ shown });
+  const counts = { reports: 0, attempts: 0 };
+  while (clock < startMs + HOUR_MS) {
+    const end = await fixture.measure({ shown });
     if (end.state === 'waiting') {
-      seen.attempts += 1;
+      counts.attempts += 1;
       clock += end.againInMs;
     } else if (end.outcome.phase === 'Running') {
-      seen.shows += 1;
+      counts.reports += 1;
       shown = end.outcome.shown;
-    } else throw new Error(`it has ended: ${end.outcome.phase}`);
+    } else throw new Error(`the run ended unexpectedly: ${end.outcome.phase}`);
   }
-  // The first is shown when it has gone on for ten seconds, the others every ten minutes.
-  expect(seen.shows * EVENTS_OF_A_SHOW).toBeLessThanOrEqual(36 + EVENTS_OF_A_SHOW);
-  expect(seen.shows).toBeGreaterThan(4);
-  expect(seen.attempts).toBeGreaterThan(40);
-  expect(seen.attempts).toBeLessThanOrEqual(61);
-  expect(scene.api.writes.length).toBeLessThanOrEqual(HOUR_MS / 10_000 + 2);
-  expect(scene.api.writes.length).toBeGreaterThan(100);
-  expect(scene.api.run?.status?.metricResults?.[0]?.count).toBe(scene.asked);
+  // The first report comes after ten seconds, then one every ten minutes.
+  expect(counts.reports * EVENTS_PER_REPORT).toBeLessThanOrEqual(36 + EVENTS_PER_REPORT);
+  expect(counts.reports).toBeGreaterThan(4);
+  expect(counts.attempts).toBeGreaterThan(40);
+  expect(counts.attempts).toBeLessThanOrEqual(61);
+  expect(fixture.api.writes.length).toBeLessThanOrEqual(HOUR_MS / 10_000 + 2);
+  expect(fixture.api.writes.length).toBeGreaterThan(100);
+  expect(fixture.api.run?.status?.metricResults?.[0]?.count).toBe(fixture.asked);
 });
 
-it('6 events, 2 attempts and a write where it is asked once an hour', async () => {
-  scene.answers = ['12'];
-  scene.given([{ interval: '1h', successfulLimit: 1 }]);
+it('polling once an hour costs 6 events, 2 attempts and one write', async () => {
+  fixture.answers = ['12'];
+  fixture.given([{ interval: '1h', successfulLimit: 1 }]);
   let clock = Date.now();
-  scene.nowMs = () => clock;
-  const shown = { state: 'what was shown before', untilMs: clock };
-  const first = await scene.measure({ shown });
+  fixture.nowMs = () => clock;
+  const shown = { state: 'previous state', untilMs: clock };
+  const first = await fixture.measure({ shown });
   expect(first).toMatchObject({ state: 'ended', outcome: { phase: 'Running' } });
-  const [writes, asked] = [scene.api.writes.length, scene.asked];
+  const [writes, requestCount] = [fixture.api.writes.length, fixture.asked];
   const { shown: next } = (first as { outcome: { shown: ShownProgress } }).outcome;
-  expect(await scene.measure({ shown: next })).toMatchObject({ state: 'waiting', againInMs: HOUR_MS });
+  expect(await fixture.measure({ shown: next })).toMatchObject({ state: 'waiting', againInMs: HOUR_MS });
   clock += HOUR_MS;
-  expect(await scene.measure({ shown: next })).toMatchObject({ outcome: { phase: 'Running' } });
-  expect([scene.api.writes.length - writes, scene.asked - asked]).toEqual([1, 1]);
+  expect(await fixture.measure({ shown: next })).toMatchObject({ outcome: { phase: 'Running' } });
+  expect([fixture.api.writes.length - writes, fixture.asked - requestCount]).toEqual([1, 1]);
 });

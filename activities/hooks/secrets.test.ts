@@ -1,4 +1,4 @@
-/** What is masked, and how often a Secret is read. */
+/** Secret redaction and caching. */
 import { describe, expect, it } from 'vitest';
 import { ApiError } from '../../kubernetes/errors.ts';
 import type { ObjectRef, ResourceType } from '../../kubernetes/resource-types.ts';
@@ -7,7 +7,7 @@ import { SecretReader } from './secrets.ts';
 
 const encode = (text: string) => Buffer.from(text).toString('base64');
 
-function scene(data: Record<string, string>) {
+function setUp(data: Record<string, string>) {
   const state = { reads: [] as string[], nowMs: 0, reason: undefined as ApiError['reason'] | undefined };
   const get = async (_type: ResourceType, { namespace, name }: ObjectRef) => {
     state.reads.push(`${namespace}/${name}`);
@@ -21,26 +21,26 @@ function scene(data: Record<string, string>) {
 describe('masking', () => {
   const secret = 'p@ss "word" & more';
   const forms = [secret, encode(secret), encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1)];
-  it.each(forms)('%s is not told', async (form) => {
-    const values = scene({ key: secret }).reader.open('default');
+  it.each(forms)('redacts %s', async (form) => {
+    const values = setUp({ key: secret }).reader.open('default');
     await values.read('f', { name: 's', key: 'key' });
     expect(values.redact(`before ${form} after ${form}`)).toBe('before *** after ***');
   });
 
-  it('the longer one first, each line of many, and nothing that was not read', async () => {
-    const values = scene({ a: 'abcd', b: 'abcdefgh', c: 'line one\nline two', d: 'never read' }).reader.open('default');
+  it('redacts longer values first and multi-line values by line, but not unread values', async () => {
+    const values = setUp({ a: 'abcd', b: 'abcdefgh', c: 'line one\nline two', d: 'never read' }).reader.open('default');
     for (const key of ['a', 'b', 'c']) await values.read('f', { name: 's', key });
     expect(values.redact('abcdefgh abcd | line two | never read')).toBe('*** *** | *** | never read');
   });
 
-  it('of a whole Secret: what is long enough to be told from other words', async () => {
-    const values = scene({ port: '80', password: 'hunter2' }).reader.open('default');
+  it('maskAll skips short values', async () => {
+    const values = setUp({ port: '80', password: 'hunter2' }).reader.open('default');
     await values.maskAll('s');
     expect(values.redact('80 hunter2')).toBe('80 ***');
   });
 
-  it('of a whole Secret that is not there: nothing, and no problem', async () => {
-    const { state, reader } = scene({});
+  it('maskAll ignores a missing Secret', async () => {
+    const { state, reader } = setUp({});
     state.reason = 'notFound';
     const values = reader.open('default');
     await values.maskAll('s');
@@ -49,9 +49,9 @@ describe('masking', () => {
 });
 
 describe('reading', () => {
-  it('is not repeated within seconds, apart by namespace, and sees a new value soon', async () => {
+  it('caches per namespace for 10 s', async () => {
     const data = { key: 'old' };
-    const { state, reader } = scene(data);
+    const { state, reader } = setUp(data);
     const read = (namespace: string) => reader.open(namespace).read('f', { name: 's', key: 'key' });
     await Promise.all([read('a'), read('a'), read('b')]);
     expect(state.reads).toEqual(['a/s', 'b/s']);
@@ -60,8 +60,8 @@ describe('reading', () => {
     expect(await read('a')).toBe('new');
   });
 
-  it('a failure is not kept', async () => {
-    const { state, reader } = scene({ key: 'value' });
+  it('does not cache failures', async () => {
+    const { state, reader } = setUp({ key: 'value' });
     state.reason = 'network';
     const read = () => reader.open('a').read('f', { name: 's', key: 'key' });
     expect(await problemOf(read())).toBe('f: Secret a/s could not be read: network');

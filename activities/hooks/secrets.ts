@@ -1,6 +1,6 @@
 /**
- * Secrets that hooks use: read when they are needed, kept for seconds, and masked in all that is told. Their values go to the
- * server that is asked and nowhere else.
+ * Reads Secrets for hooks on demand and caches them briefly. Values are sent only to the hook's target and are redacted
+ * from all output.
  */
 
 import { replaceText } from '../../core/hooks/text-search.ts';
@@ -16,25 +16,25 @@ interface SecretObject extends KubernetesObject {
 }
 
 const SECRETS = secrets as ResourceType<SecretObject>;
-/** A poll of one second must not read its Secret each second; a new token is used this soon. */
-const KEPT_MS = 10_000;
-const MAX_KEPT = 256;
+/** Avoids a Secret read on every poll, and bounds the delay before a rotated token is used. */
+const CACHE_TTL_MS = 10_000;
+const MAX_CACHE_SIZE = 256;
 const MASK = '***';
-/** What is shorter stands in any text by chance: `80`, `on`. A value that a provider itself sends is masked at any length. */
-const MIN_GUESSED_LENGTH = 4;
+/** Shorter values (`80`, `on`) match unrelated text. A value that a provider sends is masked at any length. */
+const MIN_MASKED_LENGTH = 4;
 
-/** The Secrets of a process. */
+/** The process-wide Secret cache. */
 export class SecretReader {
   readonly #client: Pick<KubernetesClient, 'get'>;
   readonly #nowMs: () => number;
-  readonly #kept = new Map<string, { untilMs: number; secret: Promise<SecretObject> }>();
+  readonly #cache = new Map<string, { untilMs: number; secret: Promise<SecretObject> }>();
 
   constructor(client: Pick<KubernetesClient, 'get'>, nowMs: () => number) {
     this.#client = client;
     this.#nowMs = nowMs;
   }
 
-  /** For one measurement in a namespace. */
+  /** Returns the Secret accessor for one measurement. */
   open(namespace: string): SecretValues {
     return new MeasurementSecrets((name) => this.#read(namespace, name), namespace);
   }
@@ -42,14 +42,14 @@ export class SecretReader {
   #read(namespace: string, name: string): Promise<SecretObject> {
     const key = `${namespace}/${name}`;
     const nowMs = this.#nowMs();
-    const kept = this.#kept.get(key);
-    if (kept !== undefined && kept.untilMs > nowMs) return kept.secret;
+    const cached = this.#cache.get(key);
+    if (cached !== undefined && cached.untilMs > nowMs) return cached.secret;
     const secret = this.#client.get(SECRETS, { namespace, name });
-    this.#kept.delete(key);
-    if (this.#kept.size >= MAX_KEPT) this.#kept.clear();
-    this.#kept.set(key, { untilMs: nowMs + KEPT_MS, secret });
-    // A failure is not kept: what is missing may be there in a moment.
-    secret.catch(() => this.#kept.delete(key));
+    this.#cache.delete(key);
+    if (this.#cache.size >= MAX_CACHE_SIZE) this.#cache.clear();
+    this.#cache.set(key, { untilMs: nowMs + CACHE_TTL_MS, secret });
+    // Do not cache failures: a missing Secret may be created soon.
+    secret.catch(() => this.#cache.delete(key));
     return secret;
   }
 }
@@ -70,7 +70,7 @@ class MeasurementSecrets implements SecretValues {
     });
     const encoded = Object.hasOwn(data, key) ? data[key] : undefined;
     if (encoded === undefined) throw new ProviderProblem(field, `Secret ${this.#namespace}/${name} has no key ${key}`);
-    // An editor's last newline is not part of a token.
+    // Strip the trailing newline that editors add.
     const value = Buffer.from(encoded, 'base64')
       .toString('utf8')
       .replace(/\r?\n$/, '');
@@ -83,13 +83,13 @@ class MeasurementSecrets implements SecretValues {
     const { data = {} } = await this.#read(name).catch((): SecretObject => ({ metadata: { name } }));
     for (const encoded of Object.values(data)) {
       const value = Buffer.from(encoded, 'base64').toString('utf8').trim();
-      if (value.length >= MIN_GUESSED_LENGTH) this.mask(value);
+      if (value.length >= MIN_MASKED_LENGTH) this.mask(value);
     }
   }
 
   mask(text: string): void {
     if (text === '') return;
-    const lines = text.split(/\r?\n/).filter((line) => line.length >= MIN_GUESSED_LENGTH);
+    const lines = text.split(/\r?\n/).filter((line) => line.length >= MIN_MASKED_LENGTH);
     const forms = [
       ...lines,
       text,

@@ -1,10 +1,14 @@
 /**
- * A clock that is not behind Temporal's. A person's word has the server's time, and passes what had failed by then: a worker whose
- * clock is behind would write an end that is too early, and the word would pass a failure that came after it.
+ * A clock that never lags the Temporal server. User commands carry the server's timestamp and apply only to hooks that
+ * had failed by then. A worker with a slow clock would backdate `finishedAt`, so a command could skip a later failure.
  */
 
-/** `sinceMs`: when the attempt was due by the server's clock, which is the past by now. */
-export function notBehind(nowMs: () => number, sinceMs: number, monotonicMs = () => performance.now()): () => number {
-  const begunMs = monotonicMs();
-  return () => Math.max(nowMs(), sinceMs + Math.floor(monotonicMs() - begunMs));
+/** `scheduledAtMs` is when the server scheduled the attempt, which is a lower bound on the server's time. */
+export function notBehind(
+  nowMs: () => number,
+  scheduledAtMs: number,
+  monotonicMs = () => performance.now(),
+): () => number {
+  const startMs = monotonicMs();
+  return () => Math.max(nowMs(), scheduledAtMs + Math.floor(monotonicMs() - startMs));
 }

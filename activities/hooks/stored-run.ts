@@ -1,6 +1,6 @@
 /**
- * The HookRun in the API server: read, and its status written by compare-and-swap. A status that knows less never
- * replaces one that knows more, whoever wrote it (decision 39).
+ * Reads a HookRun and updates its status with optimistic concurrency. A status never overwrites a more advanced one,
+ * regardless of which worker wrote it.
  */
 import { beginRun, isFurther, takeUp } from '../../core/hooks/run-status.ts';
 import type { HookRun, HookRunStatus } from '../../crds/hook-run.ts';
@@ -13,12 +13,12 @@ import type { HookRunRequest } from './types.ts';
 export type HookRunClient = Pick<KubernetesClient, 'get' | 'replaceStatus'>;
 
 const HOOK_RUNS = hookRuns as ResourceType<HookRun>;
-const MAX_WRITES = 4;
+const MAX_WRITE_ATTEMPTS = 4;
 
-/** What stands under the run's name: this very run, or nothing, or another run. A run being deleted is no more. */
+/** The requested run, or else the UID of another run with its name. A terminating run counts as absent. */
 export type FoundRun = { run: HookRun } | { liveUid: string | undefined };
 
-/** @throws ApiError for everything but a missing object. */
+/** @throws ApiError for any error except NotFound. */
 export async function findRun(
   client: HookRunClient,
   { namespace, name, uid }: HookRunRequest,
@@ -29,15 +29,15 @@ export async function findRun(
   return run.metadata.uid === uid ? { run } : { liveUid: run.metadata.uid };
 }
 
-/** The run after a write. `won` is false where somebody else's status knew more and stayed. */
+/** The run after a write. `won` is false if another writer's more advanced status was kept. */
 export interface WrittenRun {
   run: HookRun;
   won: boolean;
 }
 
 /**
- * Writes `status` and answers the run as it then is, its spec maybe changed by somebody; undefined when it is gone.
- * @throws ApiError when the outcome is not known: the caller's retry begins from what it finds.
+ * Writes `status` and returns the current run, whose spec may have changed. Returns undefined if the run is gone.
+ * @throws ApiError if the outcome is unknown. The caller's retry starts with a fresh read.
  */
 export async function writeStatus(
   client: HookRunClient,
@@ -51,9 +51,9 @@ export async function writeStatus(
       return { run: await client.replaceStatus(HOOK_RUNS, { ...base, status }, { signal }), won: true };
     } catch (error) {
       if (isApiError(error, 'notFound')) return undefined;
-      if (!isApiError(error, 'conflict') || writes === MAX_WRITES) throw error;
+      if (!isApiError(error, 'conflict') || writes === MAX_WRITE_ATTEMPTS) throw error;
     }
-    const found = await findRun(client, requestOf(run), signal);
+    const found = await findRun(client, toRequest(run), signal);
     if (!('run' in found)) return undefined;
     const fresh = found.run;
     if (!isFurther(status, fresh.status)) return { run: fresh, won: false };
@@ -61,11 +61,11 @@ export async function writeStatus(
   }
 }
 
-/** Where to go on: what the object says, or what an earlier attempt told with its last heartbeat if that is further. */
-export function resumeStatus(run: HookRun, told: HookRunStatus | undefined, nowMs: number): HookRunStatus {
-  return takeUp(beginRun(run.status, nowMs), told);
+/** Resumes from the stored status or the previous attempt's last heartbeat, whichever is more advanced. */
+export function resumeStatus(run: HookRun, lastHeartbeat: HookRunStatus | undefined, nowMs: number): HookRunStatus {
+  return takeUp(beginRun(run.status, nowMs), lastHeartbeat);
 }
 
-function requestOf({ metadata }: HookRun): HookRunRequest {
+function toRequest({ metadata }: HookRun): HookRunRequest {
   return { namespace: metadata.namespace ?? '', name: metadata.name, uid: metadata.uid ?? '' };
 }

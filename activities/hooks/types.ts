@@ -1,26 +1,25 @@
-/** What crosses between the hook-run workflow and its activity: names, phases and messages; never arguments or values. */
+/** Payloads between the HookRun workflow and its activities. They never contain arguments or measured values. */
 import type { HookPhase } from '../../crds/hook-phase.ts';
 
 export interface HookRunRequest {
   namespace: string;
   name: string;
-  /** Another object under the same name is somebody else's. */
+  /** Distinguishes this run from a recreated one with the same name. */
   uid: string;
 }
 
-/** What a workflow asks to be measured. */
 export interface MeasureRequest extends HookRunRequest {
-  /** What the workflow shows of the run. Absent: it shows nothing, and only a verdict is of interest. */
+  /** The last progress report. If absent, the activity returns only the final result. */
   shown?: ShownProgress;
 }
 
-/** Which state of the run is shown, and until when it is fresh enough. */
+/** Identifies a progress report: a hash of the metric phases, and the time at which it becomes stale. */
 export interface ShownProgress {
   state: string;
   untilMs: number;
 }
 
-/** `Gone`: this object does not exist (any more); `liveUid` is another one that has its name now. */
+/** `Gone` means that the run does not exist. `liveUid` is set if another run now has its name. */
 export type HookRunOutcome = HookRunGone | HookRunProgress | HookRunVerdict;
 
 export interface HookRunGone {
@@ -28,49 +27,48 @@ export interface HookRunGone {
   liveUid?: string;
 }
 
-/** The run goes on, and there is something new to show. */
+/** A progress report for an unfinished run. The workflow passes `shown` back in its next request. */
 export interface HookRunProgress {
   phase: 'Running';
   metrics: MetricProgress[];
   shown: ShownProgress;
 }
 
-/** One metric, as people see it in the workflow. */
+/** One metric as displayed in the workflow details. */
 export interface MetricProgress {
   name: string;
   phase: HookPhase;
-  /** Measurements in all, errors included. */
+  /** Total number of measurements, including errors. */
   measured: number;
-  /** The last one. */
+  /** The latest measurement. */
   last?: { phase: HookPhase; at?: string; message?: string };
 }
 
 export interface HookRunVerdict {
-  /** One of the phases that end a run. */
   phase: Exclude<HookPhase, 'Pending' | 'Running'>;
   message: string;
   name: string;
   /** Label `hookrun-type`. */
   type?: string;
-  /** Of a canary step. */
+  /** Set if the run belongs to a canary step. */
   stepIndex?: number;
   revision?: string;
-  /** The controller of the run. */
+  /** The controller owner of the run. */
   workload?: { kind: string; name: string };
   metrics?: MetricProgress[];
-  /** When the object is to be deleted, ISO 8601. */
+  /** When the run's TTL expires, in ISO 8601. */
   deleteAt?: string;
 }
 
 export interface HookActivities {
   /**
-   * Measures until the run has its verdict. Between measurements that are far apart the attempt ends with a benign
-   * failure that says when the next one begins; its message is what people see meanwhile.
+   * Measures until the run finishes or has progress to report. Before a long wait, the attempt throws a benign failure
+   * that sets the retry delay. Users see its message on the pending activity.
    */
   measureHookRun(request: MeasureRequest): Promise<HookRunOutcome>;
   /**
-   * Deletes a run that has ended once its time has come and no gate waits for it any more; until then an attempt ends with a
-   * benign failure that says what is waited for. A run without such a time is left.
+   * Deletes a finished run once its TTL has expired and nothing depends on it. Until then, each attempt throws a benign
+   * failure with the reason. A run without a TTL is kept.
    */
   expireHookRun(request: HookRunRequest): Promise<HookRunGone | { phase: 'Kept' }>;
 }

@@ -1,4 +1,4 @@
-/** Rows W and M22 of progressive-delivery §2.7: from what a server answers to what the measurement is. */
+/** How HTTP responses map to measurement phases. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -7,12 +7,11 @@ import { ProviderScene } from '../../test/support/fixtures/provider.ts';
 import { makeMeasurement } from './measurement.ts';
 import { SecretReader } from './secrets.ts';
 
-const scene = new ProviderScene();
+const fixture = new ProviderScene();
 let server: Server;
 let origin: string;
 
-/** By path: status and body. */
-const ANSWERS: Record<string, [status: number, body: string]> = {
+const RESPONSES: Record<string, [status: number, body: string]> = {
   '/value': [200, '{"state":"ready","items":[5,6]}'],
   '/one': [200, '1'],
   '/zero': [200, '0'],
@@ -24,7 +23,7 @@ const ANSWERS: Record<string, [status: number, body: string]> = {
 
 beforeAll(async () => {
   server = createServer(({ url = '' }, response) => {
-    const [status, body] = ANSWERS[url] ?? [404, ''];
+    const [status, body] = RESPONSES[url] ?? [404, ''];
     response.writeHead(status).end(body);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -32,45 +31,45 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await scene.close();
+  await fixture.close();
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
 });
 
 function measure(provider: Metric['provider'], conditions: Partial<Metric>) {
-  const { ports, ...order } = scene.context();
+  const { ports, ...input } = fixture.context();
   const secrets = new SecretReader(ports.client, Date.now);
-  return makeMeasurement({ name: 'm', provider, ...conditions }, order, { ...ports, secrets }, order.signal);
+  return makeMeasurement({ name: 'm', provider, ...conditions }, input, { ...ports, secrets }, input.signal);
 }
 
-type Row = [row: string, url: () => string, jsonPath: string | undefined, conditions: Partial<Metric>, phase: string];
+type Row = [title: string, url: () => string, jsonPath: string | undefined, conditions: Partial<Metric>, phase: string];
 const at = (path: string) => () => `${origin}${path}`;
 const ready = { successCondition: 'result == "ready"' };
 
 it.each<Row>([
-  ['W1: S true on what the path finds', at('/value'), '{.state}', ready, 'Successful'],
+  ['successCondition is true for the JSONPath value', at('/value'), '{.state}', ready, 'Successful'],
   [
-    'W2: S false, F false',
+    'both conditions are false',
     at('/value'),
     '{.state}',
     { successCondition: 'result == "x"', failureCondition: 'result == "y"' },
     'Inconclusive',
   ],
-  ['W3: body 1', at('/one'), undefined, { successCondition: 'asInt(result) > 0' }, 'Successful'],
-  ['W4: body 0', at('/zero'), undefined, { successCondition: 'asInt(result) > 0' }, 'Failed'],
-  ['W6: status 300, the condition would hold', at('/choices'), '{.state}', ready, 'Error'],
-  ['W6: status 400, the condition would hold', at('/bad'), '{.state}', ready, 'Error'],
-  ['W7: another scheme', () => 'gopher://127.0.0.1/', undefined, { successCondition: 'true' }, 'Error'],
-  ['W7: nobody listens', () => 'http://127.0.0.1:1/', undefined, { successCondition: 'true' }, 'Error'],
-  // game-workloads §3.5 wins: what is no JSON is no answer.
-  ['W8: an empty body, S true', at('/empty'), undefined, { successCondition: 'true' }, 'Error'],
-  ['W9: an empty body, S asks for x', at('/empty'), undefined, { successCondition: 'result == "x"' }, 'Error'],
-  ['W12: the path finds nothing', at('/value'), '{.gone}', { successCondition: 'true' }, 'Error'],
-])('%s', async (_row, url, jsonPath, conditions, phase) => {
+  ['body 1', at('/one'), undefined, { successCondition: 'asInt(result) > 0' }, 'Successful'],
+  ['body 0', at('/zero'), undefined, { successCondition: 'asInt(result) > 0' }, 'Failed'],
+  ['status 300 with a body that meets the condition', at('/choices'), '{.state}', ready, 'Error'],
+  ['status 400 with a body that meets the condition', at('/bad'), '{.state}', ready, 'Error'],
+  ['unsupported scheme', () => 'gopher://127.0.0.1/', undefined, { successCondition: 'true' }, 'Error'],
+  ['connection refused', () => 'http://127.0.0.1:1/', undefined, { successCondition: 'true' }, 'Error'],
+  // As in the BCS operators, a body that is not JSON is an Error regardless of the condition.
+  ['empty body with a condition that is always true', at('/empty'), undefined, { successCondition: 'true' }, 'Error'],
+  ['empty body with a condition on the value', at('/empty'), undefined, { successCondition: 'result == "x"' }, 'Error'],
+  ['the JSONPath has no match', at('/value'), '{.gone}', { successCondition: 'true' }, 'Error'],
+])('%s', async (_title, url, jsonPath, conditions, phase) => {
   expect(await measure({ web: { url: url(), jsonPath } }, conditions)).toMatchObject({ phase });
 });
 
-it('M22: Prometheus refuses the query', async () => {
-  const made = await measure({ prometheus: { address: origin, query: 'up' } }, { successCondition: 'true' });
-  expect(made).toMatchObject({ phase: 'Error', message: expect.stringContaining('too many samples') });
+it('a query that Prometheus rejects is an Error', async () => {
+  const measurement = await measure({ prometheus: { address: origin, query: 'up' } }, { successCondition: 'true' });
+  expect(measurement).toMatchObject({ phase: 'Error', message: expect.stringContaining('too many samples') });
 });

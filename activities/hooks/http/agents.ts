@@ -1,6 +1,6 @@
 /**
- * The connections of all hooks of a process: kept open between measurements, apart for each set of trusted certificates.
- * An address is judged when a connection is made, after its name was resolved: what a name led to before proves nothing.
+ * Keep-alive connection pools shared by all hooks in the process, one per TLS configuration. The address policy is
+ * checked for each new connection, after DNS resolution, to prevent DNS rebinding.
  */
 import type { LookupAddress, LookupAllOptions } from 'node:dns';
 import { lookup as lookUpName } from 'node:dns/promises';
@@ -8,26 +8,26 @@ import { isIP, type LookupFunction } from 'node:net';
 import { Agent, buildConnector, type Dispatcher } from 'undici';
 import { AddressPolicy } from './addresses.ts';
 
-/** Whom a connection over TLS trusts; nothing set: the authorities of the system. */
+/** TLS verification settings. Defaults to the system CAs. */
 export interface Trust {
-  /** Certificates in PEM. */
+  /** PEM-encoded CA certificates. */
   ca?: string;
-  /** Anybody. */
+  /** Skips certificate verification. */
   insecure?: boolean;
 }
 
-/** The policy forbids the address that a host leads to. */
+/** The host resolves to an address that the policy denies. */
 export class AddressDenied extends Error {
   override readonly name = 'AddressDenied';
 
   constructor(address: string) {
-    super(`the host leads to ${address}, which hooks may not ask (--hook-deny, --hook-allow)`);
+    super(`the host resolves to ${address}, which hooks may not access (--hook-deny, --hook-allow)`);
   }
 }
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const KEEP_ALIVE_MS = 10_000;
-/** Sets of certificates whose connections stay open; the one that was used longest ago goes first. */
+/** Above this limit, the least recently used agent is closed. */
 const MAX_AGENTS = 32;
 
 export class HookAgents {
@@ -37,13 +37,13 @@ export class HookAgents {
 
   constructor(policy = new AddressPolicy(), lookUp: LookUp = lookUpName) {
     this.#policy = policy;
-    this.#lookUp = onceAtATime(lookUp);
+    this.#lookUp = dedupeLookups(lookUp);
   }
 
   for({ ca, insecure = false }: Trust = {}): Dispatcher {
     const key = JSON.stringify([ca, insecure]);
-    const agent = this.#agents.get(key) ?? this.#open({ ca, insecure });
-    // Set anew: the map then is in the order of use.
+    const agent = this.#agents.get(key) ?? this.#createAgent({ ca, insecure });
+    // Reinsert to keep the map in LRU order.
     this.#agents.delete(key);
     this.#agents.set(key, agent);
     const [oldest, old] = this.#agents.entries().next().value ?? [];
@@ -54,28 +54,28 @@ export class HookAgents {
     return agent;
   }
 
-  /** Drops every connection, also those in use. */
+  /** Closes all connections, including those in use. */
   async close(): Promise<void> {
     const agents = [...this.#agents.values()];
     this.#agents.clear();
     await Promise.all(agents.map((agent) => agent.destroy()));
   }
 
-  #open({ ca, insecure }: Trust): Agent {
+  #createAgent({ ca, insecure }: Trust): Agent {
     const connect = buildConnector({
       timeout: CONNECT_TIMEOUT_MS,
       allowH2: false,
-      lookup: judgedLookup(this.#policy, this.#lookUp),
+      lookup: createCheckedLookup(this.#policy, this.#lookUp),
       ...(ca !== undefined && { ca }),
       rejectUnauthorized: insecure !== true,
     });
     return new Agent({
       allowH2: false,
       keepAliveTimeout: KEEP_ALIVE_MS,
-      // As many connections to one host as questions: in a queue those that get no answer would hold up all others.
+      // No per-host limit: hanging requests would block those queued behind them.
       connections: null,
       connect: (options, callback) => {
-        // An address in place of a name is never looked up.
+        // IP literals skip DNS resolution, so check them here.
         const host = options.hostname.replace(/^\[|\]$/g, '');
         if (isIP(host) !== 0 && !this.#policy.permits(host)) callback(new AddressDenied(host), null);
         else connect(options, callback);
@@ -86,26 +86,26 @@ export class HookAgents {
 
 type LookUp = (hostname: string, options: LookupAllOptions) => Promise<LookupAddress[]>;
 
-/** A lookup takes one of the few threads of the process until it is answered: however many ask for a name, it takes one. */
-function onceAtATime(lookUp: LookUp): LookUp {
-  const open = new Map<string, Promise<LookupAddress[]>>();
+/** Shares concurrent lookups of a hostname, because each one occupies a thread of libuv's small pool. */
+function dedupeLookups(lookUp: LookUp): LookUp {
+  const inFlight = new Map<string, Promise<LookupAddress[]>>();
   return (hostname, options) => {
     const key = JSON.stringify([hostname, options.family, options.hints]);
-    const looking = open.get(key) ?? lookUp(hostname, options).finally(() => open.delete(key));
-    open.set(key, looking);
-    return looking;
+    const pending = inFlight.get(key) ?? lookUp(hostname, options).finally(() => inFlight.delete(key));
+    inFlight.set(key, pending);
+    return pending;
   };
 }
 
-/** A name with one forbidden address is not to be trusted with its others. */
-function judgedLookup(policy: AddressPolicy, lookUp: LookUp): LookupFunction {
+/** Rejects a hostname if any of its addresses is denied. */
+function createCheckedLookup(policy: AddressPolicy, lookUp: LookUp): LookupFunction {
   return (hostname, options, callback) => {
-    const judge = (addresses: LookupAddress[]) => {
+    const check = (addresses: LookupAddress[]) => {
       const denied = addresses.find(({ address }) => !policy.permits(address));
       if (denied !== undefined) return callback(new AddressDenied(denied.address), []);
       if (options.all) return callback(null, addresses);
       return callback(null, addresses[0]?.address ?? '', addresses[0]?.family);
     };
-    lookUp(hostname, { ...options, all: true }).then(judge, (error: NodeJS.ErrnoException) => callback(error, []));
+    lookUp(hostname, { ...options, all: true }).then(check, (error: NodeJS.ErrnoException) => callback(error, []));
   };
 }

@@ -1,36 +1,36 @@
 /**
- * One HTTP exchange of a hook, bounded in time and size: redirects on the same host are followed, a question without effect
- * is asked once more when a kept connection turns out to be closed. What is said about a failure holds no header, query or body.
+ * Sends a hook's HTTP request with time and size limits. Follows same-host redirects, and retries a safe request once
+ * if the keep-alive connection was closed. Error messages never include headers, the query string or the body.
  */
 import { type Dispatcher, errors, request } from 'undici';
 import type { Deadline } from '../../../kubernetes/deadline.ts';
 
-/** A failure that is already described in one clause. */
+/** An error whose message is safe to show to users. */
 export class ExchangeProblem extends Error {
   override readonly name = 'ExchangeProblem';
 }
 
 export interface HttpQuestion {
   method: Dispatcher.HttpMethod;
-  /** Its user and password are sent as Basic authorization. */
+  /** Credentials in the URL are sent as Basic authorization. */
   url: URL;
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   headers: readonly string[];
   body?: string;
-  /** May it be sent twice? */
+  /** True if the request has no side effects and may be retried. */
   isSafe: boolean;
-  /** Is the body of an answer with this status wanted? */
+  /** Whether to read the body of a response with this status. */
   wantsBody: (status: number) => boolean;
 }
 
 export interface HttpReply {
   status: number;
   contentType: string;
-  /** Empty where it was not wanted. */
+  /** Empty if `wantsBody` returned false. */
   text: string;
 }
 
-interface Sending {
+interface SendOptions {
   dispatcher: Dispatcher;
   deadline: Deadline;
 }
@@ -38,35 +38,35 @@ interface Sending {
 const MAX_BODY_BYTES = 1024 * 1024;
 const MAX_REDIRECTS = 5;
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
-const CLOSED: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET']);
+const CONNECTION_CLOSED_CODES: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET']);
 
-/** @throws ExchangeProblem, or the error of the HTTP client. */
-export async function exchange(question: HttpQuestion, sending: Sending): Promise<HttpReply> {
-  let target = question.url;
+/** @throws ExchangeError, or an undici error. */
+export async function exchange(httpRequest: HttpQuestion, options: SendOptions): Promise<HttpReply> {
+  let target = httpRequest.url;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects += 1) {
-    const answer = await ask({ ...question, url: target }, sending);
-    if (!('location' in answer)) return answer;
-    target = redirectTarget(question, target, answer.location);
+    const response = await sendWithRetry({ ...httpRequest, url: target }, options);
+    if (!('location' in response)) return response;
+    target = redirectTarget(httpRequest, target, response.location);
   }
   throw new ExchangeProblem(`more than ${MAX_REDIRECTS} redirects`);
 }
 
-type Answer = HttpReply | { location: string | undefined };
+type ResponseOrRedirect = HttpReply | { location: string | undefined };
 
-async function ask(question: HttpQuestion, sending: Sending): Promise<Answer> {
+async function sendWithRetry(httpRequest: HttpQuestion, options: SendOptions): Promise<ResponseOrRedirect> {
   try {
-    return await askOnce(question, sending);
+    return await sendOnce(httpRequest, options);
   } catch (error) {
-    if (!question.isSafe || !isClosed(error) || sending.deadline.ended() !== undefined) throw error;
-    return await askOnce(question, sending);
+    if (!httpRequest.isSafe || !isClosed(error) || options.deadline.ended() !== undefined) throw error;
+    return await sendOnce(httpRequest, options);
   }
 }
 
-async function askOnce(question: HttpQuestion, { dispatcher, deadline }: Sending): Promise<Answer> {
-  const { statusCode, headers, body } = await request(withoutCredentials(question.url), {
-    method: question.method,
-    headers: headersOf(question),
-    body: question.body,
+async function sendOnce(httpRequest: HttpQuestion, { dispatcher, deadline }: SendOptions): Promise<ResponseOrRedirect> {
+  const { statusCode, headers, body } = await request(withoutCredentials(httpRequest.url), {
+    method: httpRequest.method,
+    headers: buildHeaders(httpRequest),
+    body: httpRequest.body,
     dispatcher,
     signal: deadline.signal,
   });
@@ -75,13 +75,13 @@ async function askOnce(question: HttpQuestion, { dispatcher, deadline }: Sending
     return { location: headers.location?.toString() };
   }
   const contentType = headers['content-type']?.toString() ?? 'no content type';
-  if (question.wantsBody(statusCode)) return { status: statusCode, contentType, text: await readText(body) };
-  // Leaving the rest unread would hold the connection.
+  if (httpRequest.wantsBody(statusCode)) return { status: statusCode, contentType, text: await readText(body) };
+  // Drain the body to release the connection.
   await body.dump();
   return { status: statusCode, contentType, text: '' };
 }
 
-/** Only to the same host, never from https to http: the headers may hold secrets. */
+/** Rejects redirects to another host or from https to http, because the headers may contain secrets. */
 function redirectTarget({ method }: HttpQuestion, from: URL, location: string | undefined): URL {
   if (method !== 'GET' && method !== 'HEAD')
     throw new ExchangeProblem(`a redirect of a ${method}, which is not followed`);
@@ -102,16 +102,16 @@ async function readText(body: Dispatcher.ResponseData['body']): Promise<string> 
   let size = 0;
   for await (const chunk of body) {
     size += chunk.length;
-    if (size > MAX_BODY_BYTES) throw new ExchangeProblem(`the answer is larger than ${MAX_BODY_BYTES} bytes`);
+    if (size > MAX_BODY_BYTES) throw new ExchangeProblem(`the response is larger than ${MAX_BODY_BYTES} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');
 }
 
-function headersOf({ url, headers }: HttpQuestion): string[] {
+function buildHeaders({ url, headers }: HttpQuestion): string[] {
   const isAuthorized = headers.some((name, index) => index % 2 === 0 && name.toLowerCase() === 'authorization');
   if (url.username === '' || isAuthorized) return [...headers];
-  return [...headers, 'authorization', basicAuthorization(plain(url.username), plain(url.password))];
+  return [...headers, 'authorization', basicAuthorization(tryDecode(url.username), tryDecode(url.password))];
 }
 
 /** The value of an Authorization header. */
@@ -119,7 +119,7 @@ export function basicAuthorization(username: string, password: string): string {
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 }
 
-function plain(text: string): string {
+function tryDecode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
@@ -139,6 +139,6 @@ function isClosed(error: unknown): boolean {
     error instanceof Error &&
     !(error instanceof errors.HTTPParserError) &&
     'code' in error &&
-    CLOSED.has(String(error.code))
+    CONNECTION_CLOSED_CODES.has(String(error.code))
   );
 }

@@ -1,4 +1,4 @@
-/** What the providers that ask a server share: its URL, its time limit, whom to trust, and what is said when it fails. */
+/** URL parsing, timeouts, TLS settings and error messages shared by the HTTP-based providers. */
 import type { ProviderTls } from '../../../crds/provider.ts';
 import { startDeadline } from '../../../kubernetes/deadline.ts';
 import { exchange, type HttpQuestion, type HttpReply } from '../http/exchange.ts';
@@ -8,39 +8,43 @@ import { type ProviderContext, ProviderProblem } from './types.ts';
 
 const MAX_TYPE_LENGTH = 60;
 
-interface Asking {
-  /** To blame when there is no answer. */
+interface RequestOptions {
+  /** The field path that transport errors are attributed to. */
   urlField: string;
   tlsField: string;
   tls: ProviderTls | undefined;
   timeoutSeconds: number;
 }
 
-/** @throws ProviderProblem, or the signal's reason. */
-export async function askServer(question: HttpQuestion, asking: Asking, context: ProviderContext): Promise<HttpReply> {
+/** @throws ProviderError, or the abort reason. */
+export async function askServer(
+  request: HttpQuestion,
+  options: RequestOptions,
+  context: ProviderContext,
+): Promise<HttpReply> {
   const { ports, secrets, signal } = context;
-  const dispatcher = ports.agents.for(await trustOf(asking.tlsField, asking.tls, secrets));
-  const deadline = startDeadline(asking.timeoutSeconds * 1000, signal);
+  const dispatcher = ports.agents.for(await trustOf(options.tlsField, options.tls, secrets));
+  const deadline = startDeadline(options.timeoutSeconds * 1000, signal);
   try {
-    const reply = await exchange(question, { dispatcher, deadline });
-    // A server that repeats what it was sent: masked before it is cut, for half a secret is one, too.
-    return { ...reply, contentType: secrets.redact(reply.contentType).slice(0, MAX_TYPE_LENGTH) };
+    const response = await exchange(request, { dispatcher, deadline });
+    // The server may echo a secret. Redact before truncating, because a partial secret would not be matched.
+    return { ...response, contentType: secrets.redact(response.contentType).slice(0, MAX_TYPE_LENGTH) };
   } catch (error) {
     signal.throwIfAborted();
-    const isLate = deadline.ended() === 'expired';
-    const why = isLate ? `no answer within ${asking.timeoutSeconds} s` : describeTransportError(error);
-    throw requestProblem(asking.urlField, question, why);
+    const isTimeout = deadline.ended() === 'expired';
+    const reason = isTimeout ? `no response within ${options.timeoutSeconds} s` : describeTransportError(error);
+    throw requestProblem(options.urlField, request, reason);
   } finally {
     deadline.release();
   }
 }
 
-/** Names method, host and path; neither query nor credentials. */
-export function requestProblem(field: string, { method, url }: HttpQuestion, why: string): ProviderProblem {
-  return new ProviderProblem(field, `${method} ${url.origin}${url.pathname}: ${why}`);
+/** The message includes the method, host and path, but never the query string or credentials. */
+export function requestProblem(field: string, { method, url }: HttpQuestion, reason: string): ProviderProblem {
+  return new ProviderProblem(field, `${method} ${url.origin}${url.pathname}: ${reason}`);
 }
 
-/** @throws ProviderProblem */
+/** @throws ProviderError */
 export function parseHttpUrl(field: string, text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol === 'http:' || url?.protocol === 'https:') return url;

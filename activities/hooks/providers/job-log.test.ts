@@ -1,24 +1,23 @@
-/** What is told of a Job's log: its last lines, and no part of a Secret, wherever the server cut it. */
+/** The reported log tail must not contain any part of a Secret, wherever the server truncates it. */
 import { afterAll, expect, it } from 'vitest';
 import { ProviderScene } from '../../../test/support/fixtures/provider.ts';
-import type { Job } from './job.ts';
 import { describeJobEnd } from './job-log.ts';
-import type { ProviderPorts } from './types.ts';
+import type { Job, ProviderPorts } from './types.ts';
 
-const scene = new ProviderScene();
-afterAll(() => scene.close());
+const fixture = new ProviderScene();
+afterAll(() => fixture.close());
 
 const SECRET = 'hunter2-hunter2-hunter2';
-scene.secrets.game = { token: SECRET };
+fixture.secrets.game = { token: SECRET };
 const reference = { name: 'TOKEN', valueFrom: { secretKeyRef: { name: 'game', key: 'token' } } };
 const job = {
   metadata: { name: 'migrate', namespace: 'default' },
   spec: { template: { spec: { containers: [{ name: 'c', image: 'i', env: [reference] }] } } },
 } as unknown as Job;
 
-/** As a kubelet hands it out: no more bytes than asked for, and half a character where they end. */
-async function toldOf(log: string): Promise<string> {
-  const context = scene.context();
+/** Truncates the log at `limitBytes` like a kubelet, even in the middle of a character. */
+async function describeLog(log: string): Promise<string> {
+  const context = fixture.context();
   const client = {
     ...context.ports.client,
     list: async () => ({ items: [{ metadata: { name: 'pod', namespace: 'default' } }] }),
@@ -29,22 +28,22 @@ async function toldOf(log: string): Promise<string> {
 }
 
 it.each<[string, string]>([
-  ['one that stands whole before it', `${SECRET} ${'x'.repeat(16_384 - 2 * SECRET.length)}\n${SECRET}`],
-  ['one among letters of two bytes', `${'ä'.repeat(8_000)}\n${'x'.repeat(370)}${SECRET}`],
-  ['one in the only line', `${'x'.repeat(16_370)}${SECRET}`],
-  ['many of them', `${`${SECRET}\n`.repeat(682)}${SECRET}`],
-])('no part of a Secret that the server cut: %s', async (_title, log) => {
-  const told = await toldOf(log);
+  ['after a complete occurrence', `${SECRET} ${'x'.repeat(16_384 - 2 * SECRET.length)}\n${SECRET}`],
+  ['after two-byte characters', `${'ä'.repeat(8_000)}\n${'x'.repeat(370)}${SECRET}`],
+  ['in the only line', `${'x'.repeat(16_370)}${SECRET}`],
+  ['after many occurrences', `${`${SECRET}\n`.repeat(682)}${SECRET}`],
+])('does not leak a truncated Secret %s', async (_title, log) => {
+  const message = await describeLog(log);
   expect(Buffer.byteLength(log)).toBeGreaterThan(16_384);
-  for (const part of ['hunter2', 'hunt', 'nter']) expect(told).not.toContain(part);
+  for (const part of ['hunter2', 'hunt', 'nter']) expect(message).not.toContain(part);
 });
 
-it('a log that was not cut is told to its end', async () => {
-  expect(await toldOf(`a\n${SECRET}\n\nlast`)).toBe('log: a | *** | last');
-  expect(await toldOf(`${'ä'.repeat(8_100)}\nlast`)).toMatch(/^log: …ä+ \| last$/);
+it('includes the last line of an untruncated log', async () => {
+  expect(await describeLog(`a\n${SECRET}\n\nlast`)).toBe('log: a | *** | last');
+  expect(await describeLog(`${'ä'.repeat(8_100)}\nlast`)).toMatch(/^log: …ä+ \| last$/);
 });
 
-it('one line that was cut is not taken for none', async () => {
-  expect(await toldOf('x'.repeat(20_000))).toBe('the last line of pod pod is too long to be shown');
-  expect(await toldOf('')).toBe('pod pod wrote no log');
+it('distinguishes a single truncated line from an empty log', async () => {
+  expect(await describeLog('x'.repeat(20_000))).toBe('the last line of pod pod is too long to be shown');
+  expect(await describeLog('')).toBe('pod pod wrote no log');
 });

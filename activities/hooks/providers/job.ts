@@ -1,13 +1,12 @@
 /**
- * The provider `job`: runs a Job in the HookRun's namespace and takes its end for the verdict. Each measurement has one Job of a
- * name of its own, so that whoever looks after a crash finds the Job that runs instead of making another one.
+ * The `job` provider: runs a Job in the HookRun's namespace and reports its outcome. Each measurement has a
+ * deterministic Job name, so a retry after a crash finds the existing Job instead of creating another.
  */
 
 import { renderJobSpec } from '../../../core/hooks/job-spec.ts';
 import { KEPT_MEASUREMENTS } from '../../../core/hooks/metric-result.ts';
 import { shortHash } from '../../../core/util/hash.ts';
 import { API_VERSION, HOOK_RUN } from '../../../crds/api.ts';
-import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { JobProvider } from '../../../crds/provider.ts';
 import { ApiError, isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
@@ -15,6 +14,7 @@ import { mergePatch } from '../../../kubernetes/patches.ts';
 import { jobs, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { describeJobEnd } from './job-log.ts';
 import {
+  type Job,
   type MeasuredRun,
   type MeasureProvider,
   type ProviderAnswer,
@@ -22,48 +22,42 @@ import {
   ProviderProblem,
 } from './types.ts';
 
-export interface Job extends KubernetesObject {
-  spec: JobProvider['spec'];
-  status?: {
-    startTime?: string;
-    active?: number;
-    failed?: number;
-    conditions?: { type: string; status: string; reason?: string; message?: string }[];
-  };
-}
+export type { Job };
 
 const JOBS = jobs as ResourceType<Job>;
 const FIELD = 'provider.job';
-/** Errors after which nobody knows, or somebody else was faster: a later look finds out. */
-const UNDECIDED = ['timeout', 'network', 'unavailable', 'tooManyRequests', 'unauthorized', 'conflict'] as const;
-const LOOK_AGAIN_MS = 2_000;
-/** Old Jobs that one measurement removes. */
-const MOST_REMOVED = 20;
+/** Errors that the next poll may resolve, including unknown outcomes and lost races. */
+const TRANSIENT_ERRORS = ['timeout', 'network', 'unavailable', 'tooManyRequests', 'unauthorized', 'conflict'] as const;
+const POLL_INTERVAL_MS = 2_000;
+/** Maximum number of old Jobs deleted per measurement. */
+const MAX_DELETES = 20;
 /** A Job's name becomes a label of its pods. */
 const MAX_NAME_LENGTH = 63;
-/** On a Job: uid of its HookRun, by which those that still run are found when the run ends. */
+/** Job label with the UID of its HookRun. Used to find active Jobs when the run finishes. */
 const HOOK_RUN_UID_LABEL = 'holdfast.dev/hook-run-uid';
-/** On a Job that is suspended until it is known to be there; one that a person suspends is theirs. */
+/** Marks a Job that `unsuspendJob` has yet to start. A Job that a user suspends later stays suspended. */
 const HELD_ANNOTATION = 'holdfast.dev/held';
 
-/** One look at the Job of this measurement, which the first look creates. */
+/** Polls the Job of this measurement once. The first poll creates it. */
 export const measureJob: MeasureProvider<JobProvider> = async (provider, context) => {
-  const found = await unlessUndecided(context, () => findJob(context));
-  if (found instanceof ApiError) return lookAgain(`waits for the API server: ${found.message}`, context.begunAt);
+  const found = await catchTransient(context, () => findJob(context));
+  if (found instanceof ApiError) return pollAgain(`is waiting for the API server: ${found.message}`, context.begunAt);
   if (found === undefined) await removeOldJobs(context);
-  const job = found ?? (await unlessUndecided(context, () => createJob(provider, context)));
-  if (job instanceof ApiError) return lookAgain(`waits for its Job to be created: ${job.message}`, context.begunAt);
-  if (job === undefined) return lookAgain('waits for its Job to be seen', context.begunAt);
-  refuseForeign(job, context.run);
-  const answer = await unlessUndecided(context, async () => judge(await letGo(job, provider, context), context));
-  if (!(answer instanceof ApiError)) return answer;
-  return lookAgain(`waits for what Job ${job.metadata.name} does: ${answer.message}`, startOf(job));
+  const job = found ?? (await catchTransient(context, () => createJob(provider, context)));
+  if (job instanceof ApiError)
+    return pollAgain(`is waiting for its Job to be created: ${job.message}`, context.begunAt);
+  if (job === undefined) return pollAgain('is waiting for its Job to appear', context.begunAt);
+  assertOwnedByRun(job, context.run);
+  const result = await catchTransient(context, async () =>
+    evaluateJob(await unsuspendJob(job, provider, context), context),
+  );
+  if (!(result instanceof ApiError)) return result;
+  return pollAgain(`is waiting for the status of Job ${job.metadata.name}: ${result.message}`, createdAt(job));
 };
 
 /**
- * What a cancelled run leaves behind: Jobs of it that have not ended are deleted, with their pods. One that may not be deleted
- * keeps none of the others.
- * @throws ApiError after all were tried: one to be tried again before a refusal.
+ * Deletes the unfinished Jobs of a run, with their pods. One failure does not stop the other deletes.
+ * @throws ApiError after trying all Jobs. A transient error takes precedence over a rejection.
  */
 export async function endJobs(
   client: ProviderContext['ports']['client'],
@@ -71,7 +65,7 @@ export async function endJobs(
   signal?: AbortSignal,
 ): Promise<void> {
   const { items } = await client.list(JOBS, { namespace, labelSelector: `${HOOK_RUN_UID_LABEL}=${uid}`, signal });
-  const running = items.filter((job) => endOf(job) === undefined && job.metadata.deletionTimestamp === undefined);
+  const running = items.filter((job) => getOutcome(job) === undefined && job.metadata.deletionTimestamp === undefined);
   const failures: unknown[] = [];
   for (const { metadata } of running) {
     const options = { uid: metadata.uid, propagationPolicy: 'Background', signal } as const;
@@ -79,7 +73,7 @@ export async function endJobs(
       if (!isApiError(error, 'notFound', 'conflict')) failures.push(error);
     });
   }
-  if (failures.length > 0) throw failures.find((error) => isApiError(error, ...UNDECIDED)) ?? failures[0];
+  if (failures.length > 0) throw failures.find((error) => isApiError(error, ...TRANSIENT_ERRORS)) ?? failures[0];
 }
 
 async function findJob({ ports, run, signal, ...context }: ProviderContext): Promise<Job | undefined> {
@@ -94,12 +88,12 @@ async function findJob({ ports, run, signal, ...context }: ProviderContext): Pro
 }
 
 /**
- * Before another Job is made, those of measurements that the status does not show any more go: a poll would leave them without end.
- * Normally that is one; where some could not be removed before, all as far back as there are any. They go with their run at last.
+ * Deletes the Jobs of measurements that are no longer in the status, so that polling does not accumulate Jobs. This is
+ * usually one Job, or more if earlier deletes failed. Any that remain are garbage collected with the HookRun.
  */
 async function removeOldJobs(context: ProviderContext): Promise<void> {
   const newest = context.number - KEPT_MEASUREMENTS - 1;
-  const oldest = Math.max(1, newest - MOST_REMOVED + 1);
+  const oldest = Math.max(1, newest - MAX_DELETES + 1);
   try {
     for (let number = newest; number >= oldest; number -= 1) {
       if (!(await removeJob({ ...context, number }))) return;
@@ -112,11 +106,11 @@ async function removeOldJobs(context: ProviderContext): Promise<void> {
   }
 }
 
-/** False: there is none of this run. */
+/** Returns false if the Job does not exist or has another owner. */
 async function removeJob(context: ProviderContext): Promise<boolean> {
   const { ports, run, signal } = context;
   const job = await findObject(ports.client, JOBS, { namespace: run.namespace, name: jobName(context) }, { signal });
-  if (job === undefined || !isOfRun(job, run)) return false;
+  if (job === undefined || !isOwnedByRun(job, run)) return false;
   if (job.metadata.deletionTimestamp !== undefined) return true;
   const options = { uid: job.metadata.uid, propagationPolicy: 'Background', signal } as const;
   await ports.client.delete(JOBS, job.metadata, options).catch((error) => {
@@ -146,17 +140,17 @@ async function createJob(provider: JobProvider, context: ProviderContext): Promi
   try {
     return await ports.client.create(JOBS, job, { signal });
   } catch (error) {
-    // Somebody was faster, or an answer was lost: the next look finds it.
+    // Another attempt created it, or a response was lost. The next poll finds the Job.
     if (isApiError(error, 'alreadyExists')) return undefined;
     throw error;
   }
 }
 
 /**
- * A Job is created suspended and let go once it is known to be there: a create that arrives late, after its run was ended, starts
- * nothing.
+ * Jobs are created suspended and started only after the create is confirmed. A delayed create that commits after the
+ * run has finished therefore starts no pods.
  */
-function letGo(job: Job, { spec }: JobProvider, { ports, signal }: ProviderContext): Promise<Job> | Job {
+function unsuspendJob(job: Job, { spec }: JobProvider, { ports, signal }: ProviderContext): Promise<Job> | Job {
   const { uid, annotations, deletionTimestamp } = job.metadata;
   if (annotations?.[HELD_ANNOTATION] === undefined || deletionTimestamp !== undefined) return job;
   const metadata = { annotations: { [HELD_ANNOTATION]: null } };
@@ -164,79 +158,79 @@ function letGo(job: Job, { spec }: JobProvider, { ports, signal }: ProviderConte
   return ports.client.patch(JOBS, job.metadata, patch, { signal });
 }
 
-/** Of the run as it is, not of its name: another run under the name must not find this Job. */
+/** Hashes the run's UID, so that a recreated run with the same name gets different Jobs. */
 function jobName({ run, metricName, number }: Pick<ProviderContext, 'run' | 'metricName' | 'number'>): string {
   const hash = shortHash(JSON.stringify([run.uid, metricName, number]));
   const prefix = run.name.slice(0, MAX_NAME_LENGTH - hash.length - 1).replace(/[^a-z0-9]+$/, '');
   return `${prefix.replaceAll('.', '-')}-${hash}`;
 }
 
-const isOfRun = ({ metadata }: Job, run: MeasuredRun): boolean =>
+const isOwnedByRun = ({ metadata }: Job, run: MeasuredRun): boolean =>
   metadata.ownerReferences?.some(({ uid }) => uid === run.uid) === true;
 
-/** A hash can meet another one: a Job that is not of this run says nothing about it. */
-function refuseForeign(job: Job, run: MeasuredRun): void {
-  if (isOfRun(job, run)) return;
+/** Guards against a name collision with a Job that this run does not own. */
+function assertOwnedByRun(job: Job, run: MeasuredRun): void {
+  if (isOwnedByRun(job, run)) return;
   throw new ProviderProblem(
     FIELD,
-    `Job ${run.namespace}/${job.metadata.name} is there already and belongs to somebody else`,
+    `Job ${run.namespace}/${job.metadata.name} already exists and is not owned by this HookRun`,
   );
 }
 
-/** The error where nobody knows whether it was done: a later look finds out, and meanwhile people read why. */
-async function unlessUndecided<T>({ signal }: ProviderContext, call: () => Promise<T>): Promise<T | ApiError> {
+/** Returns a transient error instead of throwing it, so that the caller can report it and poll again. */
+async function catchTransient<T>({ signal }: ProviderContext, call: () => Promise<T>): Promise<T | ApiError> {
   try {
     return await call();
   } catch (error) {
     signal.throwIfAborted();
-    if (isApiError(error, ...UNDECIDED)) return error;
-    if (isApiError(error)) throw new ProviderProblem(FIELD, refusalOf(error));
+    if (isApiError(error, ...TRANSIENT_ERRORS)) return error;
+    if (isApiError(error)) throw new ProviderProblem(FIELD, describeRejection(error));
     throw error;
   }
 }
 
-function refusalOf({ message, reason, details }: ApiError): string {
+function describeRejection({ message, reason, details }: ApiError): string {
   if (reason === 'forbidden') return `the Job may not be created or read: ${message}`;
   const [cause] = details?.causes ?? [];
   return cause === undefined
-    ? `the Job is refused: ${message}`
-    : `the Job is refused: ${cause.field}: ${cause.message}`;
+    ? `the Job was rejected: ${message}`
+    : `the Job was rejected: ${cause.field}: ${cause.message}`;
 }
 
-async function judge(job: Job, context: ProviderContext): Promise<ProviderAnswer> {
+async function evaluateJob(job: Job, context: ProviderContext): Promise<ProviderAnswer> {
   const { namespace, name, deletionTimestamp } = job.metadata;
-  const end = endOf(job);
-  if (end === undefined && deletionTimestamp !== undefined) {
+  const outcome = getOutcome(job);
+  if (outcome === undefined && deletionTimestamp !== undefined) {
     throw new ProviderProblem(FIELD, `Job ${namespace}/${name} was deleted before it ended`);
   }
-  if (end === undefined) return lookAgain(`waits for Job ${name}${progressOf(job)}`, startOf(job));
+  if (outcome === undefined) return pollAgain(`is waiting for Job ${name}${describeProgress(job)}`, createdAt(job));
   return {
-    verdict: end.verdict,
-    message: await describeJobEnd(job, end.why, context),
+    verdict: outcome.verdict,
+    message: await describeJobEnd(job, outcome.why, context),
     shown: name,
-    startedAt: startOf(job),
+    startedAt: createdAt(job),
   };
 }
 
-interface JobEnd {
+interface JobOutcome {
   verdict: 'Successful' | 'Failed';
   why: string;
 }
 
-function endOf({ status }: Job): JobEnd | undefined {
-  const holding = (status?.conditions ?? []).filter((condition) => condition.status === 'True');
-  if (holding.some(({ type }) => type === 'Complete')) return { verdict: 'Successful', why: '' };
-  const failed = holding.find(({ type }) => type === 'Failed');
+function getOutcome({ status }: Job): JobOutcome | undefined {
+  const trueConditions = (status?.conditions ?? []).filter((condition) => condition.status === 'True');
+  if (trueConditions.some(({ type }) => type === 'Complete')) return { verdict: 'Successful', why: '' };
+  const failed = trueConditions.find(({ type }) => type === 'Failed');
   return failed && { verdict: 'Failed', why: failed.reason ?? 'it failed' };
 }
 
-function progressOf({ status: { active = 0, failed = 0 } = {} }: Job): string {
+function describeProgress({ status: { active = 0, failed = 0 } = {} }: Job): string {
   if (failed > 0) return `, ${failed} of its pods failed`;
-  return active === 0 ? ', no pod of it does yet' : '';
+  return active === 0 ? ', which has no active pods yet' : '';
 }
 
-const startOf = ({ metadata }: Job) => metadata.creationTimestamp;
+const createdAt = ({ metadata }: Job) => metadata.creationTimestamp;
 
-function lookAgain(pending: string, startedAt: string | undefined): ProviderAnswer {
-  return { pending, againInMs: LOOK_AGAIN_MS, ...(startedAt !== undefined && { startedAt }) };
+function pollAgain(pending: string, startedAt: string | undefined): ProviderAnswer {
+  return { pending, againInMs: POLL_INTERVAL_MS, ...(startedAt !== undefined && { startedAt }) };
 }

@@ -1,6 +1,6 @@
 /**
- * The provider `kubernetes`: reads or writes fields of the object that the arguments name, in the namespace of the HookRun
- * (game-workloads §3.5). Pods, and the kinds that the installation allows. Its verdict is its own, conditions are not asked.
+ * The `kubernetes` provider: reads or patches fields of an object in the HookRun's namespace. Supports pods and the
+ * kinds in `--hook-kinds`. The provider sets the phase itself, so the metric's conditions are not evaluated.
  */
 import { FieldPathError, parseFieldPath, parsePatchPath } from '../../../core/hooks/field-path.ts';
 import { JsonPathError, readJsonPath } from '../../../core/hooks/json-path.ts';
@@ -14,15 +14,15 @@ import { type MeasureProvider, type ProviderAnswer, type ProviderContext, Provid
 
 const FIELD = 'provider.kubernetes';
 
-/** One read, for `patch` followed by one write. */
+/** Sends one GET, followed by one PATCH for the `patch` function. */
 export const measureKubernetes: MeasureProvider<KubernetesProvider> = async (kubernetes, context) => {
-  const target = targetOf(context);
+  const target = resolveTarget(context);
   const read = () => context.ports.client.get(target.type, target.ref, { signal: context.signal });
-  const object = await calling(context, target, read);
-  refuseAnother(context, target, object);
+  const object = await translateErrors(context, target, read);
+  assertSamePod(context, target, object);
   if (kubernetes.function === 'get') return compare(kubernetes, object);
-  const patch = patchOf(kubernetes, object);
-  await calling(context, target, () =>
+  const patch = buildPatch(kubernetes, object);
+  await translateErrors(context, target, () =>
     context.ports.client.patch(target.type, target.ref, patch, { signal: context.signal }),
   );
   return { verdict: 'Successful' };
@@ -35,14 +35,15 @@ interface Target {
   title: string;
 }
 
-/** By the arguments PodName and PodNamespace, and Group, Version and Kind where it is no pod. */
-function targetOf({ args, run, ports }: ProviderContext): Target {
-  const type = typeOf(args, ports.kinds);
+/** Uses the PodName and PodNamespace arguments, plus Group, Version and Kind for other kinds. */
+function resolveTarget({ args, run, ports }: ProviderContext): Target {
+  const type = resolveType(args, ports.kinds);
   const name = args.get('PodName') ?? '';
   const namespace = args.get('PodNamespace') ?? run.namespace;
   if (!isObjectName(name)) {
-    const why = name === '' ? 'has no value' : `is ${JSON.stringify(name.slice(0, 60))}, which is no name of an object`;
-    throw new ProviderProblem(FIELD, `the argument PodName ${why}`);
+    const reason =
+      name === '' ? 'has no value' : `is ${JSON.stringify(name.slice(0, 60))}, which is not a valid object name`;
+    throw new ProviderProblem(FIELD, `the argument PodName ${reason}`);
   }
   if (namespace !== run.namespace) {
     throw new ProviderProblem(FIELD, `the argument PodNamespace is not ${run.namespace}, the namespace of the HookRun`);
@@ -50,44 +51,44 @@ function targetOf({ args, run, ports }: ProviderContext): Target {
   return { type, ref: { namespace, name }, title: `${type.kind} ${namespace}/${name}` };
 }
 
-function typeOf(args: ReadonlyMap<string, string>, kinds: ReadonlyMap<string, ResourceType>): ResourceType {
+function resolveType(args: ReadonlyMap<string, string>, kinds: ReadonlyMap<string, ResourceType>): ResourceType {
   const isPod = !['Group', 'Version', 'Kind'].some((name) => args.get(name));
   if (isPod) return pods;
-  const asked = [args.get('Group') ?? '', args.get('Version') || 'v1', args.get('Kind') ?? ''].join('/');
-  if (asked === '/v1/Pod') return pods;
-  const type = kinds.get(asked);
+  const gvk = [args.get('Group') ?? '', args.get('Version') || 'v1', args.get('Kind') ?? ''].join('/');
+  if (gvk === '/v1/Pod') return pods;
+  const type = kinds.get(gvk);
   if (type !== undefined) return type;
-  const kind = JSON.stringify(asked.replace(/^\//, '').slice(0, 120));
-  throw new ProviderProblem(FIELD, `hooks may not ask for objects of ${kind} in this installation (--hook-kinds)`);
+  const kind = JSON.stringify(gvk.replace(/^\//, '').slice(0, 120));
+  throw new ProviderProblem(FIELD, `hooks may not access objects of ${kind} in this installation (--hook-kinds)`);
 }
 
-/** @throws ProviderProblem in place of an ApiError. */
-async function calling<T>({ signal }: ProviderContext, { title }: Target, call: () => Promise<T>): Promise<T> {
+/** @throws ProviderError in place of an ApiError. */
+async function translateErrors<T>({ signal }: ProviderContext, { title }: Target, call: () => Promise<T>): Promise<T> {
   try {
     return await call();
   } catch (error) {
     signal.throwIfAborted();
     if (isApiError(error, 'notFound')) throw new ProviderProblem(FIELD, `${title} does not exist`);
     if (isApiError(error, 'forbidden'))
-      throw new ProviderProblem(FIELD, `the controller may not do this with ${title}`);
+      throw new ProviderProblem(FIELD, `the controller lacks permission for this operation on ${title}`);
     if (isApiError(error)) throw new ProviderProblem(FIELD, `${title}: ${error.message}`);
     throw error;
   }
 }
 
-/** A pod that has the name of the one whose gate this is must not answer for it. */
-function refuseAnother({ run }: ProviderContext, { type, title }: Target, { metadata }: KubernetesObject): void {
+/** A lifecycle hook belongs to one pod UID. A replacement pod with the same name must not satisfy it. */
+function assertSamePod({ run }: ProviderContext, { type, title }: Target, { metadata }: KubernetesObject): void {
   if (type !== pods || run.podUid === undefined || metadata.uid === run.podUid) return;
-  throw new ProviderProblem(FIELD, `${title} is another pod than the one whose gate this is`);
+  throw new ProviderProblem(FIELD, `${title} is not the pod that this hook was started for`);
 }
 
-/** Absence is an Error, a value that differs is Failed (game-workloads row 92, §5 item 54). */
+/** A missing field is an Error. A different value is Failed. */
 function compare({ fields }: KubernetesProvider, object: KubernetesObject): ProviderAnswer {
   const found = fields.map(({ path }, index) => valueAt(object, path, `${FIELD}.fields[${index}].path`));
-  const shown = found.join(', ');
+  const displayValue = found.join(', ');
   const differing = fields.find(({ value }, index) => found[index] !== value);
-  if (differing === undefined) return { verdict: 'Successful', shown };
-  return { verdict: 'Failed', message: `${differing.path} has another value than the one asked for`, shown };
+  if (differing === undefined) return { verdict: 'Successful', shown: displayValue };
+  return { verdict: 'Failed', message: `${differing.path} does not have the expected value`, shown: displayValue };
 }
 
 function valueAt(object: KubernetesObject, path: string, field: string): string {
@@ -105,8 +106,8 @@ function valueAt(object: KubernetesObject, path: string, field: string): string 
   }
 }
 
-/** Keys are keys of a JSON object here: nothing in them can be taken for a path. Applied to the object that was read only. */
-function patchOf({ fields }: KubernetesProvider, { metadata: { uid } }: KubernetesObject) {
+/** A merge patch needs no path escaping for keys. The UID precondition limits it to the object that was read. */
+function buildPatch({ fields }: KubernetesProvider, { metadata: { uid } }: KubernetesObject) {
   const maps: { annotations?: Record<string, string>; labels?: Record<string, string> } = {};
   for (const [index, { path, value }] of fields.entries()) {
     try {

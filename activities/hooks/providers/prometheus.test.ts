@@ -1,4 +1,4 @@
-/** The prometheus provider against servers that answer as Prometheus does, wrongly, or not at all; test/integration/hooks has a real one. */
+/** The prometheus provider against a fake server. test/integration/hooks uses a real Prometheus. */
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -8,29 +8,29 @@ import { measurePrometheus } from './prometheus.ts';
 
 let server: Server;
 let origin: string;
-let answer: { status?: number; text: string };
-let asked: { url: string | undefined; headers: IncomingHttpHeaders; form: URLSearchParams };
-const scene = new ProviderScene();
+let nextResponse: { status?: number; text: string };
+let lastRequest: { url: string | undefined; headers: IncomingHttpHeaders; form: URLSearchParams };
+const fixture = new ProviderScene();
 
 beforeAll(async () => {
   server = createServer(async (request, response) => {
     const body = Buffer.concat(await request.toArray()).toString();
-    asked = { url: request.url, headers: request.headers, form: new URLSearchParams(body) };
-    response.writeHead(answer.status ?? 200, { 'content-type': 'text/x-test' }).end(answer.text);
+    lastRequest = { url: request.url, headers: request.headers, form: new URLSearchParams(body) };
+    response.writeHead(nextResponse.status ?? 200, { 'content-type': 'text/x-test' }).end(nextResponse.text);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  scene.secrets.prometheus = { token: 't0ken', user: 'ana', password: 's3cret' };
+  fixture.secrets.prometheus = { token: 't0ken', user: 'ana', password: 's3cret' };
 });
 
 afterAll(async () => {
-  await scene.close();
+  await fixture.close();
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
 });
 
 const measure = (fields: Partial<PrometheusProvider> = {}, args = {}) =>
-  measurePrometheus({ address: origin, query: 'up', ...fields }, scene.context(args));
+  measurePrometheus({ address: origin, query: 'up', ...fields }, fixture.context(args));
 
 const success = (resultType: string, result: unknown, more: object = {}) => ({
   text: JSON.stringify({ status: 'success', data: { resultType, result }, ...more }),
@@ -41,49 +41,49 @@ const vector = (...values: string[]) =>
     values.map((value) => ({ metric: {}, value: [1, value] })),
   );
 
-describe('what is asked', () => {
-  it('address and query hold arguments; the path of the address is kept', async () => {
-    answer = vector('1');
+describe('requests', () => {
+  it('substitutes arguments in the address and query, and keeps the path prefix', async () => {
+    nextResponse = vector('1');
     const address = '{{ args.at }}/tenant/';
     await measure(
       { address, query: 'up{pod="{{ args.PodName }}"}', timeoutSeconds: 7 },
       { at: origin, PodName: 'p&q=1' },
     );
-    expect(asked.url).toBe('/tenant/api/v1/query');
-    expect(Object.fromEntries(asked.form)).toEqual({ query: 'up{pod="p&q=1"}', timeout: '7s' });
+    expect(lastRequest.url).toBe('/tenant/api/v1/query');
+    expect(Object.fromEntries(lastRequest.form)).toEqual({ query: 'up{pod="p&q=1"}', timeout: '7s' });
   });
 
-  it('an address that ends with slashes, or has very many of them', async () => {
-    answer = vector('1');
+  it('handles trailing slashes and very long runs of slashes', async () => {
+    nextResponse = vector('1');
     await measure({ address: `${origin}/tenant//?x=1#y` });
-    expect(asked.url).toBe('/tenant/api/v1/query');
+    expect(lastRequest.url).toBe('/tenant/api/v1/query');
     const many = `http://127.0.0.1:1${'/'.repeat(500_000)}x`;
     expect(await problemOf(measure({ address: '{{ args.many }}' }, { many }))).toContain('/x/api/v1/query: ');
   });
 
   it('a bearer token and basic auth come from Secrets', async () => {
-    answer = vector('1');
+    nextResponse = vector('1');
     const key = (name: string) => ({ name: 'prometheus', key: name });
     await measure({ bearerTokenSecret: key('token') });
-    expect(asked.headers.authorization).toBe('Bearer t0ken');
+    expect(lastRequest.headers.authorization).toBe('Bearer t0ken');
     await measure({ basicAuth: { username: key('user'), password: key('password') } });
-    expect(asked.headers.authorization).toBe(`Basic ${Buffer.from('ana:s3cret').toString('base64')}`);
+    expect(lastRequest.headers.authorization).toBe(`Basic ${Buffer.from('ana:s3cret').toString('base64')}`);
     const problem = await problemOf(measure({ basicAuth: { username: key('user'), password: key('pass') } }));
     expect(problem).toBe('provider.prometheus.basicAuth.password: Secret default/prometheus has no key pass');
   });
 });
 
-describe('what an answer means', () => {
-  it.each<[string, typeof answer, object]>([
+describe('query results', () => {
+  it.each<[string, typeof nextResponse, object]>([
     ['a scalar', success('scalar', [1, '2.5']), { value: 2.5, shown: '2.5' }],
     ['a vector', vector('1', '-0.5', '1e3'), { value: [1, -0.5, 1000], shown: '[1, -0.5, 1000]' }],
     ['infinite', vector('+Inf', '-Inf'), { value: [Infinity, -Infinity], shown: '[Infinity, -Infinity]' }],
     [
-      'M17: NaN anywhere, whatever the conditions would say',
+      'any NaN is Inconclusive, regardless of conditions',
       vector('1', 'NaN'),
       { verdict: 'Inconclusive', message: 'a value is not a number (NaN)', shown: '[1, NaN]' },
     ],
-    ['no series', vector(), { verdict: 'Inconclusive', message: 'the query finds no series', shown: '[]' }],
+    ['no series', vector(), { verdict: 'Inconclusive', message: 'the query returned no series', shown: '[]' }],
     [
       'warnings and infos',
       success('scalar', [1, '2'], {
@@ -93,84 +93,83 @@ describe('what an answer means', () => {
       { value: 2, shown: '2', note: 'query processing was slow; metric might not be a counter' },
     ],
     [
-      'what is no warning',
+      'malformed warnings are ignored',
       success('scalar', [1, '2'], { warnings: [{ toString: 1 }, null, 7, '', 'slow', ['x']], infos: { toString: 1 } }),
       { value: 2, shown: '2', note: 'slow' },
     ],
     [
-      'warnings without end',
+      'too many warnings are truncated',
       success('scalar', [1, '2'], { warnings: Array(200_000).fill('w') }),
       { value: 2, shown: '2', note: Array(100).fill('w').join('; ').slice(0, 200) },
     ],
   ])('%s', async (_name, given, want) => {
-    answer = given;
+    nextResponse = given;
     expect(await measure()).toEqual(want);
   });
 
-  it.each(['Successful', 'Failed', 'Error', 'Inconclusive'] as const)('no series may mean %s', async (emptyResult) => {
-    answer = success('vector', [], { warnings: ['partial response'] });
-    const message = 'the query finds no series; partial response';
-    expect(await measure({ emptyResult })).toEqual({ verdict: emptyResult, message, shown: '[]' });
-  });
+  it.each(['Successful', 'Failed', 'Error', 'Inconclusive'] as const)(
+    'emptyResult maps no series to %s',
+    async (emptyResult) => {
+      nextResponse = success('vector', [], { warnings: ['partial response'] });
+      const message = 'the query returned no series; partial response';
+      expect(await measure({ emptyResult })).toEqual({ verdict: emptyResult, message, shown: '[]' });
+    },
+  );
 
-  it('no series may be left to the conditions', async () => {
-    answer = vector();
+  it('emptyResult Evaluate passes an empty list to the conditions', async () => {
+    nextResponse = vector();
     expect(await measure({ emptyResult: 'Evaluate' })).toEqual({ value: [], shown: '[]' });
   });
 });
 
-describe('a bad answer is one clear sentence', () => {
+describe('error messages', () => {
   const address = 'provider.prometheus.address: POST ';
   const query = 'provider.prometheus.query: ';
-  it.each<[string, typeof answer, string]>([
+  it.each<[string, typeof nextResponse, string]>([
     [
-      'a query that is none',
+      'an invalid query',
       { status: 400, text: '{"status":"error","errorType":"bad_data","error":"unexpected <eof>"}' },
-      `${query}Prometheus refuses the query: bad_data; unexpected <eof>`,
+      `${query}Prometheus rejected the query: bad_data; unexpected <eof>`,
     ],
-    ['not Prometheus', { text: '{"age":45}' }, 'the answer is not that of a Prometheus (text/x-test)'],
-    ['no JSON', { text: '<html>' }, 'the answer is not that of a Prometheus (text/x-test)'],
-    ['null', { text: 'null' }, 'the answer is not that of a Prometheus (text/x-test)'],
-    ['nothing', { text: '' }, 'the answer is not that of a Prometheus (text/x-test)'],
-    ['not allowed', { status: 401, text: 'who are you, t0ken?' }, `${address}`],
-    ['a proxy that finds nobody', { status: 503, text: 'no upstream' }, '/api/v1/query: HTTP status 503'],
+    ['not Prometheus', { text: '{"age":45}' }, 'the response is not from Prometheus (text/x-test)'],
+    ['not JSON', { text: '<html>' }, 'the response is not from Prometheus (text/x-test)'],
+    ['null', { text: 'null' }, 'the response is not from Prometheus (text/x-test)'],
+    ['nothing', { text: '' }, 'the response is not from Prometheus (text/x-test)'],
+    ['unauthorized', { status: 401, text: 'who are you, t0ken?' }, `${address}`],
+    ['a proxy with no upstream', { status: 503, text: 'no upstream' }, '/api/v1/query: HTTP status 503'],
+    ['a matrix', success('matrix', []), `${query}the query returned a matrix, only scalar and vector are supported`],
+    ['a string', success('string', [1, 'x']), 'returned a string, only'],
+    ['no data', { text: '{"status":"success"}' }, 'returned nothing, only'],
     [
-      'M23: a matrix',
-      success('matrix', []),
-      `${query}the query answers with a matrix, only scalar and vector can be judged`,
-    ],
-    ['a string', success('string', [1, 'x']), 'answers with a string, only'],
-    ['no data', { text: '{"status":"success"}' }, 'answers with nothing, only'],
-    [
-      'data that is a text',
+      'data that is a string',
       { text: `{"status":"success","data":"${'x'.repeat(900_000)}"}` },
-      'answers with nothing, only',
+      'returned nothing, only',
     ],
-    ['an error that is an object', { text: '{"status":"error","error":{"toString":1}}' }, 'refuses the query: '],
+    ['an error that is an object', { text: '{"status":"error","error":{"toString":1}}' }, 'rejected the query: '],
     [
       'a histogram',
       success('vector', [{ metric: {}, histogram: [1, {}] }]),
-      `${query}a series has no plain number, as of a histogram`,
+      `${query}a series has no plain number (histograms are not supported)`,
     ],
-    ['M23: a series that is null', success('vector', [null]), 'a series has no plain number'],
-    ['too much', { text: ' '.repeat(2_000_000) }, 'the answer is larger than 1048576 bytes'],
+    ['a null series', success('vector', [null]), 'a series has no plain number'],
+    ['an oversized body', { text: ' '.repeat(2_000_000) }, 'the response is larger than 1048576 bytes'],
   ])('%s', async (_name, given, want) => {
-    answer = given;
+    nextResponse = given;
     expect(await problemOf(measure())).toContain(want);
   });
 
-  it('what it repeats is masked before it is cut', async () => {
+  it('redacts an echoed secret before truncating', async () => {
     const long = 'x'.repeat(190);
-    scene.secrets.prometheus!.long = 'a-token-that-is-longer-than-what-is-left-of-the-sentence';
-    answer = {
+    fixture.secrets.prometheus!.long = 'a-token-that-is-longer-than-what-is-left-of-the-sentence';
+    nextResponse = {
       status: 400,
-      text: JSON.stringify({ status: 'error', error: `${long} ${scene.secrets.prometheus!.long}` }),
+      text: JSON.stringify({ status: 'error', error: `${long} ${fixture.secrets.prometheus!.long}` }),
     };
     const problem = await problemOf(measure({ bearerTokenSecret: { name: 'prometheus', key: 'long' } }));
     expect(problem).toMatch(/x{190} \*\*\*$/);
   });
 
-  it('no valid address', async () => {
+  it('an invalid address', async () => {
     const want = 'provider.prometheus.address: this is not a valid http or https URL';
     expect(await problemOf(measure({ address: 'prometheus:9090' }))).toBe(want);
   });

@@ -1,6 +1,6 @@
 /**
- * The `prometheus` provider: one instant query (game-workloads §3.5). A scalar is a number for the conditions, a vector a list
- * of numbers. What Prometheus warns of stands beside the verdict.
+ * The `prometheus` provider: runs one instant query. Conditions see a scalar as a number and a vector as a list of
+ * numbers. Prometheus warnings are appended to the measurement's message.
  */
 import { templateRenderer } from '../../../core/hooks/template.ts';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
@@ -17,31 +17,31 @@ import {
 const DEFAULT_TIMEOUT_SECONDS = 30;
 const ADDRESS_FIELD = 'provider.prometheus.address';
 const QUERY_FIELD = 'provider.prometheus.query';
-const MAX_CLAUSE_LENGTH = 200;
-/** More of them would not fit into a clause, however short they are. */
-const MAX_CLAUSES = 100;
-/** Prometheus says what is wrong with a query in the bodies of these. */
-const ANSWERED: ReadonlySet<number> = new Set([200, 400, 422, 503]);
+const MAX_DETAIL_LENGTH = 200;
+/** More warnings than this cannot fit in MAX_DETAIL_LENGTH, however short they are. */
+const MAX_WARNINGS = 100;
+/** Status codes for which Prometheus returns a result or a query error in the body. */
+const API_STATUSES: ReadonlySet<number> = new Set([200, 400, 422, 503]);
 
-/** One query; every failure of it is a ProviderProblem. */
+/** @throws ProviderError if the query fails. */
 export const measurePrometheus: MeasureProvider<PrometheusProvider> = async (prometheus, context) => {
-  const question = await makeQuestion(prometheus, context);
+  const request = await buildRequest(prometheus, context);
   const { tls, timeoutSeconds } = prometheus;
-  const asking = { urlField: ADDRESS_FIELD, tlsField: 'provider.prometheus.tls', tls };
-  const reply = await askServer(
-    question,
-    { ...asking, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
+  const options = { urlField: ADDRESS_FIELD, tlsField: 'provider.prometheus.tls', tls };
+  const httpResponse = await askServer(
+    request,
+    { ...options, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
     context,
   );
-  const answer = masked(parseAnswer(question, reply), context.secrets);
-  if (answer.status !== 'success') {
-    const error = clause([answer.errorType, answer.error]);
-    throw new ProviderProblem(QUERY_FIELD, `Prometheus refuses the query: ${error}`);
+  const response = redactResponse(parseResponse(request, httpResponse), context.secrets);
+  if (response.status !== 'success') {
+    const error = formatDetail([response.errorType, response.error]);
+    throw new ProviderProblem(QUERY_FIELD, `Prometheus rejected the query: ${error}`);
   }
-  return judgeSamples(prometheus, answer);
+  return evaluateSamples(prometheus, response);
 };
 
-async function makeQuestion(prometheus: PrometheusProvider, context: ProviderContext): Promise<HttpQuestion> {
+async function buildRequest(prometheus: PrometheusProvider, context: ProviderContext): Promise<HttpQuestion> {
   const render = templateRenderer(context.args);
   const url = queryUrl(parseHttpUrl(ADDRESS_FIELD, render(prometheus.address ?? '')));
   const timeoutSeconds = prometheus.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS;
@@ -50,13 +50,13 @@ async function makeQuestion(prometheus: PrometheusProvider, context: ProviderCon
     method: 'POST',
     url,
     isSafe: true,
-    wantsBody: (status) => ANSWERED.has(status),
+    wantsBody: (status) => API_STATUSES.has(status),
     headers: ['content-type', 'application/x-www-form-urlencoded', ...(await authorization(prometheus, context))],
     body: new URLSearchParams({ query, timeout: `${timeoutSeconds}s` }).toString(),
   };
 }
 
-/** Below the path of the address, whatever stands behind that. */
+/** Appends the API path to the address, dropping its query string and fragment. */
 function queryUrl(address: URL): URL {
   const path = address.pathname;
   let end = path.length;
@@ -79,8 +79,8 @@ async function authorization({ bearerTokenSecret, basicAuth }: PrometheusProvide
   return ['authorization', value];
 }
 
-/** As Prometheus answers; whatever else comes is taken for something else than Prometheus. */
-interface QueryAnswer {
+/** The response format of the Prometheus HTTP API. */
+interface QueryResponse {
   status: 'success' | 'error';
   errorType?: string;
   error?: string;
@@ -89,12 +89,12 @@ interface QueryAnswer {
   data?: { resultType: string; result: unknown };
 }
 
-function parseAnswer(question: HttpQuestion, { status, contentType, text }: HttpReply): QueryAnswer {
-  if (!ANSWERED.has(status)) throw requestProblem(ADDRESS_FIELD, question, `HTTP status ${status}`);
-  const answer = parseObject(text);
-  if (answer?.status === 'success' || answer?.status === 'error') return answer as QueryAnswer;
-  const why = status === 200 ? `the answer is not that of a Prometheus (${contentType})` : `HTTP status ${status}`;
-  throw requestProblem(ADDRESS_FIELD, question, why);
+function parseResponse(request: HttpQuestion, { status, contentType, text }: HttpReply): QueryResponse {
+  if (!API_STATUSES.has(status)) throw requestProblem(ADDRESS_FIELD, request, `HTTP status ${status}`);
+  const response = parseObject(text);
+  if (response?.status === 'success' || response?.status === 'error') return response as QueryResponse;
+  const reason = status === 200 ? `the response is not from Prometheus (${contentType})` : `HTTP status ${status}`;
+  throw requestProblem(ADDRESS_FIELD, request, reason);
 }
 
 function parseObject(text: string): { status?: unknown } | undefined {
@@ -106,70 +106,75 @@ function parseObject(text: string): { status?: unknown } | undefined {
   }
 }
 
-/** What Prometheus says, free of secrets before anything of it is cut: half a secret is one, too. */
-function masked({ data, ...answer }: QueryAnswer, { redact }: Pick<SecretValues, 'redact'>): QueryAnswer {
-  const one = (text: unknown) => (typeof text === 'string' ? redact(text) : undefined);
-  const all = (texts: unknown) => (Array.isArray(texts) ? texts.filter(isSaid).slice(0, MAX_CLAUSES).map(redact) : []);
-  const { error, errorType, warnings, infos } = answer;
+/** Must run before any truncation, because a partial secret would not be matched. */
+function redactResponse({ data, ...response }: QueryResponse, { redact }: Pick<SecretValues, 'redact'>): QueryResponse {
+  const redactOne = (text: unknown) => (typeof text === 'string' ? redact(text) : undefined);
+  const redactAll = (texts: unknown) =>
+    Array.isArray(texts) ? texts.filter(isNonEmptyString).slice(0, MAX_WARNINGS).map(redact) : [];
+  const { error, errorType, warnings, infos } = response;
   return {
-    ...answer,
-    error: one(error),
-    errorType: one(errorType),
-    warnings: all(warnings),
-    infos: all(infos),
+    ...response,
+    error: redactOne(error),
+    errorType: redactOne(errorType),
+    warnings: redactAll(warnings),
+    infos: redactAll(infos),
     ...(data !== undefined &&
-      data !== null && { data: { result: data.result, resultType: one(data.resultType) ?? '' } }),
+      data !== null && { data: { result: data.result, resultType: redactOne(data.resultType) ?? '' } }),
   };
 }
 
-/** A server may send anything in the place of a text. */
-const isSaid = (text: unknown): text is string => typeof text === 'string' && text !== '';
+/** The response is untrusted, so any field may have the wrong type. */
+const isNonEmptyString = (text: unknown): text is string => typeof text === 'string' && text !== '';
 
-function judgeSamples(prometheus: PrometheusProvider, answer: QueryAnswer): ProviderAnswer {
-  const note = clause([...(answer.warnings ?? []), ...(answer.infos ?? [])]);
-  const value = readSamples(answer);
-  if (Array.isArray(value) && value.length === 0) return judgeEmpty(prometheus, note);
+function evaluateSamples(prometheus: PrometheusProvider, response: QueryResponse): ProviderAnswer {
+  const note = formatDetail([...(response.warnings ?? []), ...(response.infos ?? [])]);
+  const value = readSamples(response);
+  if (Array.isArray(value) && value.length === 0) return evaluateEmpty(prometheus, note);
   if ([value].flat().some((sample) => Number.isNaN(sample))) {
-    return { verdict: 'Inconclusive', message: joined('a value is not a number (NaN)', note), shown: shownOf(value) };
+    return {
+      verdict: 'Inconclusive',
+      message: appendNote('a value is not a number (NaN)', note),
+      shown: formatValue(value),
+    };
   }
-  return { value, shown: shownOf(value), ...(note !== '' && { note }) };
+  return { value, shown: formatValue(value), ...(note !== '' && { note }) };
 }
 
-/** No series is no number: a metric that vanished must not pass for a good one. */
-function judgeEmpty({ emptyResult: verdict = 'Inconclusive' }: PrometheusProvider, note: string): ProviderAnswer {
-  if (verdict === 'Evaluate') return { value: [], shown: '[]', ...(note !== '' && { note }) };
-  return { verdict, message: joined('the query finds no series', note), shown: '[]' };
+/** Defaults to Inconclusive, so that a missing metric does not count as healthy. */
+function evaluateEmpty({ emptyResult: phase = 'Inconclusive' }: PrometheusProvider, note: string): ProviderAnswer {
+  if (phase === 'Evaluate') return { value: [], shown: '[]', ...(note !== '' && { note }) };
+  return { verdict: phase, message: appendNote('the query returned no series', note), shown: '[]' };
 }
 
-/** @throws ProviderProblem for anything but a scalar or a vector of plain numbers. */
-function readSamples({ data }: QueryAnswer): number | number[] {
-  if (data?.resultType === 'scalar') return sampleOf(data.result);
+/** @throws ProviderError unless the result is a scalar or a vector of plain numbers. */
+function readSamples({ data }: QueryResponse): number | number[] {
+  if (data?.resultType === 'scalar') return parseSample(data.result);
   if (data?.resultType === 'vector' && Array.isArray(data.result)) {
-    return data.result.map((series: { value?: unknown } | null) => sampleOf(series?.value));
+    return data.result.map((series: { value?: unknown } | null) => parseSample(series?.value));
   }
-  const type = clause([data?.resultType]);
-  const what = type === '' ? 'nothing' : `a ${type}`;
-  throw new ProviderProblem(QUERY_FIELD, `the query answers with ${what}, only scalar and vector can be judged`);
+  const type = formatDetail([data?.resultType]);
+  const description = type === '' ? 'nothing' : `a ${type}`;
+  throw new ProviderProblem(QUERY_FIELD, `the query returned ${description}, only scalar and vector are supported`);
 }
 
-/** `[time, "text"]`; a native histogram has no number. */
-function sampleOf(pair: unknown): number {
+/** Parses `[time, "value"]`. A native histogram has no such value. */
+function parseSample(pair: unknown): number {
   const text: unknown = Array.isArray(pair) ? pair[1] : undefined;
   if (typeof text !== 'string')
-    throw new ProviderProblem(QUERY_FIELD, 'a series has no plain number, as of a histogram');
+    throw new ProviderProblem(QUERY_FIELD, 'a series has no plain number (histograms are not supported)');
   if (/^[+-]?Inf$/.test(text)) return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   return text.trim() === '' ? Number.NaN : Number(text);
 }
 
-const shownOf = (value: number | number[]) => (Array.isArray(value) ? `[${value.join(', ')}]` : String(value));
+const formatValue = (value: number | number[]) => (Array.isArray(value) ? `[${value.join(', ')}]` : String(value));
 
-const joined = (sentence: string, note: string) => (note === '' ? sentence : `${sentence}; ${note}`);
+const appendNote = (message: string, note: string) => (note === '' ? message : `${message}; ${note}`);
 
-/** What a server says, fit to stand in a sentence. */
-function clause(texts: readonly (string | undefined)[]): string {
+/** Joins messages from the server into one truncated line. */
+function formatDetail(texts: readonly (string | undefined)[]): string {
   return texts
-    .filter(isSaid)
+    .filter(isNonEmptyString)
     .join('; ')
     .replace(/[\p{Cc}\s]+/gu, ' ')
-    .slice(0, MAX_CLAUSE_LENGTH);
+    .slice(0, MAX_DETAIL_LENGTH);
 }

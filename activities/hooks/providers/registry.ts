@@ -1,4 +1,4 @@
-/** Every provider with its measure function; another one is one more line. */
+/** Maps each provider to its measure function. Register new providers here. */
 import type { MetricProvider } from '../../../crds/provider.ts';
 import { measureJob } from './job.ts';
 import { measureKubernetes } from './kubernetes.ts';
@@ -16,7 +16,7 @@ const PROVIDERS: { [Name in keyof MetricProvider]-?: MeasureProvider<NonNullable
   },
 };
 
-/** Asks whom the metric names. @throws ProviderProblem, the signal's reason, and what is a fault of ours. */
+/** Calls the metric's provider. @throws ProviderError, the abort reason, or an internal error. */
 export function askProvider(provider: MetricProvider, context: ProviderContext): Promise<ProviderAnswer> {
   const [name] = Object.keys(provider) as (keyof MetricProvider)[];
   const measure = name && (PROVIDERS[name] as MeasureProvider<unknown> | undefined);

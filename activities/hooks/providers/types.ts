@@ -1,15 +1,16 @@
-/** What every provider is given and what it brings back. */
+/** Types shared by the metric providers. */
 import type { Value } from '../../../core/hooks/expression/syntax.ts';
-import type { SecretKey } from '../../../crds/provider.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import type { JobProvider, SecretKey } from '../../../crds/provider.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { ResourceType } from '../../../kubernetes/resource-types.ts';
 import type { Logger } from '../../ports.ts';
 import type { HookAgents } from '../http/agents.ts';
 
 /**
- * - `value`: for the conditions to judge. `shown` stands in the status in place of the value, `note` beside the verdict.
- * - `verdict`: the provider's own, conditions are not asked.
- * - `pending`: it goes on outside; look again after that time. `startedAt` once it is known to have begun.
+ * - `value`: evaluated by the conditions. `displayValue` replaces it in the status; `note` extends the message.
+ * - `phase`: decided by the provider. Conditions are not evaluated.
+ * - `pending`: still running externally, so poll after `againInMs`. `startedAt` is set once it has started.
  */
 export type ProviderAnswer =
   | { value: Value; shown?: string; note?: string }
@@ -21,7 +22,7 @@ export type ProviderAnswer =
     }
   | { pending: string; againInMs: number; startedAt?: string };
 
-/** Why there is no measurement: the field that is to blame (below the metric) and a sentence about it. */
+/** A measurement could not be taken. `field` is the path of the responsible field, relative to the metric. */
 export class ProviderProblem extends Error {
   override readonly name = 'ProviderProblem';
   readonly field: string;
@@ -32,35 +33,34 @@ export class ProviderProblem extends Error {
   }
 }
 
-/** The HookRun that is measured. */
 export interface MeasuredRun {
   namespace: string;
   name: string;
   uid: string;
-  /** Of the pod whose gate it is. */
+  /** Set if the run is a lifecycle hook of a pod. */
   podUid: string | undefined;
 }
 
-/** Secrets of the run's namespace. What was read is masked in everything that is told of the measurement. */
+/** Reads Secrets in the run's namespace and redacts their values from the measurement's output. */
 export interface SecretValues {
-  /** @throws ProviderProblem that names `field` and the Secret, never its content. */
+  /** @throws ProviderError that names `field` and the Secret, but never its content. */
   read(field: string, key: SecretKey): Promise<string>;
-  /** All values of a Secret, to be masked; a Secret that cannot be read is left out. */
+  /** Registers all values of a Secret for redaction. Skips a Secret that cannot be read. */
   maskAll(secretName: string): Promise<void>;
-  /** Something made of secrets that is sent as a whole. */
+  /** Registers a derived value for redaction, such as encoded Basic credentials. */
   mask(text: string): void;
-  /** `text` without any of them. To be asked before a text is cut. */
+  /** Masks all registered values in `text`. Call this before truncating. */
   readonly redact: (text: string) => string;
 }
 
-/** What all providers share in a process. */
+/** Dependencies shared by all providers in the process. */
 export interface ProviderPorts {
   /** Epoch milliseconds. */
   nowMs: () => number;
   log: Pick<Logger, 'warn'>;
   agents: HookAgents;
   client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog'>;
-  /** Kinds that the provider `kubernetes` may read and annotate besides pods, by `group/version/Kind`. */
+  /** Kinds other than Pod that the `kubernetes` provider may read and patch, keyed by `group/version/Kind`. */
   kinds: ReadonlyMap<string, ResourceType>;
 }
 
@@ -69,17 +69,28 @@ export interface ProviderContext {
   run: MeasuredRun;
   args: ReadonlyMap<string, string>;
   metricName: string;
-  /** Which measurement of the metric this is, from 1. */
+  /** The 1-based sequence number of this measurement within its metric. */
   number: number;
-  /** Since when this measurement goes on outside, as the HookRun says. */
+  /** Start time from the HookRun status, if this measurement is already running externally. */
   begunAt: string | undefined;
   secrets: SecretValues;
-  /** Aborted: the measurement is given up, not counted. */
+  /** An aborted measurement is not counted. */
   signal: AbortSignal;
 }
 
 /**
- * One look.
- * @throws ProviderProblem when there is no measurement, the signal's reason when it is aborted.
+ * Takes or polls one measurement.
+ * @throws ProviderError if it cannot be taken, or the abort reason.
  */
 export type MeasureProvider<P> = (provider: P, context: ProviderContext) => Promise<ProviderAnswer>;
+
+/** The fields of a batch/v1 Job that the `job` provider uses. */
+export interface Job extends KubernetesObject {
+  spec: JobProvider['spec'];
+  status?: {
+    startTime?: string;
+    active?: number;
+    failed?: number;
+    conditions?: { type: string; status: string; reason?: string; message?: string }[];
+  };
+}

@@ -1,4 +1,4 @@
-/** What the web provider sends, with its Secrets, and which statuses it takes for good. */
+/** Requests of the web provider, headers from Secrets, and expected status codes. */
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -15,7 +15,7 @@ interface Received {
 let server: Server;
 let origin: string;
 let received: Received[] = [];
-const scene = new ProviderScene();
+const fixture = new ProviderScene();
 
 beforeAll(async () => {
   server = createServer(async (request, response) => {
@@ -30,8 +30,8 @@ beforeAll(async () => {
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  scene.secrets.game = { token: 'hunter2-hunter2\n', empty: '', broken: 'a\nb' };
-  scene.forbidden.add('hidden');
+  fixture.secrets.game = { token: 'hunter2-hunter2\n', empty: '', broken: 'a\nb' };
+  fixture.forbidden.add('hidden');
 });
 
 beforeEach(() => {
@@ -39,30 +39,36 @@ beforeEach(() => {
 });
 
 afterAll(async () => {
-  await scene.close();
+  await fixture.close();
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
 });
 
 const measure = (web: Partial<WebProvider>, args = {}) =>
-  measureWeb({ url: `${origin}/`, ...web }, scene.context(args));
+  measureWeb({ url: `${origin}/`, ...web }, fixture.context(args));
 const header = (name: string, key: string) => [{ key: 'X-Token', valueFrom: { secretKeyRef: { name, key } } }];
 
-describe('what is sent', () => {
-  it.each(['POST', 'PUT', 'PATCH', 'DELETE'] as const)('%s with a body that holds arguments', async (method) => {
-    const body = '{"pod":"{{ args.PodName }}"}';
-    await measure({ method, body, headers: [{ key: 'content-type', value: 'application/json' }] }, { PodName: 'p-0' });
-    expect(received).toMatchObject([
-      { method, body: '{"pod":"p-0"}', headers: { 'content-type': 'application/json' } },
-    ]);
-  });
+describe('requests', () => {
+  it.each(['POST', 'PUT', 'PATCH', 'DELETE'] as const)(
+    'sends %s with arguments substituted in the body',
+    async (method) => {
+      const body = '{"pod":"{{ args.PodName }}"}';
+      await measure(
+        { method, body, headers: [{ key: 'content-type', value: 'application/json' }] },
+        { PodName: 'p-0' },
+      );
+      expect(received).toMatchObject([
+        { method, body: '{"pod":"p-0"}', headers: { 'content-type': 'application/json' } },
+      ]);
+    },
+  );
 
-  it('a header from a Secret, without the newline of the editor that wrote it', async () => {
+  it('sends a header from a Secret without its trailing newline', async () => {
     await measure({ headers: header('game', 'token') });
     expect(received[0]?.headers['x-token']).toBe('hunter2-hunter2');
   });
 
-  it('a header in any script, as UTF-8', async () => {
+  it('encodes non-ASCII headers as UTF-8', async () => {
     await measure({ headers: [{ key: 'X-Room', value: '{{ args.room }}' }] }, { room: '大厅 ü' });
     expect(Buffer.from(String(received[0]?.headers['x-room']), 'latin1').toString('utf8')).toBe('大厅 ü');
   });
@@ -73,20 +79,20 @@ describe('what is sent', () => {
     ['game', 'constructor', 'Secret default/game has no key constructor'],
     ['game', 'empty', 'key empty of Secret default/game is empty'],
     ['hidden', 'token', 'Secret default/hidden may not be read by the controller'],
-  ])('nothing where Secret %s has no good %s', async (name, key, message) => {
+  ])('sends nothing if Secret %s has no usable key %s', async (name, key, message) => {
     const want = `provider.web.headers[0].valueFrom.secretKeyRef: ${message}`;
     expect(await problemOf(measure({ headers: header(name, key) }))).toBe(want);
     expect(received).toEqual([]);
   });
 
-  it('nothing where a Secret cannot be a header, and its content is not told', async () => {
+  it('rejects a Secret that is not a valid header value without revealing it', async () => {
     const problem = await problemOf(measure({ headers: header('game', 'broken') }));
     expect(problem).toBe(`provider.web.url: GET ${origin}/: a header cannot be sent`);
   });
 
-  it('a Secret that the server repeats in its content type is masked before that is cut', async () => {
+  it('redacts a Secret echoed in the content type before truncating', async () => {
     const problem = await problemOf(measure({ url: `${origin}/echo`, headers: header('game', 'token') }));
-    expect(problem).toMatch(/the answer is not JSON \(x{50}\*\*\*\)$/);
+    expect(problem).toMatch(/the response is not JSON \(x{50}\*\*\*\)$/);
   });
 
   it('a redirect of a POST is not followed', async () => {
@@ -103,11 +109,11 @@ describe('statuses', () => {
     ['/text', { expectedStatuses: [200] }, '200'],
     ['/204', { method: 'HEAD' }, '204'],
     ['/201', { method: 'POST' }, '{"ok":true}'],
-  ])('%s is good with %j', async (path, web, value) => {
+  ])('accepts %s with %j', async (path, web, value) => {
     expect(await measure({ url: `${origin}${path}`, ...web })).toEqual({ value });
   });
 
-  it('one that is not expected is an Error, be it a good one otherwise', async () => {
+  it('reports a status outside expectedStatuses as an Error, even 200', async () => {
     const problem = await problemOf(measure({ expectedStatuses: [202] }));
     expect(problem).toBe(`provider.web.url: GET ${origin}/: HTTP status 200`);
   });

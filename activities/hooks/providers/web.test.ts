@@ -1,4 +1,4 @@
-/** The web provider against a real HTTP server that behaves well and badly. */
+/** The web provider against a local HTTP server, with valid and invalid responses. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer as createTcpServer, type Socket } from 'node:net';
@@ -7,20 +7,20 @@ import type { WebProvider } from '../../../crds/provider.ts';
 import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
 import { measureWeb } from './web.ts';
 
-type Answer = (request: IncomingMessage, response: ServerResponse) => void;
+type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 const json =
-  (body: unknown): Answer =>
+  (body: unknown): Handler =>
   (_request, response) => {
     response.setHeader('content-type', 'application/json').end(JSON.stringify(body));
   };
 const redirect =
-  (location: string): Answer =>
+  (location: string): Handler =>
   (_request, response) => {
     response.writeHead(302, { location }).end();
   };
 
-/** Says `start`, and then a little every now and then. */
+/** Writes `start`, then `more` every 20 ms. */
 const drip = (start: string, more: string) => (socket: Socket) => {
   socket.on('error', () => {}).resume();
   socket.write(start);
@@ -28,7 +28,7 @@ const drip = (start: string, more: string) => (socket: Socket) => {
   socket.on('close', () => clearInterval(timer));
 };
 
-const ANSWERS: Record<string, Answer> = {
+const HANDLERS: Record<string, Handler> = {
   '/age': json({ age: 45, list: [1, 2], text: 'ready' }),
   '/plain': (_request, response) => response.setHeader('content-type', 'text/html').end('<html>down</html>'),
   '/empty': (_request, response) => response.end(),
@@ -63,42 +63,42 @@ const ANSWERS: Record<string, Answer> = {
 
 let server: Server;
 let origin: string;
-const scene = new ProviderScene();
+const fixture = new ProviderScene();
 
 beforeAll(async () => {
   server = createServer((request, response) => {
     const path = new URL(request.url ?? '', 'http://localhost').pathname;
-    ANSWERS[path]?.(request, response);
+    HANDLERS[path]?.(request, response);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 });
 
 afterAll(async () => {
-  await scene.close();
+  await fixture.close();
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
 });
 
 const measure = (web: Partial<WebProvider>, signal = new AbortController().signal) =>
-  measureWeb({ url: `${origin}/age`, timeoutSeconds: 2, jsonPath: '{$.age}', ...web }, scene.context({}, { signal }));
+  measureWeb({ url: `${origin}/age`, timeoutSeconds: 2, jsonPath: '{$.age}', ...web }, fixture.context({}, { signal }));
 
-describe('what an answer holds', () => {
+describe('value extraction', () => {
   const table: [title: string, web: Partial<WebProvider>, value: string][] = [
-    ['94: a number, as text', {}, '45'],
+    ['a number, as a string', {}, '45'],
     ['a string', { jsonPath: '{.text}' }, 'ready'],
     ['a list', { jsonPath: '{.list}' }, '[1,2]'],
-    ['all of it without a path', { jsonPath: undefined }, '{"age":45,"list":[1,2],"text":"ready"}'],
+    ['the whole body if there is no jsonPath', { jsonPath: undefined }, '{"age":45,"list":[1,2],"text":"ready"}'],
   ];
   it.each(table)('%s', async (_title, web, value) => {
     expect(await measure(web)).toEqual({ value });
   });
 
-  it('by a redirect on the same host', async () => {
+  it('follows a redirect on the same host', async () => {
     expect(await measure({ url: `${origin}/moved` })).toEqual({ value: '45' });
   });
 
-  it('headers are sent, and credentials of the URL as Authorization', async () => {
+  it('sends headers, and URL credentials as Authorization', async () => {
     const url = `${origin.replace('http://', 'http://ana:s%20cret@')}/echo`;
     const headers = [{ key: 'X-Room', value: 'r 1' }];
     expect(await measure({ url, headers, jsonPath: "{['x-room']} {.authorization}" })).toEqual({
@@ -107,36 +107,36 @@ describe('what an answer holds', () => {
   });
 });
 
-describe('a bad answer is one clear sentence', () => {
-  const table: [path: string, sentence: string][] = [
+describe('error messages', () => {
+  const table: [path: string, message: string][] = [
     ['/broken', 'HTTP status 503'],
     ['/not-modified', 'HTTP status 304'],
-    ['/plain', 'the answer is not JSON (text/html)'],
-    ['/empty', 'the answer is not JSON (no content type)'],
-    ['/no-content', 'the answer is not JSON (no content type)'],
-    ['/half', 'the connection was closed before the answer was complete'],
-    ['/huge', 'the answer is larger than 1048576 bytes'],
-    ['/flood', 'the answer is larger than 1048576 bytes'],
+    ['/plain', 'the response is not JSON (text/html)'],
+    ['/empty', 'the response is not JSON (no content type)'],
+    ['/no-content', 'the response is not JSON (no content type)'],
+    ['/half', 'the connection was closed before the response was complete'],
+    ['/huge', 'the response is larger than 1048576 bytes'],
+    ['/flood', 'the response is larger than 1048576 bytes'],
     ['/loop', 'more than 5 redirects'],
     ['/away', 'a redirect to another host, which is not followed'],
     ['/nowhere', 'a redirect without a valid target'],
   ];
-  it.each(table)('%s', async (path, sentence) => {
-    const want = `provider.web.url: GET ${origin}${path}: ${sentence}`;
+  it.each(table)('%s', async (path, message) => {
+    const want = `provider.web.url: GET ${origin}${path}: ${message}`;
     expect(await problemOf(measure({ url: `${origin}${path}` }))).toBe(want);
   });
 
-  it('a JSONPath that finds nothing', async () => {
+  it('a JSONPath with no match', async () => {
     const want = 'provider.web.jsonPath: {$.nothing} finds nothing: there is no nothing';
     expect(await problemOf(measure({ jsonPath: '{$.nothing}' }))).toBe(want);
   });
 
-  it.each(['/silent', '/endless'])('%s ends with its time', async (path) => {
-    const want = `provider.web.url: GET ${origin}${path}: no answer within 1 s`;
+  it.each(['/silent', '/endless'])('%s times out', async (path) => {
+    const want = `provider.web.url: GET ${origin}${path}: no response within 1 s`;
     expect(await problemOf(measure({ url: `${origin}${path}`, timeoutSeconds: 1 }))).toBe(want);
   });
 
-  it('nobody listens', async () => {
+  it('a closed port', async () => {
     const closed = createTcpServer();
     await new Promise<void>((resolve) => closed.listen(0, '127.0.0.1', resolve));
     const { port } = closed.address() as AddressInfo;
@@ -157,12 +157,12 @@ describe('a bad answer is one clear sentence', () => {
     const slow = createTcpServer(serve);
     await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve));
     const url = `${scheme}://127.0.0.1:${(slow.address() as AddressInfo).port}`;
-    const want = `provider.web.url: GET ${url}/: no answer within 1 s`;
+    const want = `provider.web.url: GET ${url}/: no response within 1 s`;
     expect(await problemOf(measure({ url, timeoutSeconds: 1 }))).toBe(want);
     await new Promise((resolve) => slow.close(resolve));
   });
 
-  it('a server whose error never ends is told as that error, or as slow: it holds nobody up', async () => {
+  it('reports the status of an error response whose body never ends', async () => {
     const slow = createTcpServer(drip('HTTP/1.1 503 Busy\r\ntransfer-encoding: chunked\r\n\r\n', '1\r\n \r\n'));
     await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(slow.address() as AddressInfo).port}`;
@@ -171,16 +171,22 @@ describe('a bad answer is one clear sentence', () => {
     await new Promise((resolve) => slow.close(resolve));
   });
 
-  it('a server that speaks something else', async () => {
+  it('a server that does not use HTTP', async () => {
     const odd = createTcpServer((socket) => socket.resume().end('220 mail.example ESMTP\r\n'));
     await new Promise<void>((resolve) => odd.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(odd.address() as AddressInfo).port}`;
-    expect(await problemOf(measure({ url }))).toBe(`provider.web.url: GET ${url}/: the answer is not HTTP`);
+    expect(await problemOf(measure({ url }))).toBe(`provider.web.url: GET ${url}/: the response is not HTTP`);
     await new Promise((resolve) => odd.close(resolve));
   });
 
-  const refused: [url: string][] = [['ftp://localhost/x'], ['localhost:80'], [''], ['http://'], ['file:///etc/passwd']];
-  it.each(refused)('the URL %j', async (url) => {
+  const invalidUrls: [url: string][] = [
+    ['ftp://localhost/x'],
+    ['localhost:80'],
+    [''],
+    ['http://'],
+    ['file:///etc/passwd'],
+  ];
+  it.each(invalidUrls)('the URL %j', async (url) => {
     expect(await problemOf(measure({ url }))).toBe('provider.web.url: this is not a valid http or https URL');
   });
 
@@ -190,20 +196,20 @@ describe('a bad answer is one clear sentence', () => {
   });
 });
 
-describe('what must not leak or linger', () => {
-  it('neither query nor credentials are in the sentence', async () => {
+describe('leaks and cleanup', () => {
+  it('omits the query string and credentials from error messages', async () => {
     const url = `${origin.replace('http://', 'http://ana:secret@')}/broken?token=secret#secret`;
     expect(await problemOf(measure({ url }))).not.toContain('secret');
   });
 
-  it('an aborted measurement throws the reason and is none', async () => {
-    const cancelling = new AbortController();
-    const measuring = measure({ url: `${origin}/silent` }, cancelling.signal);
-    cancelling.abort(new Error('cancelled'));
+  it('throws the abort reason if the measurement is aborted', async () => {
+    const abort = new AbortController();
+    const measuring = measure({ url: `${origin}/silent` }, abort.signal);
+    abort.abort(new Error('cancelled'));
     await expect(measuring).rejects.toThrow('cancelled');
   });
 
-  it('the server still answers others after floods and endless answers', async () => {
+  it('keeps working after many oversized responses', async () => {
     await Promise.all(Array.from({ length: 20 }, () => problemOf(measure({ url: `${origin}/flood` }))));
     expect(await measure({})).toEqual({ value: '45' });
     const probe = connect((server.address() as AddressInfo).port, '127.0.0.1');

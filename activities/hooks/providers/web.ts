@@ -1,6 +1,6 @@
 /**
- * The `web` provider: one request, and the value that a JSONPath finds in its answer (game-workloads §3.5). What may be said
- * about a failure: method, host and path, never query, headers or body.
+ * The `web` provider: sends one request and extracts a value from the response by JSONPath. Error messages may include
+ * the method, host and path, but never the query string, headers or body.
  */
 import { JsonPathError, parseJsonPath, readJsonPath } from '../../../core/hooks/json-path.ts';
 import { type Renderer, templateRenderer } from '../../../core/hooks/template.ts';
@@ -13,26 +13,26 @@ const DEFAULT_TIMEOUT_SECONDS = 10;
 const URL_FIELD = 'provider.web.url';
 const SAFE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD']);
 
-/** One request; every failure of it is a ProviderProblem. */
+/** @throws ProviderError if the request fails. */
 export const measureWeb: MeasureProvider<WebProvider> = async (web, context) => {
-  const question = await makeQuestion(web, context);
+  const request = await buildRequest(web, context);
   const { tls, timeoutSeconds } = web;
-  const asking = { urlField: URL_FIELD, tlsField: 'provider.web.tls', tls };
-  const reply = await askServer(
-    question,
-    { ...asking, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
+  const options = { urlField: URL_FIELD, tlsField: 'provider.web.tls', tls };
+  const response = await askServer(
+    request,
+    { ...options, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
     context,
   );
-  if (!isExpected(web, reply.status)) throw requestProblem(URL_FIELD, question, `HTTP status ${reply.status}`);
-  if (!wantsBody(web)) return { value: String(reply.status) };
-  return readValue(web, question, reply);
+  if (!isExpected(web, response.status)) throw requestProblem(URL_FIELD, request, `HTTP status ${response.status}`);
+  if (!wantsBody(web)) return { value: String(response.status) };
+  return readValue(web, request, response);
 };
 
-async function makeQuestion(web: WebProvider, { args, secrets }: ProviderContext): Promise<HttpQuestion> {
+async function buildRequest(web: WebProvider, { args, secrets }: ProviderContext): Promise<HttpQuestion> {
   const render = templateRenderer(args);
   const url = parseHttpUrl(URL_FIELD, render(web.url));
   const { method = 'GET', headers = [], body } = web;
-  const pairs = await Promise.all(headers.map((header, index) => headerOf(header, index, { render, secrets })));
+  const pairs = await Promise.all(headers.map((header, index) => resolveHeader(header, index, { render, secrets })));
   return {
     method,
     url,
@@ -43,25 +43,25 @@ async function makeQuestion(web: WebProvider, { args, secrets }: ProviderContext
   };
 }
 
-type Filling = Pick<ProviderContext, 'secrets'> & { render: Renderer };
+type HeaderContext = Pick<ProviderContext, 'secrets'> & { render: Renderer };
 
-async function headerOf({ key, value = '', valueFrom }: WebHeader, index: number, { render, secrets }: Filling) {
+async function resolveHeader(
+  { key, value = '', valueFrom }: WebHeader,
+  index: number,
+  { render, secrets }: HeaderContext,
+) {
   if (valueFrom === undefined) return [key, asBytes(render(value))];
   const field = `provider.web.headers[${index}].valueFrom.secretKeyRef`;
   return [key, asBytes(await secrets.read(field, valueFrom.secretKeyRef))];
 }
 
-/** Headers are sent byte by byte, one for each character: this way what the server gets is UTF-8, as by the existing operators. */
+/** undici sends one byte per character. Re-encoding makes the server receive UTF-8, as from the BCS operators. */
 const asBytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
 
-/** Always text, as existing conditions expect (`asInt(result)`); the whole answer where no path is given. */
-function readValue(
-  { jsonPath }: WebProvider,
-  question: HttpQuestion,
-  { text, contentType }: HttpReply,
-): ProviderAnswer {
+/** Always returns a string, which BCS conditions expect (`asInt(result)`). Defaults to the whole body. */
+function readValue({ jsonPath }: WebProvider, request: HttpQuestion, { text, contentType }: HttpReply): ProviderAnswer {
   const document = parseJson(text);
-  if (document === undefined) throw requestProblem(URL_FIELD, question, `the answer is not JSON (${contentType})`);
+  if (document === undefined) throw requestProblem(URL_FIELD, request, `the response is not JSON (${contentType})`);
   try {
     return { value: readJsonPath(parseJsonPath(jsonPath || '{$}'), document.json) };
   } catch (error) {
@@ -70,7 +70,7 @@ function readValue(
   }
 }
 
-/** Where only the status was asked for, the body may be anything. */
+/** The body need not be JSON if the metric checks only the status. */
 function wantsBody({ method, jsonPath, expectedStatuses }: WebProvider): boolean {
   return method !== 'HEAD' && (Boolean(jsonPath) || expectedStatuses === undefined);
 }
