@@ -3,8 +3,7 @@
  * functions, and the work is bounded.
  */
 
-import { compilePattern, matchesPattern, type Pattern } from '../pattern/pattern.ts';
-import { PatternError } from '../pattern/syntax.ts';
+import { compilePattern, matchesPattern, type Pattern, PatternError } from '../pattern.ts';
 import { Budget, type Place } from './budget.ts';
 import { EvaluationError } from './errors.ts';
 import { callFunction, typeName } from './functions.ts';

@@ -232,7 +232,7 @@ describe('what has no value names the place', () => {
   it('a pattern that is longer than an expression, and a class that tests too much', () => {
     expect(failure('"a" matches result', 'a'.repeat(4097)).message).toContain('the computed pattern is not understood');
     const letters = 'result matches "^[^abcdefghijklmnopqrstuvwxyz]*$"';
-    expect(failure(letters, '1'.repeat(200_000)).message).toContain('too many steps');
+    expect(failure(letters, '1'.repeat(1_000_000)).message).toContain('too many steps');
   });
 
   it('values nested too deeply to be compared', () => {
@@ -264,7 +264,7 @@ describe('what is no expression', () => {
     ['result.1', 7, '.1 is not expected here'],
     ['result.', 8, 'ends too early'],
     ['true ? 1', 9, ': is missing'],
-    ['result matches "("', 16, 'the pattern: a ( is not closed'],
+    ['result matches "("', 16, 'the pattern: missing closing )'],
     ['result matches "(a{1000}){3}" or result matches "b{1000}c{1000}"', 49, 'more than 5000 parts together'],
     ['# > 1', 1, 'outside the predicate'],
     ['.a', 1, 'outside the predicate'],

@@ -2,8 +2,7 @@
  * Text to tree: a Pratt parser. Decides what is an expression and refuses names nobody defined; computes nothing.
  */
 
-import { compilePattern, type Pattern } from '../pattern/pattern.ts';
-import { PATTERN_LIMITS, PatternError } from '../pattern/syntax.ts';
+import { compilePattern, PATTERN_LIMITS, type Pattern, PatternError } from '../pattern.ts';
 import { ExpressionSyntaxError } from './errors.ts';
 import { FUNCTION_ARITIES } from './functions.ts';
 import {

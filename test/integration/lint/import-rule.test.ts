@@ -18,16 +18,21 @@ interface Case {
 const value = (path: string) => `import { x } from '${path}';\nexport const y = x;\n`;
 const type = (path: string) => `import type { X } from '${path}';\nexport type Y = X;\n`;
 const PACKAGE_FOR_CORE = 'core is pure';
-const PACKAGE_FOR_WORKFLOWS = 'workflows import no package';
+const PACKAGE_FOR_WORKFLOWS = 'workflows must not import Node built-ins or packages';
 
 const CASES: readonly Case[] = [
-  { name: 'crds know no rules', file: 'crds/a.ts', code: value('../core/pods.ts'), refused: 'ground floor' },
+  {
+    name: 'crds know no rules',
+    file: 'crds/a.ts',
+    code: value('../core/pods.ts'),
+    refused: 'must not import other layers',
+  },
   { name: 'crds use zod', file: 'crds/b.ts', code: value('zod') },
   {
     name: 'core runs no code of crds',
     file: 'core/a.ts',
     code: value('../crds/pod.ts'),
-    refused: 'only types of crds',
+    refused: 'only types from crds',
   },
   { name: 'core takes types of crds', file: 'core/b.ts', code: type('../crds/pod.ts') },
   { name: 'core takes the constants of the API group', file: 'core/c.ts', code: value('../crds/api.ts') },
@@ -37,17 +42,37 @@ const CASES: readonly Case[] = [
     name: 'core knows no client',
     file: 'core/f.ts',
     code: type('../kubernetes/client.ts'),
-    refused: 'nothing but crds',
+    refused: 'other than crds',
   },
   {
     name: 'core two folders deep',
     file: 'core/g/h/a.ts',
     code: value('../../../workers/a.ts'),
-    refused: 'nothing but',
+    refused: 'other than crds',
   },
+  { name: 'core imports an allow-listed library', file: 'core/k.ts', code: value('re2js') },
+  {
+    name: 'core imports a similarly named library',
+    file: 'core/l.ts',
+    code: value('re2js-extra'),
+    refused: PACKAGE_FOR_CORE,
+  },
+  { name: 'core imports a scoped package', file: 'core/m.ts', code: value('@scope/re2js'), refused: PACKAGE_FOR_CORE },
+  { name: 'core imports a sibling file', file: 'core/n.ts', code: value('./a/b.ts') },
+  { name: 'core imports crds types from a subfolder', file: 'core/g/h/b.ts', code: type('../../../crds/pod.ts') },
   { name: 'core imports core', file: 'core/plan/a.ts', code: value('../pods.ts') },
-  { name: 'core has no clock', file: 'core/i.ts', code: 'export const t = Date.now();\n', refused: 'no clock' },
-  { name: 'core has no dice', file: 'core/j.ts', code: 'export const t = Math.random();\n', refused: 'no randomness' },
+  {
+    name: 'core has no clock',
+    file: 'core/i.ts',
+    code: 'export const t = Date.now();\n',
+    refused: 'must not read the clock',
+  },
+  {
+    name: 'core has no dice',
+    file: 'core/j.ts',
+    code: 'export const t = Math.random();\n',
+    refused: 'must be deterministic',
+  },
   {
     name: 'workflows run no activity',
     file: 'workflows/a.ts',
@@ -59,19 +84,24 @@ const CASES: readonly Case[] = [
   { name: 'workflows use Temporal', file: 'workflows/d.ts', code: value('@temporalio/workflow') },
   { name: 'workflows use no zod', file: 'workflows/e.ts', code: value('zod'), refused: PACKAGE_FOR_WORKFLOWS },
   { name: 'workflows use no Node', file: 'workflows/f.ts', code: value('node:os'), refused: PACKAGE_FOR_WORKFLOWS },
-  { name: 'workflows use no client', file: 'workflows/g.ts', code: value('@temporalio/client'), refused: 'no package' },
+  {
+    name: 'workflows use no client',
+    file: 'workflows/g.ts',
+    code: value('@temporalio/client'),
+    refused: PACKAGE_FOR_WORKFLOWS,
+  },
   {
     name: 'workflows know no API',
     file: 'workflows/h.ts',
     code: type('../kubernetes/client.ts'),
-    refused: 'import core',
+    refused: 'import only core',
   },
   { name: 'activities use the client', file: 'activities/a.ts', code: value('../kubernetes/client.ts') },
   {
     name: 'activities know no worker',
     file: 'activities/b.ts',
     code: type('../workers/a.ts'),
-    refused: 'handed to them',
+    refused: 'Inject other dependencies',
   },
   {
     name: 'activities run no workflow',
@@ -79,14 +109,19 @@ const CASES: readonly Case[] = [
     code: value('../workflows/a.ts'),
     refused: 'only types',
   },
-  { name: 'the client knows no rules', file: 'kubernetes/a.ts', code: value('../core/pods.ts'), refused: 'nothing of' },
+  {
+    name: 'the client knows no rules',
+    file: 'kubernetes/a.ts',
+    code: value('../core/pods.ts'),
+    refused: 'other than crds',
+  },
   {
     name: 'workers know no test',
     file: 'workers/a.ts',
     code: value('../test/support/a.ts'),
-    refused: 'neither the CLI',
+    refused: 'CLI or test code',
   },
-  { name: 'the CLI knows no devstack', file: 'cli/a.ts', code: value('../devstack/stack.ts'), refused: 'no tests' },
+  { name: 'the CLI knows no devstack', file: 'cli/a.ts', code: value('../devstack/stack.ts'), refused: 'test code' },
   {
     name: 'activities read no setting',
     file: 'activities/d.ts',

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../../test/model/random.ts';
-import { compilePattern, matchesPattern } from './pattern.ts';
-import { PatternError } from './syntax.ts';
+import { Random } from '../../test/model/random.ts';
+import { compilePattern, matchesPattern, PatternError } from './pattern.ts';
 
 const matches = (pattern: string, text: string): boolean => matchesPattern(compilePattern(pattern), text, () => {});
 
@@ -58,6 +57,12 @@ describe('a pattern and a text', () => {
     ['^(a*)*$', 'aaaa', true],
     ['^(|a)+$', 'aaa', true],
     ['^(a|b)*c|d$', 'xd', true],
+    ['^(?P<n>a)(?P<n>b)$', 'ab', true],
+    ['^\\é{02}\\01$', 'éé\u00001', true],
+    ['^\\p{Letter}\\P{Letter}[\\p{Grek}x]$', 'ж1λ', true],
+    ['\\p{Letter}', '1', false],
+    ['(?i)\\p{Lowercase_Letter}', 'A', true],
+    ['(?i)\\P{Lu}', 'A', false],
   ];
   it.each(table)('%s on %j is %j', (pattern, text, want) => {
     expect(matches(pattern, text)).toBe(want);
@@ -66,24 +71,28 @@ describe('a pattern and a text', () => {
 
 describe('what is no pattern', () => {
   const table: [pattern: string, part: string][] = [
-    ['(a', 'a ( is not closed'],
-    ['a)', 'a ) closes no group'],
-    ['[a', 'a [ is not closed'],
-    ['[z-a]', 'counts down'],
-    ['*a', 'nothing to repeat'],
-    ['a(?i)*', 'nothing to repeat'],
-    ['a**', 'repetition is repeated'],
-    ['a{3,2}', 'must count up'],
+    ['(a', 'missing closing )'],
+    ['a)', 'unexpected )'],
+    ['[a', 'missing closing ]'],
+    ['[z-a]', 'invalid character class range: z-a'],
+    ['*a', 'missing argument to repetition operator'],
+    ['a(?i)*', 'missing argument to repetition operator'],
+    ['a**', 'missing argument to repetition operator'],
+    ['a{3,2}', 'must be ascending'],
     ['a{1001}', 'at most 1000'],
     [`a{1,${'9'.repeat(320)}}`, 'at most 1000'],
-    ['(a)\\1', 'refers back'],
-    ['(?=a)', 'RE2 does not have'],
-    ['(?<!a)b', 'RE2 does not have'],
-    ['\\y', '\\y is not an escape'],
-    ['\\', 'stands at the end'],
-    ['\\p{Nonsense}', '\\p{Nonsense} is no class'],
-    ['[[:nonsense:]]', '[:nonsense:] is no class'],
-    ['\\x{110000}', 'beyond'],
+    ['(a)\\1', 'invalid escape sequence: \\1'],
+    ['(?=a)', 'unsupported Perl syntax'],
+    ['(?<!a)b', 'unsupported Perl syntax'],
+    ['\\y', 'invalid escape sequence: \\y'],
+    ['\\', 'trailing backslash'],
+    ['\\p{Nonsense}', 'unknown character class: \\p{Nonsense}'],
+    ['[[:nonsense:]]', 'invalid character class range: [:nonsense:]'],
+    ['\\x{110000}', 'invalid escape sequence'],
+    ['(?i)[B-\\x{1e942}B-\\x{1e942}B-\\x{1e942}]', 'more than 5000 parts'],
+    ['\\pL'.repeat(101), 'more than 5000 parts'],
+    ['\\p{Letter}'.repeat(5), 'more than 5000 parts'],
+    ['(abcdef){1000}', 'more than 5000 parts'],
     ['((a{1000}){1000}){1000}', 'more than 5000 parts'],
     ['(((){1000}){1000}){1000}', 'more than 5000 parts'],
     ['('.repeat(100), 'nested deeper'],
@@ -118,14 +127,28 @@ describe('work', () => {
     },
   );
 
-  it('a class costs what it tests', () => {
+  it('charges a class once per character, regardless of its size', () => {
     const text = 'a'.repeat(10_000);
-    const of = (items: number) => stepsOf(`^[${'b'.repeat(items - 1)}a]*$`, text);
-    const item = (of(101) - of(1)) / 100;
-    expect(item).toBeGreaterThanOrEqual(text.length);
-    expect(stepsOf('^\\pL*$', text)).toBeGreaterThan(of(1) + 2 * item);
-    expect(stepsOf('^(?i)[a]*$', text)).toBeGreaterThan(of(1) + 2 * item);
-    expect(stepsOf('^[[:word:]a-zA-Z]*$', text)).toBe(of(3));
+    const steps = stepsOf('^[a]*$', text);
+    expect(steps).toBeGreaterThanOrEqual(text.length);
+    for (const set of [`[${'b'.repeat(100)}a]`, '\\pL', '(?i)[a]', '[[:word:]a-zA-Z]']) {
+      expect(stepsOf(`^${set}*$`, text)).toBe(steps);
+    }
+  });
+
+  it('charges for the work done on a long text, not for the pattern size', () => {
+    const text = 'x'.repeat(100_000);
+    expect(stepsOf('ready', text)).toBeGreaterThan(text.length);
+    expect(stepsOf('"state":\\s*"(ready|idle)"', text)).toBeLessThan(3 * text.length);
+    expect(stepsOf('^x.*', text)).toBeLessThan(20);
+  });
+
+  it.each([
+    ['{3}', [3]],
+    ['{1,3}', [1, 2, 3]],
+    ['{3,}', [3, 4, 5]],
+  ])('supports nested counts above 1000: (a{400})%s', (count, want) => {
+    expect([0, 1, 2, 3, 4, 5].filter((n) => matches(`^(a{400})${count}$`, 'a'.repeat(400 * n)))).toEqual(want);
   });
 
   it('what one character takes is told as a whole, also of a short text', () => {
