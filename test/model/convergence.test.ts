@@ -9,7 +9,7 @@ const KINDS = { GameDeployment: DEPLOYMENT, GameStatefulSet: STATEFUL_SET };
 const parts = Array.from({ length: PARTS }, (_, part) => part);
 
 it.each(parts.flatMap((part) => (['GameDeployment', 'GameStatefulSet'] as const).map((kind) => ({ kind, part }))))(
-  'plans of a $kind come to their end, whatever was before, and then plan nothing, part $part',
+  'a $kind converges after random faults and then plans no moves, part $part',
   ({ kind, part }) => {
     expect(restlessWalks(1 + part * SIZE, 1 + (part + 1) * SIZE, KINDS[kind])).toEqual([]);
   },

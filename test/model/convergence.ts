@@ -1,6 +1,6 @@
 /**
- * Whether a plan comes to an end: after some storm everything works, and whatever is asked for then, the plan has nothing more
- * to do after a while, and does nothing more. A plan that undoes what the one before did would go on for ever.
+ * Checks that the planner converges. After a run with faults, the faults stop and a random allowance is set. The
+ * planner must then stop producing moves. This catches plans that undo each other forever.
  */
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { EPOCH_MS } from './api-server.ts';
@@ -10,88 +10,87 @@ import { DEPLOYMENT, type Game } from './kinds.ts';
 import { Random } from './random.ts';
 import { Walk } from './simulation.ts';
 
-const STORMY_STEPS = 14;
-/** Seconds within which a walk comes to its end. */
-const PATIENCE_S = 300;
-/** Longer than any clock of the planner: what has not moved for so long never will. */
-const STILL_S = 45;
-const SHOWN = 3;
+const STEPS_WITH_FAULTS = 14;
+const TIMEOUT_S = 300;
+/** Longer than any planner timer, so a simulation that is idle for this long stays idle. */
+const IDLE_S = 45;
+const MAX_REPORTED = 3;
 
-class CalmWalk {
-  readonly #walk: Walk;
-  readonly #demand: Demand;
+class ConvergenceRun {
+  readonly #simulation: Walk;
+  readonly #workload: Demand;
   readonly #kubelets: Random;
 
-  constructor(seed: number, game: Game) {
-    let demand: Demand | undefined;
-    this.#walk = new Walk(seed, {
-      judge: game.judge,
-      demand: (world) => {
-        demand = game.demand(world);
-        return demand;
+  constructor(seed: number, kind: Game) {
+    let workload: Demand | undefined;
+    this.#simulation = new Walk(seed, {
+      judge: kind.judge,
+      demand: (env) => {
+        workload = kind.demand(env);
+        return workload;
       },
     });
-    this.#demand = demand!;
+    this.#workload = workload!;
     this.#kubelets = new Random(seed);
   }
 
   run(): string[] {
-    for (let step = 0; step < STORMY_STEPS; step += 1) this.#walk.stormyStep();
-    this.#demand.calm();
-    this.#demand.speak();
-    const isStill = this.#settle();
-    const faults = isStill ? this.#leftOver() : [`still moving after ${PATIENCE_S} s: ${this.#describe()}`];
-    return [...this.#walk.judge.violations, ...faults];
+    for (let step = 0; step < STEPS_WITH_FAULTS; step += 1) this.#simulation.stormyStep();
+    this.#workload.calm();
+    this.#workload.speak();
+    const isIdle = this.#settle();
+    const errors = isIdle ? this.#checkFinalState() : [`still writing after ${TIMEOUT_S} s: ${this.#describe()}`];
+    return [...this.#simulation.judge.violations, ...errors];
   }
 
-  /** False: something is written again and again. */
+  /** Returns false if pods are still being written at the timeout. */
   #settle(): boolean {
-    const { api } = this.#walk;
-    let stillSince = 0;
+    const { api } = this.#simulation;
+    let idleSince = 0;
     let version = api.version;
-    for (let second = 0; second < PATIENCE_S; second += 1) {
-      this.#walk.quietStep(this.#kubelets, true);
-      if (api.version !== version) stillSince = second;
+    for (let second = 0; second < TIMEOUT_S; second += 1) {
+      this.#simulation.quietStep(this.#kubelets, true);
+      if (api.version !== version) idleSince = second;
       version = api.version;
-      if (second - stillSince >= STILL_S) return true;
+      if (second - idleSince >= IDLE_S) return true;
     }
     return false;
   }
 
-  /** What was asked for, and could be done. */
-  #leftOver(): string[] {
-    const { moves, reached, blockers } = this.#truth();
-    if (moves.length > 0) return [`plans what it does not do: ${this.#describe()}`];
-    const isAchievable = this.#demand.isMoving && this.#demand.target !== BROKEN_REVISION;
+  /** Reports moves that are never applied, and a desired state that is achievable but was not reached. */
+  #checkFinalState(): string[] {
+    const { moves, reached, blockers } = this.#planFromLiveState();
+    if (moves.length > 0) return [`planned moves are never applied: ${this.#describe()}`];
+    const isAchievable = this.#workload.isMoving && this.#workload.target !== BROKEN_REVISION;
     if (!isAchievable || blockers.some(({ reason }) => reason === 'FailedScale')) return [];
-    const broken = this.#active().filter((pod) => !isReady(pod));
-    const isDone = reached && broken.length === 0 && this.#demand.isInOrder(this.#active());
-    return isDone ? [] : [`stops short of what it is asked for: ${this.#describe()}`];
+    const unready = this.#active().filter((pod) => !isReady(pod));
+    const isDone = reached && unready.length === 0 && this.#workload.isInOrder(this.#active());
+    return isDone ? [] : [`stopped before reaching the desired state: ${this.#describe()}`];
   }
 
-  #truth() {
-    return this.#demand.plan({ pods: [...this.#walk.api.pods.values()], unresolved: [], issued: [] });
+  #planFromLiveState() {
+    return this.#workload.plan({ pods: [...this.#simulation.api.pods.values()], unresolved: [], issued: [] });
   }
 
-  #active = () => [...this.#walk.api.pods.values()].filter(isActive);
+  #active = () => [...this.#simulation.api.pods.values()].filter(isActive);
 
   #describe(): string {
-    const { moves, blockers, resolved, reached } = this.#truth();
+    const { moves, blockers, resolved, reached } = this.#planFromLiveState();
     const pods = this.#active().map(
       (pod) => `${pod.metadata.name} ${revisionOf(pod)}${isReady(pod) ? '' : ' not ready'}`,
     );
-    const asked = { ...this.#demand.asked, ...resolved, reached };
-    const t = (this.#walk.api.nowMs - EPOCH_MS) / 1000;
-    return JSON.stringify({ t, asked, pods, moves, blockers, issued: this.#walk.state.issued });
+    const desired = { ...this.#workload.asked, ...resolved, reached };
+    const t = (this.#simulation.api.nowMs - EPOCH_MS) / 1000;
+    return JSON.stringify({ t, asked: desired, pods, moves, blockers, issued: this.#simulation.state.issued });
   }
 }
 
-/** Seed and sentences of the first walks that never come to their end, or not to that which was asked for. */
-export function restlessWalks(from: number, to: number, game: Game = DEPLOYMENT): string[] {
-  const found: string[] = [];
-  for (let seed = from; seed < to && found.length < SHOWN; seed += 1) {
-    const faults = new CalmWalk(seed, game).run();
-    if (faults.length > 0) found.push(`seed ${seed}: ${faults.join('; ')}`);
+/** Returns a message for each of the first few seeds in [from, to) that do not converge to the desired state. */
+export function restlessWalks(from: number, to: number, kind: Game = DEPLOYMENT): string[] {
+  const failures: string[] = [];
+  for (let seed = from; seed < to && failures.length < MAX_REPORTED; seed += 1) {
+    const errors = new ConvergenceRun(seed, kind).run();
+    if (errors.length > 0) failures.push(`seed ${seed}: ${errors.join('; ')}`);
   }
-  return found;
+  return failures;
 }

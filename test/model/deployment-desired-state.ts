@@ -1,4 +1,4 @@
-/** What users ask of the model's GameDeployment. */
+/** A simulated GameDeployment with a random spec and random edits. */
 
 import { indexOf, indexRequestOf } from '../../core/pods/pod-index.ts';
 import {
@@ -15,61 +15,61 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { Demand, type Facts, type Surroundings } from './desired-state.ts';
 import { Verdicts } from './hook-results.ts';
 
-const MOST_REPLICAS = 5;
+const MAX_REPLICAS = 5;
 
 export class DeploymentDemand extends Demand<GameDeployment> {
   protected workload: GameDeployment;
 
-  constructor(world: Surroundings, verdicts = new Verdicts(world.random)) {
-    super(world);
-    const hooks = this.hook(verdicts);
+  constructor(env: Surroundings, fakeHooks = new Verdicts(env.random)) {
+    super(env);
+    const hooks = this.hook(fakeHooks);
     const updateStrategy = { type: this.type(), ...this.budgets(), inPlaceUpdateStrategy: this.inPlace() };
-    const disableReadinessGate = world.random.chance(0.2);
-    const createBatch = world.random.chance(0.3) ? { createBatch: 1 + world.random.below(3) } : {};
+    const disableReadinessGate = env.random.chance(0.2);
+    const createBatch = env.random.chance(0.3) ? { createBatch: 1 + env.random.below(3) } : {};
     const spec = {
-      replicas: 1 + world.random.below(MOST_REPLICAS),
+      replicas: 1 + env.random.below(MAX_REPLICAS),
       updateStrategy,
       disableReadinessGate,
       scaleStrategy: createBatch,
       ...hooks,
     };
-    const metadata = { name: 'lobby', uid: 'lobby', annotations: this.#indexing() };
+    const metadata = { name: 'lobby', uid: 'lobby', annotations: this.#randomIndexAnnotations() };
     this.workload = { kind: 'GameDeployment', metadata, spec } as unknown as GameDeployment;
     this.announce();
   }
 
-  #indexing(): Record<string, string> {
+  #randomIndexAnnotations(): Record<string, string> {
     const { random } = this.world;
     if (!random.chance(0.3)) return {};
     const podStartIndex = random.below(3);
-    const range = { podStartIndex, podEndIndex: podStartIndex + MOST_REPLICAS + random.below(3) };
+    const range = { podStartIndex, podEndIndex: podStartIndex + MAX_REPLICAS + random.below(3) };
     return { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: JSON.stringify(range) };
   }
 
-  plan(facts: Facts): Plan {
-    return planGameDeployment(this.planInput(facts));
+  plan(observation: Facts): Plan {
+    return planGameDeployment(this.planInput(observation));
   }
 
-  /** What the user names stays named, whether it is there or not. */
-  get #listed(): string[] {
+  /** Names stay in the list even after their pods are gone. */
+  get #podsToDelete(): string[] {
     return this.spec.scaleStrategy?.podsToDelete ?? [];
   }
 
-  #somePods(): string[] {
+  #randomPodNames(): string[] {
     return [...this.world.api.pods.keys()].filter(() => this.world.random.chance(0.4));
   }
 
   protected promised() {
     const { replicas = 1, updateStrategy = {} } = this.spec;
-    return { replicas, ...resolveBudgets(updateStrategy, replicas), listed: this.#listed };
+    return { replicas, ...resolveBudgets(updateStrategy, replicas), listed: this.#podsToDelete };
   }
 
   edit(): void {
     const { random } = this.world;
     const type = random.chance(0.2) ? { type: this.type() } : {};
     const updateStrategy = { ...this.spec.updateStrategy, ...type, ...this.budgets() };
-    const replicas = random.below(MOST_REPLICAS + 1);
-    const podsToDelete = random.chance(0.3) ? this.#somePods() : this.#listed;
+    const replicas = random.below(MAX_REPLICAS + 1);
+    const podsToDelete = random.chance(0.3) ? this.#randomPodNames() : this.#podsToDelete;
     const spec = {
       ...this.spec,
       replicas,
@@ -90,11 +90,13 @@ export class DeploymentDemand extends Demand<GameDeployment> {
   }
 
   protected isComplete(active: Pod[]): boolean {
-    const isListed = active.some(({ metadata }) => this.#listed.includes(metadata.name));
+    const isListed = active.some(({ metadata }) => this.#podsToDelete.includes(metadata.name));
     return !isListed && active.length === (this.spec.replicas ?? 1) && (!this.isMoving || this.isInOrder(active));
   }
 
-  /** Where indexes are asked for, each pod has one of its own; the twin of one that came back late is replaced. */
+  /**
+   * With indexing enabled, each pod must have a unique index in range. A duplicate from a late create must be replaced.
+   */
   override isInOrder(active: Pod[]): boolean {
     const { annotations } = this.workload.metadata;
     const request = indexRequestOf({ metadata: { name: 'lobby', annotations } }, 0);

@@ -1,6 +1,6 @@
 /**
- * What is asked of the model's workload: the spec, which users edit, and what the rollout allows. The judge hears of each
- * change. Each kind says what its users write.
+ * The desired state of a simulated workload: its spec and its rollout's allowance. Every change is recorded in the
+ * invariant checker. Subclasses generate the spec of each kind.
  */
 
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
@@ -26,7 +26,7 @@ export interface Surroundings {
 }
 
 export type UpdateType = NonNullable<NonNullable<GameWorkload['spec']['updateStrategy']>['type']>;
-/** As often as they stand here. */
+/** Entries are repeated to weight the random choice. */
 const TYPES: UpdateType[] = [
   ...Array<UpdateType>(5).fill('InplaceUpdate'),
   ...Array<UpdateType>(3).fill('RollingUpdate'),
@@ -34,37 +34,36 @@ const TYPES: UpdateType[] = [
   'OnDelete',
 ];
 
-/** What one look saw, apart from what the demand knows itself. */
+/** The planner input that comes from observing the cluster. */
 export type Facts = Pick<PlanInput, 'pods' | 'unresolved' | 'issued'>;
 
 export abstract class Demand<W extends GameWorkload = GameWorkload> {
   protected readonly world: Surroundings;
   protected abstract workload: W;
   protected allowance: Allowance | null = null;
-  /** What pods' hooks say; absent where others play them. */
+  /** Undefined in scenarios, which script their own hook results. */
   protected verdicts?: Verdicts;
-  #holds?: Holds;
-  /** What was planned on last. */
-  #seen?: PlanInput<W>;
+  #blocks?: Holds;
+  #lastInput?: PlanInput<W>;
 
-  constructor(world: Surroundings) {
-    this.world = world;
+  constructor(env: Surroundings) {
+    this.world = env;
   }
 
-  /** The real planner of the kind. */
-  abstract plan(facts: Facts): Plan;
-  /** A user writes the spec. */
+  /** Runs the production planner for this kind. */
+  abstract plan(observation: Facts): Plan;
+  /** Simulates a user editing the spec. */
   abstract edit(): void;
-  /** The pod as its POST brings it. */
+  /** Builds the body of a pod create request. */
   abstract newPod(name: string, revision: Revision): Pod;
-  /** Beside what is true of every kind: each replica is there, and nothing that is not wanted. */
+  /** The kind-specific part of `isConverged`: every replica exists and no unwanted pod remains. */
   protected abstract isComplete(active: Pod[]): boolean;
-  /** What only some kinds ask of the pods that are there in the end. */
+  /** Checks the pod indexes in the final state. Only GameDeployments have them. */
   isInOrder(_active: Pod[]): boolean {
     return true;
   }
 
-  /** What the judge must know of the spec. */
+  /** The kind-specific values that the checker needs from the spec. */
   protected abstract promised(): Omit<
     SpecAt,
     'sinceMs' | 'partition' | 'target' | 'stable' | 'isByHand' | 'isByShare' | 'isPaused' | 'createBatch'
@@ -74,7 +73,7 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
     return this.workload.spec;
   }
 
-  /** Pods are updated by us, and may be now. */
+  /** Whether the controller may update pods now. */
   get isMoving(): boolean {
     return this.allowance !== null && !this.isPaused() && this.spec.updateStrategy?.type !== 'OnDelete';
   }
@@ -87,16 +86,16 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
     return STABLE_REVISION;
   }
 
-  /** For people. */
+  /** For failure messages. */
   get asked(): object {
     return { ...this.allowance, spec: this.spec, annotations: this.workload.metadata.annotations };
   }
 
-  /** Who has a hook after updates in place has such updates, mostly. */
+  /** Favors InplaceUpdate if there is a post-update hook, so that the hook is exercised. */
   protected type(): UpdateType {
     const { random } = this.world;
-    const isHooked = this.verdicts?.strategies.postInplaceUpdateStrategy !== undefined;
-    return isHooked && random.chance(0.7) ? 'InplaceUpdate' : random.pick(TYPES)!;
+    const hasPostUpdateHook = this.verdicts?.strategies.postInplaceUpdateStrategy !== undefined;
+    return hasPostUpdateHook && random.chance(0.7) ? 'InplaceUpdate' : random.pick(TYPES)!;
   }
 
   protected inPlace() {
@@ -112,22 +111,27 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
   }
 
   protected announce(): void {
-    const { api, judge } = this.world;
+    const { api, judge: checker } = this.world;
     const { target, stable, allowance, workload } = this;
     const partition = allowance?.partition ?? 0;
-    const isByHand = this.spec.updateStrategy?.type === 'OnDelete';
-    const isByShare = isPercent(partitionInForce({ allowance, workload }) ?? 0);
-    const rollout = { partition: this.keptOld(partition), target, stable, isByHand, isByShare };
+    const isOnDelete = this.spec.updateStrategy?.type === 'OnDelete';
+    const isPercentPartition = isPercent(partitionInForce({ allowance, workload }) ?? 0);
+    const rollout = {
+      partition: this.keptOld(partition),
+      target,
+      stable,
+      isByHand: isOnDelete,
+      isByShare: isPercentPartition,
+    };
     const isPaused = this.isPaused();
-    judge.specChanged({ sinceMs: api.nowMs, ...this.promised(), ...rollout, isPaused, ...this.#batch() });
+    checker.specChanged({ sinceMs: api.nowMs, ...this.promised(), ...rollout, isPaused, ...this.#batch() });
   }
 
-  /** No pod is updated. */
   protected isPaused(): boolean {
     return this.allowance?.paused === true || this.spec.updateStrategy?.paused === true;
   }
 
-  /** How many pods stay old under this partition. */
+  /** The number of old pods that this partition keeps. */
   protected keptOld(partition: Allowance['partition']): number {
     return Number(partition);
   }
@@ -137,83 +141,87 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
     return createBatch === undefined || this.isCreated() ? {} : { createBatch: Number(createBatch) };
   }
 
-  /** All pods were there at one time. */
+  /** Whether all replicas have ever existed at the same time. */
   protected isCreated = (): boolean => this.workload.status?.createdInFull === true;
 
-  /** Whether pods have hooks. */
-  protected hook(verdicts: Verdicts): Verdicts['strategies'] {
-    this.verdicts = verdicts;
-    this.#holds = new Holds(this.world.api, verdicts);
-    return verdicts.strategies;
+  /** Installs the fake hooks and returns the spec fields that configure them. */
+  protected hook(fakeHooks: Verdicts): Verdicts['strategies'] {
+    this.verdicts = fakeHooks;
+    this.#blocks = new Holds(this.world.api, fakeHooks);
+    return fakeHooks.strategies;
   }
 
-  /** The status is written, and what nobody waits for is removed. */
+  /** Simulates the status write and the cleanup of unused HookRuns. */
   report({ counts, reached }: Plan): void {
-    const held = reached ? this.#holds?.since(this.world.api.nowMs - GRACE_MS) : undefined;
-    if (held !== undefined) this.world.judge.held('the end', held.metadata.name);
-    if (this.#seen !== undefined) this.verdicts?.remove(strayRuns(this.#seen));
+    const blockingRun = reached ? this.#blocks?.since(this.world.api.nowMs - GRACE_MS) : undefined;
+    if (blockingRun !== undefined) this.world.judge.held('step completion', blockingRun.metadata.name);
+    if (this.#lastInput !== undefined) this.verdicts?.remove(strayRuns(this.#lastInput));
     if (this.isCreated() || !isCreatedInFull({ workload: this.workload }, counts)) return;
     this.workload = { ...this.workload, status: { createdInFull: true } };
     this.announce();
   }
 
-  /** Somebody else does harm. */
+  /** Evicts, deletes or crashes a random pod. */
   harm(): void {
-    const { api, judge, random } = this.world;
+    const { api, judge: checker, random } = this.world;
     const name = disturb(api, random);
-    if (name !== undefined) judge.harmed(`${name}/${api.version}`);
+    if (name !== undefined) checker.harmed(`${name}/${api.version}`);
   }
 
-  /** A write on the pod is about to land: no hook is passed over, and none that failed after an update. */
+  /** Checks that a write neither bypasses a lifecycle hook nor ignores a failed post-update hook. */
   writing(pod: Pod, move: Move, sentMs: number): void {
-    const { judge } = this.world;
-    if (this.verdicts?.isPassedOver(this.workload, pod, move)) judge.passedOver(pod, move.act);
-    const held = beginsUpdate(pod, move) ? this.#holds?.since(sentMs - GRACE_MS) : undefined;
-    if (held !== undefined) judge.held(`${move.act} of ${pod.metadata.name}`, held.metadata.name);
+    const { judge: checker } = this.world;
+    if (this.verdicts?.isPassedOver(this.workload, pod, move)) checker.passedOver(pod, move.act);
+    const blockingRun = beginsUpdate(pod, move) ? this.#blocks?.since(sentMs - GRACE_MS) : undefined;
+    if (blockingRun !== undefined) checker.held(`${move.act} of ${pod.metadata.name}`, blockingRun.metadata.name);
   }
 
-  /** Our mark is on the pod, and its hook is asked. */
+  /** Starts the hook named by a mark, the pod annotation that records a chosen move. */
   hookAsked(pod: Pod, { mark }: Extract<Move, { act: 'mark' }>): void {
     this.verdicts?.ask(this.workload, pod, mark, this.world.api.nowMs);
   }
 
-  /** It has landed; without `after` the pod is on its way out. */
+  /** `after` is undefined if the write deleted the pod. */
   written(before: Pod, after?: Pod): void {
     this.verdicts?.drop(before, after);
   }
 
-  /** A hook is told to end. */
   hookEnded({ hookRun }: Extract<Move, { act: 'end-hook' }>): void {
     this.verdicts?.end(hookRun);
   }
 
-  /** Somebody says something about hooks. */
   speakOfHooks(): void {
     const { api } = this.world;
     this.verdicts?.speak([...api.pods.keys()], api.nowMs);
   }
 
-  /** No more harm is done, and what was broken from outside is mended. */
+  /** Repairs injected failures and stops hooks from failing, so that the workload can converge. */
   calm(): void {
     this.verdicts?.retry(this.world.api.nowMs);
   }
 
-  /** The rollout says something new. */
+  /** Simulates rollout progress by setting a random allowance. */
   speak(): void {
     const { random } = this.world;
     const revision = random.pick(['r1', 'r2', 'r2', 'r3', 'r4'])!;
     const partition = random.chance(0.5) ? 0 : random.below(6);
-    this.#allow({ revision, partition: revision === STABLE_REVISION ? 0 : partition, paused: random.chance(0.1) });
+    this.#setAllowance({
+      revision,
+      partition: revision === STABLE_REVISION ? 0 : partition,
+      paused: random.chance(0.1),
+    });
   }
 
-  /** The rollout lets every pod go on. */
+  /** Allows every pod to be updated to `LAST_REVISION`. */
   speakLast(): void {
-    this.#allow({ revision: LAST_REVISION, partition: 0, paused: false });
+    this.#setAllowance({ revision: LAST_REVISION, partition: 0, paused: false });
   }
 
-  /** Under OnDelete somebody deletes old pods one by one: those that are not ready, then others while none is missing. */
+  /**
+   * Under OnDelete, simulates a user deleting one old pod. Unready pods go first; ready ones only if no pod is missing.
+   */
   deleteByHand(): void {
-    const { api, judge } = this.world;
+    const { api, judge: checker } = this.world;
     const { updateStrategy, replicas = 1 } = this.spec;
     const active = [...api.pods.values()].filter(isActive);
     const old = active.filter((pod) => revisionOf(pod) !== LAST_REVISION);
@@ -222,13 +230,13 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
     if (updateStrategy?.type !== 'OnDelete' || next === undefined || !isSettled) return;
     const { name, uid = '', resourceVersion = '' } = next.metadata;
     api.delete(name, { uid, resourceVersion });
-    judge.harmed(uid);
+    checker.harmed(uid);
   }
 
-  #allow(allowance: Allowance): void {
+  #setAllowance(allowance: Allowance): void {
     this.allowance = allowance;
     this.verdicts?.noteTarget(allowance.revision, this.world.api.nowMs);
-    this.#holds?.noteTarget(allowance.revision);
+    this.#blocks?.noteTarget(allowance.revision);
     this.announce();
   }
 
@@ -238,11 +246,10 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
     return isDone && this.isComplete(active);
   }
 
-  /** What the planner is asked, with the facts of one look. */
-  protected planInput(facts: Facts): PlanInput<W> {
+  protected planInput(observation: Facts): PlanInput<W> {
     this.verdicts?.pass(this.world.api.nowMs);
-    this.#seen = {
-      ...facts,
+    this.#lastInput = {
+      ...observation,
       workload: this.workload,
       revisions: REVISIONS,
       updateRevision: this.target,
@@ -256,6 +263,6 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
       nowMs: this.world.api.nowMs,
       seed: String(this.world.random.next()),
     };
-    return this.#seen;
+    return this.#lastInput;
   }
 }

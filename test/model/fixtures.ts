@@ -1,4 +1,4 @@
-/** What every walk has: revisions of two containers, and two nodes. */
+/** The revisions and nodes shared by all simulations. */
 import type { Revision } from '../../core/workload/plan/types.ts';
 
 const revision = (
@@ -20,15 +20,18 @@ const revision = (
   },
 });
 
-/** With a longer grace period. */
-const longer = ({ template, ...rest }: Revision): Revision => ({
+const withLongerGracePeriod = ({ template, ...rest }: Revision): Revision => ({
   ...rest,
   template: { ...template, spec: { ...template.spec, terminationGracePeriodSeconds: 60 } },
 });
 
 /**
- * r3 never gets ready; r4 differs from r2 by metadata only, r6 from r1 by the request to restart, r7 from
- * r1 by what no update in place can bring. Those from r5 on play in stories only.
+ * - r3 never becomes ready.
+ * - r4 differs from r2 only in metadata.
+ * - r6 differs from r1 only in the restart annotation.
+ * - r7 differs from r1 in a field that cannot be updated in place.
+ *
+ * Only scenarios use r5 and later.
  */
 export const REVISIONS = [
   revision('r1', 1, ['game:1', 'side:1']),
@@ -37,14 +40,14 @@ export const REVISIONS = [
   revision('r4', 4, ['game:2', 'side:2'], { map: 'desert' }),
   revision('r5', 5, ['game:3', 'side:2']),
   revision('r6', 6, ['game:1', 'side:1'], { 'kubectl.kubernetes.io/restartedAt': '2026-01-01T00:00:00Z' }),
-  longer(revision('r7', 7, ['game:1', 'side:1'])),
+  withLongerGracePeriod(revision('r7', 7, ['game:1', 'side:1'])),
 ];
 export const BY_NAME = new Map(REVISIONS.map((item) => [item.name, item]));
 export const NODES = { n1: { ready: true }, n2: { ready: true } };
 
-/** Where every walk begins. */
+/** The initial revision of every simulation. */
 export const STABLE_REVISION = 'r1';
-/** Its pods never get ready. */
+/** Pods of this revision never become ready. */
 export const BROKEN_REVISION = 'r3';
-/** Where every walk is sent at its end. */
+/** The revision that every simulation rolls out at the end. */
 export const LAST_REVISION = 'r2';

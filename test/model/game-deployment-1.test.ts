@@ -7,7 +7,7 @@ const SIZE = seedCount(WALKS / 2 / PARTS);
 const START = 1;
 
 it.each(Array.from({ length: PARTS }, (_, part) => part))(
-  'seeded walks, part %i of the first half, keep every promise',
+  'GameDeployment simulations violate no invariant, first half, part %i',
   (part) => {
     expect(brokenWalks(START + part * SIZE, START + (part + 1) * SIZE)).toEqual([]);
   },

@@ -7,7 +7,7 @@ const PARTS = 4;
 const SIZE = seedCount(1_000);
 
 it.each(Array.from({ length: PARTS }, (_, part) => part))(
-  'seeded walks of a GameStatefulSet, part %i, keep every promise: budgets, partition, order, places and claims',
+  'GameStatefulSet simulations respect budgets, partition, ordering, ordinals and claims, part %i',
   (part) => {
     expect(brokenWalks(1 + part * SIZE, 1 + (part + 1) * SIZE, STATEFUL_SET)).toEqual([]);
   },

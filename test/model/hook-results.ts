@@ -1,6 +1,6 @@
 /**
- * Hooks of the model's pods: a game that answers after a while, and says no at times, and people who say something about that. The
- * HookRuns are those that the product makes, and go as its activities remove them.
+ * Fake lifecycle hooks with random durations, random failures and random user commands. HookRuns are built by
+ * production code and removed the way the activities remove them.
  */
 
 import { isTerminal } from '../../core/hooks/phases.ts';
@@ -31,14 +31,13 @@ type Strategies = Pick<
 
 const TEMPLATE = 'ask';
 const HOOK = { hook: { templateName: TEMPLATE } };
-const LONGEST_MS = 6_000;
+const MAX_DURATION_MS = 6_000;
 
-const stamp = (ms: number): string => new Date(ms).toISOString();
+const toTimestamp = (ms: number): string => new Date(ms).toISOString();
 
-/** In its status, and what it was told to do. */
-const ended = (run: HookRun, phase: HookPhase, nowMs: number): HookRun => ({
+const finishRun = (run: HookRun, phase: HookPhase, nowMs: number): HookRun => ({
   ...run,
-  status: { ...run.status, phase, finishedAt: stamp(nowMs) },
+  status: { ...run.status, phase, finishedAt: toTimestamp(nowMs) },
 });
 
 export const finishedMs = ({ status }: HookRun): number => Date.parse(status?.finishedAt ?? '');
@@ -49,14 +48,17 @@ export class Verdicts {
     [TEMPLATE]: { metadata: { name: TEMPLATE }, spec: { metrics: [] } } as unknown as HookTemplate,
   };
   runs: HookRun[] = [];
-  /** By name: when the run ends, and how. */
-  readonly #ends = new Map<string, { atMs: number; isFailure: boolean }>();
-  /** Of the workload's workflow: only what people say about hooks, and where pods move. */
+  /** The scheduled finish time and result of each run, by name. */
+  readonly #scheduledResults = new Map<string, { atMs: number; isFailure: boolean }>();
+  /** Workload workflow state. Only the hook commands and the target revision are used. */
   readonly #state = newWorkloadState();
   readonly #random: Random;
   #mayFail = true;
 
-  /** How many workloads have hooks at all; how many of those have one before a pod is deleted, and one after updates in place. */
+  /**
+   * `hooked` is the probability that the workload has hooks. If it does, `before` is the probability of a pre-delete
+   * hook and `after` that of a post-update hook.
+   */
   constructor(random: Random, { hooked, before, after } = { hooked: 0.3, before: 0.7, after: 0.4 }) {
     this.#random = random;
     this.strategies = random.chance(hooked)
@@ -72,51 +74,53 @@ export class Verdicts {
     return this.#state.gates;
   }
 
-  /** Pods move there from now on. */
   noteTarget(revision: string, nowMs: number): void {
     noteTarget(this.#state, revision, nowMs);
   }
 
-  /** A run that is there is found, not made again. Whoever died after the mark has made none. */
+  /**
+   * Creates the HookRun unless it exists. Sometimes skips it, to simulate a worker crash right after the mark write.
+   */
   ask(workload: GameWorkload, pod: Pod, mark: Mark, nowMs: number): void {
     const name = mark.hookRun;
-    const isThere = this.runs.some(({ metadata }) => metadata.name === name);
+    const exists = this.runs.some(({ metadata }) => metadata.name === name);
     const built = gateRunOf(pod, mark, { workload, template: this.templates[TEMPLATE]!, revisions: REVISIONS });
-    if (isThere || built === undefined || 'unresolved' in built || this.#random.chance(0.05)) return;
+    if (exists || built === undefined || 'unresolved' in built || this.#random.chance(0.05)) return;
     const { metadata, ...rest } = built.hookRun;
     this.runs.push({
       ...rest,
-      metadata: { ...metadata, creationTimestamp: stamp(nowMs) },
+      metadata: { ...metadata, creationTimestamp: toTimestamp(nowMs) },
       status: { phase: 'Running' },
     });
     const isFailure = this.#mayFail && this.#random.chance(0.25);
-    this.#ends.set(name, { atMs: nowMs + this.#random.below(LONGEST_MS), isFailure });
+    this.#scheduledResults.set(name, { atMs: nowMs + this.#random.below(MAX_DURATION_MS), isFailure });
   }
 
-  /** Runs whose time is over get their verdict; those that were told to end do. */
+  /** Finishes runs that are due or have `spec.terminate` set. */
   pass(nowMs: number): void {
     this.runs = this.runs.map((run) => {
-      const { atMs, isFailure } = this.#ends.get(run.metadata.name)!;
+      const { atMs, isFailure } = this.#scheduledResults.get(run.metadata.name)!;
       if (isTerminal(run.status?.phase)) return run;
-      if (run.spec.terminate === true) return ended(run, 'Terminated', nowMs);
-      return atMs > nowMs ? run : ended(run, isFailure && this.#mayFail ? 'Failed' : 'Successful', nowMs);
+      if (run.spec.terminate === true) return finishRun(run, 'Terminated', nowMs);
+      return atMs > nowMs ? run : finishRun(run, isFailure && this.#mayFail ? 'Failed' : 'Successful', nowMs);
     });
   }
 
-  /** It is told to end. */
   end(name: string): void {
     this.runs = this.runs.map((run) =>
       run.metadata.name === name ? { ...run, spec: { ...run.spec, terminate: true } } : run,
     );
   }
 
-  /** A write of ours has landed: runs that the pod waited for before are used up or discarded. Whoever died may have left them. */
+  /**
+   * Cleans up runs that the pod no longer references after a write. Sometimes stops early, to simulate a worker crash.
+   */
   drop(before: Pod, after: Pod | undefined): void {
     const awaited = after === undefined ? [] : runsNamedBy(after);
     for (const name of runsNamedBy(before).filter((each) => !awaited.includes(each))) {
-      const fate = this.#random.next();
-      if (fate < 0.1) continue;
-      if (fate < 0.2) this.end(name);
+      const roll = this.#random.next();
+      if (roll < 0.1) continue;
+      if (roll < 0.2) this.end(name);
       else this.remove(this.runs.filter((run) => run.metadata.name === name && !hasFailed(run)));
     }
   }
@@ -125,17 +129,17 @@ export class Verdicts {
     if (runs.length > 0) this.runs = this.runs.filter((run) => !runs.includes(run));
   }
 
-  /** A person says anything, about all pods or one of them. */
+  /** Sends a random hook command for one pod or for all pods. */
   speak(pods: readonly string[], nowMs: number): void {
     const pod = this.#random.chance(0.5) ? undefined : this.#random.pick(pods);
     this.say(this.#random.pick(GATE_VERBS)!, pod, nowMs);
   }
 
-  say(verb: GateVerb, pod: string | undefined, nowMs: number): void {
-    takeGateWord(this.#state, verb, { pod }, nowMs);
+  say(command: GateVerb, pod: string | undefined, nowMs: number): void {
+    takeGateWord(this.#state, command, { pod }, nowMs);
   }
 
-  /** Somebody has what failed, or was told to end, asked once more, and nothing fails from now on. */
+  /** Retries failed and terminated runs. No run fails afterward. */
   retry(nowMs: number): void {
     for (const { metadata, spec } of this.runs) {
       const { abortedAtMs } = wordsOf(this.gates, this.podOf(metadata.labels?.[POD_UID_LABEL]));
@@ -146,32 +150,32 @@ export class Verdicts {
     this.pass(nowMs);
   }
 
-  /** Name of the pod with this uid: the model's uids begin with it. */
+  /** Pod uids in the model start with the pod name. */
   podOf = (uid = ''): string => uid.slice(0, uid.indexOf('/'));
 
-  /** It said yes, or a person lets its pod pass all the same. */
+  /** Whether the run succeeded, or failed and was skipped by a user. */
   hasPassed(run: HookRun | undefined, pod: string): boolean {
     if (run?.status?.phase === 'Successful') return true;
     return run !== undefined && hasFailed(run) && finishedMs(run) <= wordsOf(this.gates, pod).skippedAtMs;
   }
 
-  /** The run that the mark names, if it is of this very pod. */
+  /** Finds the run that the mark names, provided it belongs to this pod's uid. */
   runOf({ metadata: { uid } }: Pod, mark: Mark | undefined): HookRun | undefined {
     const isOwn = ({ metadata }: HookRun) =>
       metadata.name === mark?.hookRun && metadata.labels?.[POD_UID_LABEL] === uid;
     return this.runs.find(isOwn);
   }
 
-  /** The move takes a running pod out of service, and its hook has not said yes to that. */
+  /** Whether the move takes a Running pod out of service before the required hook has passed. */
   isPassedOver(workload: GameWorkload, pod: Pod, move: Move): boolean {
     const isDelete = move.act === 'delete' && move.force !== true;
     const isUpdate = move.act === 'close-gate' || (move.act === 'patch-images' && spends(move) && move.isHot !== true);
-    const isBegun = move.act === 'patch-images' && revisionOf(pod) === move.revision;
-    if (!(isDelete || isUpdate) || isBegun || !isActive(pod) || pod.status?.phase !== 'Running') return false;
-    const gate = isDelete ? 'predelete' : gateBeforeUpdate(workload);
+    const isInProgress = move.act === 'patch-images' && revisionOf(pod) === move.revision;
+    if (!(isDelete || isUpdate) || isInProgress || !isActive(pod) || pod.status?.phase !== 'Running') return false;
+    const hookType = isDelete ? 'predelete' : gateBeforeUpdate(workload);
     const mark = markOf(pod);
-    const isForThis = mark !== undefined && gateOfMark(mark) === gate;
-    const hasPassed = isForThis && this.hasPassed(this.runOf(pod, mark), pod.metadata.name);
-    return hookOf(workload, gate) !== undefined && !hasPassed;
+    const isSameHook = mark !== undefined && gateOfMark(mark) === hookType;
+    const hasPassed = isSameHook && this.hasPassed(this.runOf(pod, mark), pod.metadata.name);
+    return hookOf(workload, hookType) !== undefined && !hasPassed;
   }
 }

@@ -9,7 +9,7 @@ const KINDS = { GameDeployment: HOOKED_DEPLOYMENT, GameStatefulSet: HOOKED_STATE
 const parts = Array.from({ length: PARTS }, (_, part) => part);
 
 it.each(parts.flatMap((part) => (['GameDeployment', 'GameStatefulSet'] as const).map((kind) => ({ kind, part }))))(
-  'rollouts of a $kind keep every promise while hooks after updates fail, pods go and people speak, part $part',
+  '$kind rollouts violate no invariant under post-update hook failures, pod loss and user commands, part $part',
   ({ kind, part }) => {
     expect(brokenRollouts(1 + part * SIZE, 1 + (part + 1) * SIZE, KINDS[kind])).toEqual([]);
   },

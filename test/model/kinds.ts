@@ -1,4 +1,4 @@
-/** The kinds that a walk can play. */
+/** The workload kinds that can be simulated. */
 import type { ModelApi } from './api-server.ts';
 import { DeploymentDemand } from './deployment-desired-state.ts';
 import type { Demand, Surroundings } from './desired-state.ts';
@@ -8,31 +8,30 @@ import { SetDemand } from './stateful-set-desired-state.ts';
 import { SetJudge } from './stateful-set-invariants.ts';
 
 export interface Game {
-  /** `issued` answers which names are given out at this moment. */
+  /** `issued` returns the pod names currently reserved for creates. */
   judge(api: ModelApi, issued: () => readonly { pod: string }[]): Judge;
-  demand(world: Surroundings): Demand;
+  demand(env: Surroundings): Demand;
 }
 
 export const DEPLOYMENT: Game = {
   judge: (api) => new Judge(api),
-  demand: (world) => new DeploymentDemand(world),
+  demand: (env) => new DeploymentDemand(env),
 };
 
 export const STATEFUL_SET: Game = {
   judge: (api, issued) => new SetJudge(api, issued),
-  demand: (world) => new SetDemand(world),
+  demand: (env) => new SetDemand(env),
 };
 
-/** Pods are asked after their updates in place, mostly. */
-const HOOKED = { hooked: 1, before: 0.3, after: 0.9 };
+/** Probabilities that give nearly every workload a post-update hook. */
+const HOOK_PROBABILITIES = { hooked: 1, before: 0.3, after: 0.9 };
 
-/** The same kinds, and nearly all of their workloads have a hook after updates in place. */
 export const HOOKED_DEPLOYMENT: Game = {
   judge: DEPLOYMENT.judge,
-  demand: (world) => new DeploymentDemand(world, new Verdicts(world.random, HOOKED)),
+  demand: (env) => new DeploymentDemand(env, new Verdicts(env.random, HOOK_PROBABILITIES)),
 };
 
 export const HOOKED_STATEFUL_SET: Game = {
   judge: STATEFUL_SET.judge,
-  demand: (world) => new SetDemand(world, new Verdicts(world.random, HOOKED)),
+  demand: (env) => new SetDemand(env, new Verdicts(env.random, HOOK_PROBABILITIES)),
 };

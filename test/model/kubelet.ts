@@ -1,4 +1,4 @@
-/** The model's kubelet and the rest of the world: one random step of one pod at a time, by others than us. */
+/** A fake scheduler and kubelet that advance one pod by one random step at a time, plus external disruptions. */
 
 import { conditionOf, hasGate, isReady, isTerminal, isTerminating } from '../../core/pods/predicates.ts';
 import { HOT_PATCH_ANNOTATION, READINESS_GATE } from '../../core/well-known-keys.ts';
@@ -9,14 +9,14 @@ import type { Random } from './random.ts';
 
 const statusesOf = (pod: Pod): ContainerStatus[] => pod.status?.containerStatuses ?? [];
 
-/** The container as it comes up: not ready yet, under a new id each time. */
-function started(pod: Pod, { name, image = '' }: Container, restartCount: number): ContainerStatus {
+/** The status of a container that has just started: not ready, with a new container ID. */
+function startedStatus(pod: Pod, { name, image = '' }: Container, restartCount: number): ContainerStatus {
   const containerID = `${pod.metadata.uid}/${name}/${restartCount}/${image}`;
   const state = { running: {} };
   return { name, image, imageID: `id-${image}`, containerID, ready: false, restartCount, state };
 }
 
-/** The kubelet says that it saw a patch when it has begun all that the patch asks for. */
+/** `observedGeneration` advances only once every container runs the image in the spec. */
 function withStatuses(pod: Pod, changed: ContainerStatus[]): Pod {
   const byName = new Map([...statusesOf(pod), ...changed].map((status) => [status.name, status]));
   const containerStatuses = [...byName.values()];
@@ -25,8 +25,10 @@ function withStatuses(pod: Pod, changed: ContainerStatus[]): Pod {
   return { ...pod, status: { ...pod.status, phase: 'Running', observedGeneration, containerStatuses } };
 }
 
-/** Ready follows the containers and the gate; kubelets write it late, one step at a time. */
-function settleReady(api: ModelApi, pod: Pod): Pod {
+/**
+ * Recomputes Ready from the containers and the readiness gate. As with a real kubelet, Ready lags behind gate writes.
+ */
+function syncReady(api: ModelApi, pod: Pod): Pod {
   const isOpen = !hasGate(pod) || conditionOf(pod, READINESS_GATE)?.status === 'True';
   const statuses = statusesOf(pod);
   const ready = statuses.length > 0 && statuses.every((status) => status.ready) && isOpen;
@@ -34,17 +36,19 @@ function settleReady(api: ModelApi, pod: Pod): Pod {
   return withCondition(pod, conditionAt('Ready', ready ? 'True' : 'False', api.nowMs));
 }
 
-/** Kubelets that were taught to do it exchange an image while the container runs on; others restart it. */
-const isExchanged = ({ metadata: { annotations, uid } }: Pod): boolean =>
+/**
+ * A kubelet with hot-patch support swaps the image without a restart. The uid decides which pods have such a kubelet.
+ */
+const canHotPatch = ({ metadata: { annotations, uid } }: Pod): boolean =>
   annotations?.[HOT_PATCH_ANNOTATION] === 'true' && (uid?.length ?? 0) % 2 === 0;
 
-/** What is left to do for one container; undefined: nothing. */
+/** Returns the container's next status, or undefined if it does not change. */
 function containerStep(pod: Pod, container: Container): ContainerStatus | undefined {
   const status = statusesOf(pod).find(({ name }) => name === container.name);
-  if (status === undefined) return started(pod, container, 0);
+  if (status === undefined) return startedStatus(pod, container, 0);
   const { image = '' } = container;
-  if (status.image !== image && status.ready && isExchanged(pod)) return { ...status, image, imageID: `id-${image}` };
-  if (status.image !== image) return started(pod, container, status.restartCount + 1);
+  if (status.image !== image && status.ready && canHotPatch(pod)) return { ...status, image, imageID: `id-${image}` };
+  if (status.image !== image) return startedStatus(pod, container, status.restartCount + 1);
   return status.ready || status.image === 'game:bad' ? undefined : { ...status, ready: true };
 }
 
@@ -60,56 +64,55 @@ function step(api: ModelApi, pod: Pod, random: Random): Pod | undefined {
   if (isTerminal(pod)) return pod;
   if (pod.spec.nodeName === undefined) return schedule(api, pod, random);
   if (statusesOf(pod).length === 0)
-    return settleReady(
+    return syncReady(
       api,
       withStatuses(
         pod,
-        pod.spec.containers.map((container) => started(pod, container, 0)),
+        pod.spec.containers.map((container) => startedStatus(pod, container, 0)),
       ),
     );
   const steps = pod.spec.containers.flatMap((container) => containerStep(pod, container) ?? []);
   const next = random.pick(steps);
-  if (next !== undefined) return settleReady(api, withStatuses(pod, [next]));
+  if (next !== undefined) return syncReady(api, withStatuses(pod, [next]));
   if (pod.status?.observedGeneration !== pod.metadata.generation)
     return { ...pod, status: { ...pod.status, observedGeneration: pod.metadata.generation } };
-  return settleReady(api, pod);
+  return syncReady(api, pod);
 }
 
-/** One step of one pod, whichever. */
+/** Advances a random pod by one step. */
 export function kubeletStep(api: ModelApi, random: Random): void {
   api.dropClaims();
   const pod = random.pick([...api.pods.values()]);
   if (pod !== undefined) stepOf(api, pod, random);
 }
 
-/** One step of this pod. */
 export function stepOf(api: ModelApi, pod: Pod, random: Random): void {
   const next = step(api, pod, random);
   if (next !== pod) api.put(pod.metadata.name, next);
 }
 
-/** The kubelet starts the container again with the image that it knows of: that of before where it has not seen a patch yet. */
+/** Restarts a container. It keeps its old image if the kubelet has not observed the latest patch. */
 function crash(pod: Pod, { name, image, restartCount }: ContainerStatus): Pod {
   const { observedGeneration } = pod.status ?? {};
-  const known = observedGeneration === pod.metadata.generation ? imageIn(pod, name) : image;
-  const next = withStatuses(pod, [started(pod, { name, image: known }, restartCount + 1)]);
+  const known = observedGeneration === pod.metadata.generation ? getImage(pod, name) : image;
+  const next = withStatuses(pod, [startedStatus(pod, { name, image: known }, restartCount + 1)]);
   return { ...next, status: { ...next.status, observedGeneration } };
 }
 
-const imageIn = ({ spec }: Pod, container: string) => spec.containers.find(({ name }) => name === container)?.image;
+const getImage = ({ spec }: Pod, container: string) => spec.containers.find(({ name }) => name === container)?.image;
 
-/** Somebody else's harm: an eviction, a deletion, a crash. Returns the pod that lost its availability, if any. */
+/** Evicts, deletes or crashes a random pod. Returns its name, or undefined if no pod was disrupted. */
 export function disturb(api: ModelApi, random: Random): string | undefined {
   const pod = random.pick(
     [...api.pods.values()].filter((candidate) => !isTerminating(candidate) && !isTerminal(candidate)),
   );
   if (pod === undefined) return undefined;
   const { name } = pod.metadata;
-  const kind = random.below(3);
-  if (kind === 0) {
+  const roll = random.below(3);
+  if (roll === 0) {
     const failed = withCondition(pod, conditionAt('Ready', 'False', api.nowMs));
     api.put(name, { ...failed, status: { ...failed.status, phase: 'Failed', reason: 'Evicted' } });
-  } else if (kind === 1) {
+  } else if (roll === 1) {
     api.delete(name, { uid: pod.metadata.uid!, resourceVersion: pod.metadata.resourceVersion! });
   } else {
     const status = random.pick(statusesOf(pod));

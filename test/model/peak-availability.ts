@@ -1,4 +1,4 @@
-/** How many pods were available at one time at most, read off the history of the model's API. */
+/** Computes the highest number of simultaneously available pods from the fake API server's history. */
 import { isAvailable } from '../../core/pods/predicates.ts';
 import type { ModelApi } from './api-server.ts';
 
@@ -6,7 +6,7 @@ export class Peak {
   readonly #api: ModelApi;
   readonly #names = new Set<string>();
   #position = 0;
-  #most = 0;
+  #max = 0;
 
   constructor(api: ModelApi) {
     this.#api = api;
@@ -17,8 +17,8 @@ export class Peak {
       const { name, pod } = this.#api.history[this.#position]!;
       if (pod !== undefined && isAvailable(pod, 0, this.#api.nowMs)) this.#names.add(name);
       else this.#names.delete(name);
-      this.#most = Math.max(this.#most, this.#names.size);
+      this.#max = Math.max(this.#max, this.#names.size);
     }
-    return this.#most;
+    return this.#max;
   }
 }

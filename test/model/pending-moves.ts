@@ -1,4 +1,4 @@
-/** Moves between attempts of the model: which are the same, and how they stay open. */
+/** Tracks moves across simulated activity attempts. */
 import type { Move, Unresolved } from '../../core/workload/plan/types.ts';
 import { unresolvedItem } from '../../core/workload/plan/unresolved-writes.ts';
 
@@ -9,10 +9,10 @@ export interface Attempt {
   asOfMs: number;
 }
 
-/** The same move on the same pod, whatever its version. */
+/** Identifies a move regardless of the pod's resourceVersion. */
 export const identity = (move: Move): string => `${move.act}/${move.pod}/${'uid' in move ? move.uid : ''}`;
 
 export const keyOf = ({ act, pod }: { act: string; pod: string }): string => `${act}/${pod}`;
 
-/** The move as it stays open while its answer is missing. */
+/** The unresolved write for a move that got no response. */
 export const openItem = (move: Move): Unresolved => unresolvedItem(move, 'unknown');

@@ -19,8 +19,8 @@ function failedRun(revision = 'r2', phase: HookPhase = 'Failed', name = 'run'): 
   return { metadata: { name, labels }, spec: { metrics: [] }, status } as unknown as HookRun;
 }
 
-function owing(hookRun: string, more: Partial<Mark> = {}): Pod {
-  const annotation = JSON.stringify({ kind: 'updated', attempt: '1', hookRun, ...more });
+function podWithPendingHook(hookRun: string, overrides: Partial<Mark> = {}): Pod {
+  const annotation = JSON.stringify({ kind: 'updated', attempt: '1', hookRun, ...overrides });
   const { metadata, ...pod } = aPod('r2', 'lobby-a')
     .annotated({ [UPDATED_ANNOTATION]: annotation })
     .build();
@@ -30,62 +30,76 @@ function owing(hookRun: string, more: Partial<Mark> = {}): Pod {
 interface Given {
   runs?: HookRun[];
   pod?: Pod;
-  /** When pods began to move to r2. */
+  /** When r2 became the target revision. */
   targetMs?: number;
   word?: 'retry' | 'skip';
 }
 
-/** Whether something holds at `untilMs`. */
-function isHeld({ runs = [failedRun()], pod, targetMs = EPOCH_MS, word }: Given, untilMs = FAILED_MS): boolean {
+function isBlocked(
+  { runs = [failedRun()], pod, targetMs = EPOCH_MS, word: command }: Given,
+  untilMs = FAILED_MS,
+): boolean {
   const api = new ModelApi();
   if (pod !== undefined) api.put('lobby-a', pod);
-  const verdicts = new Verdicts(new Random(1));
-  const holds = new Holds(api, verdicts);
+  const hooks = new Verdicts(new Random(1));
+  const blocks = new Holds(api, hooks);
   api.nowMs = targetMs;
-  holds.noteTarget('r2');
-  verdicts.runs = runs;
-  if (word !== undefined) verdicts.say(word, undefined, FAILED_MS);
-  return holds.since(untilMs) !== undefined;
+  blocks.noteTarget('r2');
+  hooks.runs = runs;
+  if (command !== undefined) hooks.say(command, undefined, FAILED_MS);
+  return blocks.since(untilMs) !== undefined;
 }
 
-describe('a hook after an update that failed', () => {
-  it.each<[sentence: string, given: Given, held: boolean]>([
-    ['holds while its pod is there', { pod: owing('run') }, true],
-    ['holds when its pod is gone', {}, true],
-    ['of another revision does not', { runs: [failedRun('r4')] }, false],
-    ['does not where pods move there anew', { targetMs: FAILED_MS }, false],
-    ['has not failed where we ended it', { runs: [failedRun('r2', 'Terminated')] }, false],
-    ['is passed by skip', { pod: owing('run'), word: 'skip' }, false],
-    ['is passed by retry where nobody is left to be asked', { word: 'retry' }, false],
-    ['holds until its retry has succeeded', { pod: owing('again', { isRetry: true }), word: 'retry' }, true],
-    ['was about an update before that one', { pod: owing('again'), word: 'retry' }, false],
+describe('a failed post-update hook', () => {
+  it.each<[title: string, given: Given, blocked: boolean]>([
+    ['blocks updates while its pod exists', { pod: podWithPendingHook('run') }, true],
+    ['blocks updates after its pod is gone', {}, true],
+    ['does not block another revision', { runs: [failedRun('r4')] }, false],
+    ['does not block a later rollout to the same revision', { targetMs: FAILED_MS }, false],
+    ['does not block if the controller terminated it', { runs: [failedRun('r2', 'Terminated')] }, false],
+    ['is cleared by skip', { pod: podWithPendingHook('run'), word: 'skip' }, false],
+    ['is cleared by retry if its pod is gone', { word: 'retry' }, false],
+    ['blocks until its retry succeeds', { pod: podWithPendingHook('again', { isRetry: true }), word: 'retry' }, true],
+    ['does not block if it belongs to an earlier update', { pod: podWithPendingHook('again'), word: 'retry' }, false],
     [
-      'and no longer',
+      'is cleared by a successful retry',
       {
-        ...{ pod: owing('again', { isRetry: true }), word: 'retry' },
+        ...{ pod: podWithPendingHook('again', { isRetry: true }), word: 'retry' },
         runs: [failedRun(), failedRun('r2', 'Successful', 'again')],
       },
       false,
     ],
-  ])('%s', (_sentence, given, held) => {
-    expect(isHeld(given)).toBe(held);
+  ])('%s', (_title, given, blocked) => {
+    expect(isBlocked(given)).toBe(blocked);
   });
 
-  it('held not before it failed', () => {
-    expect(isHeld({}, FAILED_MS - 1)).toBe(false);
+  it('does not block before the time of the failure', () => {
+    expect(isBlocked({}, FAILED_MS - 1)).toBe(false);
   });
 });
 
-describe('what a failed hook holds', () => {
+describe('beginsUpdate', () => {
   const pod = aPod('r1').build();
   const item = { pod: pod.metadata.name, uid: '', resourceVersion: '', spends: true };
-  it.each<[sentence: string, move: Move, begins: boolean]>([
-    ['an update in place', { act: 'close-gate', ...item, reason: '', revision: 'r2', thenPatch: true }, true],
-    ['one without a gate to close', { act: 'patch-images', ...item, reason: '', revision: 'r2' }, true],
-    ['a pod that makes room for a new one', { act: 'delete', ...item, reason: 'r1 becomes r2' }, true],
-    ['no scale-in', { act: 'delete', ...item, reason: 'surplus' }, false],
-    ['not the next container of an update', { act: 'patch-images', ...item, reason: '', revision: 'r1' }, false],
-  ])('%s', (_sentence, move, begins) => {
+  it.each<[title: string, move: Move, begins: boolean]>([
+    [
+      'is true for a readiness-gate-off patch',
+      { act: 'close-gate', ...item, reason: '', revision: 'r2', thenPatch: true },
+      true,
+    ],
+    [
+      'is true for an image patch with no readiness-gate-off patch before it',
+      { act: 'patch-images', ...item, reason: '', revision: 'r2' },
+      true,
+    ],
+    ['is true for a delete that recreates the pod', { act: 'delete', ...item, reason: 'r1 becomes r2' }, true],
+    ['is false for a scale-in', { act: 'delete', ...item, reason: 'surplus' }, false],
+    [
+      'is false for the next container of an update in progress',
+      { act: 'patch-images', ...item, reason: '', revision: 'r1' },
+      false,
+    ],
+  ])('%s', (_title, move, begins) => {
     expect(beginsUpdate(pod, move)).toBe(begins);
   });
 });

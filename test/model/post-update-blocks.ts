@@ -1,7 +1,6 @@
 /**
- * Hooks after updates in place that have failed hold up further updates (decision 37, docs/adr/0016). Read from what the model
- * knows, not as the planner reads it: a failure holds from the moment it is there until its pod has passed its hook, or, where
- * the pod is gone, until somebody speaks.
+ * A failed post-update hook blocks further updates (docs/adr/0016). This file derives the block from model state,
+ * independently of the planner. It lasts until the pod passes its hook or, if the pod is gone, until a user command.
  */
 
 import { GATE_RUN_TYPES } from '../../core/hooks/new-hook-run.ts';
@@ -17,7 +16,7 @@ import type { ModelApi } from './api-server.ts';
 import { STABLE_REVISION } from './fixtures.ts';
 import { finishedMs, type Verdicts } from './hook-results.ts';
 
-/** The move takes a pod from its revision to another one; what has begun is finished whatever fails meanwhile. */
+/** Whether the move starts an update to another revision. Updates already in progress are never blocked. */
 export function beginsUpdate(pod: Pod, move: Move): boolean {
   if (!mayHarm(move)) return false;
   switch (move.act) {
@@ -26,6 +25,7 @@ export function beginsUpdate(pod: Pod, move: Move): boolean {
     case 'patch-images':
       return revisionOf(pod) !== move.revision && gateOf(pod) !== 'closed';
     case 'delete':
+      // Must match the reason that core/workload/plan/updates.ts gives a recreate.
       return move.reason.startsWith(`${revisionOf(pod)} becomes `);
     default:
       return false;
@@ -34,45 +34,45 @@ export function beginsUpdate(pod: Pod, move: Move): boolean {
 
 export class Holds {
   readonly #api: ModelApi;
-  readonly #verdicts: Verdicts;
+  readonly #hooks: Verdicts;
   #target = { revision: STABLE_REVISION, sinceMs: 0 };
 
-  constructor(api: ModelApi, verdicts: Verdicts) {
+  constructor(api: ModelApi, hooks: Verdicts) {
     this.#api = api;
-    this.#verdicts = verdicts;
+    this.#hooks = hooks;
   }
 
-  /** Pods move there from now on: what failed before was about something else. */
+  /** Failures from before a change of target no longer block. */
   noteTarget(revision: string): void {
     if (revision !== this.#target.revision) this.#target = { revision, sinceMs: this.#api.nowMs };
   }
 
-  /** The first failure that holds up updates, and did so at `untilMs` already. */
+  /** Finds the first run that blocks updates and had already failed at `untilMs`. */
   since(untilMs: number): HookRun | undefined {
     if (this.#target.revision === STABLE_REVISION) return undefined;
-    return this.#verdicts.runs.find((run) => this.#isFailure(run) && finishedMs(run) <= untilMs && this.#holds(run));
+    return this.#hooks.runs.find((run) => this.#isFailure(run) && finishedMs(run) <= untilMs && this.#isBlocking(run));
   }
 
-  /** A run that we ended ourselves has not failed; one that a person had ended has, as that person knows. */
+  /** Only the Failed phase counts. A run that the controller terminated is not a failure. */
   #isFailure({ metadata: { labels = {} }, status }: HookRun): boolean {
     const isOfTarget = labels[WORKLOAD_REVISION_LABEL] === this.#target.revision;
     return labels[HOOK_RUN_TYPE_LABEL] === GATE_RUN_TYPES.postinplace && isOfTarget && status?.phase === 'Failed';
   }
 
-  #holds(run: HookRun): boolean {
+  #isBlocking(run: HookRun): boolean {
     const uid = run.metadata.labels?.[POD_UID_LABEL];
     const failedMs = finishedMs(run);
-    const words = wordsOf(this.#verdicts.gates, this.#verdicts.podOf(uid));
-    if (failedMs <= this.#target.sinceMs || failedMs <= words.skippedAtMs) return false;
+    const commands = wordsOf(this.#hooks.gates, this.#hooks.podOf(uid));
+    if (failedMs <= this.#target.sinceMs || failedMs <= commands.skippedAtMs) return false;
     const pod = [...this.#api.pods.values()].find((each) => each.metadata.uid === uid && isActive(each));
-    return pod === undefined ? failedMs > words.retriedAtMs : this.#owes(pod, run.metadata.name);
+    return pod === undefined ? failedMs > commands.retriedAtMs : this.#isHookPending(pod, run.metadata.name);
   }
 
-  /** The debt that the run was about, or its retry. */
-  #owes(pod: Pod, name: string): boolean {
+  /** Whether the pod still has to pass the named run or a retry of it. */
+  #isHookPending(pod: Pod, name: string): boolean {
     const mark = owedMarkOf(pod);
-    const isOfNow = mark?.hookRun === name || mark?.isRetry === true;
-    if (!isOfNow || revisionOf(pod) !== this.#target.revision) return false;
-    return !this.#verdicts.hasPassed(this.#verdicts.runOf(pod, mark), pod.metadata.name);
+    const isCurrent = mark?.hookRun === name || mark?.isRetry === true;
+    if (!isCurrent || revisionOf(pod) !== this.#target.revision) return false;
+    return !this.#hooks.hasPassed(this.#hooks.runOf(pod, mark), pod.metadata.name);
   }
 }

@@ -1,4 +1,4 @@
-/** Seeded randomness of the model: the same seed walks the same way. */
+/** A seeded pseudorandom generator, so that a seed reproduces a simulation. */
 
 export class Random {
   #state: number;

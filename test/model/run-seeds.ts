@@ -1,26 +1,26 @@
-/** Runs many walks and says which broke a promise; a run with another share of the seeds is another test file. */
+/** Runs simulations over a range of seeds. The ranges are split across test files. */
 import { DEPLOYMENT, type Game } from './kinds.ts';
 import { Walk } from './simulation.ts';
 
 export const WALKS = 100_000;
 const STEPS = 14;
-/** Some pods are updated, their hooks fail, and others wait for that. */
+/** Long enough for pods to be updated and for failed hooks to block other pods. */
 const HOOKED_STEPS = 80;
-const SHOWN = 3;
+const MAX_REPORTED = 3;
 
-/** Seed and sentences of the first walks that break a promise of protocol §6 or never come to rest; empty when none does. */
-export const brokenWalks = (from: number, to: number, game: Game = DEPLOYMENT): string[] =>
-  firstBroken(from, to, (seed) => new Walk(seed, game).run(STEPS));
+/** Returns a message for each of the first few seeds in [from, to) that violate an invariant or do not converge. */
+export const brokenWalks = (from: number, to: number, kind: Game = DEPLOYMENT): string[] =>
+  collectFailures(from, to, (seed) => new Walk(seed, kind).run(STEPS));
 
-/** The same, of longer walks in which pods are updated from the first step on. */
-export const brokenRollouts = (from: number, to: number, game: Game): string[] =>
-  firstBroken(from, to, (seed) => new Walk(seed, game).begin().run(HOOKED_STEPS));
+/** Like `findFailingSeeds`, but with longer simulations that start during a rollout. */
+export const brokenRollouts = (from: number, to: number, kind: Game): string[] =>
+  collectFailures(from, to, (seed) => new Walk(seed, kind).begin().run(HOOKED_STEPS));
 
-function firstBroken(from: number, to: number, walk: (seed: number) => string[]): string[] {
-  const found: string[] = [];
-  for (let seed = from; seed < to && found.length < SHOWN; seed += 1) {
-    const violations = walk(seed);
-    if (violations.length > 0) found.push(`seed ${seed}: ${violations.join('; ')}`);
+function collectFailures(from: number, to: number, simulate: (seed: number) => string[]): string[] {
+  const failures: string[] = [];
+  for (let seed = from; seed < to && failures.length < MAX_REPORTED; seed += 1) {
+    const violations = simulate(seed);
+    if (violations.length > 0) failures.push(`seed ${seed}: ${violations.join('; ')}`);
   }
-  return found;
+  return failures;
 }

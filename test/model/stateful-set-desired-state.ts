@@ -1,4 +1,4 @@
-/** What users ask of the model's GameStatefulSet, and what harm its nodes and claims come to. */
+/** A simulated GameStatefulSet with a random spec, random edits, node outages and claim deletions. */
 
 import { newPod } from '../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../core/pods/ordinals.ts';
@@ -14,24 +14,24 @@ import { conditionAt, withCondition } from './api-server.ts';
 import { Demand, type Facts, type Surroundings } from './desired-state.ts';
 import { Verdicts } from './hook-results.ts';
 
-/** The node that gets lost and comes back. */
-const FRAIL_NODE = 'n2';
-/** For so long some worker may still see it as lost. */
+/** The node that becomes unreachable and recovers. */
+const FLAKY_NODE = 'n2';
+/** How long a worker may still see a recovered node as unreachable. */
 const NODE_LAG_MS = 5_000;
 
 export class SetDemand extends Demand<GameStatefulSet> {
   protected workload: GameStatefulSet;
-  /** Pods of lost nodes may be given up. */
+  /** Whether pods on unreachable nodes may be force-deleted. */
   readonly #isForceAllowed: boolean;
-  /** Claims as an earlier look saw them. */
+  /** The claims at the previous observation. */
   #claims: Record<string, ClaimFacts> = {};
   #isNodeGone = false;
 
-  constructor(world: Surroundings, verdicts = new Verdicts(world.random)) {
-    super(world);
-    const { random } = world;
+  constructor(env: Surroundings, fakeHooks = new Verdicts(env.random)) {
+    super(env);
+    const { random } = env;
     this.#isForceAllowed = random.chance(0.7);
-    const hooks = this.hook(verdicts);
+    const hooks = this.hook(fakeHooks);
     const claims = ['data', 'log'].slice(0, random.chance(0.4) ? 1 + random.below(2) : 0);
     const spec = {
       replicas: 1 + random.below(5),
@@ -40,8 +40,8 @@ export class SetDemand extends Demand<GameStatefulSet> {
       selector: {},
       serviceName: 'lobby',
       volumeClaimTemplates: claims.map((name) => ({ metadata: { name }, spec: {} })),
-      reserveOrders: this.#someOrdinals(0.3),
-      ...this.#creation(),
+      reserveOrders: this.#randomOrdinals(0.3),
+      ...this.#randomCreationPolicy(),
       ...hooks,
     };
     const metadata = { name: 'lobby', uid: 'lobby' };
@@ -49,25 +49,25 @@ export class SetDemand extends Demand<GameStatefulSet> {
     this.announce();
   }
 
-  #creation(): Pick<GameStatefulSetSpec, 'podManagementPolicy' | 'scaleStrategy'> {
+  #randomCreationPolicy(): Pick<GameStatefulSetSpec, 'podManagementPolicy' | 'scaleStrategy'> {
     const { random } = this.world;
     if (random.chance(0.5)) return { podManagementPolicy: 'OrderedReady' };
     const scaleStrategy = random.chance(0.3) ? { createBatch: 1 + random.below(3) } : {};
     return { podManagementPolicy: 'Parallel', scaleStrategy };
   }
 
-  #someOrdinals(probability: number): number[] {
+  #randomOrdinals(probability: number): number[] {
     const { random } = this.world;
     return random.chance(probability) ? [0, 1, 2, 3, 4, 5].filter(() => random.chance(0.3)) : [];
   }
 
   protected promised() {
     const { replicas = 1, reserveOrders: reserved = [] } = this.spec;
-    const places = { isOrdered: isOrdered(this.spec), reserved, isIncomplete: this.#isIncomplete() };
-    return { replicas, ...resolveSetBudgets(this.spec), listed: [], places };
+    const ordering = { isOrdered: isOrdered(this.spec), reserved, isIncomplete: this.#isIncomplete() };
+    return { replicas, ...resolveSetBudgets(this.spec), listed: [], places: ordering };
   }
 
-  /** Made in order, and some of its pods never were. */
+  /** OrderedReady, and the initial creation has not finished. */
   #isIncomplete = (): boolean => isOrdered(this.spec) && !this.isCreated();
 
   edit(): void {
@@ -75,7 +75,7 @@ export class SetDemand extends Demand<GameStatefulSet> {
     const type = random.chance(0.2) ? { type: this.type() } : {};
     const updateStrategy = { ...this.spec.updateStrategy, ...type, rollingUpdate: this.budgets() };
     const replicas = random.below(6);
-    const reserveOrders = random.chance(0.3) ? this.#someOrdinals(0.5) : this.spec.reserveOrders;
+    const reserveOrders = random.chance(0.3) ? this.#randomOrdinals(0.5) : this.spec.reserveOrders;
     this.workload = { ...this.workload, spec: { ...this.spec, replicas, updateStrategy, reserveOrders } };
     this.announce();
   }
@@ -86,59 +86,66 @@ export class SetDemand extends Demand<GameStatefulSet> {
     return { ...pod, metadata: { ...pod.metadata, annotations }, status: { phase: 'Pending' } };
   }
 
-  plan(facts: Facts): Plan {
-    return planGameStatefulSet({ ...this.planInput(facts), claims: this.#seenClaims(), nodes: this.#nodes() });
+  plan(observation: Facts): Plan {
+    return planGameStatefulSet({
+      ...this.planInput(observation),
+      claims: this.#observeClaims(),
+      nodes: this.#observeNodes(),
+    });
   }
 
-  /** A store that lags shows the node as lost that is back. */
-  #nodes(): Record<string, NodeFacts> {
+  /** A lagging cache may show a recovered node as unreachable. */
+  #observeNodes(): Record<string, NodeFacts> {
     const { api, random } = this.world;
     const nodes: Record<string, NodeFacts> = { n1: { ready: true } };
-    const mayLookLost = api.isLostSince(FRAIL_NODE, api.nowMs - NODE_LAG_MS);
-    const isLost = api.lostNodes.has(FRAIL_NODE) || (mayLookLost && random.chance(0.5));
-    if (!isLost || !this.#isNodeGone) nodes[FRAIL_NODE] = { ready: !isLost };
+    const wasUnreachable = api.isLostSince(FLAKY_NODE, api.nowMs - NODE_LAG_MS);
+    const isUnreachable = api.lostNodes.has(FLAKY_NODE) || (wasUnreachable && random.chance(0.5));
+    if (!isUnreachable || !this.#isNodeGone) nodes[FLAKY_NODE] = { ready: !isUnreachable };
     return nodes;
   }
 
-  /** A store that lags shows claims that have gone since; those that we made it shows always. */
-  #seenClaims(): Record<string, ClaimFacts> {
+  /** A lagging cache may show deleted claims. It always shows the claims that the controller created. */
+  #observeClaims(): Record<string, ClaimFacts> {
     const now = Object.fromEntries(this.world.api.claims);
-    const seen = this.world.random.chance(0.3) ? { ...now, ...this.#claims } : now;
+    const observed = this.world.random.chance(0.3) ? { ...now, ...this.#claims } : now;
     this.#claims = now;
-    return seen;
+    return observed;
   }
 
   override harm(): void {
     const { random } = this.world;
-    const kind = random.below(5);
-    if (kind === 3) this.#hitNode();
-    else if (kind === 4) this.#deleteClaim();
+    const roll = random.below(5);
+    if (roll === 3) this.#toggleNode();
+    else if (roll === 4) this.#deleteClaim();
     else super.harm();
   }
 
-  /** Its pods count as not ready and stay. Its object goes as well, at times, and comes back with it. */
-  #hitNode(): void {
-    const { api, judge, random } = this.world;
-    if (api.findNode(FRAIL_NODE)) return;
-    api.lostNodes.add(FRAIL_NODE);
+  /**
+   * Makes the node unreachable, or recovers it. Its pods remain but become unready. Sometimes the Node object is also
+   * deleted until recovery.
+   */
+  #toggleNode(): void {
+    const { api, judge: checker, random } = this.world;
+    if (api.findNode(FLAKY_NODE)) return;
+    api.lostNodes.add(FLAKY_NODE);
     this.#isNodeGone = random.chance(0.5);
     for (const [name, pod] of api.pods) {
-      if (pod.spec.nodeName !== FRAIL_NODE || !isReady(pod)) continue;
+      if (pod.spec.nodeName !== FLAKY_NODE || !isReady(pod)) continue;
       api.put(name, withCondition(pod, conditionAt('Ready', 'False', api.nowMs)));
-      judge.harmed(`${name}/${api.version}`);
+      checker.harmed(`${name}/${api.version}`);
     }
   }
 
   #deleteClaim(): void {
-    const { api, judge, random } = this.world;
+    const { api, judge: checker, random } = this.world;
     const name = random.pick([...api.claims.keys()]);
     if (name !== undefined) api.claims.set(name, { isTerminating: true });
-    if (name !== undefined) judge.claimsHarmed();
+    if (name !== undefined) checker.claimsHarmed();
   }
 
   override calm(): void {
     super.calm();
-    this.world.api.findNode(FRAIL_NODE);
+    this.world.api.findNode(FLAKY_NODE);
   }
 
   protected isComplete(active: Pod[]): boolean {

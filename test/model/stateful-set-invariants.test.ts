@@ -5,44 +5,46 @@ import { aSetPod } from '../support/fixtures/stateful-sets.ts';
 import { EPOCH_MS, ModelApi } from './api-server.ts';
 import { SetJudge } from './stateful-set-invariants.ts';
 
-/** The pod is due since `dueForMs`; its node is lost, and comes back where `backAtMs` says so. */
-function accusations(dueForMs: number, backAtMs?: number): string[] {
+/**
+ * Force-deletes a pod `overdueMs` after its deletionTimestamp. Its node is unreachable until `recoveredAtMs`, if set.
+ */
+function checkForceDelete(overdueMs: number, recoveredAtMs?: number): string[] {
   const api = new ModelApi();
-  const judge = new SetJudge(api, () => []);
+  const checker = new SetJudge(api, () => []);
   const sinceMs = EPOCH_MS;
-  const numbers = { replicas: 1, partition: 0, maxUnavailable: 1, maxSurge: 0 };
-  judge.specChanged({ ...numbers, sinceMs, target: 'r2', listed: [], isByHand: false, stable: 'r1', isPaused: false });
+  const limits = { replicas: 1, partition: 0, maxUnavailable: 1, maxSurge: 0 };
+  checker.specChanged({ ...limits, sinceMs, target: 'r2', listed: [], isByHand: false, stable: 'r1', isPaused: false });
   api.lostNodes.add('node-1');
-  api.nowMs = backAtMs ?? EPOCH_MS;
-  if (backAtMs !== undefined) api.findNode('node-1');
+  api.nowMs = recoveredAtMs ?? EPOCH_MS;
+  if (recoveredAtMs !== undefined) api.findNode('node-1');
   api.nowMs = EPOCH_MS + 60_000;
   const pod = aSetPod(0, 'r2')
     .annotated({ [NODE_LOST_ANNOTATION]: 'true' })
-    .with(({ metadata }) => Object.assign(metadata, { deletionTimestamp: iso(api.nowMs - dueForMs) }))
+    .with(({ metadata }) => Object.assign(metadata, { deletionTimestamp: iso(api.nowMs - overdueMs) }))
     .build();
-  judge.forcing(pod, EPOCH_MS + 30_000);
-  return judge.violations;
+  checker.forcing(pod, EPOCH_MS + 30_000);
+  return checker.violations;
 }
 
 it.each([
-  ['on a node that is lost, 10 s after its time, is as promised', 10_000, undefined, 0],
-  ['9 s after its time is too early', 9_000, undefined, 1],
-  ['that was sent while the node was lost is as promised, however late it lands', 10_000, EPOCH_MS + 31_000, 0],
-  ['that was sent after the node came back is not', 10_000, EPOCH_MS + 29_000, 1],
-])('a delete by force %s', (_sentence, dueForMs, backAtMs, count) => {
-  expect(accusations(dueForMs, backAtMs)).toHaveLength(count);
+  ['is allowed on an unreachable node 10 s after deletionTimestamp', 10_000, undefined, 0],
+  ['is a violation 9 s after deletionTimestamp', 9_000, undefined, 1],
+  ['is allowed if sent before the node recovered, even if it commits later', 10_000, EPOCH_MS + 31_000, 0],
+  ['is a violation if sent after the node recovered', 10_000, EPOCH_MS + 29_000, 1],
+])('a force delete %s', (_title, overdueMs, recoveredAtMs, count) => {
+  expect(checkForceDelete(overdueMs, recoveredAtMs)).toHaveLength(count);
 });
 
-/** A pod of ordinal 1, which the partition keeps; `lobby-2` it gives up, `lobby-3` is one too many. */
-function accusedOfDeleting(ordinal: number, revision: string, { isBroken = false, isByHand = false } = {}): number {
+/** With 3 replicas and partition 2, ordinal 1 stays old, ordinal 2 may be updated and ordinal 3 is surplus. */
+function countDeleteViolations(ordinal: number, revision: string, { isBroken = false, isByHand = false } = {}): number {
   const api = new ModelApi();
   api.nowMs = NOW;
-  const judge = new SetJudge(api, () => []);
-  const numbers = { replicas: 3, partition: 2, maxUnavailable: 3, maxSurge: 0 };
-  const places = { isOrdered: false, reserved: [] };
-  judge.specChanged({
-    ...numbers,
-    places,
+  const checker = new SetJudge(api, () => []);
+  const limits = { replicas: 3, partition: 2, maxUnavailable: 3, maxSurge: 0 };
+  const ordering = { isOrdered: false, reserved: [] };
+  checker.specChanged({
+    ...limits,
+    places: ordering,
     isByHand,
     sinceMs: NOW,
     target: 'r2',
@@ -51,17 +53,17 @@ function accusedOfDeleting(ordinal: number, revision: string, { isBroken = false
     isPaused: false,
   });
   const pod = aSetPod(ordinal, revision);
-  judge.deleting((isBroken ? pod.notReady() : pod).build(), NOW);
-  return judge.violations.length;
+  checker.deleting((isBroken ? pod.notReady() : pod).build(), NOW);
+  return checker.violations.length;
 }
 
 it.each([
-  ['an old pod that the partition gives up is asked for', accusedOfDeleting(2, 'r1'), 0],
-  ['one that it keeps is not', accusedOfDeleting(1, 'r1'), 1],
-  ['nor is a healthy one of a superseded revision', accusedOfDeleting(1, 'r3'), 1],
-  ['a broken one of those is', accusedOfDeleting(1, 'r3', { isBroken: true }), 0],
-  ['under OnDelete none is that has a place', accusedOfDeleting(2, 'r1', { isByHand: true }), 1],
-  ['and one that is too many is', accusedOfDeleting(3, 'r1', { isByHand: true }), 0],
-])('deleting: %s', (_sentence, count, wanted) => {
+  ['allows an old pod at the partition', countDeleteViolations(2, 'r1'), 0],
+  ['reports an old pod below the partition', countDeleteViolations(1, 'r1'), 1],
+  ['reports a ready superseded pod below the partition', countDeleteViolations(1, 'r3'), 1],
+  ['allows an unready superseded pod below the partition', countDeleteViolations(1, 'r3', { isBroken: true }), 0],
+  ['reports a replica under OnDelete', countDeleteViolations(2, 'r1', { isByHand: true }), 1],
+  ['allows a surplus pod under OnDelete', countDeleteViolations(3, 'r1', { isByHand: true }), 0],
+])('checkDelete %s', (_title, count, wanted) => {
   expect(count).toBe(wanted);
 });

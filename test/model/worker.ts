@@ -1,4 +1,4 @@
-/** One of the model's worker processes: a store that lags behind the API, and what it believes. */
+/** A simulated worker process with a pod cache that lags behind the API server. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi } from './api-server.ts';
 
@@ -6,43 +6,43 @@ export class ModelWorker {
   readonly #api: ModelApi;
   readonly #pods = new Map<string, Pod>();
   #position = 0;
-  #highest = 0;
-  /** Its watch is stopped: it sees nothing and knows it, so it spends nothing (protocol §2, rule 7). */
+  #resourceVersion = 0;
+  /** The watch is down. The worker detects this and sends no disruptive writes. */
   isCutOff = false;
 
   constructor(api: ModelApi) {
     this.#api = api;
   }
 
-  /** Takes in at most `count` changes. */
+  /** Applies at most `count` watch events. */
   follow(count: number): void {
     if (this.isCutOff) return;
-    for (let taken = 0; taken < count && this.#position < this.#api.history.length; taken += 1) this.#take();
+    for (let applied = 0; applied < count && this.#position < this.#api.history.length; applied += 1) this.#applyNext();
   }
 
-  /** A watch that is connected is never further behind than this. */
+  /** Applies all events up to `untilMs`. This bounds the lag of a connected watch. */
   catchUp(untilMs: number): void {
     while (!this.isCutOff && (this.#api.history[this.#position]?.atMs ?? Number.POSITIVE_INFINITY) <= untilMs)
-      this.#take();
+      this.#applyNext();
   }
 
-  #take(): void {
+  #applyNext(): void {
     const change = this.#api.history[this.#position]!;
     this.#position += 1;
-    this.#highest = change.version;
+    this.#resourceVersion = change.version;
     if (change.pod === undefined) this.#pods.delete(change.name);
     else this.#pods.set(change.name, change.pod);
   }
 
-  /** Waits for the fence; false where the watch is cut off and it was not reached. */
+  /** Applies events until the cache reaches `version`. Returns false if it cannot because the watch is down. */
   reach(version: number): boolean {
-    while (!this.isCutOff && this.#highest < version && this.#position < this.#api.history.length) this.#take();
-    return this.#highest >= version;
+    while (!this.isCutOff && this.#resourceVersion < version && this.#position < this.#api.history.length)
+      this.#applyNext();
+    return this.#resourceVersion >= version;
   }
 
-  /** Version of the newest change that was taken in. */
   get highest(): number {
-    return this.#highest;
+    return this.#resourceVersion;
   }
 
   pods(): Pod[] {

@@ -1,4 +1,4 @@
-/** How a move becomes writes on the model's API: the same compare-and-swaps that the activities send. */
+/** Applies moves to the fake API server with the same compare-and-swap writes that the activities send. */
 
 import {
   closeGatePatch,
@@ -23,7 +23,7 @@ export interface WriteScene {
   judge: Judge;
   revisions: Map<string, Revision>;
   demand: Demand;
-  /** When the write left its process; it may land later. */
+  /** When the worker sent the write. It may commit later. */
   sentMs: number;
 }
 
@@ -38,8 +38,8 @@ function merged(into: Record<string, string> = {}, from: Record<string, string |
   return Object.fromEntries(entries);
 }
 
-/** Strategic merge, as far as our patches go. */
-function applyBody(pod: Pod, body: Body): Pod {
+/** Implements the subset of strategic merge patch that the controller uses. */
+function applyPatch(pod: Pod, body: Body): Pod {
   const images = new Map(body.spec?.containers?.map(({ name, image }) => [name, image]));
   const containers = pod.spec.containers.map((c) => (images.has(c.name) ? { ...c, image: images.get(c.name)! } : c));
   const conditions = new Map(pod.status?.conditions?.map((condition) => [condition.type, condition]));
@@ -60,13 +60,13 @@ function applyBody(pod: Pod, body: Body): Pod {
 }
 
 const isHot = (move: Move): boolean => 'isHot' in move && move.isHot === true;
-const hookAfter = ({ demand }: WriteScene) => demand.spec.postInplaceUpdateStrategy?.hook?.templateName;
-const policyOf = ({ demand }: WriteScene) => demand.spec.updateStrategy?.inPlaceUpdateStrategy?.policy;
+const hookAfter = ({ demand: workload }: WriteScene) => workload.spec.postInplaceUpdateStrategy?.hook?.templateName;
+const policyOf = ({ demand: workload }: WriteScene) => workload.spec.updateStrategy?.inPlaceUpdateStrategy?.policy;
 
 const annotated = (annotations: Record<string, string | null>): object => ({ metadata: { annotations } });
 
-function bodyOf(pod: Pod, move: Move, scene: WriteScene): object {
-  const { revisions, api } = scene;
+function buildPatch(pod: Pod, move: Move, context: WriteScene): object {
+  const { revisions, api } = context;
   const from = revisions.get(pod.metadata.labels?.[REVISION_LABEL] ?? '');
   const to = 'revision' in move ? revisions.get(move.revision) : undefined;
   switch (move.act) {
@@ -75,7 +75,7 @@ function bodyOf(pod: Pod, move: Move, scene: WriteScene): object {
     case 'patch-images':
       return patchImagesPatch(
         pod,
-        { from: from!.template, to: to!, policy: policyOf(scene), isHot: isHot(move), hookAfter: hookAfter(scene) },
+        { from: from!.template, to: to!, policy: policyOf(context), isHot: isHot(move), hookAfter: hookAfter(context) },
         api.nowMs,
       );
     case 'patch-metadata':
@@ -91,64 +91,68 @@ function bodyOf(pod: Pod, move: Move, scene: WriteScene): object {
   }
 }
 
-/** Lands one write at the version that `seen` names. */
-function land(
-  scene: WriteScene,
+/** Checks and commits one write if its preconditions match. */
+function commit(
+  context: WriteScene,
   move: Exclude<Move, { act: 'create' }>,
-  seen: { uid: string; resourceVersion: string },
+  expected: { uid: string; resourceVersion: string },
 ): WriteAnswer {
-  const { api, demand, judge, sentMs } = scene;
+  const { api, demand: workload, judge: checker, sentMs } = context;
   const pod = api.pods.get(move.pod);
-  const isCurrent = pod?.metadata.uid === seen.uid && pod.metadata.resourceVersion === seen.resourceVersion;
+  const isCurrent = pod?.metadata.uid === expected.uid && pod.metadata.resourceVersion === expected.resourceVersion;
   if (pod === undefined || !isCurrent) return pod === undefined ? 'notFound' : 'conflict';
-  demand.writing(pod, move, sentMs);
+  workload.writing(pod, move, sentMs);
   if (move.act === 'end-hook') {
-    demand.hookEnded(move);
+    workload.hookEnded(move);
     return 'ok';
   }
   if (move.act === 'delete') {
-    if (move.force === true) judge.forcing(pod, sentMs);
-    judge.spending(pod, 'delete', sentMs);
-    judge.deleting(pod, sentMs);
-    demand.written(pod);
-    return api.delete(move.pod, seen, move.force);
+    if (move.force === true) checker.forcing(pod, sentMs);
+    checker.spending(pod, 'delete', sentMs);
+    checker.deleting(pod, sentMs);
+    workload.written(pod);
+    return api.delete(move.pod, expected, move.force);
   }
-  if (move.act === 'close-gate' || (move.act === 'patch-images' && spends(move))) judge.spending(pod, move.act, sentMs);
-  if (move.act === 'open-gate') judge.opening(pod);
-  if (move.act === 'patch-images') judge.turning(pod, move.revision, sentMs);
-  const next = applyBody(pod, bodyOf(pod, move, scene) as Body);
-  if (move.act === 'patch-images' && !isHot(move)) judge.patching(pod, next, policyOf(scene));
-  if (move.act === 'mark') demand.hookAsked(pod, move);
-  demand.written(pod, next);
-  return api.patch(move.pod, seen, () => next);
+  if (move.act === 'close-gate' || (move.act === 'patch-images' && spends(move)))
+    checker.spending(pod, move.act, sentMs);
+  if (move.act === 'open-gate') checker.opening(pod);
+  if (move.act === 'patch-images') checker.turning(pod, move.revision, sentMs);
+  const next = applyPatch(pod, buildPatch(pod, move, context) as Body);
+  if (move.act === 'patch-images' && !isHot(move)) checker.patching(pod, next, policyOf(context));
+  if (move.act === 'mark') workload.hookAsked(pod, move);
+  workload.written(pod, next);
+  return api.patch(move.pod, expected, () => next);
 }
 
-/** First write of a move. A create is followed by the opening of its gate, unless `isCutShort`. */
-export function write(scene: WriteScene, move: Move, isCutShort: boolean): WriteAnswer {
-  if (move.act !== 'create') return land(scene, move, move);
-  const { api, judge, revisions, demand, sentMs } = scene;
+/** Performs the first write of a move. After a create, also sets the readiness gate True unless `isInterrupted`. */
+export function write(context: WriteScene, move: Move, isInterrupted: boolean): WriteAnswer {
+  if (move.act !== 'create') return commit(context, move, move);
+  const { api, judge: checker, revisions, demand: workload, sentMs } = context;
   if (api.pods.has(move.pod)) return 'exists';
-  const pod = withIndex(demand.newPod(move.pod, revisions.get(move.revision)!), move);
+  const pod = withIndex(workload.newPod(move.pod, revisions.get(move.revision)!), move);
   api.makeClaims(move.claims ?? []);
-  judge.creating(move.pod, move.index, sentMs);
-  judge.making(pod, sentMs);
-  const answer = api.create(pod);
-  if (!isCutShort) openNewGate(api, move.pod);
-  return answer;
+  checker.creating(move.pod, move.index, sentMs);
+  checker.making(pod, sentMs);
+  const result = api.create(pod);
+  if (!isInterrupted) openNewGate(api, move.pod);
+  return result;
 }
 
-/** What the process-wide gate opener does: a gate that is absent is opened. */
+/** Sets a missing readiness gate condition to True, as the controller does for every new pod. */
 export function openNewGate(api: ModelApi, name: string): void {
   const pod = api.pods.get(name);
   if (pod !== undefined && gateOf(pod) === 'absent') api.put(name, api.openGate(pod));
 }
 
-/** The image patch after the gate was closed: it spends nothing, so it may meet a newer version (protocol §2, rule 1). */
-export function patchAfterGate(scene: WriteScene, move: Extract<Move, { act: 'close-gate' }>): WriteAnswer {
-  const pod = scene.api.pods.get(move.pod);
+/**
+ * Sends the image patch that follows the readiness-gate-off patch. The pod is already out of service, so the patch may
+ * use a newer resourceVersion.
+ */
+export function patchAfterGate(context: WriteScene, move: Extract<Move, { act: 'close-gate' }>): WriteAnswer {
+  const pod = context.api.pods.get(move.pod);
   const { uid, revision, reason } = move;
   const resourceVersion = pod?.metadata.resourceVersion ?? '';
   const next: Move = { act: 'patch-images', pod: move.pod, uid, resourceVersion, reason, revision, spends: false };
-  if (pod === undefined || !stillWanted(pod, next, scene.api.nowMs)) return 'conflict';
-  return land(scene, next, next);
+  if (pod === undefined || !stillWanted(pod, next, context.api.nowMs)) return 'conflict';
+  return commit(context, next, next);
 }

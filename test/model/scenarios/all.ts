@@ -1,4 +1,3 @@
-/** Every story, of both kinds. */
 import { CANARIES } from './canaries.ts';
 import { SPARED } from './concurrent-edits.ts';
 import { DEPLOYMENTS } from './deployments.ts';

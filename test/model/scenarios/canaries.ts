@@ -1,4 +1,4 @@
-/** Canary steps of both kinds: pauses, hooks, people, and what else happens meanwhile. */
+/** Canary scenarios for both kinds: pauses, hook steps, user commands and concurrent changes. */
 
 import {
   calm,
@@ -18,48 +18,49 @@ import type { Actor } from './workload.ts';
 
 const HOOK = { hook: { templateName: 'drain' } };
 
-/** Of the documentation of the existing operators (row 59). */
-const DOCUMENTED = [{ partition: 3 }, { pause: {} }, { partition: 2 }, { pause: { duration: 60 } }, HOOK];
+/** The example from the BCS operators' documentation. */
+const BCS_EXAMPLE = [{ partition: 3 }, { pause: {} }, { partition: 2 }, { pause: { duration: 60 } }, HOOK];
 const SIMPLE = [{ partition: 3 }, { pause: {} }];
 const TWO_PAUSES = [{ partition: 3 }, { pause: {} }, { partition: 2 }, { pause: {} }];
 
 const steps = (steps: object[]) => ({ ...IN_PLACE, canary: { steps } }) as never;
 
 const failedHook: Act = {
-  text: 'its hook has failed',
-  until: (actor: Actor) => actor.desk.state.rollout?.view?.pause?.reason === 'PausedByStepBasedHook' && actor.isCalm(),
+  text: 'step hook failed',
+  until: (workload: Actor) =>
+    workload.desk.state.rollout?.view?.pause?.reason === 'PausedByStepBasedHook' && workload.isCalm(),
 };
 
 export const CANARIES: Story[] = [
   deployment({
     name: 'gd-canary',
-    title: 'Row 59: the documented canary, its hook fails and somebody passes it',
-    spec: { replicas: 4, updateStrategy: steps(DOCUMENTED) },
+    title: 'The BCS canary example continues after a user resumes past its failed hook',
+    spec: { replicas: 4, updateStrategy: steps(BCS_EXAMPLE) },
     stepHook: () => 'Failed',
     play: [template('r2'), pausedAt(1), say('resume'), failedHook, say('resume'), completed],
   }),
   deployment({
     name: 'gd-canary-hook-retried',
-    title: 'A failed hook of a step is run again, and the rollout goes on',
+    title: 'Retrying a failed step hook continues the rollout',
     spec: { replicas: 4, updateStrategy: steps([{ partition: 3 }, HOOK]) },
     stepHook: (attempt) => (attempt === 1 ? 'Failed' : 'Successful'),
     play: [template('r2'), failedHook, say('retry'), completed],
   }),
   deployment({
     name: 'gd-canary-abort',
-    title: 'An abort takes all pods back; retry starts again at step 0',
+    title: 'Abort rolls back all pods; retry restarts at step 0',
     spec: { replicas: 4, updateStrategy: steps(TWO_PAUSES) },
     play: [template('r2'), pausedAt(1), say('abort'), rolledBack, say('retry'), pausedAt(1), say('promote'), completed],
   }),
   deployment({
     name: 'gd-canary-rollback',
-    title: 'Report 39: the stable template comes back in a pause: no steps, the canary goes back',
+    title: 'Restoring the stable template during a pause rolls back the canary without steps',
     spec: { replicas: 4, updateStrategy: steps(SIMPLE) },
     play: [template('r2'), pausedAt(1), template('r1'), rolledBack],
   }),
   deployment({
     name: 'gd-canary-third-revision',
-    title: 'Row 61: a third revision starts at step 0, and the canary pods of the second are updated first',
+    title: 'A third revision starts at step 0 and updates the previous canary pods first',
     spec: { replicas: 4, updateStrategy: steps(TWO_PAUSES) },
     play: [
       template('r2'),
@@ -76,7 +77,7 @@ export const CANARIES: Story[] = [
   }),
   deployment({
     name: 'gd-canary-steps-edited',
-    title: 'Row 103, peers 74: steps edited in a pause, what is satisfied already passes at once',
+    title: 'When steps are edited during a pause, steps that are already satisfied pass immediately',
     spec: { replicas: 4, updateStrategy: steps(TWO_PAUSES) },
     play: [
       template('r2'),
@@ -95,33 +96,32 @@ export const CANARIES: Story[] = [
   }),
   deployment({
     name: 'gd-canary-clamped',
-    title: 'Row 63: a partition above replicas is satisfied, not stuck',
+    title: 'A partition above replicas is satisfied immediately',
     spec: { replicas: 3, updateStrategy: steps([{ partition: 5 }, { pause: {} }]) },
     play: [template('r2'), pausedAt(1), say('resume'), completed],
   }),
   deployment({
     name: 'gd-canary-scale-out',
-    title: 'Row 104: pods made in a pause are stable ones and get ready; scale-in keeps a canary; then the steps go on',
+    title: 'During a pause, scale-out creates stable pods and scale-in keeps a canary',
     spec: { replicas: 4, updateStrategy: steps(SIMPLE) },
     play: [template('r2'), pausedAt(1), scale(6), calm, scale(2), calm, say('resume'), completed],
   }),
   deployment({
     name: 'gd-canary-share',
-    title:
-      'Peers 76, report 25: with a percentage pods made in a pause are canaries by share; scale-in keeps one canary',
+    title: 'With a percentage partition, scale-out during a pause adds canaries in proportion; scale-in keeps one',
     spec: { replicas: 4, updateStrategy: steps([{ partition: '50%' }, { pause: {} }]) },
     isUndisturbed: true,
     play: [template('r2'), pausedAt(1), scale(8), calm, scale(2), calm, say('resume'), completed],
   }),
   deployment({
     name: 'gd-canary-lost',
-    title: 'The canary is lost in a pause: it comes back stable, and as a canary after the resume',
+    title: 'A canary evicted during a pause is replaced by a stable pod until the rollout resumes',
     spec: { replicas: 4, updateStrategy: steps(TWO_PAUSES) },
     play: [template('r2'), pausedAt(1), evict(0, 'r2'), calm, say('resume'), pausedAt(3), say('resume'), completed],
   }),
   deployment({
     name: 'gd-canary-first-use',
-    title: 'Row 62: steps and a new template in one edit stop at the first step',
+    title: 'Steps added in the same edit as a new template apply to that rollout',
     spec: { replicas: 3, updateStrategy: IN_PLACE },
     play: [
       strategy('canary steps', { canary: { steps: [{ partition: 2 }, { pause: {} }] } }),
@@ -134,20 +134,19 @@ export const CANARIES: Story[] = [
   }),
   set({
     name: 'gsts-canary',
-    title: 'A canary of an ordered set: the highest ordinal first, then step by step',
+    title: 'An OrderedReady canary starts at the highest ordinal',
     spec: { replicas: 4, updateStrategy: { type: 'InplaceUpdate', canary: { steps: TWO_PAUSES } } as never },
     play: [template('r2'), pausedAt(1), say('resume'), pausedAt(3), say('resume'), completed],
   }),
   set({
     name: 'gsts-canary-third-revision',
-    title: 'A third revision in a pause of a set, and a rollback in the next',
+    title: 'A paused GameStatefulSet gets a third revision and is rolled back during the next pause',
     spec: { replicas: 3, updateStrategy: { canary: { steps: [{ partition: 2 }, { pause: {} }] } } as never },
     play: [template('r2'), pausedAt(1), template('r5'), pausedAt(1), template('r1'), rolledBack],
   }),
   set({
     name: 'gsts-canary-superseded',
-    title:
-      'A third revision begins with fewer pods: the canary below the partition serves on, is old when lost, else updated in turn',
+    title: 'A superseded canary below the partition runs until its step, or is recreated as stable if deleted',
     spec: { replicas: 4, updateStrategy: { canary: { steps: TWO_PAUSES } } as never },
     play: [
       template('r2'),
@@ -171,7 +170,7 @@ export const CANARIES: Story[] = [
   }),
   set({
     name: 'gsts-canary-scale-out',
-    title: 'A set that is scaled in a pause makes stable pods',
+    title: 'Scaling out a paused GameStatefulSet creates stable pods',
     spec: {
       replicas: 3,
       podManagementPolicy: 'Parallel',

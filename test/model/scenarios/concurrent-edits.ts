@@ -1,4 +1,4 @@
-/** Of both kinds: what an edit in the middle of something else leaves alone, and what it does not leave behind. */
+/** Scenarios for both kinds in which an edit arrives during another operation. */
 import { DRAIN } from './fake-hooks.ts';
 import {
   blocked,
@@ -31,7 +31,7 @@ const parallel = (fields: object) => ({
 const DEPLOYMENTS: Story[] = [
   deployment({
     name: 'gd-paused-in-surge',
-    title: 'A pause gives the surge back; the old pod whose players are asked to leave stays',
+    title: 'Pausing deletes the surge pod and keeps the old pod that is draining',
     isUndisturbed: true,
     spec: {
       replicas: 4,
@@ -43,25 +43,25 @@ const DEPLOYMENTS: Story[] = [
   }),
   deployment({
     name: 'gd-partition-at-zero',
-    title: 'A rollout that the partition holds is held also while there are no pods: three of five come back old',
+    title: 'A partition survives scaling to zero: three of five pods are recreated at the old revision',
     spec: { replicas: 5, updateStrategy: { ...RECREATE, partition: 3 } },
     play: [template('r2'), pods(2, 'r2'), calm, scale(0), calm, wait(5), scale(5), pods(2, 'r2'), calm],
   }),
   deployment({
     name: 'gd-share-at-one',
-    title: 'Half of one pod is none, and half of four is two again',
+    title: 'A 50% partition keeps no old pod at one replica, and two again at four replicas',
     spec: { replicas: 4, updateStrategy: { ...RECREATE, partition: '50%' } },
     play: [template('r2'), pods(2, 'r2'), calm, scale(1), calm, wait(5), scale(4), pods(2, 'r2'), calm],
   }),
   deployment({
     name: 'gd-restart-aborted',
-    title: 'The way back from a restart by annotation restarts no pod again',
+    title: 'Aborting a restart by annotation does not restart pods again',
     spec: { replicas: 4, updateStrategy: IN_PLACE },
     play: [template('r6'), pods(2, 'r6'), say('abort'), rolledBack],
   }),
   deployment({
     name: 'gd-first-batch-mended',
-    title: 'A first batch that never came up is made anew, and no partition keeps it',
+    title: 'A first batch that never became ready is replaced regardless of the partition',
     pods: 0,
     spec: {
       replicas: 0,
@@ -72,7 +72,7 @@ const DEPLOYMENTS: Story[] = [
   }),
   deployment({
     name: 'gd-back-from-zero',
-    title: 'A workload that has served has its steps, also where another template comes before its pods are back',
+    title: 'Steps still apply if the template changes while a previously ready workload scales up from zero',
     spec: {
       replicas: 4,
       updateStrategy: { type: 'RollingUpdate', canary: { steps: [{ partition: 3 }, { pause: {} }] } },
@@ -81,14 +81,13 @@ const DEPLOYMENTS: Story[] = [
   }),
   deployment({
     name: 'gd-template-at-zero',
-    title: 'Another template while there are no pods is that of all that come, whatever the rollout before has said',
+    title: 'A template set at zero replicas applies to all new pods, regardless of the previous allowance',
     spec: { replicas: 3, updateStrategy: { ...RECREATE, partition: '10%' } },
     play: [template('r2'), completed, scale(0), calm, template('r5'), stableAt('r5'), scale(3), pods(3, 'r5'), calm],
   }),
   deployment({
     name: 'gd-first-creation-mended',
-    title:
-      'While no pod of a first creation has ever been ready, another template has no steps, and one more has none either',
+    title: 'Template changes skip the steps as long as no pod has ever been ready',
     pods: 0,
     spec: {
       replicas: 0,
@@ -101,34 +100,34 @@ const DEPLOYMENTS: Story[] = [
   }),
   deployment({
     name: 'gd-listed-in-surge',
-    title: 'An old pod that the user names is made anew as an old one, also where a surge comes first',
+    title: 'An old pod in podsToDelete is replaced at the old revision, even through a surge',
     spec: { replicas: 4, updateStrategy: { type: 'RollingUpdate', maxSurge: 1, maxUnavailable: 0, partition: 3 } },
     play: [template('r2'), pods(1, 'r2'), calm, listToDelete(0), calm],
   }),
   deployment({
     name: 'gd-scale-in-stuck',
-    title: 'A scale-in under a broken image takes the broken pods that the budget leaves it',
+    title: 'Scale-in during a stuck rollout deletes as many broken pods as the budget leaves room for',
     spec: { replicas: 20, updateStrategy: { type: 'InplaceUpdate', maxUnavailable: '25%', maxSurge: '25%' } },
     play: [template('r3'), pods(10, 'r3'), wait(30), scale(10), wait(30), template('r2'), completed],
   }),
   deployment({
     name: 'gd-labels-in-surge',
-    title: 'New labels need no surge: no pod goes out of service for them',
+    title: 'A metadata-only update creates no surge pods',
     spec: { replicas: 4, updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 2 } },
     play: [template('r2'), completed, template('r4'), completed],
   }),
 ];
 
-const SETS: Story[] = [
+const STATEFUL_SETS: Story[] = [
   set({
     name: 'gsts-update-under-lost-node',
-    title: 'In order, no pod in service is deleted for an update while one below it is lost: it could not come back',
+    title: 'OrderedReady deletes no available pod for an update while an unreachable lower ordinal blocks recreation',
     spec: { replicas: 3, updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } },
     play: [loseNode('n2'), wait(15), template('r2'), wait(30), findNode('n2'), completed],
   }),
   set({
     name: 'gsts-heals-beside-scale-in',
-    title: 'A lost ordinal comes back, and an update goes on, while pods beyond replicas wait for their hooks',
+    title: 'Pod replacement and updates continue while surplus pods wait for their hooks',
     isUndisturbed: true,
     spec: { ...parallel({ maxUnavailable: 1 }), replicas: 5, preDeleteUpdateStrategy: DRAIN },
     gate: (run) => (run <= 2 ? 'Failed' : 'Successful'),
@@ -136,7 +135,7 @@ const SETS: Story[] = [
   }),
   set({
     name: 'gsts-heals-in-order',
-    title: 'So it does under OrderedReady, where the second surplus pod has not been asked yet',
+    title: 'OrderedReady replaces an evicted pod before the second surplus pod has started its hook',
     isUndisturbed: true,
     spec: { replicas: 5, preDeleteUpdateStrategy: DRAIN },
     gate: (run) => (run === 1 ? 'Failed' : 'Successful'),
@@ -144,13 +143,13 @@ const SETS: Story[] = [
   }),
   set({
     name: 'gsts-scale-in-after-surge',
-    title: 'After a rollout pods beyond replicas are no surge, also where a pod is lost',
+    title: 'After a rollout, surplus pods are not kept as surge, even if a pod is unreachable',
     spec: { ...parallel({ maxSurge: 2, maxUnavailable: 3 }), replicas: 6 },
     play: [template('r2'), completed, loseNode('n2'), wait(10), scale(3), wait(30), findNode('n2'), calm],
   }),
   set({
     name: 'gsts-no-surge-for-kept',
-    title: 'No surge is made for an old pod that stays in place of a new one below the partition',
+    title: 'No surge pod is created for an old pod that compensates for an updated pod below the partition',
     spec: { ...parallel({ partition: 2, maxSurge: 1, maxUnavailable: 1 }), replicas: 5 },
     play: [
       template('r2'),
@@ -165,17 +164,17 @@ const SETS: Story[] = [
   }),
   set({
     name: 'gsts-steps-while-it-goes',
-    title: 'Steps are not skipped because the only pod is on its way out',
+    title: 'Steps are not skipped when the only pod is terminating',
     isUndisturbed: true,
     spec: { replicas: 1, updateStrategy: { canary: { steps: [{ pause: {} }] } } },
     play: [loseNode('n1'), kubectlDelete(0), wait(3), template('r3'), wait(5), findNode('n1'), pods(1, 'r1'), wait(5)],
   }),
   set({
     name: 'gsts-partition-at-zero',
-    title: 'A rollout that the partition holds is held also while there are no pods',
+    title: 'A partition survives scaling to zero',
     spec: { replicas: 5, updateStrategy: { rollingUpdate: { partition: 3 } } },
     play: [template('r2'), calm, scale(0), calm, wait(5), scale(5), pods(2, 'r2'), calm],
   }),
 ];
 
-export const SPARED: readonly Story[] = [...DEPLOYMENTS, ...SETS];
+export const SPARED: readonly Story[] = [...DEPLOYMENTS, ...STATEFUL_SETS];

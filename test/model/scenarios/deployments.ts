@@ -1,4 +1,4 @@
-/** GameDeployments: how pods move to another revision, and what happens to them meanwhile. */
+/** GameDeployment scenarios: update strategies and failures. */
 import { DRAIN } from './fake-hooks.ts';
 import {
   admitCreates,
@@ -31,74 +31,74 @@ const UPDATES: Story[] = [
   }),
   deployment({
     name: 'gd-surge',
-    title: 'Row 11, peers 82: surge first, then old pods go under the budget, three stay old',
+    title: 'Surge pods are created first, old pods are deleted within the budget, and the partition keeps three',
     spec: { replicas: 8, updateStrategy: { type: 'RollingUpdate', partition: 3, maxUnavailable: 2, maxSurge: 2 } },
     play: [template('r2'), calm, strategy('partition 0', { partition: 0 }), completed],
   }),
   deployment({
     name: 'gd-surge-alone',
-    title: 'Without a pod to spare the surge alone funds the update',
+    title: 'With maxUnavailable 0, the update proceeds through surge alone',
     spec: { replicas: 3, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 0, maxSurge: 1 } },
     play: [template('r2'), completed],
   }),
   deployment({
     name: 'gd-in-place',
-    title: 'Report 49: in place: the gate closes, images change, the proven restart opens the gate',
+    title: 'An in-place update sets the readiness gate False, patches images and sets it True after the restart',
     spec: { replicas: 3, updateStrategy: IN_PLACE },
     play: [template('r2'), completed],
   }),
   deployment({
     name: 'gd-in-place-ordered',
-    title: 'Peers 13, report 9: the containers of one pod change one after the other',
+    title: 'An ordered in-place update patches one container at a time',
     spec: { replicas: 2, updateStrategy: { ...IN_PLACE, inPlaceUpdateStrategy: { policy: 'OrderedReady' } } },
     play: [template('r2'), completed],
   }),
   deployment({
     name: 'gd-grace-rollback',
-    title: 'Row 107, report 2: a rollback in the grace period opens the gate, nothing restarts',
+    title: 'A rollback during the grace period sets the readiness gate True without a restart',
     spec: { replicas: 2, updateStrategy: { ...IN_PLACE, inPlaceUpdateStrategy: { gracePeriodSeconds: 30 } } },
     play: [template('r2'), updating(1), wait(5), template('r1'), calm],
   }),
   deployment({
     name: 'gd-grace-third-revision',
-    title: 'Another template in the grace period: the pod gets the images of that one, never those of the one before',
+    title: 'After a template change during the grace period, the pod gets only the newest images',
     spec: { replicas: 2, updateStrategy: { ...IN_PLACE, inPlaceUpdateStrategy: { gracePeriodSeconds: 30 } } },
     play: [template('r2'), updating(1), wait(5), template('r5'), completed],
   }),
   deployment({
     name: 'gd-not-in-place',
-    title: 'Report 13: what cannot change in place recreates the pods, and says so',
+    title: 'A change that cannot be applied in place recreates the pods and reports why',
     spec: { replicas: 2, updateStrategy: IN_PLACE },
     play: [template('r7'), completed],
   }),
   deployment({
     name: 'gd-not-in-place-kept',
-    title: 'With fallback Fail the pods are kept, and somebody reads why',
+    title: 'With fallback Fail, pods are kept and the reason is reported',
     spec: { replicas: 2, updateStrategy: { ...IN_PLACE, inPlaceUpdateStrategy: { fallback: 'Fail' } } },
     isUndisturbed: true,
     play: [template('r7'), blocked('InPlaceNotPossible'), wait(10), template('r2'), completed],
   }),
   deployment({
     name: 'gd-min-ready',
-    title: 'minReadySeconds: the next pod goes when the one before has been ready for so long',
+    title: 'The next pod is updated only after the previous one has been ready for minReadySeconds',
     spec: { replicas: 3, minReadySeconds: 8, updateStrategy: RECREATE },
     play: [template('r2'), completed],
   }),
   deployment({
     name: 'gd-metadata',
-    title: 'Row 108: where only metadata differs it is patched, nothing restarts',
+    title: 'A metadata-only change is patched without a restart',
     spec: { replicas: 3, updateStrategy: IN_PLACE },
     play: [template('r2'), completed, template('r4'), completed],
   }),
   deployment({
     name: 'gd-restarted-at',
-    title: 'Report 38: a request to restart recreates pods, also under InplaceUpdate',
+    title: 'The restartedAt annotation recreates pods, even under InplaceUpdate',
     spec: { replicas: 2, updateStrategy: IN_PLACE },
     play: [template('r6'), completed],
   }),
   deployment({
     name: 'gd-on-delete',
-    title: 'OnDelete: a pod is updated when somebody deletes it',
+    title: 'OnDelete updates a pod only when a user deletes it',
     spec: { replicas: 3, updateStrategy: { type: 'OnDelete' } },
     isUndisturbed: true,
     play: [
@@ -114,13 +114,13 @@ const UPDATES: Story[] = [
   }),
   deployment({
     name: 'gd-hot-patch',
-    title: 'HotPatchUpdate: images are written without a gate, paced by their evidence',
+    title: 'HotPatchUpdate leaves the readiness gate True and is paced by container status',
     spec: { replicas: 4, updateStrategy: { type: 'HotPatchUpdate', maxUnavailable: 2 } },
     play: [template('r2'), completed],
   }),
   deployment({
     name: 'gd-partition',
-    title: 'Report 27: a partition without steps is followed at once, the rollout stays open',
+    title: 'Without steps, partition edits apply immediately and the rollout stays open',
     spec: { replicas: 4, updateStrategy: { ...RECREATE, partition: 3 } },
     play: [
       template('r2'),
@@ -135,84 +135,83 @@ const UPDATES: Story[] = [
   }),
 ];
 
-const TROUBLE: Story[] = [
+const FAILURES: Story[] = [
   deployment({
     name: 'gd-broken-image',
-    title: 'A template that never gets ready stops at the budget; the next good one mends it without any budget',
+    title: 'A broken template stops at maxUnavailable; a fixed one replaces the broken pod without using the budget',
     spec: { replicas: 4, updateStrategy: RECREATE },
     play: [template('r3'), wait(30), template('r2'), completed],
   }),
   deployment({
     name: 'gd-broken-in-place',
-    title: 'Report 14: in place, a bad image costs one pod; going back mends it',
+    title: 'A bad image applied in place breaks one pod, and a rollback repairs it',
     spec: { replicas: 3, updateStrategy: IN_PLACE },
     play: [template('r3'), wait(30), template('r1'), calm],
   }),
   deployment({
     name: 'gd-rollback',
-    title: 'Report 29: the template is the stable one again: updated pods go back under the normal budget',
+    title: 'Restoring the stable template rolls pods back within the normal budget',
     spec: { replicas: 5, updateStrategy: { ...RECREATE, maxUnavailable: 2 } },
     play: [template('r2'), pods(3, 'r2'), template('r1'), calm],
   }),
   deployment({
     name: 'gd-third-revision',
-    title: 'Report 17: a third template in the middle of a rollout: what is at neither end moves as well',
+    title: 'A third template during a rollout also updates pods of the superseded revision',
     spec: { replicas: 4, updateStrategy: RECREATE },
     play: [template('r2'), pods(2, 'r2'), template('r5'), completed],
   }),
   deployment({
     name: 'gd-lost-node',
-    title: 'Pods on a lost node are not touched; the rollout waits for them and ends when the node is back',
+    title: 'The rollout leaves pods on an unreachable node alone and completes after the node recovers',
     spec: { replicas: 4, updateStrategy: { ...RECREATE, maxUnavailable: 3 } },
     isUndisturbed: true,
     play: [loseNode('n2'), template('r2'), wait(40), findNode('n2'), completed],
   }),
   deployment({
     name: 'gd-gone-node',
-    title: 'A node is gone, its pods go with it: they come back elsewhere, and the rollout goes on',
+    title: 'Pods of a deleted node are replaced on another node and the rollout continues',
     spec: { replicas: 4, updateStrategy: RECREATE },
     isUndisturbed: true,
     play: [template('r2'), pods(1, 'r2'), loseNode('n2', true), wait(10), collectPods('n2'), completed],
   }),
   deployment({
     name: 'gd-evicted',
-    title:
-      'Peers 44, reports 34 and 47: failed pods are deleted and replaced without gates; the next failure waits for its back-off',
+    title: 'Failed pods are replaced without hooks, with backoff after repeated failures',
     spec: { replicas: 3, updateStrategy: RECREATE, preDeleteUpdateStrategy: DRAIN },
     play: [evict(0), wait(3), evict(0), calm, evict(0), calm],
   }),
   deployment({
     name: 'gd-evicted-in-rollout',
-    title: 'Row 22: an old pod that is lost under a partition comes back old, also with surge',
+    title: 'An evicted old pod under a partition is replaced at the old revision, even with surge',
     spec: { replicas: 4, updateStrategy: { ...RECREATE, partition: 3, maxSurge: 1 } },
     play: [template('r2'), calm, evict(0, 'r1'), calm, kubectlDelete(0, 'r2'), calm],
   }),
   deployment({
     name: 'gd-failed-create',
-    title: 'Creates that the API refuses are tried less and less often, and somebody can read why',
+    title: 'Rejected creates are retried with backoff and the reason is reported',
     spec: { replicas: 2, updateStrategy: RECREATE },
     play: [refuseCreates, scale(4), wait(45), admitCreates, calm],
   }),
   deployment({
     name: 'gd-surge-refused',
-    title: 'The pods of a surge that the API refuses are tried less and less often, though no replica is missing',
+    title: 'Rejected surge creates are retried with backoff even though no replica is missing',
     spec: { replicas: 3, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 0, maxSurge: 1 } },
     play: [refuseCreates, template('r2'), wait(120), admitCreates, completed],
   }),
   deployment({
     name: 'gd-surge-fails',
-    title: 'Nor are the pods of a surge that fail replaced at once each time',
+    title: 'Surge pods that keep failing are replaced with backoff',
     spec: { replicas: 3, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 0, maxSurge: 1 } },
     isUndisturbed: true,
     play: [template('r2'), ...Array.from({ length: 4 }, () => [pods(1, 'r2'), evict(0, 'r2')]).flat(), completed],
   }),
   deployment({
     name: 'gd-orphaned-pod',
-    title: 'A pod that is adopted is one too many; one that is released is replaced',
+    title: 'Adopting a pod causes a scale-in; a released pod is replaced',
     spec: { replicas: 2, updateStrategy: RECREATE },
     isUndisturbed: true,
     play: [wait(5), adopt('lobby-stray'), calm, release(0), calm],
   }),
 ];
 
-export const DEPLOYMENTS: Story[] = [...UPDATES, ...TROUBLE];
+export const DEPLOYMENTS: Story[] = [...UPDATES, ...FAILURES];

@@ -1,6 +1,6 @@
 /**
- * What the two workflows of a workload tell each other, without Temporal: the workload's own rules on one side, the step
- * machine on the other. Messages stay on their way until they are delivered.
+ * Connects the workload state and the rollout state machine without Temporal. Signals from the rollout are queued until
+ * `deliver` is called.
  */
 
 import { hashSteps, stepsOf, toSteps } from '../../../core/rollout/steps-hash.ts';
@@ -22,7 +22,7 @@ import { RolloutStory } from '../../support/fixtures/rollout.ts';
 
 const UID = 'lobby';
 
-/** What one look saw beside the plan. */
+/** The parts of an observation that are not in the plan. */
 export interface Look {
   spec: GameWorkload['spec'];
   updateRevision: string;
@@ -41,52 +41,56 @@ export class RolloutDesk {
     this.state = { ...newWorkloadState(), uid: UID, stableRevision, updateRevision: stableRevision };
   }
 
-  /** All that the rollout has said has arrived. */
+  /** Whether every signal from the rollout has been delivered. */
   get isHeard(): boolean {
     const { sent, forwarded } = this.rollout ?? { sent: [], forwarded: [] };
     return this.#delivered === sent.length && this.#forwarded === forwarded.length;
   }
 
-  /** What the workload does with one observation (workflows/workload). */
-  hear(plan: Plan, look: Look): void {
+  /** Mirrors how workflows/workload handles one observation. */
+  hear(plan: Plan, observation: Look): void {
     const { state } = this;
-    const asked = askedOf(state);
-    state.updateRevision = look.updateRevision;
+    const requested = askedOf(state);
+    state.updateRevision = observation.updateRevision;
     calmDown(state, plan);
-    takeEfforts(state, [], plan.replacesFailed, look.nowMs);
-    this.#follow(plan, look);
-    this.#tellSpec(look);
+    takeEfforts(state, [], plan.replacesFailed, observation.nowMs);
+    this.#syncRollout(plan, observation);
+    this.#notifySpecChange(observation);
     const { partition } = plan.resolved;
-    const seen = { ...plan, partition, asked: { partition: look.partition }, asOfMs: look.nowMs };
-    const { reached, blocked } = takeNews(state, asked, seen);
+    const observed = { ...plan, partition, asked: { partition: observation.partition }, asOfMs: observation.nowMs };
+    const { reached, blocked } = takeNews(state, requested, observed);
     if (reached !== undefined)
-      this.#at(look.nowMs)?.reach(reached.heldBy ?? reached.partition, asked.sequence, asked.number);
-    if (blocked !== undefined) this.#at(look.nowMs)?.block(blocked.reason, blocked.message);
-    state.pausedByUser = look.spec.updateStrategy?.paused === true;
+      this.#rolloutAt(observation.nowMs)?.reach(
+        reached.heldBy ?? reached.partition,
+        requested.sequence,
+        requested.number,
+      );
+    if (blocked !== undefined) this.#rolloutAt(observation.nowMs)?.block(blocked.reason, blocked.message);
+    state.pausedByUser = observation.spec.updateStrategy?.paused === true;
   }
 
-  #at(nowMs: number): RolloutStory | undefined {
+  #rolloutAt(nowMs: number): RolloutStory | undefined {
     if (this.rollout !== undefined) this.rollout.nowMs = nowMs;
     return this.rollout;
   }
 
-  #follow(plan: Plan, look: Look): void {
+  #syncRollout(plan: Plan, observation: Look): void {
     const { state } = this;
-    const { updateRevision, isFirstCreation: firstCreation } = look;
-    const seen = { updateRevision, firstCreation, counts: plan.counts };
+    const { updateRevision, isFirstCreation: firstCreation } = observation;
+    const observed = { updateRevision, firstCreation, counts: plan.counts };
     if (plan.counts.ready > 0) delete state.hasNeverServed;
-    if (isSettledAtOnce(state, seen)) {
+    if (isSettledAtOnce(state, observed)) {
       settleTemplate(state, { updateRevision });
-      if (look.spec.replicas === 0) return;
+      if (observation.spec.replicas === 0) return;
     }
-    const choice = chooseRollout(state, seen);
-    if (choice !== null) this.#begin(choice, look);
+    const choice = chooseRollout(state, observed);
+    if (choice !== null) this.#startRollout(choice, observation);
   }
 
-  #begin(choice: RolloutChoice, { spec, nowMs }: Look): void {
+  #startRollout(choice: RolloutChoice, { spec, nowMs }: Look): void {
     const { state } = this;
     const number = (state.rollout?.number ?? 0) + 1;
-    this.#at(nowMs)?.supersede(choice.rolledBack, number);
+    this.#rolloutAt(nowMs)?.supersede(choice.rolledBack, number);
     state.rollout = { number, ...choice, isOpen: true, sequence: 0, allowance: null, view: null };
     state.told = { ...state.told, reached: '', blocked: '', spec: '' };
     const { stepsHash, pausedByUser, progressDeadlineSeconds } = specOf(spec);
@@ -96,14 +100,14 @@ export class RolloutDesk {
     this.#forwarded = 0;
   }
 
-  #tellSpec({ spec, nowMs }: Look): void {
+  #notifySpecChange({ spec, nowMs }: Look): void {
     const message = takeSpecNews(this.state, specOf(spec));
-    if (message !== undefined) this.#at(nowMs)?.revise(message);
+    if (message !== undefined) this.#rolloutAt(nowMs)?.revise(message);
   }
 
-  /** Time has passed, and what the rollout has said arrives. */
+  /** Advances the rollout's clock and delivers its queued signals. */
   deliver(nowMs: number): void {
-    const rollout = this.#at(nowMs)?.pass(0);
+    const rollout = this.#rolloutAt(nowMs)?.pass(0);
     if (rollout === undefined) return;
     const { number } = rollout.state;
     for (const message of rollout.sent.slice(this.#delivered))
@@ -113,13 +117,13 @@ export class RolloutDesk {
     this.#forwarded = rollout.forwarded.length;
   }
 
-  /** A person's word on hooks of pods (workflows/workload/inbox). */
-  decideGates(verb: GateVerb, nowMs: number, message: HumanMessage = {}): string {
-    return takeGateWord(this.state, verb, message, nowMs);
+  /** Mirrors how the workload workflow handles a user's lifecycle hook command. */
+  decideGates(command: GateVerb, nowMs: number, message: HumanMessage = {}): string {
+    return takeGateWord(this.state, command, message, nowMs);
   }
 
-  say(verb: HumanVerb, nowMs: number, about: HumanMessage = {}): string {
-    return this.#at(nowMs)?.say(verb, { by: 'ann', ...about }) ?? 'refused: there is no rollout';
+  say(command: HumanVerb, nowMs: number, message: HumanMessage = {}): string {
+    return this.#rolloutAt(nowMs)?.say(command, { by: 'ann', ...message }) ?? 'rejected: there is no rollout';
   }
 }
 

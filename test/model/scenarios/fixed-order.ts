@@ -1,12 +1,11 @@
-/** No chance: a story reads the same each time. */
 import { Random } from '../random.ts';
 
-/** Deals nodes and containers in turn. */
+/** Alternates between two choices of node or container, which keeps traces deterministic. */
 export class InTurn extends Random {
-  #turns = 0;
+  #calls = 0;
 
   override next(): number {
-    this.#turns += 1;
-    return (this.#turns % 2) * 0.5;
+    this.#calls += 1;
+    return (this.#calls % 2) * 0.5;
   }
 }

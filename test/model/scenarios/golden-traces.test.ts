@@ -1,6 +1,6 @@
 /**
- * Each story has its trace beside it, line by line what the planner does and why. A changed trace is a changed behaviour:
- * read it, then write it anew with UPDATE_STORIES=1 (CONTRIBUTING.md).
+ * Compares each scenario with its golden trace, which lists the planner's moves and their reasons. If a trace changes,
+ * review the difference, then regenerate it with UPDATE_TRACES=1 (see CONTRIBUTING.md).
  */
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,26 +9,26 @@ import { STORIES } from './all.ts';
 import { GoldenPlay } from './run-in-order.ts';
 
 const FOLDER = join(import.meta.dirname, 'traces');
-const isUpdating = process.env.UPDATE_STORIES === '1';
+const isUpdating = process.env.UPDATE_TRACES === '1';
 
-const fileOf = (name: string): string => join(FOLDER, `${name}.txt`);
+const tracePath = (name: string): string => join(FOLDER, `${name}.txt`);
 
 function readTrace(name: string): string {
-  const file = fileOf(name);
-  return existsSync(file) ? readFileSync(file, 'utf8') : `${file} is not there: UPDATE_STORIES=1 writes it.`;
+  const file = tracePath(name);
+  return existsSync(file) ? readFileSync(file, 'utf8') : `${file} is missing: run with UPDATE_TRACES=1.`;
 }
 
-it.each(STORIES)('$name: $title', (story) => {
-  const { trace, violations } = new GoldenPlay(story).run();
-  if (isUpdating) writeFileSync(fileOf(story.name), trace);
+it.each(STORIES)('$name: $title', (scenario) => {
+  const { trace, violations } = new GoldenPlay(scenario).run();
+  if (isUpdating) writeFileSync(tracePath(scenario.name), trace);
   expect(violations).toEqual([]);
-  expect(trace).toBe(readTrace(story.name));
+  expect(trace).toBe(readTrace(scenario.name));
 });
 
-it('each trace belongs to one story', () => {
+it('each trace belongs to exactly one scenario', () => {
   const names = STORIES.map(({ name }) => `${name}.txt`);
-  const strays = readdirSync(FOLDER).filter((file) => !names.includes(file));
-  if (isUpdating) for (const file of strays) rmSync(join(FOLDER, file));
-  else expect(strays).toEqual([]);
+  const unused = readdirSync(FOLDER).filter((file) => !names.includes(file));
+  if (isUpdating) for (const file of unused) rmSync(join(FOLDER, file));
+  else expect(unused).toEqual([]);
   expect(new Set(names).size).toBe(names.length);
 });

@@ -1,4 +1,6 @@
-/** Whether each pod that we took out of service had its own hook's word for it, read off the history of the model's API. */
+/**
+ * Checks, from the API history, that each pod passed its lifecycle hook before the controller took it out of service.
+ */
 
 import type { GateType } from '../../../core/hooks/names.ts';
 import { conditionOf } from '../../../core/pods/predicates.ts';
@@ -8,32 +10,33 @@ import { markOf } from '../../../core/workload/plan/pod-view.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Actor } from './workload.ts';
 
-/** What the pod is taken out of service for; undefined where it is not. */
-function wayOut({ spec }: Actor, pod: Pod): GateType | undefined {
+/** The hook that must precede the pod's current state. Undefined if the pod is not being deleted or updated. */
+function getRequiredHook({ spec }: Actor, pod: Pod): GateType | undefined {
   if (pod.metadata.deletionTimestamp !== undefined) return 'predelete';
   return conditionOf(pod, READINESS_GATE)?.status === 'False' ? gateBeforeUpdate({ spec }) : undefined;
 }
 
-/** The right hook succeeded, or somebody passed it over after it had failed. */
-function hasPassed({ desk, hooks }: Actor, pod: Pod, gate: GateType): boolean {
+/** Whether the required hook succeeded, or failed and was skipped by a user. */
+function hasPassed({ desk: workflows, hooks }: Actor, pod: Pod, hookType: GateType): boolean {
   const mark = markOf(pod);
   const run = hooks.runs.find(({ metadata }) => metadata.name === mark?.hookRun);
-  if (mark === undefined || gateOfMark(mark) !== gate || run?.metadata.labels?.[POD_UID_LABEL] !== pod.metadata.uid)
+  if (mark === undefined || gateOfMark(mark) !== hookType || run?.metadata.labels?.[POD_UID_LABEL] !== pod.metadata.uid)
     return false;
-  const { skippedAtMs = 0 } = desk.state.gates;
+  const { skippedAtMs = 0 } = workflows.state.gates;
   return run?.status?.phase === 'Successful' || Date.parse(run?.status?.finishedAt ?? '') <= skippedAtMs;
 }
 
-/** A sentence for each running pod that was deleted or changed without its hook; nothing in stories without hooks. */
-export function passedOver(actor: Actor): string[] {
+/** Returns a message for each Running pod that was deleted or updated without passing its configured hook. */
+export function passedOver(workload: Actor): string[] {
   const known = new Map<string, Pod>();
-  return actor.api.history.flatMap(({ name, pod, version }) => {
+  return workload.api.history.flatMap(({ name, pod, version }) => {
     const before = known.get(name);
     if (pod === undefined) known.delete(name);
     else known.set(name, pod);
-    if (pod === undefined || before?.status?.phase !== 'Running' || wayOut(actor, before) !== undefined) return [];
-    const gate = wayOut(actor, pod);
-    if (gate === undefined || hookOf(actor, gate) === undefined || actor.isStrike(version)) return [];
-    return hasPassed(actor, before, gate) ? [] : [`${name} goes without its hook`];
+    if (pod === undefined || before?.status?.phase !== 'Running' || getRequiredHook(workload, before) !== undefined)
+      return [];
+    const hookType = getRequiredHook(workload, pod);
+    if (hookType === undefined || hookOf(workload, hookType) === undefined || workload.isStrike(version)) return [];
+    return hasPassed(workload, before, hookType) ? [] : [`${name} bypassed its lifecycle hook`];
   });
 }

@@ -1,4 +1,4 @@
-/** Hooks around updates in place, of both kinds: before each pod is touched, and once it is done (decisions 37 and 38). */
+/** Scenarios for both kinds with hooks before and after in-place updates. */
 import { DRAIN } from './fake-hooks.ts';
 import {
   blocked,
@@ -32,21 +32,19 @@ const canary = (steps: object[]) => ({ ...IN_PLACE, canary: { steps } }) as neve
 export const IN_PLACE_HOOKS: Story[] = [
   deployment({
     name: 'gd-pre-in-place',
-    title: 'preInplace is asked before an update in place, preDelete before a scale-in',
+    title: 'preInplace runs before an in-place update, and preDelete before a scale-in',
     spec: { replicas: 3, ...BEFORE },
     play: [template('r2'), completed, scale(2), calm],
   }),
   deployment({
     name: 'gd-pre-in-place-superseded',
-    title:
-      'A new template while a pod waits for its hook: its success is void, the hook is asked for the new one (decision 36)',
+    title: 'A template change during a hook discards its result and runs the hook again for the new revision',
     spec: { replicas: 2, ...BEFORE },
     play: [template('r2'), wait(2), template('r5'), completed],
   }),
   deployment({
     name: 'gd-pre-in-place-partition',
-    title:
-      'Peers 18 and 19: a pod that waits for its hook is old yet: where another one is lost it stays so, and the lost one comes back as the canary',
+    title: 'A pod waiting for its hook stays old if another pod is deleted; the replacement becomes the canary',
     spec: { replicas: 2, ...BEFORE, updateStrategy: { ...IN_PLACE, partition: '99%' } },
     gate: firstFails,
     isUndisturbed: true,
@@ -54,21 +52,19 @@ export const IN_PLACE_HOOKS: Story[] = [
   }),
   deployment({
     name: 'gd-pre-in-place-aborted',
-    title:
-      'Report 18: an abort while gates run: the mark is taken off, pods that were updated ask again on their way back',
+    title: 'Abort during a hook removes the mark; updated pods run the hook again before rolling back',
     spec: { replicas: 3, ...BEFORE },
     play: [template('r2'), pods(1, 'r2'), wait(7), say('abort'), rolledBack],
   }),
   deployment({
     name: 'gd-post-in-place',
-    title:
-      'Row 44: the hook after an update in place is asked when the restart is proven; the rollout is completed when all have succeeded',
+    title: 'The post-update hook runs after the restart; the rollout completes when all hooks succeed',
     spec: { replicas: 3, ...AFTER },
     play: [template('r2'), completed],
   }),
   deployment({
     name: 'gd-post-in-place-retried',
-    title: 'One that fails stops further updates, not scaling, until it is asked again (decision 37)',
+    title: 'A failed post-update hook blocks updates, but not scaling, until it is retried',
     spec: { replicas: 3, ...AFTER },
     gate: firstFails,
     isUndisturbed: true,
@@ -76,7 +72,7 @@ export const IN_PLACE_HOOKS: Story[] = [
   }),
   deployment({
     name: 'gd-post-in-place-skipped',
-    title: 'One that fails is passed by a word about its pod; the others are asked as always',
+    title: 'Skipping a failed post-update hook for one pod still runs the hook for the others',
     spec: { replicas: 3, ...AFTER },
     gate: firstFails,
     isUndisturbed: true,
@@ -84,7 +80,7 @@ export const IN_PLACE_HOOKS: Story[] = [
   }),
   deployment({
     name: 'gd-post-in-place-aborted',
-    title: 'One that fails is no obstacle to an abort: all go back, and ask the hook again',
+    title: 'A failed post-update hook does not block abort; pods roll back and run the hook again',
     spec: { replicas: 3, ...AFTER },
     gate: firstFails,
     isUndisturbed: true,
@@ -92,7 +88,7 @@ export const IN_PLACE_HOOKS: Story[] = [
   }),
   deployment({
     name: 'gd-post-in-place-canary',
-    title: 'A canary step is done when the hooks of its pods have succeeded',
+    title: 'A canary step completes when the post-update hooks of its pods have succeeded',
     spec: {
       replicas: 3,
       updateStrategy: canary([{ partition: 2 }, { pause: {} }]),
@@ -102,20 +98,20 @@ export const IN_PLACE_HOOKS: Story[] = [
   }),
   deployment({
     name: 'gd-canary-hook-aborts',
-    title: 'A hook step with onFailure: abort waits for nobody; retry starts again at step 0',
+    title: 'A hook step with onFailure: abort rolls back automatically; retry restarts at step 0',
     spec: { replicas: 3, updateStrategy: canary([{ partition: 2 }, { ...DRAIN, onFailure: 'abort' }]) },
     stepHook: (attempt) => (attempt === 1 ? 'Failed' : 'Successful'),
     play: [template('r2'), pods(1, 'r2'), rolledBack, say('retry'), completed],
   }),
   set({
     name: 'gsts-hooks-in-place',
-    title: 'A set asks before and after each update in place, ordinal by ordinal',
+    title: 'A GameStatefulSet runs hooks before and after each in-place update, one ordinal at a time',
     spec: { ...ORDERED, preInplaceUpdateStrategy: DRAIN, postInplaceUpdateStrategy: DRAIN },
     play: [template('r2'), completed],
   }),
   set({
     name: 'gsts-post-in-place-retried',
-    title: 'A set whose hook after an update fails updates no lower ordinal until a retry has succeeded',
+    title: 'A failed post-update hook blocks lower ordinals until a retry succeeds',
     spec: { ...ORDERED, replicas: 3, postInplaceUpdateStrategy: DRAIN },
     gate: firstFails,
     isUndisturbed: true,

@@ -1,4 +1,4 @@
-/** Plays a story second by second, without any trouble beside the script, and writes its trace. */
+/** Runs a scenario one second at a time, with no faults other than the scripted ones, and records its trace. */
 
 import type { Move, Plan, Unresolved } from '../../../core/workload/plan/types.ts';
 import { settleIssued, settleUnresolved } from '../../../core/workload/plan/unresolved-writes.ts';
@@ -21,9 +21,8 @@ import { Trace } from './trace.ts';
 import type { Act, Story } from './types.ts';
 import { Actor } from './workload.ts';
 
-/** A wait that takes longer is one without an end. */
-const PATIENCE_S = 600;
-const REFUSAL = 'pods are forbidden: exceeded quota';
+const WAIT_TIMEOUT_S = 600;
+const QUOTA_ERROR = 'pods are forbidden: exceeded quota';
 
 export interface Played {
   trace: string;
@@ -32,103 +31,107 @@ export interface Played {
   moments: Moment[];
 }
 
-/** One wait of the script at its end. */
+/** The state at the end of a wait step. */
 export interface Moment {
   text: string;
   workload: GameWorkload;
-  /** Every replica is there, serves and runs what the template asks for, and no rollout is open. */
+  /** All replicas are ready at the template's revision and no rollout is open. */
   isDone: boolean;
 }
 
 export class GoldenPlay {
   readonly #api = new ModelApi();
-  readonly #judge: Judge;
-  readonly #actor: Actor;
+  readonly #checker: Judge;
+  readonly #workload: Actor;
   readonly #kubelets = new InTurn(1);
   readonly #trace: Trace;
-  readonly #moments: Moment[] = [];
+  readonly #checkpoints: Moment[] = [];
 
-  constructor(story: Story) {
-    const { kind } = story;
-    this.#judge =
-      kind === 'GameStatefulSet' ? new SetJudge(this.#api, () => this.#actor.desk.state.issued) : new Judge(this.#api);
-    this.#actor = new Actor({ api: this.#api, judge: this.#judge, random: new Random(1) }, story);
-    this.#trace = new Trace(this.#actor);
+  constructor(scenario: Story) {
+    const { kind } = scenario;
+    this.#checker =
+      kind === 'GameStatefulSet'
+        ? new SetJudge(this.#api, () => this.#workload.desk.state.issued)
+        : new Judge(this.#api);
+    this.#workload = new Actor({ api: this.#api, judge: this.#checker, random: new Random(1) }, scenario);
+    this.#trace = new Trace(this.#workload);
   }
 
   run(): Played {
     this.#trace.title();
-    for (const act of this.#actor.story.play) this.#perform(act);
+    for (const step of this.#workload.story.play) this.#runStep(step);
     return {
       trace: this.#trace.end(),
-      ending: endingOf(this.#actor),
-      violations: [...this.#judge.violations, ...passedOver(this.#actor)],
-      moments: this.#moments,
+      ending: endingOf(this.#workload),
+      violations: [...this.#checker.violations, ...passedOver(this.#workload)],
+      moments: this.#checkpoints,
     };
   }
 
-  #perform(act: Act): void {
-    if ('by' in act) {
-      const answer = act.act(this.#actor);
-      this.#trace.say(act.by, typeof answer === 'string' ? `${act.text}: ${answer}` : act.text);
+  #runStep(step: Act): void {
+    if ('by' in step) {
+      const result = step.act(this.#workload);
+      this.#trace.say(step.by, typeof result === 'string' ? `${step.text}: ${result}` : step.text);
       return;
     }
-    const began = this.#actor.seconds;
-    const isOver = () => ('until' in act ? act.until(this.#actor) : this.#actor.seconds >= began + act.seconds);
+    const startedAt = this.#workload.seconds;
+    const isOver = () =>
+      'until' in step ? step.until(this.#workload) : this.#workload.seconds >= startedAt + step.seconds;
     do {
-      this.#second();
-      if (this.#actor.seconds > began + PATIENCE_S) throw new Error(`never: ${act.text}\n${this.#trace.end()}`);
+      this.#tick();
+      if (this.#workload.seconds > startedAt + WAIT_TIMEOUT_S)
+        throw new Error(`timed out waiting for: ${step.text}\n${this.#trace.end()}`);
     } while (!isOver());
-    this.#trace.rest(act.text);
-    const { isDone } = this.#actor;
-    this.#moments.push({ text: act.text, workload: this.#actor.reported(), isDone });
+    this.#trace.rest(step.text);
+    const { isDone } = this.#workload;
+    this.#checkpoints.push({ text: step.text, workload: this.#workload.reported(), isDone });
   }
 
-  #second(): void {
+  #tick(): void {
     this.#api.nowMs += 1_000;
     for (const pod of [...this.#api.pods.values()]) {
       openNewGate(this.#api, pod.metadata.name);
       stepOf(this.#api, this.#api.pods.get(pod.metadata.name)!, this.#kubelets);
     }
-    this.#actor.speak();
+    this.#workload.speak();
     const pods = [...this.#api.pods.values()];
-    const plan = this.#look(pods);
-    this.#actor.report(plan);
-    const moves = areCreatesEarly(this.#actor.desk.state, plan.moves) ? [] : plan.moves;
+    const plan = this.#observe(pods);
+    this.#workload.report(plan);
+    const moves = areCreatesEarly(this.#workload.desk.state, plan.moves) ? [] : plan.moves;
     this.#trace.moment({ ...plan, moves });
-    this.#carryOut(moves);
+    this.#applyMoves(moves);
   }
 
-  #look(pods: Pod[]): Plan {
-    const { state } = this.#actor.desk;
+  #observe(pods: Pod[]): Plan {
+    const { state } = this.#workload.desk;
     const isQuorum = true;
     const unresolved = settleUnresolved(state.unresolved, pods);
     const issued = settleIssued(state.issued, pods, { unresolved, isQuorum });
-    const plan = this.#actor.plan({ pods, unresolved, issued });
+    const plan = this.#workload.plan({ pods, unresolved, issued });
     const { retired } = plan;
     state.unresolved = settleUnresolved(unresolved, pods, retired);
     state.issued = settleIssued(issued, pods, { unresolved: state.unresolved, isQuorum, retired });
     return plan;
   }
 
-  #carryOut(moves: Move[]): void {
-    const { state } = this.#actor.desk;
+  #applyMoves(moves: Move[]): void {
+    const { state } = this.#workload.desk;
     issueNames(state, moves);
-    const unresolved = moves.flatMap((move) => (this.#write(move) ? [] : [refused(move)]));
+    const unresolved = moves.flatMap((move) => (this.#write(move) ? [] : [toRejectedWrite(move)]));
     takeOutcomes(state, moves, [{ unresolved, written: {}, gone: [], quorum: false }]);
     takeEfforts(state, [{ done: moves.length - unresolved.length, unresolved }], 0, this.#api.nowMs);
   }
 
-  /** False: the API refuses it. */
+  /** Returns false if the API server rejects the write. */
   #write(move: Move): boolean {
-    const scene: WriteScene = {
-      ...{ api: this.#api, judge: this.#judge, revisions: BY_NAME, demand: this.#actor },
+    const context: WriteScene = {
+      ...{ api: this.#api, judge: this.#checker, revisions: BY_NAME, demand: this.#workload },
       sentMs: this.#api.nowMs,
     };
-    const answer = write(scene, move, false);
-    if (answer === 'ok' && move.act === 'close-gate' && move.thenPatch) patchAfterGate(scene, move);
-    return answer !== 'refused';
+    const result = write(context, move, false);
+    if (result === 'ok' && move.act === 'close-gate' && move.thenPatch) patchAfterGate(context, move);
+    return result !== 'rejected';
   }
 }
 
-const refused = (move: Move): Unresolved => ({ ...openItem(move), outcome: 'refused', message: REFUSAL });
+const toRejectedWrite = (move: Move): Unresolved => ({ ...openItem(move), outcome: 'refused', message: QUOTA_ERROR });

@@ -1,6 +1,6 @@
 /**
- * Plays a story with everything in random order (test/model/simulation.ts): stores that lag, writes that land late or twice,
- * workers that die, kubelets in no order, and some harm. Whatever happens on the way, the end is the same.
+ * Runs a scenario in the randomized simulation (test/model/simulation.ts), with lagging caches, late and duplicate
+ * writes, worker crashes and pod disruptions. The final state must match that of the run without faults.
  */
 import { Judge } from '../invariants.ts';
 import { Random } from '../random.ts';
@@ -12,59 +12,59 @@ import { calm } from './script.ts';
 import type { Act, Story } from './types.ts';
 import { Actor } from './workload.ts';
 
-/** After so many steps a wait goes on without trouble. */
-const STORMY_STEPS = 15;
-const QUIET_STEPS = 900;
+/** Each wait injects faults for this many steps, then continues without them. */
+const STEPS_WITH_FAULTS = 15;
+const STEPS_WITHOUT_FAULTS = 900;
 const SETTLING_STEPS = 6;
 
 export class StormPlay {
-  readonly #walk: Walk;
-  readonly #actor: Actor;
+  readonly #simulation: Walk;
+  readonly #workload: Actor;
   readonly #kubelets: Random;
 
-  constructor(story: Story, seed: number) {
-    let actor: Actor | undefined;
-    this.#walk = new Walk(seed, {
-      judge: (api, issued) => (story.kind === 'GameStatefulSet' ? new SetJudge(api, issued) : new Judge(api)),
-      demand: (world) => {
-        actor = new Actor(world, story);
-        return actor;
+  constructor(scenario: Story, seed: number) {
+    let workload: Actor | undefined;
+    this.#simulation = new Walk(seed, {
+      judge: (api, issued) => (scenario.kind === 'GameStatefulSet' ? new SetJudge(api, issued) : new Judge(api)),
+      demand: (env) => {
+        workload = new Actor(env, scenario);
+        return workload;
       },
     });
-    this.#actor = actor!;
+    this.#workload = workload!;
     this.#kubelets = new Random(seed);
   }
 
-  /** What was promised and not kept, a wait without an end, and an ending that is another one than `wanted`, if that is given. */
-  run(wanted?: readonly string[]): string[] {
-    for (const act of this.#actor.story.play) {
-      const stuck = this.#perform(act);
-      if (stuck !== undefined) return [...this.#walk.judge.violations, stuck];
+  /** Returns invariant violations, wait timeouts and, if `expected` is given, any mismatch with that final state. */
+  run(expected?: readonly string[]): string[] {
+    for (const scriptStep of this.#workload.story.play) {
+      const timeout = this.#runStep(scriptStep);
+      if (timeout !== undefined) return [...this.#simulation.judge.violations, timeout];
     }
-    // What was held may still land.
-    for (let step = 0; step < SETTLING_STEPS; step += 1) this.#quietStep(step);
-    const stuck = this.#perform(calm);
-    if (stuck !== undefined) return [...this.#walk.judge.violations, stuck];
-    const faults = [...this.#walk.judge.violations, ...passedOver(this.#actor)];
-    const ending = endingOf(this.#actor);
-    const isWanted = wanted === undefined || ending.join() === wanted.join();
-    return [...faults, ...(isWanted ? [] : [`it ends with ${ending.join('; ')}`])];
+    // Delayed writes may still commit.
+    for (let step = 0; step < SETTLING_STEPS; step += 1) this.#stepWithoutFaults(step);
+    const timeout = this.#runStep(calm);
+    if (timeout !== undefined) return [...this.#simulation.judge.violations, timeout];
+    const errors = [...this.#simulation.judge.violations, ...passedOver(this.#workload)];
+    const finalState = endingOf(this.#workload);
+    const isExpected = expected === undefined || finalState.join() === expected.join();
+    return [...errors, ...(isExpected ? [] : [`unexpected final state: ${finalState.join('; ')}`])];
   }
 
-  #quietStep(step: number): void {
-    this.#walk.quietStep(this.#kubelets, step % 2 === 0);
-    this.#actor.speak();
+  #stepWithoutFaults(step: number): void {
+    this.#simulation.quietStep(this.#kubelets, step % 2 === 0);
+    this.#workload.speak();
   }
 
-  #perform(act: Act): string | undefined {
-    if ('by' in act) {
-      act.act(this.#actor);
+  #runStep(scriptStep: Act): string | undefined {
+    if ('by' in scriptStep) {
+      scriptStep.act(this.#workload);
       return undefined;
     }
-    const endsAt = 'seconds' in act ? this.#actor.seconds + act.seconds : 0;
-    const isOver = () => ('until' in act ? act.until(this.#actor) : this.#actor.seconds >= endsAt);
-    for (let step = 0; step < STORMY_STEPS && !isOver(); step += 1) this.#walk.stormyStep();
-    for (let step = 0; step < QUIET_STEPS && !isOver(); step += 1) this.#quietStep(step);
-    return isOver() ? undefined : `never: ${act.text}: ${endingOf(this.#actor).join('; ')}`;
+    const endsAt = 'seconds' in scriptStep ? this.#workload.seconds + scriptStep.seconds : 0;
+    const isOver = () => ('until' in scriptStep ? scriptStep.until(this.#workload) : this.#workload.seconds >= endsAt);
+    for (let step = 0; step < STEPS_WITH_FAULTS && !isOver(); step += 1) this.#simulation.stormyStep();
+    for (let step = 0; step < STEPS_WITHOUT_FAULTS && !isOver(); step += 1) this.#stepWithoutFaults(step);
+    return isOver() ? undefined : `timed out waiting for: ${scriptStep.text}: ${endingOf(this.#workload).join('; ')}`;
   }
 }

@@ -1,4 +1,4 @@
-/** GameDeployments: how many pods there are, which ones go, and what stops them all. */
+/** GameDeployment scenarios: scaling, pod indexes, pre-delete hooks, pause and suspend. */
 import { INDEX_ON_ANNOTATION, INDEX_RANGE_ANNOTATION, SUSPEND_ANNOTATION } from '../../../core/well-known-keys.ts';
 import { DRAIN } from './fake-hooks.ts';
 import {
@@ -29,13 +29,13 @@ import { deployment, IN_PLACE, RECREATE, type Story } from './types.ts';
 export const SCALING: Story[] = [
   deployment({
     name: 'gd-scale-in-rollout',
-    title: 'Replicas change in the middle of a rollout: missing pods come at the target, old ones go first',
+    title: 'During a rollout, scale-out creates pods at the target revision and scale-in deletes old pods first',
     spec: { replicas: 4, updateStrategy: RECREATE },
     play: [template('r2'), pods(2, 'r2'), scale(6), pods(4, 'r2'), scale(3), completed],
   }),
   deployment({
     name: 'gd-template-and-replicas',
-    title: 'Peers 83: another template and other replicas in one edit, up, down and to nothing',
+    title: 'One edit changes both the template and replicas: up, down and to zero',
     spec: { replicas: 3, updateStrategy: RECREATE },
     play: [
       ...[template('r2'), scale(5), completed],
@@ -45,27 +45,27 @@ export const SCALING: Story[] = [
   }),
   deployment({
     name: 'gd-scale-to-zero',
-    title: 'To zero and back: what is created at zero is the new template, without a rollout',
+    title: 'A template set at zero replicas becomes stable without a rollout',
     spec: { replicas: 3, updateStrategy: RECREATE },
     play: [scale(0), calm, template('r2'), stableAt('r2'), scale(2), calm],
   }),
   deployment({
     name: 'gd-pods-to-delete',
-    title: 'Row 37, report 15: named pods go whatever replicas says, and are replaced',
+    title: 'Pods in podsToDelete are deleted regardless of replicas, and replaced',
     spec: { replicas: 3, updateStrategy: RECREATE },
     isUndisturbed: true,
     play: [listToDelete(1, 2), calm, scale(2), calm],
   }),
   deployment({
     name: 'gd-create-batch',
-    title: 'Peers 7: createBatch: the first creation goes batch by batch, later ones at once',
+    title: 'createBatch limits the initial creation but not a later scale-out',
     spec: { replicas: 5, scaleStrategy: { createBatch: 2 }, updateStrategy: RECREATE },
     pods: 0,
     play: [calm, scale(9), calm],
   }),
   deployment({
     name: 'gd-indexes',
-    title: 'Each pod has a number of its own; that of a pod on its way out is not given again before it is gone',
+    title: 'Each pod has a unique index, which is not reused while the pod is terminating',
     spec: { replicas: 3, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 1 } },
     annotations: { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: '{"podStartIndex":1,"podEndIndex":4}' },
     pods: 0,
@@ -74,8 +74,7 @@ export const SCALING: Story[] = [
   }),
   deployment({
     name: 'gd-index-twins',
-    title:
-      'Two pods with one number, since another pod was lost when the second one came late: the younger is replaced',
+    title: 'If a late create duplicates an index while another pod is deleted, the newer duplicate is replaced',
     spec: { replicas: 3, updateStrategy: RECREATE },
     annotations: { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: '{"podStartIndex":0,"podEndIndex":5}' },
     pods: 0,
@@ -84,14 +83,14 @@ export const SCALING: Story[] = [
   }),
   deployment({
     name: 'gd-gate-scale-in',
-    title: 'Peers 9, reports 19 and 50: scale-in asks the hook of the chosen pod; a scale-out takes the choice back',
+    title: 'Scale-in runs the pre-delete hook of the chosen pod; a scale-out cancels the deletion',
     spec: { replicas: 3, updateStrategy: RECREATE, preDeleteUpdateStrategy: DRAIN },
     isUndisturbed: true,
     play: [scale(2), wait(2), scale(3), calm, scale(2), calm],
   }),
   deployment({
     name: 'gd-gate-retried',
-    title: 'A gate that fails keeps its pod until somebody asks it again',
+    title: 'A failed pre-delete hook protects its pod until a user retries it',
     spec: { replicas: 2, updateStrategy: IN_PLACE, preDeleteUpdateStrategy: DRAIN },
     gate: (run) => (run === 1 ? 'Failed' : 'Successful'),
     isUndisturbed: true,
@@ -99,7 +98,7 @@ export const SCALING: Story[] = [
   }),
   deployment({
     name: 'gd-gate-skipped',
-    title: 'A gate that fails is passed by a word of somebody; the next one is asked as always',
+    title: 'Skipping a failed pre-delete hook still runs the hook for the next pod',
     spec: { replicas: 2, updateStrategy: RECREATE, preDeleteUpdateStrategy: DRAIN },
     gate: (run) => (run === 1 ? 'Failed' : 'Successful'),
     isUndisturbed: true,
@@ -107,7 +106,7 @@ export const SCALING: Story[] = [
   }),
   deployment({
     name: 'gd-abort-in-wave',
-    title: 'A pause lets what has begun finish; an abort takes back what has begun before what is done',
+    title: 'Pause lets updates in progress finish; abort reverts them before it reverts finished ones',
     spec: { replicas: 4, updateStrategy: { ...IN_PLACE, maxUnavailable: 2 } },
     play: [
       template('r2'),
@@ -122,7 +121,7 @@ export const SCALING: Story[] = [
   }),
   deployment({
     name: 'gd-paused-by-user',
-    title: 'Rows 41 and 58, peers 8: paused by the user, no pod is updated; scaling and healing go on',
+    title: 'updateStrategy.paused stops updates, but not scaling or pod replacement',
     spec: { replicas: 3, updateStrategy: { ...RECREATE, paused: true } },
     play: [
       template('r2'),
@@ -137,7 +136,7 @@ export const SCALING: Story[] = [
   }),
   deployment({
     name: 'gd-suspended',
-    title: 'The annotation freezes every move, healing too',
+    title: 'The suspend annotation stops all moves, including pod replacement',
     spec: { replicas: 2, updateStrategy: RECREATE },
     isUndisturbed: true,
     play: [
@@ -145,18 +144,18 @@ export const SCALING: Story[] = [
       template('r2'),
       kubectlDelete(0),
       wait(20),
-      annotate('no holdfast.dev/suspend', {}),
+      annotate('remove holdfast.dev/suspend', {}),
       completed,
     ],
   }),
   deployment({
     name: 'gd-suspended-consent',
-    title: 'Row 42: a pod whose hook lets it go while every move is frozen is asked again afterwards',
+    title: 'A hook that succeeds while the workload is suspended runs again afterward',
     spec: { replicas: 2, updateStrategy: IN_PLACE, preDeleteUpdateStrategy: DRAIN },
     isUndisturbed: true,
     play: [
       ...[template('r2'), wait(3), annotate('holdfast.dev/suspend', { [SUSPEND_ANNOTATION]: 'true' })],
-      ...[wait(600), annotate('no holdfast.dev/suspend', {}), completed],
+      ...[wait(600), annotate('remove holdfast.dev/suspend', {}), completed],
     ],
   }),
 ];

@@ -1,4 +1,7 @@
-/** The vocabulary of scripts. Pods are named by their place: a set's by ordinal, others from the oldest on, from 0. */
+/**
+ * The steps that scenario scripts are built from. A pod's `position` is its ordinal in a GameStatefulSet, or its
+ * zero-based rank by age, oldest first, in a GameDeployment.
+ */
 
 import { indexOf, withIndex } from '../../../core/pods/pod-index.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
@@ -12,22 +15,22 @@ import type { Actor } from './workload.ts';
 
 type Spec = GameWorkload['spec'];
 
-/** Another template; the world of the model has those of r1 to r6 (test/model/fixtures.ts). */
+/** Sets the template to one of the revisions in test/model/fixtures.ts. */
 export const template = (revision: string): Act => ({
   text: `template ${revision}`,
   by: 'user',
-  act: (actor) => actor.setTemplate(revision),
+  act: (workload) => workload.setTemplate(revision),
 });
 
 export const edit = (text: string, change: (spec: Spec) => object): Act => ({
   text,
   by: 'user',
-  act: (actor) => actor.rewrite(change),
+  act: (workload) => workload.rewrite(change),
 });
 
 export const scale = (replicas: number): Act => edit(`replicas ${replicas}`, () => ({ replicas }));
 
-/** Fields of updateStrategy. */
+/** Merges `fields` into `updateStrategy`. */
 export const strategy = (text: string, fields: object): Act =>
   edit(text, ({ updateStrategy }) => ({ updateStrategy: { ...updateStrategy, ...fields } }));
 
@@ -40,57 +43,58 @@ export const rollingUpdate = (text: string, fields: object): Act =>
 export const annotate = (text: string, annotations: Record<string, string>): Act => ({
   text,
   by: 'user',
-  act: (actor) => actor.annotate(annotations),
+  act: (workload) => workload.annotate(annotations),
 });
 
-/** A message to the rollout; its answer is in the trace. */
-export const say = (verb: HumanVerb): Act => ({
-  text: verb,
-  by: 'person',
-  act: (actor) => actor.desk.say(verb, actor.nowMs),
+/** Sends a command to the rollout. The response appears in the trace. */
+export const say = (command: HumanVerb): Act => ({
+  text: command,
+  by: 'user',
+  act: (workload) => workload.desk.say(command, workload.nowMs),
 });
 
-/** A word about the hooks of the first pod of this revision. */
+/** Skips the failed hook of the first pod at this revision. */
 export const saySkipOf = (revision: string): Act => ({
-  text: `skip the hook of a pod of ${revision}`,
-  by: 'person',
-  act: (actor) => actor.desk.say('skip', actor.nowMs, { pod: podAt(actor, 0, revision)?.metadata.name ?? '' }),
+  text: `skip the hook of one ${revision} pod`,
+  by: 'user',
+  act: (workload) =>
+    workload.desk.say('skip', workload.nowMs, { pod: podAt(workload, 0, revision)?.metadata.name ?? '' }),
 });
 
-/** `spec.*.retry` and the message do the same to gates of pods. */
+/** Retries failed lifecycle hooks. Covers both the retry command and `spec.*.retry`, which have the same effect. */
 export const retryGates: Act = {
-  text: 'retry the gates',
-  by: 'person',
-  act: (actor) => actor.desk.decideGates('retry', actor.nowMs),
+  text: 'retry lifecycle hooks',
+  by: 'user',
+  act: (workload) => workload.desk.decideGates('retry', workload.nowMs),
 };
 
-function podAt(actor: Actor, place: number, revision?: string): Pod | undefined {
-  const pods = actor.active().filter((pod) => revision === undefined || revisionOf(pod) === revision);
-  return actor.kind === 'GameStatefulSet' ? actor.api.pods.get(`lobby-${place}`) : pods[place];
+function podAt(workload: Actor, position: number, revision?: string): Pod | undefined {
+  const pods = workload.active().filter((pod) => revision === undefined || revisionOf(pod) === revision);
+  return workload.kind === 'GameStatefulSet' ? workload.api.pods.get(`lobby-${position}`) : pods[position];
 }
 
-/** Somebody does something to one pod; without a pod at that place nothing happens. */
-function toPod(
+/** An external change to one pod. Does nothing if there is no pod at that position. */
+function changePod(
   text: string,
-  place: number,
-  change: (pod: Pod, actor: Actor) => Pod | undefined,
+  position: number,
+  change: (pod: Pod, workload: Actor) => Pod | undefined,
   revision?: string,
 ): Act {
   return {
     text,
-    by: 'world',
-    act: (actor) => {
-      const pod = podAt(actor, place, revision);
-      if (pod !== undefined) actor.strike(pod.metadata.name, (found) => change(found, actor));
+    by: 'cluster',
+    act: (workload) => {
+      const pod = podAt(workload, position, revision);
+      if (pod !== undefined) workload.strike(pod.metadata.name, (found) => change(found, workload));
       return pod?.metadata.name;
     },
   };
 }
 
-export const kubectlDelete = (place: number, revision?: string): Act =>
-  toPod(
+export const kubectlDelete = (position: number, revision?: string): Act =>
+  changePod(
     'kubectl delete pod',
-    place,
+    position,
     (pod, { nowMs }) => ({
       ...pod,
       metadata: { ...pod.metadata, deletionTimestamp: new Date(nowMs).toISOString() },
@@ -98,10 +102,10 @@ export const kubectlDelete = (place: number, revision?: string): Act =>
     revision,
   );
 
-export const evict = (place: number, revision?: string): Act =>
-  toPod(
-    'evicted, left as Failed',
-    place,
+export const evict = (position: number, revision?: string): Act =>
+  changePod(
+    'pod evicted (phase Failed)',
+    position,
     (pod, { nowMs }) => {
       const failed = withCondition(pod, conditionAt('Ready', 'False', nowMs));
       return { ...failed, status: { ...failed.status, phase: 'Failed', reason: 'Evicted' } };
@@ -109,146 +113,146 @@ export const evict = (place: number, revision?: string): Act =>
     revision,
   );
 
-/** Somebody changes its labels: it is not ours any more (the watch shows it as gone). */
-export const release = (place: number): Act => toPod('gets other labels and is released', place, () => undefined);
+/** Relabels a pod so that it no longer matches the selector. The watch reports this as a deletion. */
+export const release = (position: number): Act => changePod('pod relabeled and released', position, () => undefined);
 
-/** A ready pod of r1 that fits the selector and belongs to nobody is adopted. */
+/** Adds a ready r1 pod, as if a matching orphan had been adopted. */
 export const adopt = (name: string): Act => ({
-  text: `adopts ${name}`,
-  by: 'world',
-  act: (actor) => actor.placePod(name),
+  text: `adopted ${name}`,
+  by: 'cluster',
+  act: (workload) => workload.placePod(name),
 });
 
-/** A create that was given up lands after all: a second pod with the index of the one at this place. */
-export const lateTwin = (place: number): Act => ({
-  text: 'a create that was given up lands with an index that another pod has',
-  by: 'world',
-  act: (actor) => {
-    const twin = podAt(actor, place);
-    const index = twin === undefined ? undefined : indexOf(twin);
-    actor.placeLatePod('lobby-late');
-    actor.strike('lobby-late', (pod) => withIndex(pod, index === undefined ? {} : { index }));
+/** Commits an abandoned create, whose pod duplicates the index of the pod at this position. */
+export const lateTwin = (position: number): Act => ({
+  text: 'abandoned create commits with a duplicate index',
+  by: 'cluster',
+  act: (workload) => {
+    const original = podAt(workload, position);
+    const index = original === undefined ? undefined : indexOf(original);
+    workload.placeLatePod('lobby-late');
+    workload.strike('lobby-late', (pod) => withIndex(pod, index === undefined ? {} : { index }));
     return index;
   },
 });
 
-export const allowForce = (place: number): Act =>
-  toPod(`annotated ${NODE_LOST_ANNOTATION}`, place, (pod) => ({
+export const allowForce = (position: number): Act =>
+  changePod(`annotated ${NODE_LOST_ANNOTATION}`, position, (pod) => ({
     ...pod,
     metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, [NODE_LOST_ANNOTATION]: 'true' } },
   }));
 
-export const loseNode = (node: string, isGone = false): Act => ({
-  text: isGone ? `node ${node} is gone` : `node ${node} is not Ready`,
-  by: 'world',
-  act: (actor) => actor.loseNode(node, isGone),
+export const loseNode = (node: string, isDeleted = false): Act => ({
+  text: isDeleted ? `node ${node} is deleted` : `node ${node} is NotReady`,
+  by: 'cluster',
+  act: (workload) => workload.loseNode(node, isDeleted),
 });
 
-/** The garbage collector of the cluster takes the pods of a node that is gone. */
+/** Simulates the pod garbage collector removing the pods of a deleted node. */
 export const collectPods = (node: string): Act => ({
-  text: `pods of node ${node} are collected`,
-  by: 'world',
-  act: (actor) => {
-    const lost = [...actor.api.pods.values()].filter(({ spec }) => spec.nodeName === node);
-    for (const { metadata } of lost) actor.strike(metadata.name, () => undefined);
+  text: `pods on node ${node} are garbage-collected`,
+  by: 'cluster',
+  act: (workload) => {
+    const onNode = [...workload.api.pods.values()].filter(({ spec }) => spec.nodeName === node);
+    for (const { metadata } of onNode) workload.strike(metadata.name, () => undefined);
   },
 });
 
 export const findNode = (node: string): Act => ({
   text: `node ${node} is Ready again`,
-  by: 'world',
-  act: (actor) => actor.findNode(node),
+  by: 'cluster',
+  act: (workload) => workload.findNode(node),
 });
 
 export const refuseCreates: Act = {
-  text: 'the quota is used up',
-  by: 'world',
+  text: 'quota exhausted',
+  by: 'cluster',
   act: ({ api }) => {
     api.admitsPods = false;
   },
 };
 
 export const admitCreates: Act = {
-  text: 'the quota is raised',
-  by: 'world',
+  text: 'quota raised',
+  by: 'cluster',
   act: ({ api }) => {
     api.admitsPods = true;
   },
 };
 
-/** Marks pods for deletion by name, as the user reads it from kubectl. */
-export const listToDelete = (...places: number[]): Act => ({
+/** Sets `podsToDelete` to the names of the pods at these positions. */
+export const listToDelete = (...positions: number[]): Act => ({
   text: 'scaleStrategy.podsToDelete',
   by: 'user',
-  act: (actor) => {
-    const podsToDelete = places.flatMap((place) => podAt(actor, place)?.metadata.name ?? []);
-    actor.rewrite(({ scaleStrategy }) => ({ scaleStrategy: { ...scaleStrategy, podsToDelete } }));
+  act: (workload) => {
+    const podsToDelete = positions.flatMap((position) => podAt(workload, position)?.metadata.name ?? []);
+    workload.rewrite(({ scaleStrategy }) => ({ scaleStrategy: { ...scaleStrategy, podsToDelete } }));
     return podsToDelete.join(', ');
   },
 });
 
 export const wait = (seconds: number): Act => ({ text: `${seconds} s`, seconds });
 
-export const calm: Act = { text: 'nothing is left to do', until: (actor) => actor.isCalm() };
+export const calm: Act = { text: 'steady state', until: (workload) => workload.isCalm() };
 
 export const completed: Act = {
-  text: 'the rollout is completed',
-  until: (actor) => {
-    const { rollout, stableRevision } = actor.desk.state;
-    return rollout?.isOpen === false && stableRevision === actor.template && actor.isCalm();
+  text: 'rollout completed',
+  until: (workload) => {
+    const { rollout, stableRevision } = workload.desk.state;
+    return rollout?.isOpen === false && stableRevision === workload.template && workload.isCalm();
   },
 };
 
-/** Paused at this step, and all that the pause allows is done. */
+/** Waits until the rollout is paused at this step and no moves remain. */
 export const pausedAt = (step: number): Act => ({
   text: `paused at step ${step}`,
-  until: (actor) => {
-    const { view, toRevision } = actor.desk.state.rollout ?? {};
-    const isThere = view?.phase === 'Paused' && view.stepIndex === step && toRevision === actor.template;
-    return isThere && actor.isCalm();
+  until: (workload) => {
+    const { view, toRevision } = workload.desk.state.rollout ?? {};
+    const isPausedAtStep = view?.phase === 'Paused' && view.stepIndex === step && toRevision === workload.template;
+    return isPausedAtStep && workload.isCalm();
   },
 });
 
 export const rolledBack: Act = {
-  text: 'all pods are back',
-  until: (actor) => {
-    const { stableRevision } = actor.desk.state;
-    return actor.isCalm() && actor.active().every((pod) => revisionOf(pod) === stableRevision);
+  text: 'all pods rolled back',
+  until: (workload) => {
+    const { stableRevision } = workload.desk.state;
+    return workload.isCalm() && workload.active().every((pod) => revisionOf(pod) === stableRevision);
   },
 };
 
-/** At least so many pods are in the middle of an update in place. */
+/** Waits until at least `count` pods have an in-place update in progress. */
 export const updating = (count: number): Act => ({
-  text: `${count} on its way`,
-  until: (actor) => actor.truth().counts.updating >= count,
+  text: `${count} updating`,
+  until: (workload) => workload.truth().counts.updating >= count,
 });
 
-/** At least so many pods have this revision, in service or not. */
+/** Waits until at least `count` active pods are at this revision, ready or not. */
 export const pods = (count: number, revision: string): Act => ({
-  text: `${count} of ${revision}`,
-  until: (actor) => actor.active().filter((pod) => revisionOf(pod) === revision).length >= count,
+  text: `${count} at ${revision}`,
+  until: (workload) => workload.active().filter((pod) => revisionOf(pod) === revision).length >= count,
 });
 
-/** The rollout has heard of it: before that a word of a person about it is refused. */
+/** Waits until the rollout has been notified of the blocker. Before that, it rejects commands about the blocker. */
 export const told = (reason: string): Act => ({
-  text: `the rollout knows of ${reason}`,
-  until: (actor) => actor.desk.rollout?.state.blocked?.reason === reason,
+  text: `rollout notified of ${reason}`,
+  until: (workload) => workload.desk.rollout?.state.blocked?.reason === reason,
 });
 
 export const stableAt = (revision: string): Act => ({
-  text: `stable is ${revision}`,
-  until: (actor) => actor.desk.state.stableRevision === revision,
+  text: `stable revision is ${revision}`,
+  until: (workload) => workload.desk.state.stableRevision === revision,
 });
 
 export const blocked = (reason: string): Act => ({
   text: `blocked by ${reason}`,
-  until: (actor) => actor.truth().blockers.some((blocker) => blocker.reason === reason),
+  until: (workload) => workload.truth().blockers.some((blocker) => blocker.reason === reason),
 });
 
 export const eachHasItsIndex: Act = {
-  text: 'each pod has an index of its own',
-  until: (actor) => {
-    const indexes = actor.active().map(indexOf);
+  text: 'each pod has a unique index',
+  until: (workload) => {
+    const indexes = workload.active().map(indexOf);
     return !indexes.includes(undefined) && new Set(indexes).size === indexes.length;
   },
 };

@@ -1,4 +1,4 @@
-/** GameStatefulSets: order, places, claims and nodes. */
+/** GameStatefulSet scenarios: ordering, ordinals, claims and node failures. */
 import { DRAIN } from './fake-hooks.ts';
 import {
   adopt,
@@ -29,56 +29,56 @@ const IN_PLACE = { type: 'InplaceUpdate' } as const;
 const UPDATES: Story[] = [
   set({
     name: 'gsts-ordered',
-    title: 'OrderedReady: recreated from the highest ordinal down, each waits for the one before',
+    title: 'OrderedReady recreates pods one at a time, from the highest ordinal down',
     spec: { replicas: 3 },
     play: [template('r2'), completed],
   }),
   set({
     name: 'gsts-ordered-alone',
-    title: 'OrderedReady changes one pod at a time, whatever the budget is',
+    title: 'OrderedReady updates one pod at a time regardless of maxUnavailable',
     spec: { replicas: 3, updateStrategy: { ...IN_PLACE, rollingUpdate: { maxUnavailable: '100%' } } },
     play: [template('r2'), completed],
   }),
   set({
     name: 'gsts-parallel',
-    title: 'Row 64: Parallel updates as many at a time as the budget allows',
+    title: 'Parallel updates as many pods at a time as maxUnavailable allows',
     spec: { ...PARALLEL, replicas: 5, updateStrategy: { rollingUpdate: { partition: 3, maxUnavailable: '25%' } } },
     play: [template('r2'), calm, rollingUpdate('partition 0', { partition: 0 }), completed],
   }),
   set({
     name: 'gsts-surge',
-    title: 'Rows 71 and 70, peers 82: surge funds the update, extra ordinals go when it is over',
+    title: 'Surge ordinals make room for the update and are deleted afterward',
     spec: { ...PARALLEL, replicas: 3, updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } },
     play: [template('r2'), completed],
   }),
   set({
     name: 'gsts-in-place',
-    title: 'Peers 39, report 49: in place and in order: name, node and claims stay',
+    title: 'An OrderedReady in-place update keeps the name, node and claims of each pod',
     spec: { replicas: 3, updateStrategy: IN_PLACE },
     play: [template('r2'), completed],
   }),
   set({
     name: 'gsts-in-place-parallel',
-    title: 'In place and at once under the budget',
+    title: 'Parallel updates pods in place concurrently, up to maxUnavailable',
     spec: { ...PARALLEL, replicas: 4, updateStrategy: { ...IN_PLACE, rollingUpdate: { maxUnavailable: 2 } } },
     play: [template('r2'), completed],
   }),
   set({
     name: 'gsts-on-delete',
-    title: 'Peers 38: OnDelete changes pods only when somebody deletes them',
+    title: 'OnDelete updates a pod only when a user deletes it',
     spec: { replicas: 3, updateStrategy: { type: 'OnDelete' } },
     isUndisturbed: true,
     play: [template('r2'), blocked('WaitsForDeletion'), kubectlDelete(1), calm],
   }),
   set({
     name: 'gsts-hot-patch',
-    title: 'HotPatchUpdate in order, one pod after the other by its evidence',
+    title: 'HotPatchUpdate under OrderedReady waits for each pod to report the new images',
     spec: { replicas: 3, updateStrategy: { type: 'HotPatchUpdate' } },
     play: [template('r2'), completed],
   }),
   set({
     name: 'gsts-partition',
-    title: 'Peers 37 and 48: each ordinal comes back at the revision of its place',
+    title: 'A deleted pod is recreated at the revision that the partition assigns to its ordinal',
     spec: { replicas: 3, updateStrategy: { rollingUpdate: { partition: 2 } } },
     play: [
       template('r2'),
@@ -96,7 +96,7 @@ const UPDATES: Story[] = [
 const ROLLED_BACK: Story[] = [
   set({
     name: 'gsts-partition-rollback',
-    title: 'Peers 56: under a partition rolled back and given a third template: each time the pod beyond it follows',
+    title: 'The pod at the partition follows a rollback and then a third template',
     spec: { replicas: 3, updateStrategy: { ...IN_PLACE, rollingUpdate: { partition: 2 } } },
     play: [
       template('r2'),
@@ -111,18 +111,16 @@ const ROLLED_BACK: Story[] = [
   }),
 ];
 
-const TROUBLE: Story[] = [
+const FAILURES: Story[] = [
   set({
     name: 'gsts-broken-template',
-    title:
-      'Kubernetes 67250, report 30: a set that is stuck on a broken template goes on by itself when a good one comes',
+    title: 'A GameStatefulSet stuck on a broken template recovers automatically when the template is fixed',
     spec: { replicas: 3 },
     play: [template('r3'), wait(30), template('r2'), completed],
   }),
   set({
     name: 'gsts-first-creation-mended',
-    title:
-      'A first creation in order is stuck: the next template mends it under any partition, and pods that serve stay old',
+    title: 'A new template unblocks a stuck initial creation despite the partition; available pods stay old',
     spec: { replicas: 4, updateStrategy: { rollingUpdate: { partition: 3 } } },
     pods: 0,
     isUndisturbed: true,
@@ -139,40 +137,40 @@ const TROUBLE: Story[] = [
   }),
   set({
     name: 'gsts-all-broken',
-    title: 'Peers 47: all pods are broken by one template, the next one heals them all at once',
+    title: 'If a template breaks all pods, the next template replaces them all at once',
     spec: { ...PARALLEL, replicas: 3, updateStrategy: { rollingUpdate: { maxUnavailable: '100%' } } },
     isUndisturbed: true,
     play: [template('r3'), pods(3, 'r3'), wait(20), template('r2'), completed],
   }),
   set({
     name: 'gsts-rollback',
-    title: 'Peers 36: a rollback in the middle of a rollout, in order',
+    title: 'A rollback during a rollout proceeds in ordinal order',
     spec: { replicas: 3, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] as never },
     play: [template('r2'), pods(2, 'r2'), template('r1'), rolledBack],
   }),
   set({
     name: 'gsts-evicted',
-    title: 'Row 73, peers 34, report 47: a Failed pod is deleted and made again under its name, the lowest first',
+    title: 'Failed pods are recreated under the same name, lowest ordinal first',
     spec: { replicas: 3 },
     play: [evict(0), evict(2), calm],
   }),
   set({
     name: 'gsts-lost-node',
-    title: 'Row 76, report 35: a pod that is deleted on a lost node keeps its name until the user gives it up',
+    title: 'A terminating pod on an unreachable node is not replaced until the user allows a force delete',
     spec: { replicas: 2 },
     isUndisturbed: true,
     play: [loseNode('n2'), kubectlDelete(1), wait(10), allowForce(1), calm],
   }),
   set({
     name: 'gsts-gone-node',
-    title: 'The Node object is gone: the same as one that is lost',
+    title: 'A deleted Node is treated as unreachable',
     spec: { replicas: 2 },
     isUndisturbed: true,
     play: [allowForce(1), loseNode('n2', true), kubectlDelete(1), calm, findNode('n2'), calm],
   }),
   set({
     name: 'gsts-gate-retried',
-    title: 'Report 10: a gate that fails stops the update in order, until somebody asks it again',
+    title: 'A failed pre-delete hook blocks an ordered update until a user retries it',
     spec: { replicas: 2, preDeleteUpdateStrategy: DRAIN },
     gate: (run) => (run === 1 ? 'Failed' : 'Successful'),
     isUndisturbed: true,
@@ -180,8 +178,7 @@ const TROUBLE: Story[] = [
   }),
   set({
     name: 'gsts-orphaned-pods',
-    title:
-      'Peers 33: adopted pods without a place go, one with a foreign name is left alone; a released one is made again',
+    title: 'An adopted pod with a surplus ordinal is deleted; a released pod is recreated',
     spec: { replicas: 2 },
     isUndisturbed: true,
     play: [adopt('lobby-5'), calm, release(1), calm],
@@ -191,28 +188,28 @@ const TROUBLE: Story[] = [
 const SCALE: Story[] = [
   set({
     name: 'gsts-scale-ordered',
-    title: 'Row 77 and peers 42: up from the lowest, down from the highest, and no further while one is not in service',
+    title: 'OrderedReady scales out from the lowest ordinal, scales in from the highest and waits for unavailable pods',
     spec: { replicas: 2 },
     isUndisturbed: true,
     play: [scale(4), calm, loseNode('n2'), scale(2), wait(15), findNode('n2'), calm],
   }),
   set({
     name: 'gsts-claims',
-    title: 'Peers 17: claims are made before their pod, kept when it goes, and found by the next one',
+    title: 'Claims are created before their pod, kept on scale-in and reused on scale-out',
     spec: { replicas: 1, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] as never },
     isUndisturbed: true,
     play: [scale(3), calm, scale(1), calm, scale(2), calm],
   }),
   set({
     name: 'gsts-gate-scale-in',
-    title: 'Report 19: scale-in asks the hook of the highest ordinal; a scale-out takes the choice back',
+    title: 'Scale-in runs the pre-delete hook of the highest ordinal; a scale-out cancels the deletion',
     spec: { replicas: 3, preDeleteUpdateStrategy: DRAIN },
     isUndisturbed: true,
     play: [scale(1), wait(2), scale(3), calm, scale(1), calm],
   }),
   set({
     name: 'gsts-scale-parallel',
-    title: 'Parallel scales at once, whatever state the others are in',
+    title: 'Parallel scales without waiting for other pods',
     spec: { ...PARALLEL, replicas: 1 },
     play: [scale(4), calm, scale(1), calm],
   }),
@@ -224,14 +221,14 @@ const SCALE: Story[] = [
   }),
   set({
     name: 'gsts-create-batch',
-    title: 'createBatch: the first creation of a Parallel set goes batch by batch',
+    title: 'createBatch limits the initial creation of a Parallel GameStatefulSet',
     spec: { ...PARALLEL, replicas: 5, scaleStrategy: { createBatch: 2 } },
     pods: 0,
     play: [calm],
   }),
   set({
     name: 'gsts-reserve-orders',
-    title: 'Report 31: reserved ordinals are never used: replicas are reached above them',
+    title: 'Reserved ordinals are skipped and higher ones are used instead',
     spec: { replicas: 3 },
     play: [
       edit('reserveOrders [1]', () => ({ reserveOrders: [1] })),
@@ -244,10 +241,10 @@ const SCALE: Story[] = [
   }),
   set({
     name: 'gsts-paused-by-user',
-    title: 'paused stops updates of a set, not its scaling',
+    title: 'updateStrategy.paused stops updates but not scaling',
     spec: { replicas: 2, updateStrategy: { paused: true } },
     play: [template('r2'), wait(5), scale(3), calm, strategy('paused false', { paused: false }), completed],
   }),
 ];
 
-export const STATEFUL_SETS: Story[] = [...UPDATES, ...ROLLED_BACK, ...TROUBLE, ...SCALE];
+export const STATEFUL_SETS: Story[] = [...UPDATES, ...ROLLED_BACK, ...FAILURES, ...SCALE];

@@ -1,48 +1,47 @@
-/** A story as text: one line a moment, with what was moved and why, and how many pods there were at that moment. */
+/** Formats a scenario run as text: one line per event, with the time, pod counts, moves and reasons. */
 
 import type { Blocker, Move, Plan } from '../../../core/workload/plan/types.ts';
 import { EPOCH_MS } from '../api-server.ts';
 import { endingOf } from './final-state.ts';
 import type { Actor } from './workload.ts';
 
-/** Blockers that every restart brings are left to the end of a wait. */
-const COMMON: ReadonlySet<string> = new Set(['PodsNotReady', 'GateWaiting']);
+/** These blockers occur in every update, so they are printed only at the end of a wait. */
+const ROUTINE_BLOCKERS: ReadonlySet<string> = new Set(['PodsNotReady', 'GateWaiting']);
 
-const STAMP = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{3})?Z/g;
-const GENERATED = /lobby-(?:old\d+|[a-z0-9]{5})\b/g;
+const TIMESTAMP = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{3})?Z/g;
+const GENERATED_NAME = /lobby-(?:old\d+|[a-z0-9]{5})\b/g;
 
-/** What a person reads of a move. */
-function actOf(move: Move): string {
+function formatAction(move: Move): string {
   switch (move.act) {
     case 'create':
       return 'create';
     case 'delete':
-      return move.force ? 'delete by force' : 'delete';
+      return move.force ? 'force delete' : 'delete';
     case 'close-gate':
-      return move.thenPatch ? 'close gate, new images' : 'close gate';
+      return move.thenPatch ? 'readiness gate off, patch images' : 'readiness gate off';
     case 'patch-images':
-      return move.isHot ? 'hot patch' : 'new images';
+      return move.isHot ? 'hot patch' : 'patch images';
     case 'patch-metadata':
-      return 'new metadata';
+      return 'patch metadata';
     case 'open-gate':
-      return 'open gate';
+      return 'readiness gate on';
     case 'mark':
-      return move.mark.kind === 'updated' ? 'ask hook after update' : `ask hook for ${move.mark.kind}`;
+      return move.mark.kind === 'updated' ? 'start hook after update' : `start hook before ${move.mark.kind}`;
     case 'unmark':
-      return 'take mark off';
+      return 'unmark';
     case 'end-hook':
-      return 'end hook';
+      return 'terminate hook';
     case 'fence':
-      return 'fence off';
+      return 'fence';
     case 'adopt':
       return 'adopt';
     case 'release':
-      return 'let go';
+      return 'release';
   }
 }
 
-/** A new pod with what it is given. */
-function nameOf(move: Move): string {
+/** The pod name. A create also shows the revision, index and claims. */
+function formatPod(move: Move): string {
   if (move.act !== 'create') return move.pod;
   const index = move.index === undefined ? '' : `#${move.index}`;
   const claims = move.claims === undefined ? '' : ` with ${move.claims.join(', ')}`;
@@ -51,96 +50,104 @@ function nameOf(move: Move): string {
 
 export class Trace {
   readonly #lines: string[] = [];
-  readonly #actor: Actor;
-  /** Random names, by the order in which they appear. */
+  readonly #workload: Actor;
+  /** Maps generated pod names to p1, p2, ... in order of appearance. */
   readonly #aliases = new Map<string, string>();
   #blockers = '';
   #rollout = '';
 
-  constructor(actor: Actor) {
-    this.#actor = actor;
+  constructor(workload: Actor) {
+    this.#workload = workload;
   }
 
   title(): void {
-    const { title, kind, spec, annotations } = this.#actor.story;
-    for (const { metadata } of this.#actor.active()) this.#aliasOf(metadata.name);
+    const { title, kind, spec, annotations } = this.#workload.story;
+    for (const { metadata } of this.#workload.active()) this.#aliasOf(metadata.name);
     this.#lines.push(
       `# ${title}`,
       `${kind} ${JSON.stringify({ ...spec, ...(annotations ? { annotations } : {}) })}`,
       '',
     );
-    this.#line('given', this.#counts(this.#actor.truth()));
+    this.#line('initial', this.#formatCounts(this.#workload.truth()));
   }
 
-  say(who: string, text: string): void {
-    this.#line(who, text);
+  say(source: string, text: string): void {
+    this.#line(source, text);
   }
 
-  /** What one look saw, and the moves that were made on it. */
+  /** Records the moves and any new blockers of one reconcile. */
   moment(plan: Plan): void {
-    this.#followRollout();
-    if (plan.moves.length > 0) this.#line(this.#counts(plan), this.#movesOf(plan.moves));
-    const rare = plan.blockers.filter(({ reason }) => !COMMON.has(reason));
-    const text = rare.map(({ reason, message }) => `${reason}: ${message}`).join(' ');
-    if (text !== this.#blockers && text !== '') this.#line('because', text);
+    this.#recordRollout();
+    if (plan.moves.length > 0) this.#line(this.#formatCounts(plan), this.#formatMoves(plan.moves));
+    const notable = plan.blockers.filter(({ reason }) => !ROUTINE_BLOCKERS.has(reason));
+    const text = notable.map(({ reason, message }) => `${reason}: ${message}`).join(' ');
+    if (text !== this.#blockers && text !== '') this.#line('blocked', text);
     this.#blockers = text;
   }
 
-  /** The end of a wait: how things stand, and why. */
+  /** Records the pod counts and the first routine blocker at the end of a wait. */
   rest(text: string): void {
-    this.#followRollout();
-    const plan = this.#actor.truth();
-    const why = plan.blockers.find(({ reason }: Blocker) => COMMON.has(reason));
-    this.#line(this.#counts(plan), `${text}${why === undefined ? '' : ` (${why.message})`}`);
+    this.#recordRollout();
+    const plan = this.#workload.truth();
+    const blocker = plan.blockers.find(({ reason }: Blocker) => ROUTINE_BLOCKERS.has(reason));
+    this.#line(this.#formatCounts(plan), `${text}${blocker === undefined ? '' : ` (${blocker.message})`}`);
   }
 
   end(): string {
-    this.#lines.push('', ...endingOf(this.#actor).map((line) => this.#named(line)));
+    this.#lines.push('', ...endingOf(this.#workload).map((line) => this.#normalize(line)));
     return `${this.#lines.join('\n')}\n`;
   }
 
-  #counts({ counts: { available, perRevision }, resolved }: Plan): string {
-    const shares = Object.entries(perRevision).sort(([a], [b]) => (a < b ? -1 : 1));
-    const going = [...this.#actor.api.pods.values()].filter(({ metadata }) => metadata.deletionTimestamp).length;
-    const revisions = shares.map(([revision, count]) => `${revision}:${count}`);
-    const all = [`${available}/${resolved.replicas}`, ...revisions, ...(going > 0 ? [`going:${going}`] : [])];
+  #formatCounts({ counts: { available, perRevision }, resolved }: Plan): string {
+    const entries = Object.entries(perRevision).sort(([a], [b]) => (a < b ? -1 : 1));
+    const terminating = [...this.#workload.api.pods.values()].filter(
+      ({ metadata }) => metadata.deletionTimestamp,
+    ).length;
+    const revisions = entries.map(([revision, count]) => `${revision}:${count}`);
+    const all = [
+      `${available}/${resolved.replicas}`,
+      ...revisions,
+      ...(terminating > 0 ? [`terminating:${terminating}`] : []),
+    ];
     return all.join(' ');
   }
 
-  /** Moves with the same reason stand together. */
-  #movesOf(moves: Move[]): string {
+  /** Groups moves that have the same action and reason. */
+  #formatMoves(moves: Move[]): string {
     const groups = new Map<string, { act: string; pods: string[]; reason: string }>();
     for (const move of moves) {
-      const act = actOf(move);
+      const act = formatAction(move);
       const group = groups.get(`${act}/${move.reason}`) ?? { act, pods: [], reason: move.reason };
       groups.set(`${act}/${move.reason}`, group);
-      group.pods.push(nameOf(move));
+      group.pods.push(formatPod(move));
     }
     return [...groups.values()].map(({ act, pods, reason }) => `${act} ${pods.join(', ')} (${reason})`).join('; ');
   }
 
-  #followRollout(): void {
-    const { rollout } = this.#actor.desk.state;
+  #recordRollout(): void {
+    const { rollout } = this.#workload.desk.state;
     const view = rollout?.view;
     if (rollout === null || view == null) return;
     const pause = view.pause === undefined ? '' : ` (${view.pause.reason})`;
-    const way = rollout.rolledBack
-      ? `back to ${rollout.toRevision}`
+    const direction = rollout.rolledBack
+      ? `rollback to ${rollout.toRevision}`
       : `${rollout.fromRevision} → ${rollout.toRevision}`;
-    const text = `${way}: ${view.phase} at step ${view.stepIndex} of ${view.stepCount}${pause}`;
+    const text = `${direction}: ${view.phase} at step ${view.stepIndex} of ${view.stepCount}${pause}`;
     if (text !== this.#rollout) this.#line('rollout', text);
     this.#rollout = text;
   }
 
   #line(left: string, text: string): void {
-    const time = `${this.#actor.seconds} s`.padStart(6);
-    this.#lines.push(`${time}  ${left.padEnd(22)} ${this.#named(text)}`.trimEnd());
+    const time = `${this.#workload.seconds} s`.padStart(6);
+    this.#lines.push(`${time}  ${left.padEnd(22)} ${this.#normalize(text)}`.trimEnd());
   }
 
-  /** Names of pods and times as a reader can follow them. */
-  #named(text: string): string {
-    const timed = text.replace(STAMP, (stamp) => `${(Date.parse(stamp) - EPOCH_MS) / 1000} s`);
-    return this.#actor.kind === 'GameStatefulSet' ? timed : timed.replace(GENERATED, (name) => this.#aliasOf(name));
+  /** Replaces timestamps with elapsed seconds, and generated pod names with aliases. */
+  #normalize(text: string): string {
+    const timed = text.replace(TIMESTAMP, (stamp) => `${(Date.parse(stamp) - EPOCH_MS) / 1000} s`);
+    return this.#workload.kind === 'GameStatefulSet'
+      ? timed
+      : timed.replace(GENERATED_NAME, (name) => this.#aliasOf(name));
   }
 
   #aliasOf(name: string): string {

@@ -1,4 +1,4 @@
-/** Each story once more in random order: no promise of protocol §6 is broken on the way, and it ends as its trace says. */
+/** Reruns each scenario with random faults. No invariant may be violated, and the final state must be the same. */
 import { expect, it } from 'vitest';
 import { STORIES } from './all.ts';
 import { GoldenPlay } from './run-in-order.ts';
@@ -6,10 +6,10 @@ import { StormPlay } from './run-with-faults.ts';
 
 const SEEDS = [1, 2, 3, 4, 5, 6];
 
-it.each(STORIES)('$name ends the same in any order', (story) => {
-  const { ending } = new GoldenPlay(story).run();
-  const found = SEEDS.flatMap((seed) =>
-    new StormPlay(story, seed).run(ending).map((fault) => `seed ${seed}: ${fault}`),
+it.each(STORIES)('$name reaches the same final state with faults', (scenario) => {
+  const { ending: finalState } = new GoldenPlay(scenario).run();
+  const failures = SEEDS.flatMap((seed) =>
+    new StormPlay(scenario, seed).run(finalState).map((error) => `seed ${seed}: ${error}`),
   );
-  expect(found).toEqual([]);
+  expect(failures).toEqual([]);
 });

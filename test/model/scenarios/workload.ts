@@ -1,6 +1,6 @@
 /**
- * The workload of a story: what its users ask for, its rollouts, hooks and nodes. The model plays it (test/model); the
- * planner, the step machine and the rules between them are the real ones.
+ * The simulated workload of a scenario, with its rollouts, hooks and nodes. The planner, the rollout state machine and
+ * the state updates that connect them are production code.
  */
 
 import { newPod } from '../../../core/pods/new-pod.ts';
@@ -44,24 +44,24 @@ export class Actor extends Demand<GameWorkload> {
   readonly desk = new RolloutDesk(STABLE_REVISION);
   readonly hooks: HookDesk;
   protected workload: GameWorkload;
-  readonly #gone = new Set<string>();
-  readonly #story: Story;
-  readonly #strikes = new Set<number>();
+  readonly #deletedNodes = new Set<string>();
+  readonly #scenario: Story;
+  readonly #externalVersions = new Set<number>();
   #template = STABLE_REVISION;
-  #seen: { facts: PlanInput<GameWorkload>; plan: Plan } | undefined;
-  /** What the judge was told of the rollout. */
-  #heard = '';
-  /** Harm that the model may do by chance. */
-  #harmLeft: number;
+  #lastPlan: { facts: PlanInput<GameWorkload>; plan: Plan } | undefined;
+  /** The allowance and stable revision last recorded in the checker, as JSON. */
+  #recordedAllowance = '';
+  /** How many more random disruptions may be injected. */
+  #disruptionsLeft: number;
 
-  constructor(world: Surroundings, story: Story) {
-    super(world);
-    this.#story = story;
-    this.hooks = new HookDesk(story);
-    this.workload = workloadOf(story);
-    this.#harmLeft = story.isUndisturbed ? 0 : 1;
+  constructor(env: Surroundings, scenario: Story) {
+    super(env);
+    this.#scenario = scenario;
+    this.hooks = new HookDesk(scenario);
+    this.workload = workloadOf(scenario);
+    this.#disruptionsLeft = scenario.isUndisturbed ? 0 : 1;
     this.announce();
-    this.#placePods(story.pods ?? this.spec.replicas ?? 1);
+    this.#addReadyPods(scenario.pods ?? this.spec.replicas ?? 1);
   }
 
   get api(): ModelApi {
@@ -76,7 +76,7 @@ export class Actor extends Demand<GameWorkload> {
     return this.workload.kind;
   }
 
-  #placePods(count: number): void {
+  #addReadyPods(count: number): void {
     const reserved = isGameStatefulSet(this.workload) ? this.workload.spec.reserveOrders : [];
     const names = isGameStatefulSet(this.workload)
       ? firstOrdinals(count, new Set(reserved)).map((ordinal) => ordinalPodName('lobby', ordinal))
@@ -85,7 +85,7 @@ export class Actor extends Demand<GameWorkload> {
     for (const [index, name] of names.entries()) this.placePod(name, index, kubelets);
   }
 
-  /** A ready pod of the stable revision, made by nobody of us. */
+  /** Adds a ready pod at the stable revision, bypassing the controller. */
   placePod(name: string, index = 0, kubelets: Random = new InTurn(1)): void {
     const pod = this.newPod(name, this.revision(STABLE_REVISION));
     this.api.makeClaims(claimsOf(pod));
@@ -94,7 +94,7 @@ export class Actor extends Demand<GameWorkload> {
     for (let step = 0; step < 12; step += 1) stepOf(this.api, this.api.pods.get(name)!, kubelets);
   }
 
-  /** A create whose name was given up lands after all: one pod too many at first, which nobody promised not to be (protocol §2, rule 9). */
+  /** Simulates an abandoned create that commits late. The write protocol allows it to exceed the maximum pod count. */
   placeLatePod(name: string): void {
     this.world.judge.retired([name]);
     this.placePod(name);
@@ -108,37 +108,36 @@ export class Actor extends Demand<GameWorkload> {
     return { ...newPod(this.workload, revision, name), status: { phase: 'Pending' } };
   }
 
-  /** Nodes as the planner hears of them. */
   #nodes(): Record<string, NodeFacts> {
-    const known = Object.keys(NODES).filter((name) => !this.#gone.has(name));
+    const known = Object.keys(NODES).filter((name) => !this.#deletedNodes.has(name));
     return Object.fromEntries(known.map((name) => [name, { ready: !this.api.lostNodes.has(name) }]));
   }
 
-  plan(facts: Facts): Plan {
+  plan(observation: Facts): Plan {
     const { stableRevision, backOff, failures, gates } = this.desk.state;
     const own = { stableRevision, updateRevision: this.#template, backOff, failures, gates };
     const hooks = { hookRuns: this.hooks.runs, hookTemplates: this.hooks.templates };
     const claims: Record<string, ClaimFacts> = Object.fromEntries(this.api.claims);
-    const input = { ...this.planInput(facts), ...own, ...hooks, claims, nodes: this.#nodes() };
-    // What is planned on is what a store holds: a planner that changes it throws (game-workloads §5, 31).
-    deepFreeze(facts.pods);
+    const input = { ...this.planInput(observation), ...own, ...hooks, claims, nodes: this.#nodes() };
+    // In production these objects belong to the cache. Freezing them makes a planner that mutates them throw.
+    deepFreeze(observation.pods);
     const plan = isGameStatefulSet(this.workload)
       ? planGameStatefulSet(input as PlanInput<GameStatefulSet>)
       : planGameDeployment(input as PlanInput<GameDeployment>);
-    this.#seen = { facts: input, plan };
+    this.#lastPlan = { facts: input, plan };
     return plan;
   }
 
-  /** The object as it is read after the last look, its status written. */
+  /** The workload with the status computed from the last plan. */
   reported(): GameWorkload {
-    if (this.#seen === undefined) throw new Error('nobody has looked yet');
+    if (this.#lastPlan === undefined) throw new Error('plan() has not been called yet');
     const view = this.desk.state.rollout?.view ?? null;
-    const moving = this.#seen.plan.moves.length > 0 || this.#seen.plan.inTransition;
-    const status = computeStatus({ ...this.#seen, view, moving, consumedResume: [] });
+    const moving = this.#lastPlan.plan.moves.length > 0 || this.#lastPlan.plan.inTransition;
+    const status = computeStatus({ ...this.#lastPlan, view, moving, consumedResume: [] });
     return { ...this.workload, apiVersion: API_VERSION, status } as GameWorkload;
   }
 
-  /** What would be done if everything was known. */
+  /** Plans from the API server's current pods, with no cache lag or unresolved writes. */
   truth(): Plan {
     return this.plan({ pods: [...this.api.pods.values()], unresolved: [], issued: [] });
   }
@@ -151,11 +150,11 @@ export class Actor extends Demand<GameWorkload> {
     }
     const { spec } = this.workload;
     const order = { isOrdered: isOrdered(spec), isIncomplete: isOrdered(spec) && !this.isCreated() };
-    const places = { ...order, reserved: spec.reserveOrders ?? [] };
-    return { replicas, ...resolveSetBudgets(spec), listed: [], places };
+    const ordering = { ...order, reserved: spec.reserveOrders ?? [] };
+    return { replicas, ...resolveSetBudgets(spec), listed: [], places: ordering };
   }
 
-  /** Also while a template is new and its rollout has not spoken yet. */
+  /** Also true between a template change and the new rollout's first allowance. */
   protected override isPaused(): boolean {
     const target = this.allowance?.revision;
     const isOutdated = target !== undefined && target !== this.#template && target !== this.desk.state.stableRevision;
@@ -175,29 +174,29 @@ export class Actor extends Demand<GameWorkload> {
     const isFirst = isFirstCreation({ workload, pods, hasNeverServed, updateRevision, stableRevision });
     const partition = askedPartition({ allowance, workload });
     this.desk.hear(plan, { spec, updateRevision, isFirstCreation: isFirst, partition, nowMs });
-    this.#followRollout();
+    this.#syncAllowance();
   }
 
   override hookAsked(pod: Pod, { mark }: Extract<Move, { act: 'mark' }>): void {
     this.hooks.ask(pod, mark, { workload: this.workload, nowMs: this.nowMs });
   }
 
-  /** The rollout is heard, hooks answer. */
+  /** Finishes hooks that are due and delivers the rollout's signals. */
   override speak(): void {
     this.hooks.pass(this.nowMs, this.desk.rollout);
     this.desk.deliver(this.nowMs);
-    this.#followRollout();
+    this.#syncAllowance();
   }
 
   protected override get stable(): string {
     return this.desk.state.stableRevision;
   }
 
-  #followRollout(): void {
+  #syncAllowance(): void {
     const allowance = allowanceInForce(this.desk.state);
-    const heard = JSON.stringify([allowance, this.stable]);
-    if (heard === this.#heard) return;
-    this.#heard = heard;
+    const serialized = JSON.stringify([allowance, this.stable]);
+    if (serialized === this.#recordedAllowance) return;
+    this.#recordedAllowance = serialized;
     this.allowance = allowance;
     this.announce();
   }
@@ -206,10 +205,10 @@ export class Actor extends Demand<GameWorkload> {
   override edit(): void {}
 
   override harm(): void {
-    if (this.#harmLeft === 0) return;
-    this.#harmLeft -= 1;
+    if (this.#disruptionsLeft === 0) return;
+    this.#disruptionsLeft -= 1;
     super.harm();
-    this.#strikes.add(this.api.version);
+    this.#externalVersions.add(this.api.version);
   }
 
   protected isComplete(): boolean {
@@ -235,24 +234,23 @@ export class Actor extends Demand<GameWorkload> {
     return this.#template;
   }
 
-  /** Somebody else changes a pod; undefined takes it away. */
+  /** Applies an external change to a pod. If `change` returns undefined, the pod is removed. */
   strike(name: string, change: (pod: Pod) => Pod | undefined): void {
     const pod = this.api.pods.get(name);
     if (pod === undefined) return;
     this.world.judge.harmed(pod.metadata.uid ?? name);
     this.api.put(name, change(pod));
-    this.#strikes.add(this.api.version);
+    this.#externalVersions.add(this.api.version);
   }
 
-  /** This change of a pod was somebody else's. */
   isStrike(version: number): boolean {
-    return this.#strikes.has(version);
+    return this.#externalVersions.has(version);
   }
 
-  /** `isGone`: the Node object is deleted as well. */
-  loseNode(node: string, isGone: boolean): void {
+  /** Makes the node unreachable. With `isDeleted`, the Node object is also deleted. */
+  loseNode(node: string, isDeleted: boolean): void {
     this.api.lostNodes.add(node);
-    if (isGone) this.#gone.add(node);
+    if (isDeleted) this.#deletedNodes.add(node);
     for (const { metadata, spec } of [...this.api.pods.values()]) {
       if (spec.nodeName !== node) continue;
       this.strike(metadata.name, (pod) => withCondition(pod, conditionAt('Ready', 'False', this.nowMs)));
@@ -261,33 +259,33 @@ export class Actor extends Demand<GameWorkload> {
 
   findNode(node: string): void {
     this.api.findNode(node);
-    this.#gone.delete(node);
+    this.#deletedNodes.delete(node);
   }
 
-  /** Every replica is there, serves and runs what the template asks for, and no rollout is open. */
+  /** All replicas are ready at the template's revision and no rollout is open. */
   get isDone(): boolean {
     const active = this.active();
     const { rollout } = this.desk.state;
-    const serves = active.every((pod) => isReady(pod) && revisionOf(pod) === this.#template);
-    return serves && active.length === (this.spec.replicas ?? 1) && rollout?.isOpen !== true;
+    const allReady = active.every((pod) => isReady(pod) && revisionOf(pod) === this.#template);
+    return allReady && active.length === (this.spec.replicas ?? 1) && rollout?.isOpen !== true;
   }
 
-  /** Active pods from the oldest on. */
+  /** Active pods, oldest first. */
   active(): Pod[] {
     return [...this.api.pods.values()].filter(isActive);
   }
 
-  /** Nothing is to be done, nothing is on its way, and the rollout waits for nothing but people. */
+  /** Whether no moves, signals or planner timers are pending and the rollout is not about to advance. */
   isCalm(): boolean {
-    const { isHeard, state } = this.desk;
-    if (!isHeard || state.updateRevision !== this.#template) return false;
+    const { isHeard: isDelivered, state } = this.desk;
+    if (!isDelivered || state.updateRevision !== this.#template) return false;
     const { moves, inTransition, lookAgainAtMs, blockers } = this.truth();
-    const isStill = moves.length === 0 && !inTransition && lookAgainAtMs === undefined;
-    return isStill && !this.#mayGoOn(blockers.length > 0);
+    const isIdle = moves.length === 0 && !inTransition && lookAgainAtMs === undefined;
+    return isIdle && !this.#canRolloutAdvance(blockers.length > 0);
   }
 
-  /** The rollout is open and is about to do something by itself. */
-  #mayGoOn(isBlocked: boolean): boolean {
+  /** Whether the rollout is open and can advance without a user command. */
+  #canRolloutAdvance(isBlocked: boolean): boolean {
     const { state } = this.desk.rollout ?? {};
     if (state === undefined || state.closed !== undefined) return false;
     const { reached, blocked, pause, userPausedSinceMs } = state;
@@ -299,6 +297,6 @@ export class Actor extends Demand<GameWorkload> {
   }
 
   get story(): Story {
-    return this.#story;
+    return this.#scenario;
   }
 }

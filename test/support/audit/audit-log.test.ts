@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type AuditEvent, orderWrites, readAuditLog } from './audit-log.ts';
 
-/** An event that answered `second` seconds after noon; without a version its answer is a Status. */
+/** An event that completed `second` seconds after noon. Without `resourceVersion`, its response is a Status. */
 function eventAt(
   auditID: string,
   second: number,
@@ -26,22 +26,22 @@ function eventAt(
   };
 }
 
-describe('the order of writes', () => {
+describe('orderWrites', () => {
   const orderOf = (events: AuditEvent[]) => orderWrites(events).map(({ event }) => event.auditID);
 
   test.each<{ name: string; events: AuditEvent[]; want: string[] }>([
     {
-      name: 'resourceVersions as numbers, whatever the order of answers',
+      name: 'sorts by numeric resourceVersion, not by response time',
       events: [eventAt('ten', 1, 10), eventAt('nine', 2, 9)],
       want: ['nine', 'ten'],
     },
     {
-      name: 'an answer without a version stands by its time',
+      name: 'orders a response without a resourceVersion by time',
       events: [eventAt('evict', 2), eventAt('later', 3, 12), eventAt('earlier', 1, 11)],
       want: ['earlier', 'evict', 'later'],
     },
     {
-      name: 'refused writes and dry runs are none',
+      name: 'drops rejected writes and dry runs',
       events: [
         eventAt('refused', 1, 10, { responseStatus: { code: 409 } }),
         eventAt('dry', 2, 11, { requestURI: '/api/v1/namespaces/games/pods?dryRun=All' }),
@@ -53,7 +53,7 @@ describe('the order of writes', () => {
     expect(orderOf(events)).toEqual(want);
   });
 
-  test('names the resource with its subresource, and the object', () => {
+  test('returns the resource, subresource and object key', () => {
     const status = eventAt('s', 1, 10, {
       objectRef: { resource: 'pods', subresource: 'status', namespace: 'games', name: 'a' },
     });
@@ -61,7 +61,7 @@ describe('the order of writes', () => {
   });
 });
 
-describe('reading the file', () => {
+describe('readAuditLog', () => {
   let directory: string;
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'holdfast-audit-'));
@@ -73,7 +73,7 @@ describe('reading the file', () => {
   const write = (name: string, text: string) => writeFile(join(directory, name), text);
   const read = async () => (await readAuditLog(join(directory, 'audit.jsonl'))).map(({ auditID }) => auditID);
 
-  test('keeps completed requests, reads rotated files first, and leaves out a line still being written', async () => {
+  test('keeps completed requests, reads rotated files first and ignores a partial last line', async () => {
     await write('audit-2026-01-01T12-00-00.000.jsonl', line('oldest'));
     await write('audit-2026-01-01T13-00-00.000.jsonl', line('older'));
     await write('other.jsonl', line('foreign'));
@@ -81,8 +81,8 @@ describe('reading the file', () => {
     expect(await read()).toEqual(['oldest', 'older', 'newest']);
   });
 
-  test('tells of a broken line in the middle', async () => {
+  test('throws on an invalid line that is not the last', async () => {
     await write('audit.jsonl', `${line('first')}broken\n${line('last')}`);
-    await expect(read()).rejects.toThrow(/audit\.jsonl:2 is no JSON: broken/);
+    await expect(read()).rejects.toThrow(/audit\.jsonl:2 is not valid JSON: broken/);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * The API server's audit log as events, and their order. Reads what the devstack's policy writes: level RequestResponse,
- * stage ResponseComplete, one JSON object a line. Judges nothing.
+ * Reads the API server's audit log and orders its writes. Expects the devstack's audit policy: level RequestResponse,
+ * stage ResponseComplete, one JSON object per line.
  */
 import { createReadStream } from 'node:fs';
 import { readdir } from 'node:fs/promises';
@@ -25,9 +25,9 @@ export interface AuditEvent {
 }
 
 /**
- * Reads a log whole, with the files it was rotated into (`audit-<time>.jsonl` beside `audit.jsonl`); keeps completed
- * requests only. A last line that is still being written is left out.
- * @throws Error naming the file and line of anything else that is no JSON.
+ * Reads the completed requests from a log and its rotated files (`audit-<time>.jsonl` for `audit.jsonl`). Ignores a
+ * partial last line.
+ * @throws Error with the file and line number if any other line is not valid JSON.
  */
 export async function readAuditLog(path: string): Promise<AuditEvent[]> {
   const extension = extname(path);
@@ -39,45 +39,45 @@ export async function readAuditLog(path: string): Promise<AuditEvent[]> {
   return events;
 }
 
-/** Line by line: a long run's log is larger than the longest string. */
+/** Streams the file, because the log of a long run exceeds the maximum string length. */
 async function readFileInto(events: AuditEvent[], file: string): Promise<void> {
-  let number = 0;
-  let unreadable: Error | undefined;
+  let lineNumber = 0;
+  let parseError: Error | undefined;
   for await (const line of createInterface({ input: createReadStream(file), crlfDelay: Number.POSITIVE_INFINITY })) {
-    number++;
-    // Forgiven only as the last line: then it is still being written.
-    if (unreadable) throw unreadable;
+    lineNumber++;
+    // Only the last line may be invalid, since it may still be being written.
+    if (parseError) throw parseError;
     try {
       const event = JSON.parse(line) as AuditEvent;
       if (event.stage === 'ResponseComplete') events.push(event);
     } catch (cause) {
-      unreadable = new Error(`${file}:${number} is no JSON: ${line.slice(0, 120)}`, { cause });
+      parseError = new Error(`${file}:${lineNumber} is not valid JSON: ${line.slice(0, 120)}`, { cause });
     }
   }
 }
 
-/** A write that the API server accepted, at its place in the order of writes. */
+/** A write that the API server accepted. */
 export interface CommittedWrite {
   event: AuditEvent;
   /** `pods`, `pods/status`, `gamedeployments/status`, … */
   resource: string;
   /** `<namespace>/<name>` of the object written. */
   key: string;
-  /** The resourceVersion the write made; absent for answers that carry none (eviction, deletecollection). */
+  /** The resulting resourceVersion. Undefined if the response has none (eviction, deletecollection). */
   revision: bigint | undefined;
   receivedMs: number;
   answeredMs: number;
 }
 
 /**
- * Accepted writes in the API server's order. All objects of one API server share etcd's revision, so the resulting
- * resourceVersion orders them; an answer without one stands where its time of answer puts it.
+ * Returns accepted writes in commit order. All objects share etcd's revision counter, so the resulting resourceVersion
+ * orders them. Writes without one are inserted by response time.
  */
 export function orderWrites(events: readonly AuditEvent[]): CommittedWrite[] {
   const writes = events.filter(isAccepted).map(toCommittedWrite);
   const ordered = writes.filter((write) => write.revision !== undefined).sort(byRevision);
-  const loose = writes.filter((write) => write.revision === undefined);
-  for (const write of loose.sort((a, b) => a.answeredMs - b.answeredMs)) {
+  const unversioned = writes.filter((write) => write.revision === undefined);
+  for (const write of unversioned.sort((a, b) => a.answeredMs - b.answeredMs)) {
     const before = ordered.findLastIndex((other) => other.answeredMs <= write.answeredMs);
     ordered.splice(before + 1, 0, write);
   }
@@ -91,20 +91,20 @@ function isAccepted(event: AuditEvent): boolean {
 
 function toCommittedWrite(event: AuditEvent): CommittedWrite {
   const { resource = '', subresource, namespace = '', name } = event.objectRef ?? {};
-  const answer = event.responseObject;
-  const carriesObject = answer !== undefined && answer.kind !== 'Status' && event.verb !== 'deletecollection';
-  const version = carriesObject ? answer.metadata?.resourceVersion : undefined;
+  const response = event.responseObject;
+  const carriesObject = response !== undefined && response.kind !== 'Status' && event.verb !== 'deletecollection';
+  const version = carriesObject ? response.metadata?.resourceVersion : undefined;
   return {
     event,
     resource: subresource ? `${resource}/${subresource}` : resource,
-    key: `${namespace}/${name ?? answer?.metadata?.name ?? ''}`,
+    key: `${namespace}/${name ?? response?.metadata?.name ?? ''}`,
     revision: version ? BigInt(version) : undefined,
     receivedMs: Date.parse(event.requestReceivedTimestamp),
     answeredMs: Date.parse(event.stageTimestamp),
   };
 }
 
-/** Equal revisions are writes that changed nothing: their order does not matter, time keeps it stable. */
+/** No-op writes share a revision. Response time breaks the tie to keep the order stable. */
 function byRevision(a: CommittedWrite, b: CommittedWrite): number {
   if (a.revision !== b.revision) return (a.revision ?? 0n) < (b.revision ?? 0n) ? -1 : 1;
   return a.answeredMs - b.answeredMs;

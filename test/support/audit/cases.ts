@@ -1,19 +1,19 @@
-/** Stories to be judged: how a rollout of five pods begins, and a table of what becomes of it. */
+/** Shared fixtures and a table-driven test helper for the audit checker. */
 import { expect, test } from 'vitest';
 import { type JudgeOptions, judge } from './checker.ts';
 import { AuditStory } from './log-builder.ts';
 
 export const FIVE = ['a', 'b', 'c', 'd', 'e'] as const;
 
-/** Five ready pods of revision r1 under the given strategy, older than every grace. */
+/** Five ready r1 pods, older than every grace period. */
 export function five(spec: Parameters<AuditStory['writeSpec']>[0] = {}): AuditStory {
-  const story = new AuditStory().writeSpec({ replicas: 5, updateStrategy: { maxUnavailable: 1 }, ...spec });
-  return story.createReady(FIVE).pass(60_000);
+  const log = new AuditStory().writeSpec({ replicas: 5, updateStrategy: { maxUnavailable: 1 }, ...spec });
+  return log.createReady(FIVE).pass(60_000);
 }
 
-/** The broken promises, each with its pod, in order. */
-export function broken(story: AuditStory, options?: JudgeOptions): string[] {
-  return judge(story.events, options).violations.map(({ promise, pod }) => `${promise} ${pod}`);
+/** Returns each violation as `<invariant> <pod>`, in order. */
+export function broken(log: AuditStory, options?: JudgeOptions): string[] {
+  return judge(log.events, options).violations.map(({ promise: invariant, pod }) => `${invariant} ${pod}`);
 }
 
 interface Row {
@@ -22,27 +22,26 @@ interface Row {
   want: string[];
 }
 
-/** One test a row: a story, and the broken promises that the checker must find in it. */
+/** Defines one test per row, which expects exactly the violations in `want`. */
 export function table(rows: readonly Row[]): void {
-  test.each(rows)('$name', ({ story, want }) => {
-    expect(broken(story())).toEqual(want);
+  test.each(rows)('$name', ({ story: log, want }) => {
+    expect(broken(log())).toEqual(want);
   });
 }
 
-/** The strategy of a canary with pauses. */
 export const STEPS = {
   canary: { steps: [{ partition: 3 }, { pause: {} }, { partition: '25%' }, { pause: { duration: 5 } }] },
 };
 
-/** Five pods of r1, the stable revision, and a rollout to r2 at a step. */
+/** Five pods at the stable revision r1, with a rollout to r2 at the given step. */
 export function canary(stepIndex: number): AuditStory {
   const strategy = { type: 'InplaceUpdate' as const, maxUnavailable: 5, ...STEPS };
-  const told = { updateRevision: 'r2', currentRevision: 'r1', currentStepIndex: stepIndex };
-  return five({ updateStrategy: strategy }).writeStatus(told).pass(60_000);
+  const status = { updateRevision: 'r2', currentRevision: 'r1', currentStepIndex: stepIndex };
+  return five({ updateStrategy: strategy }).writeStatus(status).pass(60_000);
 }
 
-/** Brings pods to another revision in place, as the controller does. */
-export function turn(story: AuditStory, names: readonly string[], revision = 'r2'): AuditStory {
-  for (const name of names) story.setGate(name, 'False').setImage(name, 'game:2', revision);
-  return story;
+/** Writes the readiness-gate-off patch and the image patch for each pod. */
+export function turn(log: AuditStory, names: readonly string[], revision = 'r2'): AuditStory {
+  for (const name of names) log.setGate(name, 'False').setImage(name, 'game:2', revision);
+  return log;
 }

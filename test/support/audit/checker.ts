@@ -1,6 +1,6 @@
 /**
- * The outside judge of protocol.md §6: replays the API server's audit log in the order of its writes and says which
- * writes of ours broke a promise. Believes nothing the controller says of itself but the step index in its status.
+ * Replays the API server's audit log in commit order and reports controller writes that violate the invariants in
+ * docs/architecture.md#write-protocol. The only controller output it trusts is the rollout progress in the status.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
@@ -27,91 +27,93 @@ import type { SpokenWord } from './sent-commands.ts';
 import { readWorkloads, type WorkloadHistory } from './workload-history.ts';
 
 export interface JudgeOptions {
-  /** Which writes are ours; by default those with user agent `holdfast/…` or field manager `holdfast`. */
+  /** Identifies controller writes. Defaults to user agent `holdfast/…` or field manager `holdfast`. */
   isOurs?: (event: AuditEvent) => boolean;
-  /** How long what others did is not held against us; 5 s. */
+  /** How long the controller may take to notice external changes. Defaults to 5 s. */
   graceMs?: number;
-  /** How long after a step's first move the status may still show the step before; 10 s. */
+  /** How long after a step's first move the status may still show the previous step. Defaults to 10 s. */
   statusLagMs?: number;
-  /** The partition in force, where the test knows it better than the status tells; `undefined` leaves it to the status. */
+  /** Overrides the partition derived from the status, unless it returns undefined. */
   partitionOf?: (at: { workload: string; revision: string; atMs: number }) => IntOrString | undefined;
-  /** What people said to workflows about hooks. */
+  /** The commands that the test sent to workflows. */
   words?: readonly SpokenWord[];
 }
 
 /**
- * Of hooks: `gate` before a move, `owed` after an update in place, `held` while one of those has failed, `told` before a step is
- * passed, `asked` when and how often. `incomplete`: the log lacks what a judgement needs, so it cannot clear the write either.
+ * - `pre-hook`: a lifecycle hook passes before a disruptive write.
+ * - `post-hook`: an in-place update records a pending post-update hook, which stays until it passes.
+ * - `failed-hook`: no update starts while a post-update hook failure is unresolved.
+ * - `step-progress`: a step completes only after its post-update hooks pass.
+ * - `hook-start`: a hook is not started too early or repeated after a success.
+ * - `incomplete`: the log lacks the history needed to check the write.
  */
 export type JudgedPromise =
-  | ('budget' | 'surge' | 'partition' | 'by-hand' | 'force')
-  | ('gate' | 'owed' | 'held' | 'told' | 'asked')
+  | ('budget' | 'surge' | 'partition' | 'on-delete' | 'force')
+  | ('pre-hook' | 'post-hook' | 'failed-hook' | 'step-progress' | 'hook-start')
   | 'incomplete';
 
 export interface Violation {
   promise: JudgedPromise;
-  /** Time of the answer, milliseconds since the epoch. */
+  /** Response time, in milliseconds since the epoch. */
   atMs: number;
-  /** `<namespace>/<name>`; of the workload empty where it is unknown. */
+  /** `<namespace>/<name>`, or empty if the workload is unknown. */
   workload: string;
-  /** Where none was written, what was. */
+  /** `<namespace>/<name>` of the written object: usually a pod, otherwise a HookRun or the workload. */
   pod: string;
   auditID: string;
-  /** One readable sentence with time, pod and numbers. */
   sentence: string;
 }
 
 export interface Verdict {
   violations: Violation[];
-  /** How many writes of ours each promise was judged at: a verdict over nothing is no proof. */
+  /** Counts of checked writes, so that a test can assert that it did not pass vacuously. */
   judged: {
     spending: number;
     creates: number;
     turns: number;
     questions: number;
-    /** Turns of which the test knew the partition better than the status. */
+    /** Updates checked against a partition from the `partitionOf` option. */
     known: number;
   };
 }
 
-/** Judges the log file of a devstack; see `judge`. */
+/** Runs `checkAuditEvents` on a devstack's audit log file. */
 export async function judgeAuditLog(path: string, options: JudgeOptions = {}): Promise<Verdict> {
   return judge(await readAuditLog(path), options);
 }
 
-/** Judges every write of ours to a workload's pods, of either kind. The events must reach back to before the pods existed. */
+/** Checks every controller write to workload pods. The events must start before the pods were created. */
 export function judge(events: readonly AuditEvent[], options: JudgeOptions = {}): Verdict {
-  const session = new Session(orderWrites(events), options);
-  return session.run();
+  const checker = new AuditChecker(orderWrites(events), options);
+  return checker.run();
 }
 
-/** Throws with all sentences when a promise was broken. @throws Error */
+/** @throws Error listing all violations, if there are any. */
 export function assertKept({ violations }: Verdict): void {
   if (violations.length === 0) return;
-  const sentences = violations.map(({ sentence }) => `  ${sentence}`);
-  throw new Error(`${violations.length} promises of protocol.md §6 were broken:\n${sentences.join('\n')}`);
+  const messages = violations.map(({ sentence: message }) => `  ${message}`);
+  throw new Error(`${violations.length} write protocol violations:\n${messages.join('\n')}`);
 }
 
 const GRACE_MS = 5_000;
-const NOTHING: Verdict['judged'] = { spending: 0, creates: 0, turns: 0, questions: 0, known: 0 };
+const ZERO_COUNTS: Verdict['judged'] = { spending: 0, creates: 0, turns: 0, questions: 0, known: 0 };
 const STATUS_LAG_MS = 10_000;
 
-/** A write of ours. `workload` is absent where the log does not tell of the owner. */
-interface Reported {
+/** `workload` is undefined if the owner does not appear in the log. */
+interface ControllerWrite {
   write: CommittedWrite;
-  /** `<namespace>/<name>` of what was written. */
+  /** `<namespace>/<name>` of the written object. */
   key: string;
   workload: WorkloadHistory | undefined;
 }
 
-/** One to one pod. */
-interface OwnAct extends Reported {
+interface PodWrite extends ControllerWrite {
   position: number;
   change: PodChange;
   owner: string;
 }
 
-class Session {
+class AuditChecker {
   readonly #writes: CommittedWrite[];
   readonly #options: JudgeOptions;
   readonly #workloads: Map<string, WorkloadHistory>;
@@ -119,7 +121,7 @@ class Session {
   readonly #nodes = new NodeHistory();
   readonly #hooks = new HookHistory();
   readonly #firstRevisions = new Map<string, string>();
-  readonly #verdict: Verdict = { violations: [], judged: { ...NOTHING } };
+  readonly #result: Verdict = { violations: [], judged: { ...ZERO_COUNTS } };
 
   constructor(writes: CommittedWrite[], options: JudgeOptions) {
     this.#writes = writes;
@@ -131,99 +133,99 @@ class Session {
     for (const [position, write] of this.#writes.entries()) {
       const isOurs = (this.#options.isOurs ?? isHoldfast)(write.event);
       this.#nodes.apply(write);
-      if (isOurs) this.#judgeQuestion(position, write);
+      if (isOurs) this.#checkHookRunCreate(position, write);
       this.#hooks.apply(write, isOurs);
-      if (isOurs) this.#judgeStatus(position, write);
-      for (const change of this.#replay.changesOf(write)) this.#follow(position, { write, change, isOurs });
+      if (isOurs) this.#checkStatusWrite(position, write);
+      for (const change of this.#replay.changesOf(write)) this.#replayPodChange(position, { write, change, isOurs });
     }
-    return this.#verdict;
+    return this.#result;
   }
 
-  /** A HookRun of a pod is made. */
-  #judgeQuestion(position: number, write: CommittedWrite): void {
+  #checkHookRunCreate(position: number, write: CommittedWrite): void {
     const run = HookHistory.made(write);
     const workload = this.#workloads.get(run?.owner ?? '');
     if (run === undefined || workload === undefined || workload.isDeletedAt(position)) return;
-    this.#verdict.judged.questions++;
-    const act = { write, workload, key: write.key };
-    this.#report('asked', act, checkAskedOnce(this.#hooks, run));
-    if (run.type === 'post-inplace-step') this.#report('asked', act, checkAskedInTime(this.#replay.get(run.podUid)));
+    this.#result.judged.questions++;
+    const entry = { write, workload, key: write.key };
+    this.#report('hook-start', entry, checkAskedOnce(this.#hooks, run));
+    if (run.type === 'post-inplace-step')
+      this.#report('hook-start', entry, checkAskedInTime(this.#replay.get(run.podUid)));
   }
 
-  /** The status of a workload is written. */
-  #judgeStatus(position: number, write: CommittedWrite): void {
+  #checkStatusWrite(position: number, write: CommittedWrite): void {
     const owner = write.resource.endsWith('/status') ? (write.event.responseObject?.metadata?.uid ?? '') : '';
     const workload = this.#workloads.get(owner);
     const [before] = workload?.inForce(position, write.answeredMs) ?? [];
     if (workload === undefined || before === undefined || workload.isDeletedAt(position)) return;
     const after = write.event.responseObject as unknown as GameWorkload;
     const { statusLagMs: lagMs = STATUS_LAG_MS } = this.#options;
-    const facts = this.#facts(position, write, { owner, workload });
-    this.#report('told', { write, workload, key: write.key }, checkTold({ ...facts, before, after, lagMs }));
+    const context = this.#buildWorkloadContext(position, write, { owner, workload });
+    this.#report('step-progress', { write, workload, key: write.key }, checkTold({ ...context, before, after, lagMs }));
   }
 
-  #follow(
+  #replayPodChange(
     position: number,
     { write, change, isOurs }: { write: CommittedWrite; change: PodChange; isOurs: boolean },
   ): void {
     const owner = owningWorkload(change.before?.object ?? change.after);
     const workload = owner === undefined ? undefined : this.#workloads.get(owner);
-    if (isOurs && owner !== undefined) this.#judge({ position, write, change, key: change.key, owner, workload });
-    this.#noteFirstRevision(owner, change);
+    if (isOurs && owner !== undefined)
+      this.#checkPodWrite({ position, write, change, key: change.key, owner, workload });
+    this.#recordFirstRevision(owner, change);
     const [newest] = workload?.inForce(position, write.answeredMs) ?? [];
     const minReadySeconds = newest === undefined ? 0 : promisedPatience(newest);
     this.#replay.apply(change, { isOurs, atMs: write.answeredMs, minReadySeconds });
   }
 
-  #noteFirstRevision(owner: string | undefined, { after }: PodChange): void {
+  #recordFirstRevision(owner: string | undefined, { after }: PodChange): void {
     const revision = revisionOf(after);
     if (owner === undefined || revision === undefined || this.#firstRevisions.has(owner)) return;
     this.#firstRevisions.set(owner, revision);
   }
 
-  #judge(act: OwnAct): void {
-    const { workload, position } = act;
+  #checkPodWrite(entry: PodWrite): void {
+    const { workload, position } = entry;
     if (workload?.isDeletedAt(position)) return;
-    const scene = this.#scene(act);
-    const missing = whatIsMissing(act, scene);
-    if (missing) this.#report('incomplete', act, `the log does not tell of ${missing} before it`);
-    else this.#check(act, scene);
+    const context = this.#buildWriteContext(entry);
+    const missing = findMissingHistory(entry, context);
+    if (missing) this.#report('incomplete', entry, `the log has no earlier record of ${missing}`);
+    else this.#checkInvariants(entry, context);
   }
 
-  #check(act: OwnAct, scene: Scene): void {
-    const { judged } = this.#verdict;
-    const spending = spendingOf(scene);
-    this.#report('by-hand', act, checkByHand(scene));
-    this.#report('owed', act, checkOwed(scene));
-    this.#report('held', act, checkHeld(scene));
-    if (isForced(act)) this.#report('force', act, checkForce(scene));
-    if (spending !== 'none') {
-      judged.spending++;
-      this.#report('budget', act, checkBudget(scene));
-      this.#report('gate', act, checkGate(scene, spending));
+  #checkInvariants(entry: PodWrite, context: Scene): void {
+    const { judged: checked } = this.#result;
+    const disruption = spendingOf(context);
+    this.#report('on-delete', entry, checkByHand(context));
+    this.#report('post-hook', entry, checkOwed(context));
+    this.#report('failed-hook', entry, checkHeld(context));
+    if (isForced(entry)) this.#report('force', entry, checkForce(context));
+    if (disruption !== 'none') {
+      checked.spending++;
+      this.#report('budget', entry, checkBudget(context));
+      this.#report('pre-hook', entry, checkGate(context, disruption));
     }
-    if (isCreate(act)) {
-      judged.creates++;
-      this.#report('surge', act, checkSurge(scene));
+    if (isCreate(entry)) {
+      checked.creates++;
+      this.#report('surge', entry, checkSurge(context));
     }
-    const revision = turnedTo(scene);
+    const revision = turnedTo(context);
     if (revision === undefined) return;
-    judged.turns++;
-    const workload = act.workload?.key ?? '';
-    const knownPartition = this.#options.partitionOf?.({ workload, revision, atMs: act.write.answeredMs });
-    if (knownPartition !== undefined) judged.known++;
-    this.#report('partition', act, checkPartition({ ...scene, knownPartition }, revision));
+    checked.turns++;
+    const workload = entry.workload?.key ?? '';
+    const knownPartition = this.#options.partitionOf?.({ workload, revision, atMs: entry.write.answeredMs });
+    if (knownPartition !== undefined) checked.known++;
+    this.#report('partition', entry, checkPartition({ ...context, knownPartition }, revision));
   }
 
-  #scene({ position, write, change, owner, workload }: OwnAct): Scene {
+  #buildWriteContext({ position, write, change, owner, workload }: PodWrite): Scene {
     const { graceMs = GRACE_MS, statusLagMs = STATUS_LAG_MS } = this.#options;
-    const { receivedMs, answeredMs } = write;
+    const { receivedMs, answeredMs: respondedMs } = write;
     return {
-      ...this.#facts(position, write, { owner, workload }),
+      ...this.#buildWorkloadContext(position, write, { owner, workload }),
       before: change.before,
       after: change.after,
       inForce: workload?.inForce(position, receivedMs - graceMs) ?? [],
-      following: workload?.following(position, answeredMs + statusLagMs) ?? [],
+      following: workload?.following(position, respondedMs + statusLagMs) ?? [],
       firstRevision: this.#firstRevisions.get(owner) ?? revisionOf(change.after),
       receivedMs,
       isNodeLost: this.#nodes.isLostSince(change.before?.object.spec.nodeName ?? '', receivedMs - graceMs),
@@ -231,44 +233,47 @@ class Session {
     };
   }
 
-  /** What is known of the workload's pods and hooks at any write. */
-  #facts(position: number, { answeredMs }: CommittedWrite, { owner, workload }: Pick<OwnAct, 'owner' | 'workload'>) {
-    const { graceMs = GRACE_MS, words = [] } = this.#options;
+  #buildWorkloadContext(
+    position: number,
+    { answeredMs: respondedMs }: CommittedWrite,
+    { owner, workload }: Pick<PodWrite, 'owner' | 'workload'>,
+  ) {
+    const { graceMs = GRACE_MS, words: commands = [] } = this.#options;
     return {
-      ...{ owner, words, answeredMs, graceMs, hooks: this.#hooks, key: workload?.key ?? '' },
+      ...{ owner, words: commands, answeredMs: respondedMs, graceMs, hooks: this.#hooks, key: workload?.key ?? '' },
       pods: this.#replay.ownedBy(owner),
       retriedMs: () => workload?.retriedMs(position) ?? 0,
       targetSinceMs: (revision: string) => workload?.targetSinceMs(position, revision) ?? 0,
     };
   }
 
-  #report(promise: JudgedPromise, { write, key, workload }: Reported, broken: string | undefined): void {
-    if (broken === undefined) return;
-    const { event, answeredMs, revision } = write;
-    const time = new Date(answeredMs).toISOString().slice(11, 23);
-    const what = `${event.verb} ${write.resource} ${key} at resourceVersion ${revision ?? '?'}`;
-    this.#verdict.violations.push({
-      promise,
-      atMs: answeredMs,
+  #report(invariant: JudgedPromise, { write, key, workload }: ControllerWrite, violation: string | undefined): void {
+    if (violation === undefined) return;
+    const { event, answeredMs: respondedMs, revision } = write;
+    const time = new Date(respondedMs).toISOString().slice(11, 23);
+    const request = `${event.verb} ${write.resource} ${key} at resourceVersion ${revision ?? '?'}`;
+    this.#result.violations.push({
+      promise: invariant,
+      atMs: respondedMs,
       workload: workload?.key ?? '',
       pod: key,
       auditID: event.auditID,
-      sentence: `${time} ${promise}: ${what} for ${workload?.key ?? 'an unknown workload'}: ${broken}`,
+      sentence: `${time} ${invariant}: ${request} for ${workload?.key ?? 'an unknown workload'}: ${violation}`,
     });
   }
 }
 
-function whatIsMissing(act: OwnAct, scene: Scene): string | undefined {
-  if (scene.inForce.length === 0) return 'the workload';
-  return act.change.before || isCreate(act) ? undefined : 'the pod';
+function findMissingHistory(entry: PodWrite, context: Scene): string | undefined {
+  if (context.inForce.length === 0) return 'the workload';
+  return entry.change.before || isCreate(entry) ? undefined : 'the pod';
 }
 
-function isForced({ write: { event } }: OwnAct): boolean {
-  const asked = event.requestObject as { gracePeriodSeconds?: number } | undefined;
-  return event.verb === 'delete' && asked?.gracePeriodSeconds === 0;
+function isForced({ write: { event } }: PodWrite): boolean {
+  const deleteOptions = event.requestObject as { gracePeriodSeconds?: number } | undefined;
+  return event.verb === 'delete' && deleteOptions?.gracePeriodSeconds === 0;
 }
 
-function isCreate({ write }: OwnAct): boolean {
+function isCreate({ write }: PodWrite): boolean {
   return write.resource === 'pods' && write.event.verb === 'create';
 }
 

@@ -1,4 +1,4 @@
-/** Judged by hand-written logs: where a hook after an update has failed others are not updated, but for what people say. */
+/** Tests on synthetic audit logs that a failed post-update hook blocks updates until it is resolved. */
 import { describe, expect, test } from 'vitest';
 import { broken, table } from './cases.ts';
 import type { AuditStory } from './log-builder.ts';
@@ -15,43 +15,47 @@ import {
 } from './post-update-logs.ts';
 import type { SpokenWord } from './sent-commands.ts';
 
-describe('held: where the hook has failed no other pod begins to be updated', () => {
+describe('updates after a failed post-update hook', () => {
   table([
-    { name: 'none does', story: () => goOn(failed().story), want: ['held games/b'] },
+    { name: 'reports a readiness-gate-off patch', story: () => goOn(failed().story), want: ['failed-hook games/b'] },
     {
-      name: 'not by images behind no gate either',
+      name: 'reports an image patch while the readiness gate is True',
       story: () => failed().story.pass(30_000).update('b', 'r2'),
-      want: ['held games/b'],
+      want: ['failed-hook games/b'],
     },
     {
-      name: 'not by labels and annotations',
+      name: 'reports a metadata-only update',
       story: () => failed().story.pass(30_000).setImage('b', 'game:1', 'r2'),
-      want: ['held games/b'],
+      want: ['failed-hook games/b'],
     },
     {
-      name: 'one may 4 s later, on facts of before',
+      name: 'allows an update 4 s after the failure',
       story: () => failed().story.pass(4_000).closeGate('b', 'r2'),
       want: [],
     },
     {
-      name: 'what has begun is finished',
+      name: 'allows finishing an update in progress',
       story: () => {
-        const { story, attempt } = asked(hooked(), 'a');
-        story.closeGate('b', 'r2').finishHook('a', { type: TYPE, attempt, phase: 'Failed' });
-        return story.pass(30_000).update('b', 'r2');
+        const { story: log, attempt } = asked(hooked(), 'a');
+        log.closeGate('b', 'r2').finishHook('a', { type: TYPE, attempt, phase: 'Failed' });
+        return log.pass(30_000).update('b', 'r2');
       },
       want: [],
     },
-    { name: 'while it runs others are updated', story: () => goOn(asked(hooked(), 'a').story), want: [] },
-    { name: 'a pod may be given up', story: () => failed().story.pass(30_000).delete('b'), want: [] },
+    { name: 'allows updates while the hook is running', story: () => goOn(asked(hooked(), 'a').story), want: [] },
+    { name: 'allows a delete', story: () => failed().story.pass(30_000).delete('b'), want: [] },
     {
-      name: 'a run that we ended has not failed',
+      name: 'does not treat a Terminated run as failed',
       story: () => goOn(asked(hooked(), 'a', 'Terminated').story),
       want: [],
     },
-    { name: 'the way back to stable is free', story: () => failed().story.pass(30_000).closeGate('a', 'r1'), want: [] },
     {
-      name: 'a new template ends it',
+      name: 'allows a rollback to the stable revision',
+      story: () => failed().story.pass(30_000).closeGate('a', 'r1'),
+      want: [],
+    },
+    {
+      name: 'allows updates to a new template',
       story: () =>
         failed()
           .story.writeStatus({ ...TOLD, updateRevision: 'r3' })
@@ -60,27 +64,31 @@ describe('held: where the hook has failed no other pod begins to be updated', ()
       want: [],
     },
     {
-      name: 'and a way to the same revision that begins anew',
+      name: 'allows a later rollout to the same revision',
       story: () => {
-        const story = failed()
+        const log = failed()
           .story.evict('a')
           .writeStatus({ ...TOLD, updateRevision: 'r3' })
           .writeStatus(TOLD);
-        return goOn(story);
+        return goOn(log);
       },
       want: [],
     },
-    { name: 'it holds when its pod is gone', story: () => goOn(failed().story.evict('a')), want: ['held games/b'] },
     {
-      name: 'until its HookRun is removed',
+      name: 'reports an update after the failed pod is gone',
+      story: () => goOn(failed().story.evict('a')),
+      want: ['failed-hook games/b'],
+    },
+    {
+      name: 'allows updates once both the pod and its HookRun are gone',
       story: () => {
-        const { story, attempt } = failed();
-        return goOn(story.evict('a').removeHook('a', { type: TYPE, attempt, phase: 'Failed' }, 'kubectl'));
+        const { story: log, attempt } = failed();
+        return goOn(log.evict('a').removeHook('a', { type: TYPE, attempt, phase: 'Failed' }, 'kubectl'));
       },
       want: [],
     },
     {
-      name: '`retry: true` ends it there',
+      name: 'allows updates after `retry: true` if the pod is gone',
       story: () => {
         const spec = { replicas: 5, updateStrategy: STRATEGY, postInplaceUpdateStrategy: { ...HOOK, retry: true } };
         return goOn(failed().story.evict('a').writeSpec(spec));
@@ -88,64 +96,64 @@ describe('held: where the hook has failed no other pod begins to be updated', ()
       want: [],
     },
     {
-      name: 'what failed before the pod went back and came again is no more',
+      name: 'ignores a failure from before the pod was rolled back and updated again',
       story: () => {
-        const { story } = failed();
-        story.closeGate('a', 'r1').update('a', 'r1', 'game:1').report('a', true, 'a-3').setGate('a', 'True');
-        updated(story.report('a', true, 'a-3').pass(10_000), 'a');
-        return goOn(story);
+        const { story: log } = failed();
+        log.closeGate('a', 'r1').update('a', 'r1', 'game:1').report('a', true, 'a-3').setGate('a', 'True');
+        updated(log.report('a', true, 'a-3').pass(10_000), 'a');
+        return goOn(log);
       },
       want: [],
     },
     {
-      name: 'a pod that is there must have been asked with success',
+      name: 'requires a successful retry if the pod still exists',
       story: () => {
-        const { story } = failed();
-        const attempt = story.versionOf('a');
-        story.owe('a', attempt).askHook('a', { type: TYPE, attempt });
-        return goOn(story).finishHook('a', { type: TYPE, attempt }).closeGate('c', 'r2');
+        const { story: log } = failed();
+        const attempt = log.versionOf('a');
+        log.owe('a', attempt).askHook('a', { type: TYPE, attempt });
+        return goOn(log).finishHook('a', { type: TYPE, attempt }).closeGate('c', 'r2');
       },
-      want: ['held games/b'],
+      want: ['failed-hook games/b'],
     },
   ]);
 });
 
-describe('what people say', () => {
-  /** Said now, and heard a second later. */
-  const word = (story: AuditStory, verb: string, pod?: string): SpokenWord => ({
+describe('user commands', () => {
+  /** A command that is sent now and acknowledged one second later. */
+  const command = (log: AuditStory, verb: string, pod?: string): SpokenWord => ({
     ...{ workload: 'games/lobby', verb, pod },
-    fromMs: story.nowMs,
-    toMs: story.nowMs + 1_000,
+    fromMs: log.nowMs,
+    toMs: log.nowMs + 1_000,
   });
 
-  test.each<[sentence: string, verb: string, pod: string | undefined, isGone: boolean, want: string[]]>([
-    ['skip lets it pass', 'skip', undefined, false, []],
-    ['also for its pod alone', 'skip', 'a', false, []],
-    ['not for another pod', 'skip', 'b', false, ['held games/b']],
-    ['retry has it asked again first', 'retry', undefined, false, ['held games/b']],
-    ['but where nobody is left to be asked', 'retry', undefined, true, []],
-  ])('%s', (_sentence, verb, pod, isGone, want) => {
-    const { story } = failed();
-    if (isGone) story.evict('a');
-    const words = [word(story, verb, pod)];
-    expect(broken(goOn(story), { words })).toEqual(want);
+  test.each<[title: string, verb: string, pod: string | undefined, isGone: boolean, want: string[]]>([
+    ['skip clears the failure', 'skip', undefined, false, []],
+    ['skip for the failed pod clears the failure', 'skip', 'a', false, []],
+    ['skip for another pod does not clear the failure', 'skip', 'b', false, ['failed-hook games/b']],
+    ['retry alone does not clear the failure', 'retry', undefined, false, ['failed-hook games/b']],
+    ['retry clears the failure if the pod is gone', 'retry', undefined, true, []],
+  ])('%s', (_title, verb, pod, isGone, want) => {
+    const { story: log } = failed();
+    if (isGone) log.evict('a');
+    const commands = [command(log, verb, pod)];
+    expect(broken(goOn(log), { words: commands })).toEqual(want);
   });
 
-  test('a word of before is not about it, nor one that comes later', () => {
-    const story = hooked();
-    const early = word(story, 'skip');
-    failed(story.pass(60_000));
-    goOn(story);
-    expect(broken(story, { words: [early, word(story.pass(1_000), 'skip')] })).toEqual(['held games/b']);
+  test('commands sent before the failure or after the write are ignored', () => {
+    const log = hooked();
+    const early = command(log, 'skip');
+    failed(log.pass(60_000));
+    goOn(log);
+    expect(broken(log, { words: [early, command(log.pass(1_000), 'skip')] })).toEqual(['failed-hook games/b']);
   });
 
-  test('skip takes the debt off, and opens the gate before a move', () => {
-    const { story } = failed(hooked({ preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } }));
-    story.mark('b', 1).finishHook('b', { type: 'pre-delete-step', phase: 'Failed' });
-    const words = [word(story, 'skip')];
-    story.owe('a', undefined).delete('b');
-    expect(broken(story, { words })).not.toContain('owed games/a');
-    expect(broken(story, { words })).not.toContain('gate games/b');
-    expect(broken(story)).toEqual(expect.arrayContaining(['owed games/a', 'gate games/b']));
+  test('skip applies to both post-update and pre-delete hooks', () => {
+    const { story: log } = failed(hooked({ preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } }));
+    log.mark('b', 1).finishHook('b', { type: 'pre-delete-step', phase: 'Failed' });
+    const commands = [command(log, 'skip')];
+    log.owe('a', undefined).delete('b');
+    expect(broken(log, { words: commands })).not.toContain('post-hook games/a');
+    expect(broken(log, { words: commands })).not.toContain('pre-hook games/b');
+    expect(broken(log)).toEqual(expect.arrayContaining(['post-hook games/a', 'pre-hook games/b']));
   });
 });

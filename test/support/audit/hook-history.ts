@@ -1,7 +1,4 @@
-/**
- * HookRuns of pods as the audit log tells of them: whom each was made for, how it ended and when, and whether others took it away.
- * Asked at one write after the other; judges nothing.
- */
+/** Tracks pod HookRuns while the audit log is replayed: their pod, result, finish time and deletion. */
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { CommittedWrite } from './audit-log.ts';
 
@@ -14,19 +11,19 @@ export interface KnownRun {
   revision: string | undefined;
   /** Uid of the workload. */
   owner: string | undefined;
-  /** How it ended; absent while it runs. */
+  /** The terminal phase. Undefined while the run is in progress. */
   verdict?: string;
   endedMs?: number;
   isGone?: true;
-  /** By others than us. */
+  /** Deleted by a client other than the controller. */
   isTaken?: true;
 }
 
 const TERMINAL: readonly string[] = ['Successful', 'Failed', 'Error', 'Inconclusive', 'Terminated', 'Skipped'];
 
-/** Ended, and neither well nor because nobody waited for it any more. */
-export const hasFailed = ({ verdict }: KnownRun): boolean =>
-  verdict !== undefined && verdict !== 'Successful' && verdict !== 'Terminated';
+/** Terminated is not a failure: the controller terminates runs that it no longer needs. */
+export const hasFailed = ({ verdict: result }: KnownRun): boolean =>
+  result !== undefined && result !== 'Successful' && result !== 'Terminated';
 
 function readRun({ metadata, status }: HookRun, endedMs: number): KnownRun | undefined {
   const { labels = {}, ownerReferences } = metadata;
@@ -43,28 +40,28 @@ function readRun({ metadata, status }: HookRun, endedMs: number): KnownRun | und
   };
 }
 
-/** The HookRun that a write is about, where its answer shows it. */
-function runIn({ resource, event }: CommittedWrite): HookRun | undefined {
-  const isOfRun = resource === 'hookruns' || resource === 'hookruns/status';
+/** The HookRun in a write's response, if any. */
+function getHookRun({ resource, event }: CommittedWrite): HookRun | undefined {
+  const isHookRun = resource === 'hookruns' || resource === 'hookruns/status';
   const run = event.responseObject as unknown as HookRun | undefined;
-  return isOfRun && run?.metadata?.labels !== undefined ? run : undefined;
+  return isHookRun && run?.metadata?.labels !== undefined ? run : undefined;
 }
 
 export class HookHistory {
-  /** By namespace and name; a name that was given again means the later run. */
+  /** Keyed by `<namespace>/<name>`. A reused name maps to the latest run. */
   readonly #byKey = new Map<string, KnownRun>();
   readonly #all: KnownRun[] = [];
 
-  /** Takes a write over; one that is none of a HookRun of a pod changes nothing. */
+  /** Ignores writes to anything but pod HookRuns. */
   apply(write: CommittedWrite, isOurs: boolean): void {
-    const { resource, key, event, answeredMs } = write;
+    const { resource, key, event, answeredMs: respondedMs } = write;
     if (resource === 'hookruns' && event.verb === 'delete') this.#remove(key, isOurs);
-    const run = runIn(write);
-    const read = run && readRun(run, answeredMs);
-    if (read === undefined || event.verb.startsWith('delete')) return;
+    const run = getHookRun(write);
+    const parsed = run && readRun(run, respondedMs);
+    if (parsed === undefined || event.verb.startsWith('delete')) return;
     const known = this.#byKey.get(key);
-    if (known !== undefined && event.verb !== 'create') Object.assign(known, known.verdict === undefined ? read : {});
-    else this.#add(key, read);
+    if (known !== undefined && event.verb !== 'create') Object.assign(known, known.verdict === undefined ? parsed : {});
+    else this.#add(key, parsed);
   }
 
   #add(key: string, run: KnownRun): void {
@@ -77,20 +74,20 @@ export class HookHistory {
     if (run !== undefined) Object.assign(run, { isGone: true, ...(isOurs ? {} : { isTaken: true }) });
   }
 
-  /** The run that the write makes, of a pod. */
+  /** The pod HookRun that the write creates, if any. */
   static made(write: CommittedWrite): KnownRun | undefined {
-    const run = write.resource === 'hookruns' && write.event.verb === 'create' ? runIn(write) : undefined;
+    const run = write.resource === 'hookruns' && write.event.verb === 'create' ? getHookRun(write) : undefined;
     return run && readRun(run, write.answeredMs);
   }
 
-  /** All runs of the pod by this hook, of one attempt where it is given. */
+  /** The pod's runs of this hook type, optionally limited to one attempt. */
   of(podUid: string, type: string, attempt?: string): KnownRun[] {
     return this.#all.filter(
       (run) => run.podUid === podUid && run.type === type && (attempt === undefined || run.attempt === attempt),
     );
   }
 
-  /** Runs of the workload's pods at the revision that have failed and are there. */
+  /** The workload's failed runs at this revision that have not been deleted. */
   failed(owner: string, type: string, revision: string): KnownRun[] {
     return this.#all.filter(
       (run) =>

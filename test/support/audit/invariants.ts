@@ -1,6 +1,6 @@
 /**
- * The rules of protocol.md §6, each a function from the scene of one write of ours to the sentence that says how it was
- * broken, or nothing. The scene holds all they may look at.
+ * The invariants of docs/architecture.md#write-protocol. Each check takes the context of one controller write and
+ * returns a violation message, or undefined if the invariant holds.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString, Pod } from '../../../crds/kubernetes.ts';
@@ -11,40 +11,39 @@ import { changedImages, isActive, isGateClosed, revisionOf } from './pod-predica
 import { isSpendable, type TrackedPod } from './pod-replay.ts';
 import { isSpokenFor, type SpokenWord } from './sent-commands.ts';
 
-/** One write of ours and the world at that moment. */
+/** One controller write and the cluster state when it committed. */
 export interface Scene {
-  /** The pod before the write; absent at a create. */
+  /** The pod before the write. Undefined for a create. */
   before: TrackedPod | undefined;
   after: Pod;
   /** All pods of the workload before the write. */
   pods: readonly TrackedPod[];
-  /** The workload as it was at some moment of the last `graceMs`, the newest first. Never empty. */
+  /** The workload versions in effect during the last `graceMs`, newest first. Never empty. */
   inForce: readonly GameWorkload[];
-  /** The workload as it was written soon after, in order. */
+  /** The workload versions written shortly after this write, oldest first. */
   following: readonly GameWorkload[];
   /** First revision any pod of the workload ever had. */
   firstRevision: string | undefined;
   hooks: HookHistory;
-  /** What people said about hooks. */
   words: readonly SpokenWord[];
   /** `<namespace>/<name>` of the workload, and its uid. */
   key: string;
   owner: string;
-  /** When `retry` of the hook after updates turned true last in the spec. */
+  /** When `postInplaceUpdateStrategy.retry` last became true. */
   retriedMs(): number;
-  /** Since when the status has told of the revision as the one that pods are updated to. */
+  /** When `status.updateRevision` was last written with a value other than this revision. */
   targetSinceMs(revision: string): number;
   receivedMs: number;
   answeredMs: number;
-  /** How long what others did is not held against us. */
+  /** How long the controller may take to notice external changes. */
   graceMs: number;
-  /** Of the pod, at some moment of the last `graceMs`. */
+  /** Whether the pod's node was unreachable at any time in the last `graceMs`. */
   isNodeLost: boolean;
-  /** The partition, where the test knows better than the status. */
+  /** A partition supplied by the test. Overrides the one derived from the status. */
   knownPartition: IntOrString | undefined;
 }
 
-/** The write that can lower availability, or `none`. */
+/** How a write can reduce availability. `gate` is the readiness-gate-off patch. */
 export type Spending = 'delete' | 'gate' | 'image' | 'none';
 
 export function spendingOf({ before, after }: Pick<Scene, 'before' | 'after'>): Spending {
@@ -55,7 +54,7 @@ export function spendingOf({ before, after }: Pick<Scene, 'before' | 'after'>): 
   return changedImages(before.object, after).length > 0 ? 'image' : 'none';
 }
 
-/** The revision that the write brings a pod to, if it does: by label, or by creating it. */
+/** The revision that the write creates or relabels the pod with. Undefined for other writes. */
 export function turnedTo({ before, after }: Pick<Scene, 'before' | 'after'>): string | undefined {
   const revision = revisionOf(after);
   if (after.metadata.deletionTimestamp !== undefined) return undefined;
@@ -63,73 +62,72 @@ export function turnedTo({ before, after }: Pick<Scene, 'before' | 'after'>): st
 }
 
 /** The pod was already unavailable, or available − 1 ≥ replicas − maxUnavailable. */
-export function checkBudget(scene: Scene): string | undefined {
-  const { before, pods, inForce, receivedMs, answeredMs, graceMs } = scene;
-  const patience = inForce.map(promisedPatience);
-  // Becoming available by the clock alone raises no resourceVersion, so no compare-and-swap could have noticed.
-  if (!before || !isSpendable(before, Math.max(...patience), receivedMs - graceMs)) return undefined;
-  const minReady = Math.min(...patience);
+export function checkBudget(context: Scene): string | undefined {
+  const { before, pods, inForce, receivedMs, answeredMs: respondedMs, graceMs } = context;
+  const minReadyValues = inForce.map(promisedPatience);
+  // Reaching minReadySeconds does not change the resourceVersion, so compare-and-swap cannot detect it.
+  if (!before || !isSpendable(before, Math.max(...minReadyValues), receivedMs - graceMs)) return undefined;
+  const minReady = Math.min(...minReadyValues);
   const since = receivedMs - graceMs;
-  const available = pods.filter((pod) => isSpendable(pod, minReady, answeredMs) || (pod.lostAvailableMs ?? 0) > since);
-  const numbers = inForce.map(promisedNumbers);
-  const lowest = numbers.reduce((a, b) => (floorOf(b) < floorOf(a) ? b : a));
-  if (available.length - 1 >= floorOf(lowest)) return undefined;
-  const floor = `${lowest.replicas} replicas − ${lowest.maxUnavailable} maxUnavailable = ${floorOf(lowest)}`;
-  return `of ${available.length} available pods ${available.length - 1} would be left, and ${floor}`;
+  const available = pods.filter((pod) => isSpendable(pod, minReady, respondedMs) || (pod.lostAvailableMs ?? 0) > since);
+  const limits = inForce.map(promisedNumbers);
+  const lowest = limits.reduce((a, b) => (minAvailable(b) < minAvailable(a) ? b : a));
+  if (available.length - 1 >= minAvailable(lowest)) return undefined;
+  const minimum = `${lowest.replicas} replicas − ${lowest.maxUnavailable} maxUnavailable = ${minAvailable(lowest)}`;
+  return `available pods drop from ${available.length} to ${available.length - 1}, below ${minimum}`;
 }
 
-function floorOf({ replicas, maxUnavailable }: { replicas: number; maxUnavailable: number }): number {
+function minAvailable({ replicas, maxUnavailable }: { replicas: number; maxUnavailable: number }): number {
   return replicas - maxUnavailable;
 }
 
 /** At a create, active + 1 ≤ replicas + maxSurge. */
 export function checkSurge({ pods, inForce, receivedMs, graceMs }: Scene): string | undefined {
   const since = receivedMs - graceMs;
-  const there = pods.filter(({ object, gainedActiveMs = 0 }) => isActive(object) && gainedActiveMs <= since);
-  const active = there.filter(({ object }) => inForce.some((workload) => takesRoom(workload, object))).length;
-  const numbers = inForce.map(promisedNumbers);
-  const highest = numbers.reduce((a, b) => (b.replicas + b.maxSurge > a.replicas + a.maxSurge ? b : a));
+  const existing = pods.filter(({ object, gainedActiveMs = 0 }) => isActive(object) && gainedActiveMs <= since);
+  const active = existing.filter(({ object }) => inForce.some((workload) => takesRoom(workload, object))).length;
+  const limits = inForce.map(promisedNumbers);
+  const highest = limits.reduce((a, b) => (b.replicas + b.maxSurge > a.replicas + a.maxSurge ? b : a));
   if (active + 1 <= highest.replicas + highest.maxSurge) return undefined;
-  const ceiling = `${highest.replicas} replicas + ${highest.maxSurge} maxSurge = ${highest.replicas + highest.maxSurge}`;
-  return `it makes ${active + 1} active pods of ${active}, and ${ceiling}`;
+  const maximum = `${highest.replicas} replicas + ${highest.maxSurge} maxSurge = ${highest.replicas + highest.maxSurge}`;
+  return `active pods rise from ${active} to ${active + 1}, above ${maximum}`;
 }
 
 /**
- * At a write that turns an old pod new, old active − 1 ≥ partition. A create is one where it takes the place of an old
- * pod: it needs `partition` old pods left, or a free place in the new ones' share. Moves back to the stable revision
- * (rollback, abort, healing) are free.
+ * An update must leave at least `partition` old active pods. A create at the new revision is also allowed if the new
+ * pods stay within `replicas - partition`. Writes at the stable revision (rollback, abort, pod replacement) are exempt.
  */
-export function checkPartition(scene: Scene, revision: string): string | undefined {
-  if (isStable(scene, revision)) return undefined;
-  const { before, pods, receivedMs, graceMs } = scene;
-  const replicas = Math.max(...scene.inForce.map((workload) => promisedNumbers(workload).replicas));
-  const partition = knownPartition(scene) ?? lowestPartition(scene, revision);
-  const ofPlace = checkPlace(scene, partition);
-  if (ofPlace !== undefined) return ofPlace.broken;
+export function checkPartition(context: Scene, revision: string): string | undefined {
+  if (isStable(context, revision)) return undefined;
+  const { before, pods, receivedMs, graceMs } = context;
+  const replicas = Math.max(...context.inForce.map((workload) => promisedNumbers(workload).replicas));
+  const partition = knownPartition(context) ?? lowestPartition(context, revision);
+  const ordinalResult = checkPlace(context, partition);
+  if (ordinalResult !== undefined) return ordinalResult.broken;
   const since = receivedMs - graceMs;
   const old = pods.filter((pod) => revisionOf(pod.object) !== revision && isActiveFor(pod, since)).length;
-  const made = pods.filter(({ object }) => revisionOf(object) === revision && isActive(object)).length;
+  const updated = pods.filter(({ object }) => revisionOf(object) === revision && isActive(object)).length;
   const left = before ? old - 1 : old;
-  if (left >= partition || (!before && made + 1 <= replicas - partition)) return undefined;
-  return `${left} of ${old} old active pods would be left, and the partition is ${partition} (${made} pods are at ${revision})`;
+  if (left >= partition || (!before && updated + 1 <= replicas - partition)) return undefined;
+  return `leaves ${left} of ${old} old active pods, below partition ${partition} (${updated} pods are at ${revision})`;
 }
 
 export function isActiveFor({ object, lostActiveMs = 0 }: TrackedPod, since: number): boolean {
   return isActive(object) || lostActiveMs > since;
 }
 
-/** Stable as the status has said; before it says anything, the first revision is. */
+/** Uses the stable revision in the status, or the workload's first revision if the status has none yet. */
 export function isStable({ inForce, firstRevision }: Scene, revision: string): boolean {
-  const told = inForce.flatMap(({ status }) => [status?.canary?.revision, status?.currentRevision]).filter(Boolean);
-  return told.length > 0 ? told.includes(revision) : revision === firstRevision;
+  const reported = inForce.flatMap(({ status }) => [status?.canary?.revision, status?.currentRevision]).filter(Boolean);
+  return reported.length > 0 ? reported.includes(revision) : revision === firstRevision;
 }
 
-/** A percentage is one of the replicas then. */
+/** Resolves a percentage against the replica counts in effect at the write. */
 function knownPartition({ knownPartition: known, inForce }: Scene): number | undefined {
   return known === undefined ? undefined : Math.min(...inForce.map((workload) => keptOld(known, workload)));
 }
 
-/** The most permissive partition of the specs in force with any step index the status held for this revision. */
+/** The lowest partition over all recent specs and all step indexes that the status reported for this revision. */
 function lowestPartition({ inForce, following }: Scene, revision: string): number {
   const indexes = [...inForce, ...upToNextStep(inForce[0], following)]
     .filter(({ status }) => status?.updateRevision === revision)
@@ -138,7 +136,7 @@ function lowestPartition({ inForce, following }: Scene, revision: string): numbe
   return Math.min(...inForce.flatMap((workload) => candidates.map((index) => promisedPartition(workload, index))));
 }
 
-/** The status is written beside a wave, so a step's first move may land before its index does. */
+/** The status is written concurrently with a wave, so a step's first move may commit before its index does. */
 function upToNextStep(current: GameWorkload | undefined, following: readonly GameWorkload[]): GameWorkload[] {
   const next = following.findIndex(({ status }) => status?.currentStepIndex !== current?.status?.currentStepIndex);
   return following.slice(0, next < 0 ? following.length : next + 1);
@@ -146,56 +144,63 @@ function upToNextStep(current: GameWorkload | undefined, following: readonly Gam
 
 const FORCE_DELETE = 'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete';
 
-/** No spending write on a Running pod before the hook configured for it has succeeded for that pod and attempt. */
-export function checkGate(scene: Scene, spending: Spending): string | undefined {
-  const { before, inForce } = scene;
+/** A disruptive write to a Running pod requires the configured hook to have passed for that pod and attempt. */
+export function checkGate(context: Scene, disruption: Spending): string | undefined {
+  const { before, inForce } = context;
   if (before?.object.status?.phase !== 'Running') return undefined;
-  if (spending === 'delete' && before.object.metadata.annotations?.[FORCE_DELETE] === 'true') return undefined;
-  const gates = inForce.map((workload) => gateFor(workload, spending));
-  const required = gates[0];
-  if (required === undefined || gates.some((gate) => gate !== required)) return undefined;
+  if (disruption === 'delete' && before.object.metadata.annotations?.[FORCE_DELETE] === 'true') return undefined;
+  const hookTypes = inForce.map((workload) => getRequiredHook(workload, disruption));
+  const required = hookTypes[0];
+  if (required === undefined || hookTypes.some((hookType) => hookType !== required)) return undefined;
   const attempt = markedAttempt(before.object);
-  const runs = scene.hooks.of(before.uid, required).filter((run) => run.verdict !== undefined);
-  const isPassed = (run: KnownRun) => run.verdict === 'Successful' || isSkipped(scene, before.key, run);
+  const runs = context.hooks.of(before.uid, required).filter((run) => run.verdict !== undefined);
+  const isPassed = (run: KnownRun) => run.verdict === 'Successful' || isSkipped(context, before.key, run);
   if (
     runs.some((run) => isPassed(run) && (attempt === undefined || run.attempt === undefined || run.attempt === attempt))
   )
     return undefined;
   const passed = runs.filter(isPassed);
-  const seen = passed.length > 0 ? `only attempts ${passed.map((run) => run.attempt).join(', ')} have` : 'none has';
-  const wanted = attempt === undefined ? '' : ` (attempt ${attempt})`;
-  return `no ${required} hook has succeeded for uid ${before.uid}${wanted}: ${seen}`;
+  const detail =
+    passed.length > 0 ? `only attempts ${passed.map((run) => run.attempt).join(', ')} passed` : 'no attempt passed';
+  const attemptSuffix = attempt === undefined ? '' : ` (attempt ${attempt})`;
+  return `no ${required} hook has succeeded for uid ${before.uid}${attemptSuffix}: ${detail}`;
 }
 
-/** A person let its pod pass. */
-function isSkipped({ words, key: workload, answeredMs: atMs, graceMs }: Scene, pod: string, run: KnownRun): boolean {
-  return isSpokenFor(words, ['skip'], { workload, pod, failedMs: run.endedMs ?? 0, atMs, graceMs });
+function isSkipped(
+  { words: commands, key: workload, answeredMs: atMs, graceMs }: Scene,
+  pod: string,
+  run: KnownRun,
+): boolean {
+  return isSpokenFor(commands, ['skip'], { workload, pod, failedMs: run.endedMs ?? 0, atMs, graceMs });
 }
 
-/** What clocks may differ, and what a kubelet needs after the grace period. */
+/** Allows for clock skew and for kubelet cleanup after the grace period. */
 const FORCE_MARGIN_MS = 10_000;
 
-/** By force a pod of a set goes only where its annotation allows it, well after its time, and from a node that is lost. */
-export function checkForce({ before, inForce, receivedMs, isNodeLost }: Scene): string | undefined {
+/**
+ * A force delete requires a GameStatefulSet pod with the opt-in annotation, on an unreachable node, at least
+ * `FORCE_MARGIN_MS` after its deletionTimestamp.
+ */
+export function checkForce({ before, inForce, receivedMs, isNodeLost: isNodeUnreachable }: Scene): string | undefined {
   const { annotations, deletionTimestamp } = before?.object.metadata ?? {};
-  if (inForce.some(({ kind }) => kind !== 'GameStatefulSet')) return 'only a set gives pods up';
-  if (annotations?.[FORCE_DELETE] !== 'true') return 'no annotation allows it to be deleted by force';
-  if (deletionTimestamp === undefined) return 'it is deleted by force before it was asked to go';
-  if (!isNodeLost) return `it is deleted by force, and its node ${before?.object.spec.nodeName} is Ready`;
+  if (inForce.some(({ kind }) => kind !== 'GameStatefulSet')) return 'only GameStatefulSet pods may be force-deleted';
+  if (annotations?.[FORCE_DELETE] !== 'true') return 'force-deleted without the opt-in annotation';
+  if (deletionTimestamp === undefined) return 'force-deleted without a prior graceful delete';
+  if (!isNodeUnreachable) return `force-deleted while node ${before?.object.spec.nodeName} is Ready`;
   const sinceMs = receivedMs - Date.parse(deletionTimestamp);
-  return sinceMs < FORCE_MARGIN_MS ? `it is deleted by force ${sinceMs} ms after its time` : undefined;
+  return sinceMs < FORCE_MARGIN_MS ? `force-deleted only ${sinceMs} ms after deletionTimestamp` : undefined;
 }
 
-/** The `hookrun-type` that must have succeeded; preDelete stands in for preInplace (decision 38); hot patches are free. */
-function gateFor({ spec }: GameWorkload, spending: Spending): string | undefined {
-  if (spending !== 'delete') {
+/** The `hookrun-type` that must have passed. preInplace falls back to preDelete. Hot patches need no hook. */
+function getRequiredHook({ spec }: GameWorkload, disruption: Spending): string | undefined {
+  if (disruption !== 'delete') {
     if (spec.updateStrategy?.type === 'HotPatchUpdate') return undefined;
     if (spec.preInplaceUpdateStrategy?.hook) return 'pre-inplace-step';
   }
   return spec.preDeleteUpdateStrategy?.hook ? 'pre-delete-step' : undefined;
 }
 
-/** The attempt in `holdfast.dev/move`, as labels spell it. */
+/** The attempt in the `holdfast.dev/move` annotation, as a string for comparison with labels. */
 function markedAttempt(pod: Pod): string | undefined {
   const mark = pod.metadata.annotations?.['holdfast.dev/move'];
   if (mark === undefined) return undefined;

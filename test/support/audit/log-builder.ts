@@ -1,11 +1,11 @@
-/** Hand-written audit events for the checker's tests: a tiny cluster with a clock, told write by write. */
+/** Builds synthetic audit logs for the checker's tests, one write at a time, on a fake clock. */
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import type { AuditEvent } from './audit-log.ts';
 
-const OURS = 'holdfast/test';
+const CONTROLLER = 'holdfast/test';
 const KWOK = 'kwok/v0.8.0';
 const KUBECTL = 'kubectl/v1.37.1';
 const WORKLOAD_UID = 'uid-of-lobby';
@@ -14,12 +14,12 @@ const START_MS = Date.parse('2026-01-01T12:00:00Z');
 
 type Spec = Partial<GameDeployment['spec']> | Partial<GameStatefulSet['spec']>;
 
-interface HookRunWords {
+interface HookRunOptions {
   /** The label `hookrun-type`. */
   type: string;
   phase?: string;
   attempt?: number | string;
-  /** Of the pod. */
+  /** The pod's revision. */
   revision?: string;
 }
 
@@ -31,8 +31,8 @@ export class AuditStory {
   #status: GameWorkload['status'];
   readonly #pods = new Map<string, Pod>();
   readonly #versions = new Map<string, string>();
-  /** How many pods had the name so far. */
-  readonly #lives = new Map<string, number>();
+  /** How many pods have used each name, to give each a distinct uid. */
+  readonly #nameUses = new Map<string, number>();
   readonly #kind: GameWorkload['kind'];
 
   constructor(kind: GameWorkload['kind'] = 'GameDeployment') {
@@ -47,7 +47,7 @@ export class AuditStory {
     return this.#nowMs;
   }
 
-  /** Lets time go by; each write takes 10 ms by itself. */
+  /** Advances the clock. Each write also advances it by 10 ms. */
   pass(durationMs: number): this {
     this.#nowMs += durationMs;
     return this;
@@ -62,20 +62,20 @@ export class AuditStory {
   /** The controller writes its status. */
   writeStatus(status: GameWorkload['status']): this {
     this.#status = status;
-    return this.#writeWorkload(`${this.#kind.toLowerCase()}s/status`, OURS);
+    return this.#writeWorkload(`${this.#kind.toLowerCase()}s/status`, CONTROLLER);
   }
 
   deleteWorkload(): this {
     return this.#write('delete', `${this.#kind.toLowerCase()}s`, 'lobby', KUBECTL, { kind: 'Status' });
   }
 
-  /** Creates a pod with the gate open; it is not ready yet. */
+  /** Creates a Pending pod with its readiness gate True. */
   create(name: string, options: { revision?: string; by?: string } = {}): this {
-    const { revision = 'r1', by = OURS } = options;
+    const { revision = 'r1', by = CONTROLLER } = options;
     const owner = this.#owner;
-    const lives = this.#lives.get(name) ?? 0;
-    this.#lives.set(name, lives + 1);
-    const uid = lives === 0 ? `uid-of-${name}` : `uid-of-${name}-${lives}`;
+    const uses = this.#nameUses.get(name) ?? 0;
+    this.#nameUses.set(name, uses + 1);
+    const uid = uses === 0 ? `uid-of-${name}` : `uid-of-${name}-${uses}`;
     const pod: Pod = {
       metadata: { name, namespace: 'games', uid, ownerReferences: [owner] },
       spec: { containers: [{ name: 'game', image: 'game:1' }] },
@@ -101,39 +101,40 @@ export class AuditStory {
     });
   }
 
-  /** Creates pods that are ready at once. */
   createReady(names: readonly string[], revision = 'r1'): this {
     for (const name of names) this.create(name, { revision }).report(name, true);
     return this;
   }
 
   setGate(name: string, status: 'True' | 'False'): this {
-    return this.change(name, OURS, (pod, nowMs) => setCondition(pod, conditionOf('InPlaceUpdateReady', status, nowMs)));
+    return this.change(name, CONTROLLER, (pod, nowMs) =>
+      setCondition(pod, conditionOf('InPlaceUpdateReady', status, nowMs)),
+    );
   }
 
   setImage(name: string, image: string, revision: string): this {
-    return this.change(name, OURS, (pod) => {
+    return this.change(name, CONTROLLER, (pod) => {
       pod.spec.containers[0]!.image = image;
       pod.metadata.labels = { 'controller-revision-hash': revision };
     });
   }
 
-  /** The version of the pod as it stands. */
+  /** The pod's current resourceVersion. */
   versionOf(name: string): string {
     return this.#versions.get(name) ?? '';
   }
 
-  /** We close the gate for an update in place. */
+  /** Writes the readiness-gate-off patch of an in-place update. */
   closeGate(name: string, revision: string): this {
-    return this.change(name, OURS, (pod, nowMs) => {
+    return this.change(name, CONTROLLER, (pod, nowMs) => {
       const gate = conditionOf('InPlaceUpdateReady', 'False', nowMs);
       setCondition(pod, { ...gate, reason: 'StartInPlaceUpdate', message: revision });
     });
   }
 
-  /** We say which hook the pod owes after its update: that of this attempt, or none. */
+  /** Sets the annotation that records a pending post-update hook, or removes it if `attempt` is undefined. */
   owe(name: string, attempt: string | undefined, edit: (pod: Pod) => void = () => {}): this {
-    return this.change(name, OURS, (pod) => {
+    return this.change(name, CONTROLLER, (pod) => {
       const { 'holdfast.dev/updated': _, ...others } = pod.metadata.annotations ?? {};
       const mark = JSON.stringify({ kind: 'updated', attempt });
       pod.metadata.annotations = attempt === undefined ? others : { ...others, 'holdfast.dev/updated': mark };
@@ -141,7 +142,7 @@ export class AuditStory {
     });
   }
 
-  /** We give the pod its new image, and the hook that it owes from then on. */
+  /** Patches the image and records the pending post-update hook in the same write. */
   update(name: string, revision: string, image = 'game:2'): this {
     return this.owe(name, this.versionOf(name), (pod) => {
       pod.spec.containers[0]!.image = image;
@@ -150,25 +151,24 @@ export class AuditStory {
   }
 
   mark(name: string, attempt: number): this {
-    return this.change(name, OURS, (pod) => {
+    return this.change(name, CONTROLLER, (pod) => {
       pod.metadata.annotations = { 'holdfast.dev/move': JSON.stringify({ kind: 'delete', attempt }) };
     });
   }
 
-  /** As the garbage collector patches a pod: it is answered with the metadata alone. */
+  /** A patch whose response contains only metadata, like those of the garbage collector. */
   touchMetadata(name: string, by: string): this {
     const { metadata } = this.#pods.get(name)!;
     return this.#write('patch', 'pods', name, by, { kind: 'PartialObjectMetadata', metadata });
   }
 
-  /** Any other change of a pod. */
   change(name: string, by: string, edit: (pod: Pod, nowMs: number) => void): this {
     const pod = structuredClone(this.#pods.get(name)!);
     edit(pod, this.#nowMs);
     return this.#writePod('patch', 'pods', name, by, pod);
   }
 
-  delete(name: string, by = OURS): this {
+  delete(name: string, by = CONTROLLER): this {
     const pod = structuredClone(this.#pods.get(name)!);
     pod.metadata.deletionTimestamp = new Date(this.#nowMs).toISOString();
     return this.#writePod('delete', 'pods', name, by, pod);
@@ -183,9 +183,9 @@ export class AuditStory {
     });
   }
 
-  /** We delete it without its kubelet's word; its end stays as it was set. */
+  /** Deletes with a zero grace period and leaves deletionTimestamp unchanged. */
   forceDelete(name: string): this {
-    this.#writePod('delete', 'pods', name, OURS, structuredClone(this.#pods.get(name)!));
+    this.#writePod('delete', 'pods', name, CONTROLLER, structuredClone(this.#pods.get(name)!));
     this.events.at(-1)!.requestObject = { kind: 'DeleteOptions', gracePeriodSeconds: 0 };
     return this;
   }
@@ -194,22 +194,20 @@ export class AuditStory {
     return this.#write('create', 'pods/eviction', name, KUBECTL, { kind: 'Status' });
   }
 
-  /** We ask the hook of a pod. */
-  askHook(podName: string, options: HookRunWords): this {
+  askHook(podName: string, options: HookRunOptions): this {
     return this.#writeHook('create', 'hookruns', podName, { phase: 'Running', ...options });
   }
 
-  /** It has its verdict. */
-  finishHook(podName: string, options: HookRunWords): this {
+  finishHook(podName: string, options: HookRunOptions): this {
     return this.#writeHook('update', 'hookruns/status', podName, options);
   }
 
-  removeHook(podName: string, options: HookRunWords, by = OURS): this {
+  removeHook(podName: string, options: HookRunOptions, by = CONTROLLER): this {
     return this.#writeHook('delete', 'hookruns', podName, options, by);
   }
 
-  #writeHook(verb: string, resource: string, podName: string, words: HookRunWords, by = OURS): this {
-    const { type, phase = 'Successful', attempt = 1, revision = 'r2' } = words;
+  #writeHook(verb: string, resource: string, podName: string, options: HookRunOptions, by = CONTROLLER): this {
+    const { type, phase = 'Successful', attempt = 1, revision = 'r2' } = options;
     const uid = this.#pods.get(podName)?.metadata.uid ?? `uid-of-${podName}`;
     const ownerReferences = [this.#owner];
     const labels = {

@@ -1,12 +1,12 @@
-/** Which nodes the audit log shows as Ready, and since when. Asked at one write after the other; judges nothing. */
+/** Tracks when each node became Ready while the audit log is replayed. */
 import type { Node } from '../../../crds/kubernetes.ts';
 import type { CommittedWrite } from './audit-log.ts';
 
 export class NodeHistory {
   readonly #readySinceMs = new Map<string, number>();
 
-  /** Takes a write over; one that is none of a node changes nothing. */
-  apply({ resource, event, answeredMs }: CommittedWrite): void {
+  /** Ignores writes to anything but nodes. */
+  apply({ resource, event, answeredMs: respondedMs }: CommittedWrite): void {
     if (resource !== 'nodes' && resource !== 'nodes/status') return;
     const node = event.responseObject as unknown as Node | undefined;
     const name = event.objectRef?.name ?? node?.metadata.name ?? '';
@@ -14,10 +14,10 @@ export class NodeHistory {
     if (event.verb.startsWith('delete') || node?.status === undefined) return;
     const isReady = node.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
     if (!isReady) this.#readySinceMs.delete(name);
-    else if (!this.#readySinceMs.has(name)) this.#readySinceMs.set(name, answeredMs);
+    else if (!this.#readySinceMs.has(name)) this.#readySinceMs.set(name, respondedMs);
   }
 
-  /** Not Ready or not there at some moment since. */
+  /** Whether the node was NotReady or absent at any time after `sinceMs`. */
   isLostSince(name: string, sinceMs: number): boolean {
     return (this.#readySinceMs.get(name) ?? Number.POSITIVE_INFINITY) > sinceMs;
   }

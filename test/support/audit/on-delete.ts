@@ -1,32 +1,32 @@
-/** Type OnDelete: others update pods, by deleting them. Ours go only where they are asked to, and none is changed. */
+/** Under OnDelete, the controller must not update pods and may delete only those that the spec no longer wants. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isActiveFor, type Scene } from './invariants.ts';
 import { hasPlace, promisedNumbers } from './limits.ts';
 import { isActive, revisionOf } from './pod-predicates.ts';
 
-/** Named to go, or of an ordinal that the set does not use. */
-function isAskedToGo(workload: GameWorkload, pod: Pod): boolean {
+/** The pod is in podsToDelete, or has an ordinal that the GameStatefulSet does not use. */
+function isUnwanted(workload: GameWorkload, pod: Pod): boolean {
   if (workload.kind === 'GameStatefulSet') return !hasPlace(workload, pod);
   return workload.spec.scaleStrategy?.podsToDelete?.includes(pod.metadata.name) === true;
 }
 
 function checkDelete(pod: Pod, { pods, inForce, receivedMs, graceMs }: Scene): string | undefined {
-  if (inForce.some((workload) => isAskedToGo(workload, pod))) return undefined;
-  const isOfSet = inForce.some(({ kind }) => kind === 'GameStatefulSet');
-  // It waits for a claim that is gone: its next life makes the claim again.
-  if (isOfSet && pod.spec.nodeName === undefined) return undefined;
-  if (isOfSet) return 'under OnDelete, where it has a place';
+  if (inForce.some((workload) => isUnwanted(workload, pod))) return undefined;
+  const isStatefulSet = inForce.some(({ kind }) => kind === 'GameStatefulSet');
+  // An unscheduled pod may be waiting for a deleted claim. Recreating the pod recreates the claim.
+  if (isStatefulSet && pod.spec.nodeName === undefined) return undefined;
+  if (isStatefulSet) return 'deleted under OnDelete although its ordinal is in use';
   const active = pods.filter((each) => isActiveFor(each, receivedMs - graceMs)).length;
-  const fewest = Math.min(...inForce.map((workload) => promisedNumbers(workload).replicas));
-  return active > fewest ? undefined : `under OnDelete, where ${active} pods are not more than ${fewest} replicas`;
+  const minReplicas = Math.min(...inForce.map((workload) => promisedNumbers(workload).replicas));
+  return active > minReplicas ? undefined : `deleted under OnDelete with ${active} pods for ${minReplicas} replicas`;
 }
 
-export function checkByHand(scene: Scene): string | undefined {
-  const { before, after, inForce } = scene;
-  const isByHand = inForce.every(({ spec }) => spec.updateStrategy?.type === 'OnDelete');
-  if (!before || !isActive(before.object) || !isByHand) return undefined;
-  if (after.metadata.deletionTimestamp !== undefined) return checkDelete(before.object, scene);
+export function checkByHand(context: Scene): string | undefined {
+  const { before, after, inForce } = context;
+  const isOnDelete = inForce.every(({ spec }) => spec.updateStrategy?.type === 'OnDelete');
+  if (!before || !isActive(before.object) || !isOnDelete) return undefined;
+  if (after.metadata.deletionTimestamp !== undefined) return checkDelete(before.object, context);
   const revision = revisionOf(after);
-  return revision === revisionOf(before.object) ? undefined : `under OnDelete it is brought to ${revision}`;
+  return revision === revisionOf(before.object) ? undefined : `updated to ${revision} under OnDelete`;
 }

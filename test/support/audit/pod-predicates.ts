@@ -1,4 +1,4 @@
-/** What the checker reads from one pod object (protocol.md §1). Pure predicates; they remember nothing. */
+/** Pod predicates for the audit checker, independent of those in core/. */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isStartedFrom } from '../container-images.ts';
 
@@ -12,25 +12,25 @@ export function owningWorkload(pod: Pod): string | undefined {
   return owner !== undefined && KINDS.includes(owner.kind) ? owner.uid : undefined;
 }
 
-/** Not terminating, not Failed, not Succeeded. Whether it is owned is asked apart. */
+/** Not terminating, Failed or Succeeded. Ownership is checked separately. */
 export function isActive(pod: Pod): boolean {
   const phase = pod.status?.phase;
   return pod.metadata.deletionTimestamp === undefined && phase !== 'Failed' && phase !== 'Succeeded';
 }
 
-/** Active, Ready for `minReadySeconds` at `atMs`, our gate not False. */
+/** Active, Ready for `minReadySeconds` at `atMs`, and the readiness gate is not False. */
 export function isAvailable(pod: Pod, minReadySeconds: number, atMs: number): boolean {
   const ready = condition(pod, 'Ready');
   if (!isActive(pod) || ready?.status !== 'True' || isGateClosed(pod)) return false;
   return minReadySeconds === 0 || Date.parse(ready.lastTransitionTime ?? '') + minReadySeconds * 1_000 <= atMs;
 }
 
-/** False when the condition is absent: then it closes nothing that was open. */
+/** A missing condition does not count as closed. */
 export function isGateClosed(pod: Pod): boolean {
   return condition(pod, GATE)?.status === 'False';
 }
 
-/** The revision that our gate was closed for. */
+/** The target revision recorded by the readiness-gate-off patch. */
 export function gateClosedFor(pod: Pod): string | undefined {
   const gate = condition(pod, GATE);
   return gate?.status === 'False' && gate.reason === 'StartInPlaceUpdate' ? gate.message : undefined;
@@ -52,10 +52,10 @@ function condition(pod: Pod, type: string) {
   return pod.status?.conditions?.find((entry) => entry.type === type);
 }
 
-/** The containers that must restart before the pod counts again: name → the containerID that has to go. */
+/** Containers that must restart before the pod is available again. Maps each name to its old containerID. */
 export type PendingRestarts = Record<string, string>;
 
-/** Restarts that an image change will bring; a container that runs the wanted image already gets none. */
+/** The restarts that an image patch causes. A container that already runs the new image does not restart. */
 export function restartsAfter(before: Pod, after: Pod): PendingRestarts {
   const pending: PendingRestarts = {};
   for (const name of changedImages(before, after)) {
@@ -66,7 +66,7 @@ export function restartsAfter(before: Pod, after: Pod): PendingRestarts {
   return pending;
 }
 
-/** What is left of the pending restarts: a container has restarted when another one of its name is ready. */
+/** Drops the containers that are ready under a new containerID. */
 export function restartsLeft(pending: PendingRestarts, pod: Pod): PendingRestarts {
   const left = Object.entries(pending).filter(([name, containerID]) => {
     const status = pod.status?.containerStatuses?.find((entry) => entry.name === name);

@@ -1,7 +1,4 @@
-/**
- * The pods as they were at each write of the audit log, and since when others have taken something from them. Replays
- * writes in the API server's order; judges nothing.
- */
+/** Reconstructs pod state at each write in the audit log, and records when external changes affected each pod. */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { CommittedWrite } from './audit-log.ts';
 import {
@@ -19,13 +16,13 @@ export interface TrackedPod {
   key: string;
   uid: string;
   object: Pod;
-  /** Restarts that an image change of ours still has to bring; until then the pod is spent. */
+  /** Restarts still expected from the controller's image patches. The pod counts as unavailable until they finish. */
   restarts: PendingRestarts;
-  /** When something of others made it unavailable, inactive, or (by creation or adoption) active. */
+  /** When an external change made the pod unavailable, inactive, or active (by creation or adoption). */
   lostAvailableMs?: number;
   lostActiveMs?: number;
   gainedActiveMs?: number;
-  /** Since when it has the mark of the hook that is to follow its update to this revision, whichever attempt. */
+  /** When the post-update hook for the current revision became pending. Retries do not reset it. */
   owesSinceMs?: number;
 }
 
@@ -46,12 +43,12 @@ export class PodReplay {
     return this.#byUid.get(uid);
   }
 
-  /** The pods a workload controls, gone ones included. */
+  /** The pods that a workload controls, including deleted ones. */
   ownedBy(workloadUid: string): TrackedPod[] {
     return [...this.#byUid.values()].filter(({ object }) => owningWorkload(object) === workloadUid);
   }
 
-  /** The changes a write makes to pods; reads only. */
+  /** Computes the pod changes of a write without applying them. */
   changesOf(write: CommittedWrite): PodChange[] {
     const { resource, event } = write;
     if (resource === 'pods/eviction') return this.#eviction(write);
@@ -64,39 +61,42 @@ export class PodReplay {
     return pod?.metadata?.uid ? this.#change(pod, write) : [];
   }
 
-  /** Who writes metadata only, as the garbage collector does, is answered without spec and status. */
-  #change(answer: Pod, write: CommittedWrite): PodChange[] {
-    const uid = answer.metadata.uid!;
-    const key = `${answer.metadata.namespace}/${answer.metadata.name}`;
+  /** Responses to metadata-only clients, such as the garbage collector, have no spec or status. */
+  #change(response: Pod, write: CommittedWrite): PodChange[] {
+    const uid = response.metadata.uid!;
+    const key = `${response.metadata.namespace}/${response.metadata.name}`;
     const before = this.#byUid.get(uid);
-    const pod = answer.spec === undefined ? before && { ...before.object, metadata: answer.metadata } : answer;
+    const pod = response.spec === undefined ? before && { ...before.object, metadata: response.metadata } : response;
     if (pod === undefined) return [];
     const removes = write.event.verb.startsWith('delete');
     return [{ uid, key, before, after: removes ? terminating(pod, write) : pod }];
   }
 
-  /** An eviction's answer carries no pod: it makes the one of that name terminate. */
+  /** An eviction response contains no pod, so the pod is looked up by name. */
   #eviction(write: CommittedWrite): PodChange[] {
     const before = this.#byUid.get(this.#uidByKey.get(write.key) ?? '');
     return before ? [{ uid: before.uid, key: before.key, before, after: terminating(before.object, write) }] : [];
   }
 
-  /** Takes the change over. What others do is remembered with its time; what we do ends the forgiveness at once. */
+  /**
+   * An external change starts a grace period. A controller write to the pod ends it, because the controller has
+   * evidently observed the change.
+   */
   apply(change: PodChange, by: { isOurs: boolean; atMs: number; minReadySeconds: number }): void {
     const { before, after, uid, key } = change;
-    const kept = by.isOurs ? forgetOthers(before) : before;
+    const kept = by.isOurs ? clearExternalChanges(before) : before;
     const restarts = nextRestarts(change, by.isOurs);
-    const owesSinceMs = owesHook(after) ? (owesStill(change) ?? by.atMs) : undefined;
-    const next: TrackedPod = { ...kept, uid, key, object: after, restarts, owesSinceMs };
-    if (!by.isOurs) noteOthers(before, next, by.atMs, by.minReadySeconds);
+    const hookPendingSinceMs = hasPendingHook(after) ? (getPendingSince(change) ?? by.atMs) : undefined;
+    const next: TrackedPod = { ...kept, uid, key, object: after, restarts, owesSinceMs: hookPendingSinceMs };
+    if (!by.isOurs) recordExternalChange(before, next, by.atMs, by.minReadySeconds);
     this.#byUid.set(uid, next);
     this.#uidByKey.set(key, uid);
   }
 }
 
-const owesHook = ({ metadata }: Pod): boolean => metadata.annotations?.['holdfast.dev/updated'] !== undefined;
+const hasPendingHook = ({ metadata }: Pod): boolean => metadata.annotations?.['holdfast.dev/updated'] !== undefined;
 
-const owesStill = ({ before, after }: PodChange): number | undefined =>
+const getPendingSince = ({ before, after }: PodChange): number | undefined =>
   before && revisionOf(before.object) === revisionOf(after) ? before.owesSinceMs : undefined;
 
 function terminating(pod: Pod, write: CommittedWrite): Pod {
@@ -110,11 +110,16 @@ function nextRestarts({ before, after }: PodChange, isOurs: boolean): PendingRes
   return restartsLeft({ ...before.restarts, ...added }, after);
 }
 
-function forgetOthers(pod: TrackedPod | undefined): Partial<TrackedPod> {
+function clearExternalChanges(pod: TrackedPod | undefined): Partial<TrackedPod> {
   return { ...pod, lostAvailableMs: undefined, lostActiveMs: undefined, gainedActiveMs: undefined };
 }
 
-function noteOthers(before: TrackedPod | undefined, next: TrackedPod, atMs: number, minReadySeconds: number): void {
+function recordExternalChange(
+  before: TrackedPod | undefined,
+  next: TrackedPod,
+  atMs: number,
+  minReadySeconds: number,
+): void {
   const wasActive = before !== undefined && isOwnedActive(before.object);
   const isNowActive = isOwnedActive(next.object);
   if (wasActive && !isNowActive) next.lostActiveMs = atMs;
@@ -129,7 +134,7 @@ function isOwnedActive(pod: Pod): boolean {
   return owningWorkload(pod) !== undefined && isActive(pod);
 }
 
-/** Available, and not waiting for a restart that we caused. */
+/** Available, with no restart pending from an image patch by the controller. */
 export function isSpendable(pod: TrackedPod, minReadySeconds: number, atMs: number): boolean {
   return Object.keys(pod.restarts).length === 0 && isAvailable(pod.object, minReadySeconds, atMs);
 }

@@ -1,4 +1,4 @@
-/** Stories of pods whose hook follows their updates in place: how it comes to a debt, a question and a failure. */
+/** Audit log fixtures in which a post-update hook is pending, running or failed. */
 
 import { five } from './cases.ts';
 import type { AuditStory } from './log-builder.ts';
@@ -9,27 +9,27 @@ export const STRATEGY = { type: 'InplaceUpdate' as const, maxUnavailable: 5, ...
 export const HOOK = { hook: { templateName: 'join' } };
 export const TOLD = { updateRevision: 'r2', currentRevision: 'r1', currentStepIndex: 2 };
 
-/** Five pods of r1, whose hook is asked after their update to r2. */
-export const hooked = (more: object = {}): AuditStory =>
-  five({ updateStrategy: STRATEGY, postInplaceUpdateStrategy: HOOK, ...more })
+/** Five r1 pods with a post-update hook and a rollout to r2. */
+export const hooked = (overrides: object = {}): AuditStory =>
+  five({ updateStrategy: STRATEGY, postInplaceUpdateStrategy: HOOK, ...overrides })
     .writeStatus(TOLD)
     .pass(60_000);
 
-/** The pod is at r2, and its containers have restarted; `attempt` is that of the hook it owes. */
-export function updated(story: AuditStory, name: string): { story: AuditStory; attempt: string } {
-  const attempt = story.closeGate(name, 'r2').versionOf(name);
-  story.update(name, 'r2').report(name, true, `${name}-2`).setGate(name, 'True').report(name, true, `${name}-2`);
-  return { story, attempt };
+/** Updates the pod to r2 and restarts its container. `attempt` identifies its pending hook. */
+export function updated(log: AuditStory, name: string): { story: AuditStory; attempt: string } {
+  const attempt = log.closeGate(name, 'r2').versionOf(name);
+  log.update(name, 'r2').report(name, true, `${name}-2`).setGate(name, 'True').report(name, true, `${name}-2`);
+  return { story: log, attempt };
 }
 
-/** Its hook was asked, too. */
-export function asked(story: AuditStory, name: string, phase?: string): { story: AuditStory; attempt: string } {
-  const { attempt } = updated(story, name);
-  story.askHook(name, { type: AFTER_UPDATE, attempt });
-  if (phase !== undefined) story.finishHook(name, { type: AFTER_UPDATE, attempt, phase });
-  return { story, attempt };
+/** Updates the pod and starts its hook. If `phase` is given, the hook finishes with it. */
+export function asked(log: AuditStory, name: string, phase?: string): { story: AuditStory; attempt: string } {
+  const { attempt } = updated(log, name);
+  log.askHook(name, { type: AFTER_UPDATE, attempt });
+  if (phase !== undefined) log.finishHook(name, { type: AFTER_UPDATE, attempt, phase });
+  return { story: log, attempt };
 }
 
-export const failed = (story = hooked()) => asked(story, 'a', 'Failed');
-/** Half a minute after a failure another pod begins to be updated. */
-export const goOn = (story: AuditStory) => story.pass(30_000).closeGate('b', 'r2');
+export const failed = (log = hooked()) => asked(log, 'a', 'Failed');
+/** Starts updating pod `b` 30 s later. */
+export const goOn = (log: AuditStory) => log.pass(30_000).closeGate('b', 'r2');

@@ -1,162 +1,182 @@
-/** Judged by hand-written logs: what a pod owes after an update in place (decision 37, docs/adr/0016), and what steps wait for. */
+/** Tests the post-update hook invariants (docs/adr/0016) on synthetic audit logs. */
 import { describe, expect, test } from 'vitest';
 import { five, table } from './cases.ts';
 import { judge } from './checker.ts';
 import type { AuditStory } from './log-builder.ts';
 import { asked, failed, hooked, STRATEGY, TOLD, AFTER_UPDATE as TYPE, updated } from './post-update-logs.ts';
 
-describe('owed: a pod that is given new images owes its hook', () => {
+describe('recording a pending post-update hook', () => {
   table([
     {
-      name: 'in the write that brings them, at the version it is written on',
+      name: 'accepts an image patch that records its base resourceVersion as the attempt',
       story: () => updated(hooked(), 'a').story,
       want: [],
     },
     {
-      name: 'without it the debt would be lost',
+      name: 'reports an image patch that records no hook',
       story: () => hooked().closeGate('a', 'r2').setImage('a', 'game:2', 'r2'),
-      want: ['owed games/a'],
+      want: ['post-hook games/a'],
     },
     {
-      name: 'that of an earlier update is another one',
+      name: 'reports an attempt left over from an earlier update',
       story: () => {
-        const story = updated(hooked(), 'a').story.closeGate('a', 'r3');
-        return story.change('a', 'holdfast/test', (pod) => {
+        const log = updated(hooked(), 'a').story.closeGate('a', 'r3');
+        return log.change('a', 'holdfast/test', (pod) => {
           pod.spec.containers[0]!.image = 'game:3';
           pod.metadata.labels = { 'controller-revision-hash': 'r3' };
         });
       },
-      want: ['owed games/a'],
+      want: ['post-hook games/a'],
     },
-    { name: 'none without a hook', story: () => five().closeGate('a', 'r2').setImage('a', 'game:2', 'r2'), want: [] },
     {
-      name: 'none by a hot patch',
+      name: 'exempts workloads without the hook',
+      story: () => five().closeGate('a', 'r2').setImage('a', 'game:2', 'r2'),
+      want: [],
+    },
+    {
+      name: 'exempts hot patches',
       story: () =>
         hooked({ updateStrategy: { type: 'HotPatchUpdate', maxUnavailable: 5 } }).setImage('a', 'game:2', 'r2'),
       want: [],
     },
     {
-      name: 'none by labels and annotations',
+      name: 'exempts metadata-only updates',
       story: () => hooked().setImage('a', 'game:1', 'r2'),
       want: [],
     },
   ]);
 });
 
-describe('owed: the debt goes', () => {
-  const off = (phase?: string) => asked(hooked(), 'a', phase).story.owe('a', undefined);
+describe('clearing a pending post-update hook', () => {
+  const clearAfter = (phase?: string) => asked(hooked(), 'a', phase).story.owe('a', undefined);
   table([
-    { name: 'with a success', story: () => off('Successful'), want: [] },
-    { name: 'not while the hook runs', story: () => off(), want: ['owed games/a'] },
-    { name: 'not with a failure', story: () => off('Failed'), want: ['owed games/a'] },
+    { name: 'is allowed after a success', story: () => clearAfter('Successful'), want: [] },
+    { name: 'is reported while the hook is running', story: () => clearAfter(), want: ['post-hook games/a'] },
+    { name: 'is reported after a failure', story: () => clearAfter('Failed'), want: ['post-hook games/a'] },
     {
-      name: 'not without a question',
+      name: 'is reported if the hook never started',
       story: () => updated(hooked(), 'a').story.owe('a', undefined),
-      want: ['owed games/a'],
+      want: ['post-hook games/a'],
     },
     {
-      name: "not with another pod's success, nor another attempt's",
+      name: 'is reported if only another pod or attempt succeeded',
       story: () => {
-        const { story, attempt } = updated(hooked(), 'a');
-        story.finishHook('b', { type: TYPE, attempt }).finishHook('a', { type: TYPE, attempt: '1' });
-        return story.owe('a', undefined);
+        const { story: log, attempt } = updated(hooked(), 'a');
+        log.finishHook('b', { type: TYPE, attempt }).finishHook('a', { type: TYPE, attempt: '1' });
+        return log.owe('a', undefined);
       },
-      want: ['owed games/a'],
+      want: ['post-hook games/a'],
     },
     {
-      name: 'with another update',
+      name: 'is allowed as part of another update',
       story: () => asked(hooked(), 'a', 'Failed').story.closeGate('a', 'r1').update('a', 'r1', 'game:1'),
       want: [],
     },
     {
-      name: 'with the hook itself',
+      name: 'is allowed if the hook was removed from the spec',
       story: () =>
         updated(hooked().writeSpec({ replicas: 5, updateStrategy: STRATEGY }), 'a').story.owe('a', undefined),
       want: [],
     },
     {
-      name: 'a failure is retried as another attempt',
+      name: 'is allowed for a new attempt after a failure',
       story: () => {
-        const { story } = failed();
-        return story.owe('a', story.versionOf('a'));
+        const { story: log } = failed();
+        return log.owe('a', log.versionOf('a'));
       },
       want: [],
     },
     {
-      name: 'a question that is open is not',
+      name: 'is reported for a new attempt while the hook is running',
       story: () => {
-        const { story } = asked(hooked(), 'a');
-        return story.owe('a', story.versionOf('a'));
+        const { story: log } = asked(hooked(), 'a');
+        return log.owe('a', log.versionOf('a'));
       },
-      want: ['owed games/a'],
+      want: ['post-hook games/a'],
     },
   ]);
 });
 
-describe('asked', () => {
+describe('starting a post-update hook', () => {
   table([
     {
-      name: 'when its containers have restarted',
+      name: 'is reported before the containers restart',
       story: () => {
-        const story = hooked().closeGate('a', 'r2');
-        const attempt = story.versionOf('a');
-        return story.update('a', 'r2').askHook('a', { type: TYPE, attempt });
+        const log = hooked().closeGate('a', 'r2');
+        const attempt = log.versionOf('a');
+        return log.update('a', 'r2').askHook('a', { type: TYPE, attempt });
       },
-      want: [`asked games/${TYPE}-a-1013`],
+      want: [`hook-start games/${TYPE}-a-1013`],
     },
     {
-      name: 'when its gate is open',
+      name: 'is reported while the readiness gate is False',
       story: () => {
-        const story = hooked().closeGate('a', 'r2');
-        const attempt = story.versionOf('a');
-        return story.update('a', 'r2').report('a', true, 'a-2').askHook('a', { type: TYPE, attempt });
+        const log = hooked().closeGate('a', 'r2');
+        const attempt = log.versionOf('a');
+        return log.update('a', 'r2').report('a', true, 'a-2').askHook('a', { type: TYPE, attempt });
       },
-      want: [`asked games/${TYPE}-a-1013`],
+      want: [`hook-start games/${TYPE}-a-1013`],
     },
     {
-      name: 'once: a success is not asked for again',
+      name: 'is reported if the attempt has already succeeded',
       story: () => {
-        const { story, attempt } = asked(hooked(), 'a', 'Successful');
-        return story.removeHook('a', { type: TYPE, attempt }).askHook('a', { type: TYPE, attempt });
+        const { story: log, attempt } = asked(hooked(), 'a', 'Successful');
+        return log.removeHook('a', { type: TYPE, attempt }).askHook('a', { type: TYPE, attempt });
       },
-      want: [`asked games/${TYPE}-a-1013`],
+      want: [`hook-start games/${TYPE}-a-1013`],
     },
     {
-      name: 'but by who takes the run away before it was used',
+      name: 'is allowed again if another client deleted the successful run',
       story: () => {
-        const { story, attempt } = asked(hooked(), 'a', 'Successful');
-        return story.removeHook('a', { type: TYPE, attempt }, 'kubectl').askHook('a', { type: TYPE, attempt });
+        const { story: log, attempt } = asked(hooked(), 'a', 'Successful');
+        return log.removeHook('a', { type: TYPE, attempt }, 'kubectl').askHook('a', { type: TYPE, attempt });
       },
       want: [],
     },
   ]);
 });
 
-describe('told: a step is passed when the hooks of its pods have succeeded', () => {
-  const next = (story: AuditStory, status: object = { currentStepIndex: 3 }) =>
-    story.pass(11_000).writeStatus({ ...TOLD, ...status });
+describe('step progress with post-update hooks', () => {
+  const advanceStep = (log: AuditStory, status: object = { currentStepIndex: 3 }) =>
+    log.pass(11_000).writeStatus({ ...TOLD, ...status });
   table([
-    { name: 'they have', story: () => next(asked(hooked(), 'a', 'Successful').story.owe('a', undefined)), want: [] },
-    { name: 'one runs', story: () => next(asked(hooked(), 'a').story), want: ['told games/lobby'] },
-    { name: 'one has failed', story: () => next(failed().story), want: ['told games/lobby'] },
     {
-      name: 'one has failed, and its pod is gone',
-      story: () => next(failed().story.evict('a')),
-      want: ['told games/lobby'],
-    },
-    {
-      name: 'nor is the rollout at its end',
-      story: () => next(failed().story, { currentRevision: 'r2' }),
-      want: ['told games/lobby'],
-    },
-    { name: 'the same step is no other', story: () => next(failed().story, { currentStepIndex: 2 }), want: [] },
-    {
-      name: 'another rollout begins where it likes',
-      story: () => next(failed().story, { updateRevision: 'r3', currentStepIndex: 3 }),
+      name: 'allows advancing after the hooks succeed',
+      story: () => advanceStep(asked(hooked(), 'a', 'Successful').story.owe('a', undefined)),
       want: [],
     },
     {
-      name: 'pods of the next step, whose status is late, owe theirs',
+      name: 'reports advancing while a hook is running',
+      story: () => advanceStep(asked(hooked(), 'a').story),
+      want: ['step-progress games/lobby'],
+    },
+    {
+      name: 'reports advancing after a hook fails',
+      story: () => advanceStep(failed().story),
+      want: ['step-progress games/lobby'],
+    },
+    {
+      name: 'reports advancing after a hook fails and its pod is gone',
+      story: () => advanceStep(failed().story.evict('a')),
+      want: ['step-progress games/lobby'],
+    },
+    {
+      name: 'reports completing the rollout after a hook fails',
+      story: () => advanceStep(failed().story, { currentRevision: 'r2' }),
+      want: ['step-progress games/lobby'],
+    },
+    {
+      name: 'allows a status write at the same step',
+      story: () => advanceStep(failed().story, { currentStepIndex: 2 }),
+      want: [],
+    },
+    {
+      name: 'allows any step index for a new revision',
+      story: () => advanceStep(failed().story, { updateRevision: 'r3', currentStepIndex: 3 }),
+      want: [],
+    },
+    {
+      name: 'ignores hooks that became pending within the status lag',
       story: () =>
         asked(hooked(), 'a')
           .story.pass(9_000)
@@ -166,6 +186,6 @@ describe('told: a step is passed when the hooks of its pods have succeeded', () 
   ]);
 });
 
-test('the verdict says how many questions were judged', () => {
+test('the result counts the checked HookRuns', () => {
   expect(judge(asked(hooked(), 'a').story.events).judged.questions).toBe(1);
 });

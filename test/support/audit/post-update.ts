@@ -1,8 +1,12 @@
 /**
- * The hook after an update in place (decision 37, docs/adr/0016), as far as the log shows it: a pod that is given new images owes the
- * hook, in the very write; it is asked when its containers have restarted and its gate is open, and once; the debt goes with a
- * success, or with another update; where it failed no other pod begins to be updated to that revision, also when its pod is gone; no step
- * is told to be passed before. What people say ends failures; the judge is told of that.
+ * Invariants of the post-update hook (docs/adr/0016):
+ * - The image patch records the pending hook in the same write.
+ * - The hook starts once, after the containers have restarted and the readiness gate is True.
+ * - The hook stays pending until it succeeds or the pod is updated again.
+ * - A failure blocks new updates to that revision, even after its pod is gone.
+ * - The status does not advance past a step while its hooks are pending.
+ *
+ * User commands can clear failures, so tests must pass them to the checker.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -12,13 +16,12 @@ import { changedImages, gateClosedFor, isActive, isGateClosed, revisionOf } from
 import type { TrackedPod } from './pod-replay.ts';
 import { isSpokenFor } from './sent-commands.ts';
 
-const AFTER = 'post-inplace-step';
+const HOOK_TYPE = 'post-inplace-step';
 
-const hasHookAfter = ({ spec }: GameWorkload): boolean => spec.postInplaceUpdateStrategy?.hook !== undefined;
+const hasPostUpdateHook = ({ spec }: GameWorkload): boolean => spec.postInplaceUpdateStrategy?.hook !== undefined;
 
 const isHot = ({ spec }: GameWorkload): boolean => spec.updateStrategy?.type === 'HotPatchUpdate';
 
-/** The attempt of the hook that the pod owes. */
 export function owedAttempt({ metadata }: Pod): string | undefined {
   const mark = metadata.annotations?.['holdfast.dev/updated'];
   if (mark === undefined) return undefined;
@@ -26,146 +29,169 @@ export function owedAttempt({ metadata }: Pod): string | undefined {
   return attempt ?? '';
 }
 
-/** A pod that gets new images owes the hook from that write on; a debt goes only with a success, or another update. */
-export function checkOwed(scene: Scene): string | undefined {
-  const { before, after, inForce } = scene;
+/**
+ * An image patch must record a pending hook. Only a success, a skip, a retry or another update may change the record.
+ */
+export function checkOwed(context: Scene): string | undefined {
+  const { before, after, inForce } = context;
   if (!before || !isActive(before.object) || !isActive(after)) return undefined;
-  const isTurned = turnedTo(scene) !== undefined;
-  const isChanged = isTurned && changedImages(before.object, after).length > 0;
-  const [owed, attempt] = [owedAttempt(before.object), owedAttempt(after)];
-  if (isChanged && inForce.every((workload) => hasHookAfter(workload) && !isHot(workload))) {
+  const isUpdate = turnedTo(context) !== undefined;
+  const isChanged = isUpdate && changedImages(before.object, after).length > 0;
+  const [pending, attempt] = [owedAttempt(before.object), owedAttempt(after)];
+  if (isChanged && inForce.every((workload) => hasPostUpdateHook(workload) && !isHot(workload))) {
     const version = before.object.metadata.resourceVersion;
-    return attempt === version ? undefined : `it gets new images at version ${version} and owes ${sayOwed(attempt)}`;
+    return attempt === version
+      ? undefined
+      : `image patch at resourceVersion ${version} records ${describeAttempt(attempt)}`;
   }
-  if (owed === undefined || attempt === owed || isTurned || !inForce.every(hasHookAfter)) return undefined;
-  return attempt === undefined ? checkTakenOff(scene, before, owed) : checkAskedAgain(scene, before, owed);
+  if (pending === undefined || attempt === pending || isUpdate || !inForce.every(hasPostUpdateHook)) return undefined;
+  return attempt === undefined ? checkCleared(context, before, pending) : checkRetried(context, before, pending);
 }
 
-const sayOwed = (attempt: string | undefined): string =>
-  attempt === undefined ? 'no hook after that' : `one of version ${attempt}`;
+const describeAttempt = (attempt: string | undefined): string =>
+  attempt === undefined ? 'no post-update hook' : `hook attempt ${attempt}`;
 
-function checkTakenOff(scene: Scene, { uid, key }: TrackedPod, owed: string): string | undefined {
-  const runs = scene.hooks.of(uid, AFTER, owed);
-  if (runs.some((run) => run.verdict === 'Successful' || isPassed(scene, key, run, ['skip']))) return undefined;
-  return `it owes its hook of version ${owed} no more, which ${sayEnd(runs)}`;
+function checkCleared(context: Scene, { uid, key }: TrackedPod, pending: string): string | undefined {
+  const runs = context.hooks.of(uid, HOOK_TYPE, pending);
+  if (runs.some((run) => run.verdict === 'Successful' || isClearedByCommand(context, key, run, ['skip'])))
+    return undefined;
+  return `clears pending hook attempt ${pending}, which ${describeResult(runs)}`;
 }
 
-function checkAskedAgain({ hooks }: Scene, { uid }: TrackedPod, owed: string): string | undefined {
-  const runs = hooks.of(uid, AFTER, owed);
-  if (runs.some(({ verdict }) => verdict !== undefined && verdict !== 'Successful')) return undefined;
-  return `it owes another hook than that of version ${owed}, which ${sayEnd(runs)}`;
+function checkRetried({ hooks }: Scene, { uid }: TrackedPod, pending: string): string | undefined {
+  const runs = hooks.of(uid, HOOK_TYPE, pending);
+  if (runs.some(({ verdict: result }) => result !== undefined && result !== 'Successful')) return undefined;
+  return `replaces pending hook attempt ${pending}, which ${describeResult(runs)}`;
 }
 
-const sayEnd = (runs: readonly KnownRun[]): string => {
-  const verdict = runs.at(-1)?.verdict;
-  if (runs.length === 0) return 'was not asked';
-  return verdict === undefined ? 'has no verdict' : `ended ${verdict}`;
+const describeResult = (runs: readonly KnownRun[]): string => {
+  const result = runs.at(-1)?.verdict;
+  if (runs.length === 0) return 'never started';
+  return result === undefined ? 'is still running' : `ended ${result}`;
 };
 
-const isPassed = (
-  { words, key: workload, answeredMs: atMs, graceMs }: Pick<Scene, 'words' | 'key' | 'answeredMs' | 'graceMs'>,
+const isClearedByCommand = (
+  {
+    words: commands,
+    key: workload,
+    answeredMs: atMs,
+    graceMs,
+  }: Pick<Scene, 'words' | 'key' | 'answeredMs' | 'graceMs'>,
   pod: string,
   { endedMs }: KnownRun,
   verbs: readonly string[],
-): boolean => endedMs !== undefined && isSpokenFor(words, verbs, { workload, pod, failedMs: endedMs, atMs, graceMs });
+): boolean =>
+  endedMs !== undefined && isSpokenFor(commands, verbs, { workload, pod, failedMs: endedMs, atMs, graceMs });
 
-/** The revision that the write begins to bring the pod to; what has begun is finished whatever fails meanwhile. */
-function begunTo(scene: Scene): string | undefined {
-  const { before, after } = scene;
+/** The target revision if the write starts an update. Updates already in progress are never blocked. */
+function getStartedUpdate(context: Scene): string | undefined {
+  const { before, after } = context;
   if (!before || !isActive(before.object) || !isActive(after) || isGateClosed(before.object)) return undefined;
-  const target = isGateClosed(after) ? gateClosedFor(after) : turnedTo(scene);
+  const target = isGateClosed(after) ? gateClosedFor(after) : turnedTo(context);
   return target === revisionOf(before.object) ? undefined : target;
 }
 
-/** Where a hook after an update has failed, no further update to that revision begins. */
-export function checkHeld(scene: Scene): string | undefined {
-  const target = begunTo(scene);
-  if (target === undefined || isStable(scene, target) || !scene.inForce.every(hasHookAfter)) return undefined;
-  const run = failureSince(scene, target, scene.receivedMs - scene.graceMs);
+/** No update to a revision may start while one of its post-update hooks has an unresolved failure. */
+export function checkHeld(context: Scene): string | undefined {
+  const target = getStartedUpdate(context);
+  if (target === undefined || isStable(context, target) || !context.inForce.every(hasPostUpdateHook)) return undefined;
+  const run = findBlockingRun(context, target, context.receivedMs - context.graceMs);
   if (run === undefined) return undefined;
   const when = new Date(run.endedMs ?? 0).toISOString().slice(11, 19);
-  return `the hook of ${run.podUid} after its update to ${target} ended ${run.verdict} at ${when}`;
+  return `post-update hook of ${run.podUid} for ${target} ended ${run.verdict} at ${when}`;
 }
 
-type HoldScene = Pick<
+type WorkloadContext = Pick<
   Scene,
   'hooks' | 'pods' | 'words' | 'key' | 'owner' | 'answeredMs' | 'graceMs' | 'retriedMs' | 'targetSinceMs'
 >;
 
-/** The first failure that holds up updates to the revision, and did so at `untilMs` already. */
-function failureSince(scene: HoldScene, target: string, untilMs: number): KnownRun | undefined {
-  const failed = scene.hooks.failed(scene.owner, AFTER, target);
-  const isOfNow = ({ endedMs = 0 }: KnownRun) => endedMs <= untilMs && endedMs > scene.targetSinceMs(target);
-  return failed.find((run) => isOfNow(run) && holds(scene, target, run));
+/** Finds the first run that blocks updates to `target` and had already failed at `untilMs`. */
+function findBlockingRun(context: WorkloadContext, target: string, untilMs: number): KnownRun | undefined {
+  const failed = context.hooks.failed(context.owner, HOOK_TYPE, target);
+  const isCurrent = ({ endedMs = 0 }: KnownRun) => endedMs <= untilMs && endedMs > context.targetSinceMs(target);
+  return failed.find((run) => isCurrent(run) && isBlocking(context, target, run));
 }
 
-/** A pod that is there speaks for itself: a retry, too, must have succeeded. Where it is gone a person's word is enough. */
-function holds(scene: HoldScene, target: string, run: KnownRun): boolean {
-  const pod = scene.pods.find(({ uid }) => uid === run.podUid);
+/**
+ * Skip always clears a failure. Otherwise an active pod needs a successful retry. If the pod is gone, a retry or abort
+ * command is enough.
+ */
+function isBlocking(context: WorkloadContext, target: string, run: KnownRun): boolean {
+  const pod = context.pods.find(({ uid }) => uid === run.podUid);
   const key = pod?.key ?? '';
-  if (isPassed(scene, key, run, ['skip'])) return false;
-  if (pod !== undefined && isActive(pod.object)) return isAbout(run, pod, target) && owes(scene, pod);
-  // `retry: true` in the spec is a word, too.
-  return !isPassed(scene, key, run, ['retry', 'abort']) && (run.endedMs ?? 0) > scene.retriedMs();
+  if (isClearedByCommand(context, key, run, ['skip'])) return false;
+  if (pod !== undefined && isActive(pod.object))
+    return isForLatestUpdate(run, pod, target) && isHookPending(context, pod);
+  // `retry: true` in the spec is equivalent to the command.
+  return !isClearedByCommand(context, key, run, ['retry', 'abort']) && (run.endedMs ?? 0) > context.retriedMs();
 }
 
-/** What the pod owes now, or an earlier attempt at it: not what it owed before another update. */
-const isAbout = ({ endedMs = 0 }: KnownRun, { object, owesSinceMs = 0 }: TrackedPod, target: string): boolean =>
-  revisionOf(object) === target && endedMs >= owesSinceMs;
+/** Whether the run is an attempt for the pod's latest update, as opposed to an earlier update. */
+const isForLatestUpdate = (
+  { endedMs = 0 }: KnownRun,
+  { object, owesSinceMs: hookPendingSinceMs = 0 }: TrackedPod,
+  target: string,
+): boolean => revisionOf(object) === target && endedMs >= hookPendingSinceMs;
 
-/** Its last attempt has not succeeded. */
-function owes({ hooks }: HoldScene, { uid, object }: TrackedPod): boolean {
+/** Whether the pod has a pending attempt that has not succeeded. */
+function isHookPending({ hooks }: WorkloadContext, { uid, object }: TrackedPod): boolean {
   const attempt = owedAttempt(object);
   if (attempt === undefined) return false;
-  return !hooks.of(uid, AFTER, attempt).some(({ verdict }) => verdict === 'Successful');
+  return !hooks.of(uid, HOOK_TYPE, attempt).some(({ verdict: result }) => result === 'Successful');
 }
 
-/** What the judge looks at when the controller tells how far the rollout is. */
-export interface ToldScene extends HoldScene {
+/** The context of a workload status write. */
+export interface ToldScene extends WorkloadContext {
   before: GameWorkload;
   after: GameWorkload;
-  /** The status may be so late. */
+  /** Maximum delay of a status write. */
   lagMs: number;
 }
 
-/** A step is passed, or the rollout at its end, when no pod of the revision owes its hook: those that owed one long before count. */
-export function checkTold(scene: ToldScene): string | undefined {
-  const { before, after, pods, answeredMs, lagMs, words, key } = scene;
+/**
+ * The status may advance a step or complete the rollout only if no updated pod has a pending hook. Hooks that became
+ * pending within `lagMs` are ignored, because they may belong to the next step.
+ */
+export function checkTold(context: ToldScene): string | undefined {
+  const { before, after, pods, answeredMs: respondedMs, lagMs, words: commands, key } = context;
   const target = after.status?.updateRevision;
-  const isPromoted = words.some(({ verb, workload }) => verb === 'promote' && workload === key);
-  if (target === undefined || !isFurther(before, after) || isPromoted || !hasHookAfter(after)) return undefined;
-  const sinceMs = answeredMs - lagMs;
+  const isPromoted = commands.some(({ verb, workload }) => verb === 'promote' && workload === key);
+  if (target === undefined || !hasAdvanced(before, after) || isPromoted || !hasPostUpdateHook(after)) return undefined;
+  const sinceMs = respondedMs - lagMs;
   const isLate = (pod: TrackedPod) =>
-    isActive(pod.object) && revisionOf(pod.object) === target && (pod.owesSinceMs ?? answeredMs) <= sinceMs;
-  const late = pods.find((pod) => isLate(pod) && owes(scene, pod) && !isSkipped(scene, pod));
-  if (late !== undefined) return `${late.key} owes its hook after the update to ${target}`;
-  const run = failureSince(scene, target, sinceMs);
-  return run && `the hook of ${run.podUid} after its update to ${target} ended ${run.verdict}`;
+    isActive(pod.object) && revisionOf(pod.object) === target && (pod.owesSinceMs ?? respondedMs) <= sinceMs;
+  const late = pods.find((pod) => isLate(pod) && isHookPending(context, pod) && !isSkipped(context, pod));
+  if (late !== undefined) return `${late.key} has a pending post-update hook for ${target}`;
+  const run = findBlockingRun(context, target, sinceMs);
+  return run && `post-update hook of ${run.podUid} for ${target} ended ${run.verdict}`;
 }
 
-const isSkipped = (scene: ToldScene, { uid, key, object }: TrackedPod): boolean =>
-  scene.hooks.of(uid, AFTER, owedAttempt(object)).some((run) => isPassed(scene, key, run, ['skip']));
+const isSkipped = (context: ToldScene, { uid, key, object }: TrackedPod): boolean =>
+  context.hooks.of(uid, HOOK_TYPE, owedAttempt(object)).some((run) => isClearedByCommand(context, key, run, ['skip']));
 
-/** Of one rollout: the next step, or its revision is the stable one now. */
-function isFurther({ status: before = {} }: GameWorkload, { status: after = {} }: GameWorkload): boolean {
+/** Whether the same rollout moved to a later step or completed. */
+function hasAdvanced({ status: before = {} }: GameWorkload, { status: after = {} }: GameWorkload): boolean {
   const { updateRevision } = after;
   if (before.updateRevision !== updateRevision) return false;
   const isOver = after.currentRevision === updateRevision && before.currentRevision !== updateRevision;
   return isOver || (after.currentStepIndex ?? 0) > (before.currentStepIndex ?? 0);
 }
 
-/** A hook after an update looks at the pod as it was updated. */
+/** The hook must see the updated pod, so it may start only after the update has finished. */
 export function checkAskedInTime(pod: TrackedPod | undefined): string | undefined {
   if (pod === undefined) return undefined;
   const waiting = Object.keys(pod.restarts);
-  if (waiting.length > 0) return `its hook is asked before ${waiting.join(', ')} has restarted`;
-  return isGateClosed(pod.object) ? 'its hook is asked while its gate is closed' : undefined;
+  if (waiting.length > 0) return `hook started before ${waiting.join(', ')} restarted`;
+  return isGateClosed(pod.object) ? 'hook started while the readiness gate is False' : undefined;
 }
 
-/** One decision is one question: what has succeeded is not asked again, unless somebody took the run away. */
+/** A successful attempt must not run again unless another client deleted its HookRun. */
 export function checkAskedOnce(hooks: HookHistory, { podUid, type, attempt }: KnownRun): string | undefined {
   const known = hooks.of(podUid, type, attempt);
-  return known.some(({ verdict, isTaken }) => verdict === 'Successful' && isTaken !== true)
-    ? `its ${type} hook of attempt ${attempt} has succeeded, and is asked again`
+  return known.some(
+    ({ verdict: result, isTaken: isDeletedExternally }) => result === 'Successful' && isDeletedExternally !== true,
+  )
+    ? `${type} hook attempt ${attempt} started again after it succeeded`
     : undefined;
 }

@@ -1,4 +1,4 @@
-/** The checker on the audit log of a real API server, with kwok as kubelet and the test in the part of the controller. */
+/** Runs the checker on a real API server's audit log. kwok acts as the kubelet and the test acts as the controller. */
 import { readFile } from 'node:fs/promises';
 import { request } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -30,7 +30,7 @@ afterAll(async () => {
   await stack?.stop();
 });
 
-/** The part of a user: three pods, one of them may be missing. */
+/** Installs the CRD and creates the workload as a user. Returns its uid. */
 async function createWorkload(): Promise<string> {
   const file = new URL('../../../crds/generated/gamedeployments.yaml', import.meta.url);
   await stack.api(
@@ -57,13 +57,13 @@ async function createWorkload(): Promise<string> {
   return created.metadata.uid;
 }
 
-/** A write as the controller makes it: through the proxy, under its user agent. */
+/** Sends a write through the proxy with the controller's user agent. */
 async function write(method: 'POST' | 'PATCH' | 'DELETE', path: string, body?: unknown, type = 'application/json') {
   const headers = { 'content-type': type, 'user-agent': 'holdfast/test' };
-  const answer = await request(`${proxy.url}${path}`, { method, headers, body: body ? JSON.stringify(body) : null });
-  const said = (await answer.body.json()) as Pod;
-  expect([200, 201], JSON.stringify(said)).toContain(answer.statusCode);
-  return said;
+  const response = await request(`${proxy.url}${path}`, { method, headers, body: body ? JSON.stringify(body) : null });
+  const pod = (await response.body.json()) as Pod;
+  expect([200, 201], JSON.stringify(pod)).toContain(response.statusCode);
+  return pod;
 }
 
 async function createPod(name: string): Promise<void> {
@@ -103,7 +103,7 @@ async function untilReady(name: string, image = 'game:1'): Promise<void> {
   );
 }
 
-test('judges a whole life: create, update in place, and then three broken promises', async () => {
+test('accepts valid creates and an in-place update, then reports three violations', async () => {
   for (const name of ['lobby-a', 'lobby-b', 'lobby-c']) await createPod(name);
   for (const name of ['lobby-a', 'lobby-b', 'lobby-c']) await untilReady(name);
   await setGate('lobby-a', 'False');
@@ -115,27 +115,25 @@ test('judges a whole life: create, update in place, and then three broken promis
   await setGate('lobby-a', 'True');
   await untilReady('lobby-a', 'game:2');
   await write('DELETE', `${PODS}/lobby-b`, { preconditions: { uid: (await readPod('lobby-b')).metadata.uid } });
-  const kept = await judgeAuditLog(stack.auditLogPath);
-  assertKept(kept);
-  expect(kept.judged).toEqual({ spending: 2, creates: 3, turns: 3, questions: 0, known: 0 });
+  const result = await judgeAuditLog(stack.auditLogPath);
+  assertKept(result);
+  expect(result.judged).toEqual({ spending: 2, creates: 3, turns: 3, questions: 0, known: 0 });
 
   await setGate('lobby-c', 'False');
   await createPod('lobby-d');
   await createPod('lobby-e');
   await setImage('lobby-a', 'game:3');
-  const { violations, judged } = await judgeAuditLog(stack.auditLogPath);
-  expect(violations.map(({ promise, pod }) => `${promise} ${pod}`)).toEqual([
+  const { violations, judged: checked } = await judgeAuditLog(stack.auditLogPath);
+  expect(violations.map(({ promise: invariant, pod }) => `${invariant} ${pod}`)).toEqual([
     'budget default/lobby-c',
     'surge default/lobby-e',
     'budget default/lobby-a',
   ]);
-  expect(judged).toEqual({ spending: 4, creates: 5, turns: 5, questions: 0, known: 0 });
-  expect(violations[0]?.sentence).toMatch(
-    /of 2 available pods 1 would be left, and 3 replicas − 1 maxUnavailable = 2$/,
-  );
+  expect(checked).toEqual({ spending: 4, creates: 5, turns: 5, questions: 0, known: 0 });
+  expect(violations[0]?.sentence).toMatch(/available pods drop from 2 to 1, below 3 replicas − 1 maxUnavailable = 2$/);
 });
 
-test('an eviction and a scale are seen, and count after the grace', async () => {
+test('accounts for evictions and scale subresource writes after the grace period', async () => {
   const newer = { spec: { replicas: 1, updateStrategy: { maxUnavailable: 0, maxSurge: 1 } } };
   expect((await stack.api('PATCH', `${WORKLOADS}/lobby/scale`, { spec: { replicas: 5 } }, MERGE)).status).toBe(200);
   await createPod('lobby-f');
@@ -152,7 +150,7 @@ test('an eviction and a scale are seen, and count after the grace', async () => 
   expect(later.violations.at(-1)).toMatchObject({ promise: 'surge', pod: 'default/lobby-h' });
 });
 
-test('a late duplicate that the API server accepted is judged like any other write', async () => {
+test('checks a delayed write once the API server accepts it', async () => {
   const before = (await judgeAuditLog(stack.auditLogPath)).judged;
   const held = proxy.holdWrite(({ method }) => method === 'DELETE');
   const deleting = write('DELETE', `${PODS}/lobby-h`);

@@ -1,6 +1,6 @@
 /**
- * Which partition was in force at a time, by the steps that a rollout's result tells of: the status of the object may say it minutes
- * later. A step is entered before the first pod is moved for it, so its entry's beginning is exact.
+ * Derives the partition at a given time from the step log in a rollout's result, because the workload status can lag by
+ * minutes. A step is logged before its first move, so its start time is exact.
  */
 import type { RolloutResult } from '../../../core/rollout/types.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
@@ -11,33 +11,34 @@ export interface EndedRollout {
   result: RolloutResult;
 }
 
-interface Moment {
+interface PartitionQuery {
   workload: string;
   revision: string;
   atMs: number;
 }
 
-/** Undefined where no rollout to this revision was open then, or where it leaves the partition to the spec. */
-export function partitionIn(rollouts: readonly EndedRollout[], { workload, revision, atMs }: Moment) {
+/** Returns undefined if no rollout to this revision was open at `atMs`, or if the spec determined the partition. */
+export function partitionIn(rollouts: readonly EndedRollout[], { workload, revision, atMs }: PartitionQuery) {
   const isOpen = ({ startedAt, endedAt }: RolloutResult) =>
     Date.parse(startedAt) <= atMs && atMs <= Date.parse(endedAt);
   const open = rollouts.find(
-    ({ result, workload: of }) => of === workload && result.toRevision === revision && isOpen(result),
+    ({ result, workload: key }) => key === workload && result.toRevision === revision && isOpen(result),
   );
   return open && partitionAt(open.result, atMs);
 }
 
-/** That of the last step entered by then that has one: steps without it keep the one before. */
+/** The partition of the latest started step that sets one, or 0 after a promote. */
 function partitionAt({ steps }: RolloutResult, atMs: number): IntOrString | undefined {
   const entered = steps.filter(({ startedAt }) => Date.parse(startedAt) <= atMs);
   const isPromoted = entered.some(
     ({ outcome, endedAt }) => outcome === 'promoted' && endedAt !== undefined && Date.parse(endedAt) <= atMs,
   );
-  const partitions = entered.map(({ what }) => partitionOf(what)).filter((partition) => partition !== undefined);
+  const partitions = entered.map(({ what }) => parsePartition(what)).filter((partition) => partition !== undefined);
   return isPromoted ? 0 : partitions.at(-1);
 }
 
-function partitionOf(what: string): IntOrString | undefined {
+/** Parses the step description that the rollout stores in its step log. */
+function parsePartition(what: string): IntOrString | undefined {
   if (what === 'all pods') return 0;
   const [, partition] = /^partition (\d+%?)$/.exec(what) ?? [];
   if (partition === undefined) return undefined;

@@ -1,39 +1,39 @@
-/** What people said to workflows about hooks: no audit log shows it, so a test that says something tells the judge. */
+/** Commands sent to workflows do not appear in the audit log, so tests record them for the checker. */
 
 export interface SpokenWord {
   /** `<namespace>/<name>` of the workload. */
   workload: string;
   verb: string;
-  /** The pod that it is about; absent: all. */
+  /** The target pod. Undefined means all pods. */
   pod?: string;
-  /** When it was about to be said, and when it had been. */
+  /** The times just before sending and just after the response. */
   fromMs: number;
   toMs: number;
 }
 
-interface Subject {
-  /** `<namespace>/<name>`, both. */
+interface HookFailure {
+  /** `workload` and `pod` are both `<namespace>/<name>`. */
   workload: string;
   pod: string;
   failedMs: number;
-  /** The write that is judged. */
+  /** Time of the write being checked. */
   atMs: number;
   graceMs: number;
 }
 
-/** One of the verbs was said before the write, about a hook that had failed by then. */
+/** Whether a matching command was sent after the hook failed and before the write. */
 export function isSpokenFor(
-  words: readonly SpokenWord[],
+  commands: readonly SpokenWord[],
   verbs: readonly string[],
-  { workload, pod, failedMs, atMs, graceMs }: Subject,
+  { workload, pod, failedMs, atMs, graceMs }: HookFailure,
 ): boolean {
   const name = pod.slice(pod.indexOf('/') + 1);
-  return words.some(
-    (word) =>
-      verbs.includes(word.verb) &&
-      word.workload === workload &&
-      (word.pod === undefined || word.pod === name) &&
-      word.fromMs <= atMs &&
-      failedMs <= word.toMs + graceMs,
+  return commands.some(
+    (command) =>
+      verbs.includes(command.verb) &&
+      command.workload === workload &&
+      (command.pod === undefined || command.pod === name) &&
+      command.fromMs <= atMs &&
+      failedMs <= command.toMs + graceMs,
   );
 }

@@ -1,6 +1,4 @@
-/**
- * What the audit log says of workloads of both kinds over time: specs and statuses in force at a write. Read once, asked many times.
- */
+/** Indexes the spec and status history of each workload in the audit log. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { CommittedWrite } from './audit-log.ts';
 
@@ -14,7 +12,7 @@ interface WorkloadVersion {
 const PLURALS = ['gamedeployments', 'gamestatefulsets'];
 const KINDS = ['GameDeployment', 'GameStatefulSet'];
 
-/** One workload, told apart by uid. */
+/** The history of one workload uid. */
 export class WorkloadHistory {
   readonly key: string;
   readonly #versions: WorkloadVersion[] = [];
@@ -39,7 +37,7 @@ export class WorkloadHistory {
     return this.#deletedAt < position;
   }
 
-  /** Every version that was in force at some moment from `sinceMs` up to the write at `position`; the newest first. */
+  /** The versions in effect at any time from `sinceMs` up to the write at `position`, newest first. */
   inForce(position: number, sinceMs: number): GameWorkload[] {
     const versions: GameWorkload[] = [];
     for (let index = this.#indexBefore(position); index >= 0; index--) {
@@ -56,25 +54,25 @@ export class WorkloadHistory {
     return later.filter(({ atMs }) => atMs <= untilMs).map(({ object }) => object);
   }
 
-  /** Since when the status has told of this update revision without a break; the beginning of time where it told of no other one. */
+  /** When `status.updateRevision` was last written with a value other than `revision`, or 0 if never. */
   targetSinceMs(position: number, revision: string): number {
     const isOther = ({ object: { status } }: WorkloadVersion) =>
       status?.updateRevision !== undefined && status.updateRevision !== revision;
     return this.#versions.slice(0, this.#indexBefore(position) + 1).findLast(isOther)?.atMs ?? 0;
   }
 
-  /** When `retry` of the hook after updates turned true last; 0 where it never did. */
+  /** When `postInplaceUpdateStrategy.retry` last became true, or 0 if never. */
   retriedMs(position: number): number {
     const until = this.#versions.slice(0, this.#indexBefore(position) + 1);
-    const turned = until.findLast(({ object }, index) => hasRetry(object) && !hasRetry(until[index - 1]?.object));
-    return turned?.atMs ?? 0;
+    const enabled = until.findLast(({ object }, index) => hasRetry(object) && !hasRetry(until[index - 1]?.object));
+    return enabled?.atMs ?? 0;
   }
 
   #indexBefore(position: number): number {
     return this.#versions.findLastIndex((version) => version.position < position);
   }
 
-  /** `/scale` answers with a Scale: only its replicas are news. */
+  /** `/scale` returns a Scale object, so its replica count is merged into the previous version. */
   #read({ resource, event }: CommittedWrite): GameWorkload | undefined {
     if (KINDS.includes(event.responseObject?.kind ?? '')) return event.responseObject as unknown as GameWorkload;
     const last = this.#versions.at(-1)?.object;
@@ -87,14 +85,14 @@ export class WorkloadHistory {
 const hasRetry = (workload: GameWorkload | undefined): boolean =>
   workload?.spec.postInplaceUpdateStrategy?.retry === true;
 
-/** Every workload the log tells of, by uid. */
+/** Returns the history of every workload in the log, by uid. */
 export function readWorkloads(writes: readonly CommittedWrite[]): Map<string, WorkloadHistory> {
   const byUid = new Map<string, WorkloadHistory>();
   const uidByKey = new Map<string, string>();
   for (const [position, write] of writes.entries()) {
     const [plural = ''] = write.resource.split('/');
     if (!PLURALS.includes(plural)) continue;
-    // Both kinds may have one name.
+    // A GameDeployment and a GameStatefulSet may share a name.
     const name = `${plural} ${write.key}`;
     const uid = write.event.responseObject?.metadata?.uid;
     if (uid) {
@@ -103,7 +101,7 @@ export function readWorkloads(writes: readonly CommittedWrite[]): Map<string, Wo
       uidByKey.set(name, uid);
       history.add(write, position);
     } else if (write.event.verb === 'delete') {
-      // Deleted at once, the answer is a Status that says little; whoever bears the name now is meant.
+      // An immediate delete returns a Status without `metadata.uid`, so look up the workload by name.
       byUid.get(uidByKey.get(name) ?? '')?.markDeleted(position);
     }
   }
