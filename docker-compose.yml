@@ -1,5 +1,5 @@
 # Temporal with PostgreSQL, its UI and Prometheus, for trying Holdfast against a cluster of your own.
-# Reachable from this machine only: nothing here asks for a password. docs/installing.md says how to point the controller at it.
+# Ports are bound to loopback because there is no authentication. See docs/installing.md to connect the controller.
 name: holdfast
 
 x-database: &database

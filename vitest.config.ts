@@ -2,7 +2,7 @@ import { defineConfig } from 'vitest/config';
 import { SlowestFirst } from './test/runner/slowest-first.ts';
 import { IS_FULL } from './test/support/tier.ts';
 
-/** Unit tests stand beside the code, stories in test/model/scenarios; what needs a real server stands in the rest of test/. */
+/** Unit tests are next to the code and in test/model. Tests that need real servers are in the rest of test/. */
 export default defineConfig({
   test: {
     // Most integration tests wait for servers, so three files fill two cores. The kill sweeps are CPU-bound.

@@ -1,31 +1,30 @@
-/** What `npm run bench` is told. */
+/** Command-line arguments of `npm run bench`. */
 import { parseArgs } from 'node:util';
 import { KINDS, type Kind } from './workloads.ts';
 
-/** In the order in which they run. */
+/** In execution order. `herd` is the benchmark with many small workloads. */
 export const PARTS = ['speed', 'slow', 'hooks', 'large', 'herd'] as const;
 export type Part = (typeof PARTS)[number];
 
 export interface BenchArguments {
   parts: readonly Part[];
-  /** Of the workloads. */
   kind: Kind;
-  /** Created and updated in place, beside the same number by the bare loop. */
+  /** Pod count of the `speed` part. */
   pods: number;
-  /** Updated while each takes long to be ready. */
+  /** Pod count of the `slow` part. */
   slowPods: number;
-  /** The longest that one of them takes. */
+  /** Maximum restart time of a pod in the `slow` part. */
   slowSeconds: number;
-  /** HookRuns that are asked each second. */
+  /** Number of HookRuns, each polling once per second. */
   hooks: number;
-  /** How long those are watched, once each has been asked. */
+  /** Measurement window of the `hooks` part, after every HookRun has polled once. */
   hookSeconds: number;
-  /** Of one workload: created, updated in place, scaled to zero. */
+  /** Pod count of the `large` part. */
   largePods: number;
-  /** The same with many workloads of `podsEach`. */
+  /** Workload count of the `herd` part. */
   workloads: number;
   podsEach: number;
-  /** How long settled workloads are watched. */
+  /** How long the `herd` part measures idle workloads. */
   idleSeconds: number;
   json: boolean;
   help: boolean;
@@ -33,30 +32,30 @@ export interface BenchArguments {
 
 export const HELP = `Usage: npm run bench -- [options]
 
-Moves pods by a bare loop and by the operator, on real servers of its own, and prints what the operator costs beside it.
+Starts a local cluster and compares the operator with a baseline loop that sends the same pod writes.
 Progress goes to standard error.
 
-  --parts A,B        what to measure, or "all" (default; 35 minutes); on 2 quiet processors
-                       speed  some pods of one workload: created, updated, scaled to zero  2 minutes
-                       slow   pods that take long to restart, and their history             8 minutes
-                       hooks  many HookRuns that are asked each second, how late, at what cost  3 minutes
-                       large  many pods of one workload: created, updated, scaled to zero  9 minutes
-                       herd   the same of many workloads, and what they cost while idle    12 minutes
-  --kind KIND        of the workloads: gamedeployment (default) or gamestatefulset, its pods Parallel
-  --pods N           pods of the part speed (default 500)
-  --slow-pods N      pods of the part slow (default 1000)
-  --slow-seconds N   the longest that one of those takes to restart (default 40)
-  --hooks N          HookRuns of the part hooks (default 500)
-  --hook-seconds N   how long those are watched (default 120)
-  --large-pods N     pods of the part large (default 3000)
-  --workloads N      workloads of the part herd (default 300)
-  --pods-each N      pods of each of those (default 10)
-  --idle-seconds N   how long they are watched while nothing happens (default 60)
-  --json             print the numbers as JSON instead of tables
+  --parts A,B        parts to run, or "all" (default, 35 minutes); times are for 2 otherwise idle CPUs
+                       speed  one workload: create, update in place, scale to zero      2 minutes
+                       slow   history size of a rollout whose pods restart slowly       8 minutes
+                       hooks  poll delay and cost of HookRuns that poll every second    3 minutes
+                       large  like speed, with one large workload                       9 minutes
+                       herd   like speed, with many small workloads, plus idle cost    12 minutes
+  --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
+  --pods N           speed: number of pods (default 500)
+  --slow-pods N      slow: number of pods (default 1000)
+  --slow-seconds N   slow: maximum restart time of a pod (default 40)
+  --hooks N          hooks: number of HookRuns (default 500)
+  --hook-seconds N   hooks: measurement time (default 120)
+  --large-pods N     large: number of pods (default 3000)
+  --workloads N      herd: number of workloads (default 300)
+  --pods-each N      herd: pods per workload (default 10)
+  --idle-seconds N   herd: idle measurement time (default 60)
+  --json             print the results as JSON instead of tables
   --help             show this text
 `;
 
-/** @throws Error in one sentence when an argument makes no sense. */
+/** @throws Error if an argument is invalid. */
 export function readBenchArguments(args: readonly string[]): BenchArguments {
   const { values } = parseArgs({
     args: [...args],
@@ -97,19 +96,18 @@ function readParts(text: string): readonly Part[] {
   if (text === 'all') return PARTS;
   const wanted = text.split(',');
   const unknown = wanted.find((name) => !PARTS.some((part) => part === name));
-  if (unknown !== undefined) throw new Error(`--parts: no "${unknown}"; there are ${PARTS.join(', ')} and all`);
+  if (unknown !== undefined) throw new Error(`--parts: unknown part "${unknown}"; expected ${PARTS.join(', ')} or all`);
   return PARTS.filter((part) => wanted.includes(part));
 }
 
 function readKind(text: string): Kind {
   const kind = KINDS.find((each) => each === text);
-  if (kind === undefined) throw new Error(`--kind: no "${text}"; there are ${KINDS.join(' and ')}`);
+  if (kind === undefined) throw new Error(`--kind: unknown kind "${text}"; expected ${KINDS.join(' or ')}`);
   return kind;
 }
 
-/** @throws Error in one sentence that names the flag. */
-function readCount(flag: string, text: string, least: number): number {
+function readCount(flag: string, text: string, minimum: number): number {
   const value = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;
-  if (value >= least) return value;
-  throw new Error(`${flag} must be a whole number from ${least} to 99999, not "${text}"`);
+  if (value >= minimum) return value;
+  throw new Error(`${flag} must be a whole number from ${minimum} to 99999, not "${text}"`);
 }

@@ -1,4 +1,4 @@
-/** When writes reached the API server, read from its audit log: measuring costs the measured nothing. */
+/** Reads write timestamps from the API server's audit log, so that measuring adds no load to the operator. */
 import { type AuditEvent, orderWrites, readAuditLog } from '../test/support/audit/audit-log.ts';
 
 export interface WriteSpan {
@@ -8,14 +8,14 @@ export interface WriteSpan {
   lastMs: number;
 }
 
-/** Writes of the operator to pods whose name begins so, from `sinceMs` on. @throws Error when there are none. */
+/** Time span of the operator's writes since `sinceMs` to pods named `prefix*`. @throws Error if there are none. */
 export async function podWrites(path: string, prefix: string, sinceMs: number): Promise<WriteSpan> {
-  const events = (await readAuditLog(path)).filter(isOperators);
+  const events = (await readAuditLog(path)).filter(isFromOperator);
   const writes = orderWrites(events).filter(
     ({ resource, key, receivedMs }) =>
       resource.startsWith('pods') && key.includes(`/${prefix}`) && receivedMs >= sinceMs,
   );
-  if (writes.length === 0) throw new Error(`the operator wrote to no pod ${prefix}*`);
+  if (writes.length === 0) throw new Error(`found no operator write to pods ${prefix}*`);
   return {
     writes: writes.length,
     firstMs: Math.min(...writes.map(({ receivedMs }) => receivedMs)),
@@ -23,17 +23,17 @@ export async function podWrites(path: string, prefix: string, sinceMs: number): 
   };
 }
 
-/** When people began to change workloads whose names begin so, from `sinceMs` on. @throws Error when nobody did. */
+/** Time of the first user write since `sinceMs` to a workload named `prefix*`. @throws Error if there is none. */
 export async function firstEdit(path: string, prefix: string, sinceMs: number): Promise<number> {
-  const events = (await readAuditLog(path)).filter((event) => !isOperators(event));
+  const events = (await readAuditLog(path)).filter((event) => !isFromOperator(event));
   const edits = orderWrites(events).filter(
     ({ resource, key, receivedMs }) =>
       /^(gamedeployments|gamestatefulsets)(\/scale)?$/.test(resource) &&
       key.startsWith(`default/${prefix}`) &&
       receivedMs >= sinceMs,
   );
-  if (edits.length === 0) throw new Error(`nobody wrote to ${prefix}`);
+  if (edits.length === 0) throw new Error(`found no user write to workloads ${prefix}*`);
   return Math.min(...edits.map(({ receivedMs }) => receivedMs));
 }
 
-const isOperators = ({ userAgent = '' }: AuditEvent): boolean => /^holdfast\//.test(userAgent);
+const isFromOperator = ({ userAgent = '' }: AuditEvent): boolean => /^holdfast\//.test(userAgent);

@@ -1,6 +1,7 @@
 /**
- * The measure of the bench: the same writes by the same client, with nothing between them that thinks. Two writes create a
- * pod (POST, gate True), three update it in place (gate False, image, gate True). It waits for nothing and checks nothing.
+ * The baseline ("bare" in the results): a loop that sends the operator's pod writes through the same client, without
+ * planning, waiting or checks. A create takes two writes (POST, readiness gate True). An in-place update takes three
+ * (readiness gate False, image, readiness gate True).
  */
 
 import { sameImage } from '../core/pods/images.ts';
@@ -13,55 +14,53 @@ import { pods as podType } from '../kubernetes/resource-types.ts';
 import { inLanes } from './concurrency.ts';
 
 const NAMESPACE = 'default';
-/** Where its pods are found. */
 export const BARE_PODS = { namespace: NAMESPACE, labelSelector: 'bench.holdfast.dev/kind=bare' };
-/** A look lists all pods: at thousands of them looking must not be what keeps the API server busy. */
-const lookEveryMs = (pods: number): number => Math.max(500, pods * 2);
+/** Each poll lists all pods, so the interval grows with the pod count to limit API server load. */
+const pollIntervalMs = (pods: number): number => Math.max(500, pods * 2);
 
-/** Milliseconds that creating took. */
+/** Returns the elapsed milliseconds. */
 export async function createBare(client: KubernetesClient, count: number, template: Pod): Promise<number> {
   return inLanes(count, async (index) => {
     await setGate(client, await createBarePod(client, index, template), 'True');
   });
 }
 
-const nameOf = (index: number): string => `bare-${index}`;
-const refOf = (index: number): ObjectRef => ({ namespace: NAMESPACE, name: nameOf(index) });
+const podName = (index: number): string => `bare-${index}`;
+const podRef = (index: number): ObjectRef => ({ namespace: NAMESPACE, name: podName(index) });
 
-/** The first write of a creation. */
 export const createBarePod = (client: KubernetesClient, index: number, template: Pod): Promise<Pod> =>
-  client.create(podType, { ...template, metadata: { ...template.metadata, name: nameOf(index) } });
+  client.create(podType, { ...template, metadata: { ...template.metadata, name: podName(index) } });
 
-/** Milliseconds that updating took. */
+/** Returns the elapsed milliseconds. */
 export async function updateBare(client: KubernetesClient, count: number, image: string): Promise<number> {
   return inLanes(count, async (index) => {
     await beginBareUpdate(client, index, image);
-    await setGate(client, { metadata: refOf(index) }, 'True');
+    await setGate(client, { metadata: podRef(index) }, 'True');
   });
 }
 
-/** The first two writes of an update. */
+/** Sends the first two writes of an in-place update. */
 export async function beginBareUpdate(client: KubernetesClient, index: number, image: string): Promise<void> {
-  const ref = refOf(index);
+  const ref = podRef(index);
   await setGate(client, { metadata: ref }, 'False');
   await setImage(client, ref, image);
 }
 
-/** Milliseconds that deleting took: one write a pod. */
+/** Returns the elapsed milliseconds. */
 export async function deleteBare(client: KubernetesClient, count: number): Promise<number> {
   return inLanes(count, async (index) => {
-    await client.delete(podType, refOf(index));
+    await client.delete(podType, podRef(index));
   });
 }
 
-/** The pods of the bare loop are gone, terminating ones too. */
+/** Waits until no baseline pod exists, including terminating ones. */
 export async function untilBareGone(client: KubernetesClient, count: number, timeoutMs: number): Promise<void> {
   const check = async () => {
     const { items } = await client.list(podType, BARE_PODS);
-    if (items.length > 0) throw new Error(`${items.length} are left`);
+    if (items.length > 0) throw new Error(`${items.length} pods remain`);
     return true;
   };
-  await waitFor(check, { what: 'the pods of the bare loop are gone', timeoutMs, intervalMs: lookEveryMs(count) });
+  await waitFor(check, { what: 'deletion of the baseline pods', timeoutMs, intervalMs: pollIntervalMs(count) });
 }
 
 async function setImage(client: KubernetesClient, ref: ObjectRef, image: string): Promise<void> {
@@ -70,28 +69,28 @@ async function setImage(client: KubernetesClient, ref: ObjectRef, image: string)
   await client.patch(podType, ref, { kind: 'strategic', body: { metadata: { labels }, spec: { containers } } });
 }
 
-/** The kubelets have done with what the loop left them: they must not be busy with it while the operator is measured. */
+/** Waits for the kubelets to catch up, so that their backlog does not affect the next measurement. */
 export async function untilBareSettled(client: KubernetesClient, count: number, timeoutMs: number): Promise<void> {
   const check = async () => {
     const { items } = await client.list(podType, BARE_PODS);
     const settled = items.filter(isSettled).length;
-    if (settled < count) throw new Error(`${settled} of ${count} are`);
+    if (settled < count) throw new Error(`${settled} of ${count} are ready`);
     return true;
   };
-  await waitFor(check, { what: 'the pods of the bare loop are ready', timeoutMs, intervalMs: lookEveryMs(count) });
+  await waitFor(check, { what: 'readiness of the baseline pods', timeoutMs, intervalMs: pollIntervalMs(count) });
 }
 
-const isTrue = ({ status }: Pod, condition: string): boolean =>
+const isConditionTrue = ({ status }: Pod, condition: string): boolean =>
   status?.conditions?.find(({ type }) => type === condition)?.status === 'True';
 
-/** Its kubelet runs what its spec says of now. */
+/** Whether the pod's container is ready and runs the current spec. */
 export function hasStarted(pod: Pod): boolean {
   const { metadata, spec, status } = pod;
-  const runsItsImage = sameImage(status?.containerStatuses?.[0]?.image ?? '', spec.containers[0]?.image ?? '');
-  return runsItsImage && status?.observedGeneration === metadata.generation && isTrue(pod, 'ContainersReady');
+  const runsSpecImage = sameImage(status?.containerStatuses?.[0]?.image ?? '', spec.containers[0]?.image ?? '');
+  return runsSpecImage && status?.observedGeneration === metadata.generation && isConditionTrue(pod, 'ContainersReady');
 }
 
-const isSettled = (pod: Pod): boolean => hasStarted(pod) && isTrue(pod, 'Ready');
+const isSettled = (pod: Pod): boolean => hasStarted(pod) && isConditionTrue(pod, 'Ready');
 
 export async function setGate(
   client: KubernetesClient,

@@ -1,15 +1,15 @@
-/** Many calls, a few at a time: what a move activity does, and what a client's deadlines are made for. */
+/** Limits concurrent requests as the pod activities do, so that queued requests do not hit the client's timeout. */
 
-/** As many as keep a small API server busy. */
+/** Enough to saturate a small API server. */
 export const CONCURRENCY = 20;
 
-/** Runs `work` for 0 to `count` − 1 and answers the milliseconds that it took. @throws the first error of `work`. */
+/** Runs `work` for 0 to `count` - 1 and returns the elapsed milliseconds. @throws the first error from `work`. */
 export async function inLanes(count: number, work: (index: number) => Promise<void>): Promise<number> {
   const started = performance.now();
   let next = 0;
-  const lane = async () => {
+  const worker = async () => {
     while (next < count) await work(next++);
   };
-  await Promise.all(Array.from({ length: CONCURRENCY }, lane));
+  await Promise.all(Array.from({ length: CONCURRENCY }, worker));
   return performance.now() - started;
 }

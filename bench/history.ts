@@ -1,30 +1,30 @@
-/** What the rollouts cost in Temporal: events of a workload's histories, over all runs of its id. */
+/** Counts a workload's Temporal history events across all workflow runs. */
 import type { Operator } from '../devstack/operator.ts';
 import { rolloutId, workloadId } from '../workflows/ids.ts';
 import type { GameRef } from './workloads.ts';
 
 export interface HistoryCost {
-  /** Of the workload's own workflow. */
+  /** Events of the workload workflow. */
   events: number;
-  /** How often it looked at the world. */
+  /** Scheduled `observe` activities. */
   looks: number;
-  /** Move activities: a wave is one look and what follows from it. */
+  /** Scheduled activities that write to pods. */
   moves: number;
-  /** Of the workload's rollouts. */
+  /** Events of the rollout workflows. */
   rolloutEvents: number;
 }
 
-const MOVES = new Set(['createPods', 'deletePods', 'updatePodsInPlace', 'markPods', 'adoptPods']);
+const MOVE_ACTIVITIES = new Set(['createPods', 'deletePods', 'updatePodsInPlace', 'markPods', 'adoptPods']);
 
-/** All that there is so far; the difference of two is what lies between them. */
+/** Returns cumulative counts. Use `costBetween` for an interval. */
 export async function historyCost({ temporal }: Operator, { kind, name }: GameRef): Promise<HistoryCost> {
   const key = { kind, namespace: 'default', name };
-  const own = await activitiesOf(temporal, workloadId(key));
-  const rollout = await activitiesOf(temporal, rolloutId(key));
+  const workload = await readHistories(temporal, workloadId(key));
+  const rollout = await readHistories(temporal, rolloutId(key));
   return {
-    events: own.events,
-    looks: own.names.filter((each) => each === 'observe').length,
-    moves: own.names.filter((each) => MOVES.has(each)).length,
+    events: workload.events,
+    looks: workload.names.filter((each) => each === 'observe').length,
+    moves: workload.names.filter((each) => MOVE_ACTIVITIES.has(each)).length,
     rolloutEvents: rollout.events,
   };
 }
@@ -39,7 +39,7 @@ export function costBetween(before: HistoryCost, after: HistoryCost): HistoryCos
 }
 
 export function averageCost(costs: readonly HistoryCost[]): HistoryCost {
-  const average = (of: keyof HistoryCost) => costs.reduce((sum, cost) => sum + cost[of], 0) / costs.length;
+  const average = (field: keyof HistoryCost) => costs.reduce((sum, cost) => sum + cost[field], 0) / costs.length;
   return {
     events: average('events'),
     looks: average('looks'),
@@ -48,7 +48,7 @@ export function averageCost(costs: readonly HistoryCost[]): HistoryCost {
   };
 }
 
-async function activitiesOf(temporal: Operator['temporal'], workflowId: string) {
+async function readHistories(temporal: Operator['temporal'], workflowId: string) {
   let events = 0;
   const names: string[] = [];
   for await (const { runId } of temporal.workflow.list({ query: `WorkflowId = '${workflowId}'` })) {

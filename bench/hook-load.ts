@@ -1,4 +1,4 @@
-/** HookRuns that poll, and the server that they ask: it answers at once and never well, and notes when each one came. */
+/** Polling HookRuns and their HTTP target, which records request times and never meets the success condition. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { API_VERSION, HOOK_RUN } from '../crds/api.ts';
@@ -11,8 +11,8 @@ import { Lateness } from './poll-delay.ts';
 
 const NAMESPACE = 'default';
 const INTERVAL_MS = 1_000;
-/** Whose histories are read; all are alike. */
-const SAMPLED = 20;
+/** Number of histories to read. All runs behave alike, so a sample is enough. */
+const SAMPLE_SIZE = 20;
 
 export class HookTarget {
   readonly lateness = new Lateness(INTERVAL_MS);
@@ -24,7 +24,7 @@ export class HookTarget {
       response.setHeader('content-type', 'application/json');
       response.end('{"players":1}', () => this.lateness.answered(url, performance.now()));
     });
-    // An idle connection that is closed here while it is used there would be measured as an error.
+    // Closing an idle connection just as the client reuses it would cause a measurement error.
     this.#server.keepAliveTimeout = 120_000;
   }
 
@@ -46,10 +46,10 @@ export class HookTarget {
 
 export const namesOf = (runs: number): string[] => Array.from({ length: runs }, (_, index) => `poll-${index}`);
 
-/** All of them, as a person or a workload would create them: the operator's watch finds them. */
+/** Creates the HookRuns through the API server, so that the operator's watch is part of the measurement. */
 export async function createRuns({ cluster }: Operator, target: HookTarget, names: readonly string[]): Promise<void> {
   await inLanes(names.length, async (index) => {
-    await cluster.create(hookRuns as ResourceType<HookRun>, runOf(names[index]!, target));
+    await cluster.create(hookRuns as ResourceType<HookRun>, buildHookRun(names[index]!, target));
   });
 }
 
@@ -59,7 +59,7 @@ export async function deleteRuns({ cluster }: Operator, names: readonly string[]
   });
 }
 
-function runOf(name: string, target: HookTarget): HookRun {
+function buildHookRun(name: string, target: HookTarget): HookRun {
   const web = { url: target.urlOf(name), jsonPath: '{$.players}' };
   const metric = { name: 'players', interval: '1s', successfulLimit: 1, successCondition: 'asInt(result) == 0' };
   return {
@@ -70,9 +70,9 @@ function runOf(name: string, target: HookTarget): HookRun {
   };
 }
 
-/** Events of the history of one run, on average over some of them. */
+/** Average history length of a sample of the runs. */
 export async function eventsPerRun({ temporal }: Operator, names: readonly string[]): Promise<number> {
-  const sample = names.slice(0, SAMPLED);
+  const sample = names.slice(0, SAMPLE_SIZE);
   const lengths = await Promise.all(
     sample.map(
       async (name) => (await temporal.workflow.getHandle(hookRunId(NAMESPACE, name)).describe()).historyLength,

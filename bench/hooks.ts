@@ -1,4 +1,4 @@
-/** How late polls of one second come when many HookRuns are measured at once, and what they cost. */
+/** Measures poll delay and resource use while many HookRuns poll once per second. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Operator } from '../devstack/operator.ts';
 import { waitFor } from '../devstack/wait.ts';
@@ -6,60 +6,60 @@ import { memoryMib, processorTime, timeEach } from './cpu-time.ts';
 import { createRuns, deleteRuns, eventsPerRun, HookTarget, namesOf } from './hook-load.ts';
 import type { LatenessSummary } from './poll-delay.ts';
 
-const STARTED_WITHIN_MS = 300_000;
-/** What is shown of a run for the first time is shown after ten seconds. */
-const CALM_MS = 20_000;
+const START_TIMEOUT_MS = 300_000;
+/** Excludes each run's first progress report, which comes after 10 s, from the measurement. */
+const WARM_UP_MS = 20_000;
 
 export interface HookLoad {
   hooks: number;
   seconds: number;
-  /** Until each of them had been asked once. */
+  /** Time until every HookRun had polled once. */
   startSeconds: number;
   lateness: LatenessSummary;
-  /** Of one run. */
+  /** History events per HookRun. */
   eventsPerHour: number;
   memoryMib: { idle: number; busy: number };
-  /** Processors that each kept busy. */
+  /** Average CPU cores used by each process. */
   load: Record<'controller' | 'temporal' | 'apiserver', number>;
 }
 
 interface HookLoadOptions {
   hooks: number;
-  /** How long to measure, once all of them have been asked. */
+  /** Measurement window, after every HookRun has polled once. */
   seconds: number;
 }
 
-/** Creates HookRuns that are asked each second and never succeed, watches them for a while and deletes them. */
+/** Creates HookRuns that poll every second and never succeed, measures them and deletes them. */
 export async function measureHooks(
   operator: Operator,
   { hooks, seconds }: HookLoadOptions,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<HookLoad> {
   const target = await HookTarget.open();
   const names = namesOf(hooks);
   const idle = await memoryMib(operator.controller.pid, 'VmRSS');
   const createdAtMs = performance.now();
-  say(`creating ${hooks} HookRuns that are asked each second`);
+  log(`creating ${hooks} HookRuns that poll every second`);
   await createRuns(operator, target, names);
-  await untilAllAsked(target, hooks);
+  await waitForFirstPolls(target, hooks);
   const startSeconds = (performance.now() - createdAtMs) / 1000;
-  await delay(CALM_MS);
-  say(`measuring them for ${seconds} s`);
-  const watched = await watch(operator, target, names, seconds);
+  await delay(WARM_UP_MS);
+  log(`measuring them for ${seconds} s`);
+  const steadyState = await measureSteadyState(operator, target, names, seconds);
   await deleteRuns(operator, names);
   target.close();
-  const { busy, ...measured } = watched;
+  const { busy, ...measured } = steadyState;
   return { hooks, seconds, startSeconds, ...measured, memoryMib: { idle, busy } };
 }
 
-type Watched = Pick<HookLoad, 'lateness' | 'eventsPerHour' | 'load'> & { busy: number };
+type SteadyState = Pick<HookLoad, 'lateness' | 'eventsPerHour' | 'load'> & { busy: number };
 
-async function watch(
+async function measureSteadyState(
   operator: Operator,
   { lateness }: HookTarget,
   names: readonly string[],
   seconds: number,
-): Promise<Watched> {
+): Promise<SteadyState> {
   const [events, before] = [await eventsPerRun(operator, names), await processorTime(operator)];
   lateness.restart();
   await delay(seconds * 1000);
@@ -75,10 +75,10 @@ async function watch(
   };
 }
 
-async function untilAllAsked({ lateness }: HookTarget, hooks: number): Promise<void> {
+async function waitForFirstPolls({ lateness }: HookTarget, hooks: number): Promise<void> {
   const check = async () => {
     if (lateness.askers >= hooks) return true;
-    throw new Error(`${lateness.askers} of ${hooks} HookRuns were asked`);
+    throw new Error(`${lateness.askers} of ${hooks} HookRuns have polled`);
   };
-  await waitFor(check, { what: 'the first question of each', timeoutMs: STARTED_WITHIN_MS, intervalMs: 200 });
+  await waitFor(check, { what: 'the first poll of every HookRun', timeoutMs: START_TIMEOUT_MS, intervalMs: 200 });
 }

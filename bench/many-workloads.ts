@@ -1,4 +1,4 @@
-/** Many small workloads at once, as a cluster of many games has them. */
+/** Operations on a group of identical small workloads, for the `herd` part. */
 import type { Operator } from '../devstack/operator.ts';
 import { waitFor } from '../devstack/wait.ts';
 import { workloadId } from '../workflows/ids.ts';
@@ -7,9 +7,9 @@ import { averageCost, type HistoryCost, historyCost } from './history.ts';
 import { gameOf, isReady, type Kind, resourceOf } from './workloads.ts';
 
 const NAMESPACE = 'default';
-/** One list of all of them: seldom enough to cost nothing beside the rest. */
-const LOOK_EVERY_MS = 2_000;
-const SAMPLED = 10;
+/** Each poll lists all workloads, so polls are infrequent to keep their cost negligible. */
+const POLL_INTERVAL_MS = 2_000;
+const SAMPLE_SIZE = 10;
 
 export interface Herd {
   kind: Kind;
@@ -18,17 +18,16 @@ export interface Herd {
 }
 
 export const HERD_PREFIX = 'herd-';
-const nameOf = (index: number): string => `${HERD_PREFIX}${String(index).padStart(3, '0')}`;
+const workloadName = (index: number): string => `${HERD_PREFIX}${String(index).padStart(3, '0')}`;
 
 export async function createHerd({ cluster }: Operator, { kind, workloads, podsEach }: Herd): Promise<void> {
   await inLanes(workloads, async (index) => {
-    const game = gameOf({ kind, name: nameOf(index), pods: podsEach, maxUnavailable: '100%' });
-    await cluster.create(resourceOf(kind), game);
+    const workload = gameOf({ kind, name: workloadName(index), pods: podsEach, maxUnavailable: '100%' });
+    await cluster.create(resourceOf(kind), workload);
   });
 }
 
-/** The same change of each. */
-async function changeHerd(
+async function patchGroup(
   { cluster }: Operator,
   { kind, workloads }: Herd,
   path: string,
@@ -36,17 +35,21 @@ async function changeHerd(
 ): Promise<void> {
   const operations = [{ op: 'replace', path, value }] as const;
   await inLanes(workloads, async (index) => {
-    await cluster.patch(resourceOf(kind), { namespace: NAMESPACE, name: nameOf(index) }, { kind: 'json', operations });
+    await cluster.patch(
+      resourceOf(kind),
+      { namespace: NAMESPACE, name: workloadName(index) },
+      { kind: 'json', operations },
+    );
   });
 }
 
-export const changeHerdImage = (operator: Operator, herd: Herd, image: string): Promise<void> =>
-  changeHerd(operator, herd, '/spec/template/spec/containers/0/image', image);
+export const changeHerdImage = (operator: Operator, group: Herd, image: string): Promise<void> =>
+  patchGroup(operator, group, '/spec/template/spec/containers/0/image', image);
 
-export const scaleHerdToZero = (operator: Operator, herd: Herd): Promise<void> =>
-  changeHerd(operator, herd, '/spec/replicas', 0);
+export const scaleHerdToZero = (operator: Operator, group: Herd): Promise<void> =>
+  patchGroup(operator, group, '/spec/replicas', 0);
 
-/** Each of them is Ready at the spec of now. */
+/** Waits until every workload is Ready at its current generation. */
 export async function untilHerdReady(
   { cluster }: Operator,
   { kind, workloads }: Herd,
@@ -55,26 +58,26 @@ export async function untilHerdReady(
   const check = async () => {
     const { items } = await cluster.list(resourceOf(kind), { namespace: NAMESPACE });
     const ready = items.filter((item) => item.metadata.name.startsWith(HERD_PREFIX) && isReady(item)).length;
-    if (ready < workloads) throw new Error(`${ready} of ${workloads} are`);
+    if (ready < workloads) throw new Error(`${ready} of ${workloads} are Ready`);
     return true;
   };
-  await waitFor(check, { what: 'the workloads are Ready', timeoutMs, intervalMs: LOOK_EVERY_MS });
+  await waitFor(check, { what: 'readiness of all workloads', timeoutMs, intervalMs: POLL_INTERVAL_MS });
 }
 
-/** What some of them cost in Temporal, as an average: all are alike. */
+/** Average history cost of a sample of the workloads. */
 export async function herdCost(operator: Operator, { kind, workloads }: Herd): Promise<HistoryCost> {
-  const sampled = Math.min(SAMPLED, workloads);
+  const sampled = Math.min(SAMPLE_SIZE, workloads);
   const costs = await Promise.all(
-    Array.from({ length: sampled }, (_, index) => historyCost(operator, { kind, name: nameOf(index) })),
+    Array.from({ length: sampled }, (_, index) => historyCost(operator, { kind, name: workloadName(index) })),
   );
   return averageCost(costs);
 }
 
-/** Events in the histories of their workflows, continued runs not counted: what an idle one must not add to. */
+/** Total history length of the current workflow runs. It must not grow while the workloads are idle. */
 export async function herdEvents({ temporal }: Operator, { kind, workloads }: Herd): Promise<number> {
   let events = 0;
   await inLanes(workloads, async (index) => {
-    const id = workloadId({ kind, namespace: NAMESPACE, name: nameOf(index) });
+    const id = workloadId({ kind, namespace: NAMESPACE, name: workloadName(index) });
     const { historyLength } = await temporal.workflow.getHandle(id).describe();
     events += historyLength;
   });

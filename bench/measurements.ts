@@ -1,4 +1,4 @@
-/** The history that slow pods cost, and what all measurements share. */
+/** The slow-rollout benchmark, and helpers shared by all parts. */
 import type { Operator } from '../devstack/operator.ts';
 import { memoryMib } from './cpu-time.ts';
 import { costBetween, type HistoryCost, historyCost } from './history.ts';
@@ -12,39 +12,38 @@ export interface SlowRollout {
   history: HistoryCost;
 }
 
-/** No part should take longer, however slow the machine is. */
+/** Long enough for any part on a slow machine. */
 export const PATIENCE_MS = 1_200_000;
 
-/** A change of one workload. */
-export const changeOf = (operator: Operator, game: GameOptions, make: () => Promise<void>): Change => ({
-  prefix: game.name,
-  pods: game.pods,
-  make,
-  untilSettled: () => untilReady(operator, game, PATIENCE_MS),
-  cost: () => historyCost(operator, game),
+export const changeOf = (operator: Operator, workload: GameOptions, apply: () => Promise<void>): Change => ({
+  prefix: workload.name,
+  pods: workload.pods,
+  make: apply,
+  untilSettled: () => untilReady(operator, workload, PATIENCE_MS),
+  cost: () => historyCost(operator, workload),
 });
 
-/** Pods that each take another time to come back, a tenth of them at once. */
+/** Measures the history size of a rollout whose pods have varying restart times, with `maxUnavailable: 10%`. */
 export async function measureSlowRollout(
   operator: Operator,
   { kind, pods, longestSeconds }: Pick<GameOptions, 'kind' | 'pods'> & { longestSeconds: number },
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<SlowRollout> {
-  const game: GameOptions = { kind, name: 'slow', pods, maxUnavailable: '10%' };
-  say(`slow rollout: creating ${pods} pods`);
-  await applyGame(operator, game);
-  await untilReady(operator, game, PATIENCE_MS);
-  await slowDown(operator, game.name, longestSeconds * 1000);
-  const before = await historyCost(operator, game);
-  say(`slow rollout: updating ${pods} pods that take up to ${longestSeconds} s each`);
+  const workload: GameOptions = { kind, name: 'slow', pods, maxUnavailable: '10%' };
+  log(`slow rollout: creating ${pods} pods`);
+  await applyGame(operator, workload);
+  await untilReady(operator, workload, PATIENCE_MS);
+  await slowDown(operator, workload.name, longestSeconds * 1000);
+  const before = await historyCost(operator, workload);
+  log(`slow rollout: updating ${pods} pods that take up to ${longestSeconds} s each`);
   const started = performance.now();
-  await changeImage(operator, game, 'bench/game:2');
-  await untilReady(operator, game, PATIENCE_MS + (longestSeconds * 1000 * pods) / (pods / 10));
+  await changeImage(operator, workload, 'bench/game:2');
+  await untilReady(operator, workload, PATIENCE_MS + (longestSeconds * 1000 * pods) / (pods / 10));
   const tookSeconds = (performance.now() - started) / 1000;
-  const history = costBetween(before, await historyCost(operator, game));
-  await removeGame(operator, game, PATIENCE_MS);
+  const history = costBetween(before, await historyCost(operator, workload));
+  await removeGame(operator, workload, PATIENCE_MS);
   return { pods, longestSeconds, tookSeconds, history };
 }
 
-/** The most memory that the controller ever held, in MiB (Linux). */
+/** Peak resident memory of the controller. Linux only. */
 export const peakMemoryMib = ({ controller }: Operator): Promise<number> => memoryMib(controller.pid, 'VmHWM');

@@ -1,6 +1,6 @@
 /**
- * Pods as an API server tells of them in the middle of an update in place, half of them updated: with the conditions, states and
- * records that a plan has to read, under many nodes and at many moments.
+ * Builds realistic pods halfway through an in-place update, as input for the planner benchmark. They have all
+ * conditions, container statuses and annotations that the planner reads, and vary in node and timestamps.
  */
 import { createHash } from 'node:crypto';
 import { patchImagesPatch } from '../core/pods/in-place/patches.ts';
@@ -13,11 +13,10 @@ import type { NodeFacts, Revision } from '../core/workload/plan/types.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { Condition, ContainerStatus, Pod } from '../crds/kubernetes.ts';
 
-/** Long ago, as most pods of a workload are created. */
+/** Well before the update, as is typical. */
 const CREATED_MS = Date.parse('2026-11-29T12:00:00Z');
 const UPDATED_MS = Date.parse('2026-11-30T11:00:00Z');
-/** How many become ready within a second. */
-const PER_SECOND = 20;
+const READY_PODS_PER_SECOND = 20;
 const PODS_PER_NODE = 100;
 
 const timestamp = (ms: number): string => new Date(ms).toISOString().replace(/\.\d{3}Z$/, 'Z');
@@ -25,11 +24,10 @@ const digest = (text: string): string => createHash('sha256').update(text).diges
 const uidOf = (text: string): string => digest(text).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5');
 const nodeOf = (index: number): string => `node-${Math.floor(index / PODS_PER_NODE)}`;
 
-/** All of them Ready. */
 export const nodesOf = (count: number): Record<string, NodeFacts> =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [nodeOf(index), { ready: true }]));
 
-/** One a replica: the first half at `from`, the others brought from there to `to`. */
+/** Returns one pod per replica: the first half at `from`, the rest updated in place to `to`. */
 export function observedPods(workload: GameWorkload, from: Revision, to: Revision): Pod[] {
   const { name } = workload.metadata;
   const { replicas = 1 } = workload.spec;
@@ -37,13 +35,13 @@ export function observedPods(workload: GameWorkload, from: Revision, to: Revisio
     ? Array.from({ length: replicas }, (_, ordinal) => ordinalPodName(name, ordinal))
     : newPodNames(name, replicas, new Set(), 'bench');
   return names.map((pod, index) => {
-    const created = running(newPod(workload, from, pod), index);
-    return index < replicas / 2 ? created : updated(created, { from, to, index });
+    const created = toRunningPod(newPod(workload, from, pod), index);
+    return index < replicas / 2 ? created : toUpdatedPod(created, { from, to, index });
   });
 }
 
-function running(pod: Pod, index: number): Pod {
-  const createdMs = CREATED_MS + Math.floor(index / PER_SECOND) * 1000;
+function toRunningPod(pod: Pod, index: number): Pod {
+  const createdMs = CREATED_MS + Math.floor(index / READY_PODS_PER_SECOND) * 1000;
   const metadata = {
     ...pod.metadata,
     uid: uidOf(pod.metadata.name),
@@ -51,8 +49,8 @@ function running(pod: Pod, index: number): Pod {
     generation: 1,
     creationTimestamp: timestamp(createdMs),
   };
-  const placed = { ...pod, metadata, spec: { ...pod.spec, nodeName: nodeOf(index) } };
-  return withStatus(placed, { createdMs, readyMs: createdMs + 5_000, restarts: 0 });
+  const scheduled = { ...pod, metadata, spec: { ...pod.spec, nodeName: nodeOf(index) } };
+  return withStatus(scheduled, { createdMs, readyMs: createdMs + 5_000, restarts: 0 });
 }
 
 interface Times {
@@ -62,9 +60,15 @@ interface Times {
 }
 
 function withStatus(pod: Pod, times: Times): Pod {
-  const at = (type: string, ms: number): Condition => ({ type, status: 'True', lastTransitionTime: timestamp(ms) });
-  const early = ['PodReadyToStartContainers', 'Initialized', 'PodScheduled'].map((type) => at(type, times.createdMs));
-  const late = [READINESS_GATE, 'Ready', 'ContainersReady'].map((type) => at(type, times.readyMs));
+  const trueSince = (type: string, ms: number): Condition => ({
+    type,
+    status: 'True',
+    lastTransitionTime: timestamp(ms),
+  });
+  const early = ['PodReadyToStartContainers', 'Initialized', 'PodScheduled'].map((type) =>
+    trueSince(type, times.createdMs),
+  );
+  const late = [READINESS_GATE, 'Ready', 'ContainersReady'].map((type) => trueSince(type, times.readyMs));
   const status = {
     phase: 'Running' as const,
     observedGeneration: pod.metadata.generation,
@@ -72,12 +76,18 @@ function withStatus(pod: Pod, times: Times): Pod {
     hostIP: '10.0.0.1',
     podIP: '10.1.0.1',
     startTime: timestamp(times.createdMs),
-    containerStatuses: pod.spec.containers.map(({ name, image = '' }) => statusOf(pod, { name, image }, times)),
+    containerStatuses: pod.spec.containers.map(({ name, image = '' }) =>
+      buildContainerStatus(pod, { name, image }, times),
+    ),
   };
   return { ...pod, status };
 }
 
-function statusOf(pod: Pod, { name, image }: { name: string; image: string }, times: Times): ContainerStatus {
+function buildContainerStatus(
+  pod: Pod,
+  { name, image }: { name: string; image: string },
+  times: Times,
+): ContainerStatus {
   return {
     name,
     image,
@@ -90,9 +100,9 @@ function statusOf(pod: Pod, { name, image }: { name: string; image: string }, ti
   };
 }
 
-/** By the patch that the operator sends, its restart over. */
-function updated(pod: Pod, { from, to, index }: { from: Revision; to: Revision; index: number }): Pod {
-  const readyMs = UPDATED_MS + Math.floor(index / PER_SECOND) * 1000;
+/** Applies the operator's image patch and simulates the completed restart. */
+function toUpdatedPod(pod: Pod, { from, to, index }: { from: Revision; to: Revision; index: number }): Pod {
+  const readyMs = UPDATED_MS + Math.floor(index / READY_PODS_PER_SECOND) * 1000;
   const patch = patchImagesPatch(pod, { from: from.template, to }, readyMs - 5_000) as Pick<Pod, 'metadata' | 'spec'>;
   const present = Object.entries(patch.metadata.annotations ?? {}).filter(([, value]) => value !== null);
   const metadata = {
@@ -103,6 +113,6 @@ function updated(pod: Pod, { from, to, index }: { from: Revision; to: Revision; 
   };
   const images = new Map(patch.spec.containers.map(({ name, image }) => [name, image]));
   const containers = pod.spec.containers.map((each) => ({ ...each, image: images.get(each.name) ?? each.image }));
-  const createdMs = CREATED_MS + Math.floor(index / PER_SECOND) * 1000;
+  const createdMs = CREATED_MS + Math.floor(index / READY_PODS_PER_SECOND) * 1000;
   return withStatus({ ...pod, metadata, spec: { ...pod.spec, containers } }, { createdMs, readyMs, restarts: 1 });
 }

@@ -1,45 +1,48 @@
-/** How late questions come that are to come at an interval: from each answer to the next question, beyond the interval. Pure. */
+/** Tracks poll delay: the time from a response to the same client's next request, minus the poll interval. */
 
 export class Lateness {
   readonly #intervalMs: number;
-  readonly #answeredAtMs = new Map<string, number>();
-  #lateMs: number[] = [];
+  readonly #lastResponseAtMs = new Map<string, number>();
+  #delaysMs: number[] = [];
 
   constructor(intervalMs: number) {
     this.#intervalMs = intervalMs;
   }
 
-  /** How many have asked at all. */
+  /** Number of clients that have sent at least one request. */
   get askers(): number {
-    return this.#answeredAtMs.size;
+    return this.#lastResponseAtMs.size;
   }
 
-  /** The first question of each is neither early nor late. */
-  asked(asker: string, nowMs: number): void {
-    const before = this.#answeredAtMs.get(asker);
-    if (before !== undefined) this.#lateMs.push(nowMs - before - this.#intervalMs);
-    this.#answeredAtMs.set(asker, nowMs);
+  /** A client's first request has no delay to record. */
+  asked(client: string, nowMs: number): void {
+    const before = this.#lastResponseAtMs.get(client);
+    if (before !== undefined) this.#delaysMs.push(nowMs - before - this.#intervalMs);
+    this.#lastResponseAtMs.set(client, nowMs);
   }
 
-  answered(asker: string, nowMs: number): void {
-    this.#answeredAtMs.set(asker, nowMs);
+  answered(client: string, nowMs: number): void {
+    this.#lastResponseAtMs.set(client, nowMs);
   }
 
-  /** Forgets how late they were so far. */
+  /** Discards the recorded delays. */
   restart(): void {
-    this.#lateMs = [];
+    this.#delaysMs = [];
   }
 
   summary(): LatenessSummary {
-    const sorted = this.#lateMs.toSorted((a, b) => a - b);
-    const at = (share: number) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
-    return { questions: sorted.length, medianMs: at(0.5), p99Ms: at(0.99), mostMs: at(1) };
+    const sorted = this.#delaysMs.toSorted((a, b) => a - b);
+    const quantile = (fraction: number) =>
+      sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))] ?? Number.NaN;
+    return { questions: sorted.length, medianMs: quantile(0.5), p99Ms: quantile(0.99), mostMs: quantile(1) };
   }
 }
 
 export interface LatenessSummary {
+  /** Number of requests measured. */
   questions: number;
   medianMs: number;
   p99Ms: number;
+  /** Maximum delay. */
   mostMs: number;
 }

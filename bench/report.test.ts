@@ -5,7 +5,7 @@ const history = { events: 60, looks: 5, moves: 5, rolloutEvents: 20 };
 const planner = [{ kind: 'GameStatefulSet' as const, againMs: 9.87, freshMs: 12.34 }];
 const measured = { firstWriteMs: 240, readyMs: 4_200, history, processor: { etcd: 5, operator: 7.25 } };
 
-test('a report names each number and what it is measured against', () => {
+test('reports each measurement with its baseline or limit', () => {
   const text = reportOf({
     processors: 2,
     speeds: [
@@ -38,17 +38,17 @@ test('a report names each number and what it is measured against', () => {
   expect(text).toMatch(/^update 500 in place +100 +40 +30 +0\.30 +0\.75 +0\.60 /m);
   expect(text).toMatch(/^PROCESSOR MS A POD +ALL +ETCD +OPERATOR$/m);
   expect(text).toMatch(/^update 500 in place +12\.3 +5\.0 +7\.3$/m);
-  expect(text).toContain('60 history events (limit 700) in 5 looks and 5 moves, 20 of the rollout.');
-  expect(text).toContain('475 questions a second, late by 24 ms (median), 400 ms (p99), 900 ms (most)');
-  expect(text).toContain('36 history events an hour for each');
-  expect(text).toContain('Idle: 300 settled workloads added 0 events to their histories in 60 s (limit 0)');
   expect(text).toContain(
-    'One plan of 10000 pods of a GameStatefulSet: 9.9 ms, of pods never seen before 12.3 ms (limit 20)',
+    '60 history events (limit 700) in 5 observations and 5 move activities, 20 in the rollout workflow.',
   );
+  expect(text).toContain('475 requests per second, late by 24 ms (median), 400 ms (p99), 900 ms (max)');
+  expect(text).toContain('36 history events per hour per HookRun');
+  expect(text).toContain('Idle: 300 settled workloads added 0 events to their histories in 60 s (limit 0)');
+  expect(text).toContain('One plan of 10000 pods of a GameStatefulSet: 9.9 ms warm, 12.3 ms cold (limit 20)');
   expect(text).toContain('302 MiB');
 });
 
-test('of parts that were left out nothing is said', () => {
+test('omits parts that did not run', () => {
   const text = reportOf({ processors: 2, speeds: [], slow: null, hooks: null, idle: null, planner, peakMemoryMib: 1 });
   expect(text).not.toMatch(/Slow rollout|HookRuns|Idle|RATIO|PROCESSOR/);
 });

@@ -1,4 +1,4 @@
-/** Speeds beside a bare loop: pods of one workload, of many workloads, and what those cost while nothing happens to them. */
+/** Measures throughput against the baseline, for one workload and for many, and the cost of idle workloads. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Operator } from '../devstack/operator.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
@@ -18,38 +18,38 @@ import { createPaced, updatePaced } from './paced-baseline.ts';
 import { type Change, type Compared, measureSpeed, type Speed } from './timing.ts';
 import { applyGame, barePod, changeImage, type GameOptions, removeGame, scaleToZero } from './workloads.ts';
 
-type Say = (line: string) => void;
+type Log = (line: string) => void;
 
-/** Of issues "Foundation" and "GameDeployment and GameStatefulSet, whole". */
+/** Target throughput as a fraction of the baseline: `some` for the `speed` part, `many` for `large` and `herd`. */
 export const AIMS = { some: 0.5, many: 0.6 } as const;
-/** What is still under way when the last workload is Ready, its last status for one, has ended by then. */
-const CALM_MS = 15_000;
+/** Lets trailing work, such as the final status write, finish after the last workload is Ready. */
+const SETTLE_DELAY_MS = 15_000;
 
-/** Milliseconds that the bare loop takes; `pacedMs` where it waits for kubelets. A delete waits for nobody. */
+/** Baseline durations. Deletes have no paced variant because they do not wait for the kubelet. */
 export interface BareTimes {
-  create: Required<BareOf>;
-  update: Required<BareOf>;
-  remove: BareOf;
+  create: Required<BaselineDuration>;
+  update: Required<BaselineDuration>;
+  remove: BaselineDuration;
 }
 
-type BareOf = Pick<Compared, 'bareMs' | 'pacedMs'>;
+type BaselineDuration = Pick<Compared, 'bareMs' | 'pacedMs'>;
 
-export async function measureBareTimes({ cluster }: Operator, pods: number, say: Say): Promise<BareTimes> {
+export async function measureBareTimes({ cluster }: Operator, pods: number, log: Log): Promise<BareTimes> {
   const template = barePod('bench/game:1');
-  say(`bare loop that waits for kubelets: creating ${pods} pods`);
+  log(`paced baseline: creating ${pods} pods`);
   const pacedCreate = await createPaced(cluster, pods, template);
-  await removeBare(cluster, pods);
-  say(`bare loop: creating ${pods} pods`);
+  await removeBaselinePods(cluster, pods);
+  log(`baseline: creating ${pods} pods`);
   const create = await createBare(cluster, pods, template);
   await untilBareSettled(cluster, pods, PATIENCE_MS);
-  say(`bare loop: updating ${pods} pods in place`);
+  log(`baseline: updating ${pods} pods in place`);
   const update = await updateBare(cluster, pods, 'bench/game:2');
   await untilBareSettled(cluster, pods, PATIENCE_MS);
-  say(`bare loop that waits for kubelets: updating ${pods} pods in place`);
+  log(`paced baseline: updating ${pods} pods in place`);
   const pacedUpdate = await updatePaced(cluster, pods, 'bench/game:3');
   await untilBareSettled(cluster, pods, PATIENCE_MS);
-  say(`bare loop: deleting ${pods} pods`);
-  const remove = await removeBare(cluster, pods);
+  log(`baseline: deleting ${pods} pods`);
+  const remove = await removeBaselinePods(cluster, pods);
   return {
     create: { bareMs: create, pacedMs: pacedCreate },
     update: { bareMs: update, pacedMs: pacedUpdate },
@@ -57,80 +57,87 @@ export async function measureBareTimes({ cluster }: Operator, pods: number, say:
   };
 }
 
-/** Milliseconds that the deletes took; ends when the pods are gone. */
-async function removeBare(cluster: KubernetesClient, pods: number): Promise<number> {
+/** Waits until the pods are gone, but returns only the milliseconds spent on the delete requests. */
+async function removeBaselinePods(cluster: KubernetesClient, pods: number): Promise<number> {
   const tookMs = await deleteBare(cluster, pods);
   await untilBareGone(cluster, pods, PATIENCE_MS);
   return tookMs;
 }
 
-/** One workload is created, updated in place and scaled to zero; nothing is left of it. */
+/** Measures creating one workload, updating it in place and scaling it to zero. Deletes it afterwards. */
 export async function measureGame(
   operator: Operator,
-  { aim, ...game }: GameOptions & { aim: number },
-  bare: BareTimes,
-  say: Say,
+  { aim, ...workload }: GameOptions & { aim: number },
+  baseline: BareTimes,
+  log: Log,
 ): Promise<Speed[]> {
-  const { pods } = game;
-  const measure = (what: string, times: BareOf, make: Change['make']) =>
-    measureSpeed(operator, { what, pods, aim, ...times }, changeOf(operator, game, make), say);
+  const { pods } = workload;
+  const measure = (what: string, times: BaselineDuration, apply: Change['make']) =>
+    measureSpeed(operator, { what, pods, aim, ...times }, changeOf(operator, workload, apply), log);
   const speeds = [
-    await measure(`create ${pods} pods`, bare.create, () => applyGame(operator, game)),
-    await measure(`update ${pods} in place`, bare.update, () => changeImage(operator, game, 'bench/game:2')),
-    await measure(`scale ${pods} to zero`, bare.remove, () => scaleToZero(operator, game)),
+    await measure(`create ${pods} pods`, baseline.create, () => applyGame(operator, workload)),
+    await measure(`update ${pods} in place`, baseline.update, () => changeImage(operator, workload, 'bench/game:2')),
+    await measure(`scale ${pods} to zero`, baseline.remove, () => scaleToZero(operator, workload)),
   ];
-  await removeGame(operator, game, PATIENCE_MS);
+  await removeGame(operator, workload, PATIENCE_MS);
   return speeds;
 }
 
-/** For `share` of the pods that the bare loop was timed with. */
-const shareOf = ({ bareMs, pacedMs }: BareOf, share: number): BareOf => ({
-  bareMs: bareMs * share,
-  ...(pacedMs === undefined ? {} : { pacedMs: pacedMs * share }),
+/** Scales baseline durations linearly to another pod count. */
+const scaleDuration = ({ bareMs, pacedMs }: BaselineDuration, factor: number): BaselineDuration => ({
+  bareMs: bareMs * factor,
+  ...(pacedMs === undefined ? {} : { pacedMs: pacedMs * factor }),
 });
 
 export interface HerdResult {
-  herd: Herd;
+  group: Herd;
   speeds: Speed[];
-  /** While all were settled. */
+  /** History events added while all workloads were settled. */
   idle: { seconds: number; events: number };
 }
 
-/** `bare` may be of another number of pods: its speed counts. */
+/** The baseline may have been measured with another pod count; its durations are scaled to match. */
 export async function measureHerd(
   operator: Operator,
-  { herd, idleSeconds, bare, barePods }: { herd: Herd; idleSeconds: number; bare: BareTimes; barePods: number },
-  say: Say,
+  {
+    group,
+    idleSeconds,
+    baseline,
+    baselinePods,
+  }: { group: Herd; idleSeconds: number; baseline: BareTimes; baselinePods: number },
+  log: Log,
 ): Promise<HerdResult> {
-  const pods = herd.workloads * herd.podsEach;
-  const share = pods / barePods;
-  const measure = (what: string, times: BareOf, make: Change['make']) =>
-    measureSpeed(operator, { what, pods, aim: AIMS.many, ...times }, changeOfHerd(operator, herd, make), say);
-  const many = `${herd.workloads} × ${herd.podsEach}`;
-  const create = await measure(`create ${many} pods`, shareOf(bare.create, share), () => createHerd(operator, herd));
-  const update = await measure(`update ${many} in place`, shareOf(bare.update, share), () =>
-    changeHerdImage(operator, herd, 'bench/game:2'),
+  const pods = group.workloads * group.podsEach;
+  const factor = pods / baselinePods;
+  const measure = (what: string, times: BaselineDuration, apply: Change['make']) =>
+    measureSpeed(operator, { what, pods, aim: AIMS.many, ...times }, buildGroupChange(operator, group, apply), log);
+  const size = `${group.workloads} × ${group.podsEach}`;
+  const create = await measure(`create ${size} pods`, scaleDuration(baseline.create, factor), () =>
+    createHerd(operator, group),
   );
-  say(`operator: ${herd.workloads} settled workloads for ${idleSeconds} s`);
-  const idle = await measureIdle(operator, herd, idleSeconds);
-  say(`they added ${idle.events} events to their histories`);
-  const remove = await measure(`scale ${many} to zero`, shareOf(bare.remove, share), () =>
-    scaleHerdToZero(operator, herd),
+  const update = await measure(`update ${size} in place`, scaleDuration(baseline.update, factor), () =>
+    changeHerdImage(operator, group, 'bench/game:2'),
   );
-  return { herd, speeds: [create, update, remove], idle };
+  log(`operator: ${group.workloads} settled workloads for ${idleSeconds} s`);
+  const idle = await measureIdle(operator, group, idleSeconds);
+  log(`idle workloads added ${idle.events} history events`);
+  const remove = await measure(`scale ${size} to zero`, scaleDuration(baseline.remove, factor), () =>
+    scaleHerdToZero(operator, group),
+  );
+  return { group, speeds: [create, update, remove], idle };
 }
 
-const changeOfHerd = (operator: Operator, herd: Herd, make: Change['make']): Change => ({
+const buildGroupChange = (operator: Operator, group: Herd, apply: Change['make']): Change => ({
   prefix: HERD_PREFIX,
-  pods: herd.workloads * herd.podsEach,
-  make,
-  untilSettled: () => untilHerdReady(operator, herd, PATIENCE_MS),
-  cost: () => herdCost(operator, herd),
+  pods: group.workloads * group.podsEach,
+  make: apply,
+  untilSettled: () => untilHerdReady(operator, group, PATIENCE_MS),
+  cost: () => herdCost(operator, group),
 });
 
-async function measureIdle(operator: Operator, herd: Herd, seconds: number): Promise<HerdResult['idle']> {
-  await delay(CALM_MS);
-  const before = await herdEvents(operator, herd);
+async function measureIdle(operator: Operator, group: Herd, seconds: number): Promise<HerdResult['idle']> {
+  await delay(SETTLE_DELAY_MS);
+  const before = await herdEvents(operator, group);
   await delay(seconds * 1000);
-  return { seconds, events: (await herdEvents(operator, herd)) - before };
+  return { seconds, events: (await herdEvents(operator, group)) - before };
 }

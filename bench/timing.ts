@@ -1,42 +1,42 @@
-/** One change and all that the operator does about it, as the API server, Temporal and the kernel saw it. */
+/** Measures the operator's response to one change, using the audit log, Temporal histories and CPU time. */
 import type { Operator } from '../devstack/operator.ts';
 import { firstEdit, podWrites } from './audit-span.ts';
 import { type ProcessorTime, processorTime, timeEach } from './cpu-time.ts';
 import { costBetween, type HistoryCost } from './history.ts';
 
 export interface Change {
-  /** Names of the workloads concerned begin so, and those of their pods with it. */
+  /** Name prefix of the affected workloads and their pods. */
   prefix: string;
-  /** How many pods it concerns. */
+  /** Number of affected pods. */
   pods: number;
   make: () => Promise<void>;
   untilSettled: () => Promise<void>;
-  /** History so far. */
+  /** Returns the cumulative history cost. */
   cost: () => Promise<HistoryCost>;
 }
 
-interface Timed {
+interface ChangeTiming {
   /** From the first write to a pod to the last one. */
   spanMs: number;
   /** From the change being accepted by the API server to the first write to a pod. */
   firstWriteMs: number;
-  /** From there to its end being seen. */
+  /** From the change being accepted until the workloads were observed Ready. */
   readyMs: number;
-  /** Of the operator to pods. */
+  /** Number of pod writes by the operator. */
   writes: number;
   history: HistoryCost;
-  /** Of each process for one pod, in milliseconds, until the end was seen. */
+  /** CPU milliseconds per pod, by process. */
   processor: ProcessorTime;
 }
 
-async function timed(operator: Operator, change: Change): Promise<Timed> {
+async function timeChange(operator: Operator, change: Change): Promise<ChangeTiming> {
   const { auditLogPath } = operator.stack;
-  const [costBefore, processorBefore] = [await change.cost(), await processorTime(operator)];
+  const [costBefore, cpuBefore] = [await change.cost(), await processorTime(operator)];
   const startedAt = Date.now();
   await change.make();
   await change.untilSettled();
   const readyAt = Date.now();
-  const processor = timeEach(processorBefore, await processorTime(operator), change.pods);
+  const processor = timeEach(cpuBefore, await processorTime(operator), change.pods);
   const editedAt = await firstEdit(auditLogPath, change.prefix, startedAt);
   const { firstMs, lastMs, writes } = await podWrites(auditLogPath, change.prefix, editedAt);
   return {
@@ -52,15 +52,15 @@ async function timed(operator: Operator, change: Change): Promise<Timed> {
 export interface Speed {
   what: string;
   pods: number;
-  /** Of the bare loop that the issue asks for. */
+  /** Target for `ratio`, the operator's throughput divided by the baseline's. */
   aim: number;
-  /** Pods per second, from the first write to the last one. */
+  /** Baseline throughput in pods per second, from the first write to the last. */
   bare: number;
   operator: number;
   ratio: number;
-  /** Of the loop whose last write of a pod waits for its kubelet; absent where there is nothing to wait for. */
+  /** Throughput of the paced baseline. Absent for deletes. */
   paced?: number;
-  /** From here on as `Timed` has it. */
+  /** This and the following fields are documented in `ChangeTiming`. */
   firstWriteMs: number;
   readyMs: number;
   writes: number;
@@ -76,20 +76,20 @@ export interface Compared {
   pacedMs?: number;
 }
 
-/** Says what is measured and what came of it: a long run shows its numbers as it goes. */
+/** Logs each result immediately, because a full run takes a long time. */
 export async function measureSpeed(
   operator: Operator,
-  compared: Compared,
+  comparison: Compared,
   change: Change,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<Speed> {
-  say(`operator: ${compared.what}`);
-  const speed = speedOf(compared, await timed(operator, change));
-  say(`${speed.operator.toFixed(1)} pods a second, ${speed.ratio.toFixed(2)} of the bare loop`);
+  log(`operator: ${comparison.what}`);
+  const speed = computeSpeed(comparison, await timeChange(operator, change));
+  log(`${speed.operator.toFixed(1)} pods per second, ${speed.ratio.toFixed(2)} of the baseline`);
   return speed;
 }
 
-function speedOf({ what, pods, aim, bareMs, pacedMs }: Compared, { spanMs, ...rest }: Timed): Speed {
+function computeSpeed({ what, pods, aim, bareMs, pacedMs }: Compared, { spanMs, ...rest }: ChangeTiming): Speed {
   const [bare, operator] = [(pods / bareMs) * 1000, (pods / spanMs) * 1000];
   const paced = pacedMs === undefined ? {} : { paced: (pods / pacedMs) * 1000 };
   return { what, pods, aim, bare, operator, ratio: operator / bare, ...paced, ...rest };

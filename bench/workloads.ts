@@ -1,4 +1,4 @@
-/** The workloads of the bench, and kubectl as a person uses it on them. */
+/** Builds the benchmark workloads and changes them with kubectl, as a user would. */
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { gameDeployments, gameStatefulSets, pods as podType, type ResourceType }
 import { inLanes } from './concurrency.ts';
 
 const NAMESPACE = 'default';
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 const spec = (image: string) => ({ containers: [{ name: 'game', image }] });
 
 export const KINDS = ['gamedeployment', 'gamestatefulset'] as const;
@@ -30,7 +30,7 @@ export interface GameOptions extends GameRef {
   maxUnavailable: string;
 }
 
-/** What a pod of the bare loop is: as large as one of the operator's. */
+/** A baseline pod, about the same size as one that the operator creates. */
 export const barePod = (image: string): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -38,11 +38,11 @@ export const barePod = (image: string): Pod => ({
   spec: { ...spec(image), readinessGates: [{ conditionType: READINESS_GATE }] },
 });
 
-/** The resource of a kind; what both kinds have is read and written alike. */
+/** Typed as `GameWorkload`, because the benchmark only uses fields that both kinds have. */
 export const resourceOf = (kind: Kind): ResourceType<GameWorkload> =>
   (kind === 'gamedeployment' ? gameDeployments : gameStatefulSets) as ResourceType<GameWorkload>;
 
-/** What a person would write: pods of a set that do not wait for each other, as those of a deployment do not. */
+/** A GameStatefulSet uses the Parallel policy, so that it is comparable to a GameDeployment. */
 export function gameOf({ kind, name, pods, maxUnavailable }: GameOptions): GameDeployment | GameStatefulSet {
   const labels = { app: name };
   const object = { apiVersion: 'tkex.tencent.com/v1alpha1', metadata: { name, namespace: NAMESPACE } } as const;
@@ -51,42 +51,40 @@ export function gameOf({ kind, name, pods, maxUnavailable }: GameOptions): GameD
   const type = 'InplaceUpdate';
   if (kind === 'gamedeployment')
     return { ...object, kind: 'GameDeployment', spec: { ...common, updateStrategy: { type, maxUnavailable } } };
-  const ofSet = { serviceName: name, podManagementPolicy: 'Parallel' } as const;
+  const statefulSetFields = { serviceName: name, podManagementPolicy: 'Parallel' } as const;
   const updateStrategy = { type, rollingUpdate: { maxUnavailable } } as const;
-  return { ...object, kind: 'GameStatefulSet', spec: { ...common, ...ofSet, updateStrategy } };
+  return { ...object, kind: 'GameStatefulSet', spec: { ...common, ...statefulSetFields, updateStrategy } };
 }
 
-/** kubectl apply. */
-export async function applyGame({ stack }: Operator, game: GameOptions): Promise<void> {
-  const path = join(stack.dir, `${game.name}.json`);
-  await writeFile(path, JSON.stringify(gameOf(game)));
+export async function applyGame({ stack }: Operator, workload: GameOptions): Promise<void> {
+  const path = join(stack.dir, `${workload.name}.json`);
+  await writeFile(path, JSON.stringify(gameOf(workload)));
   await kubectl(stack, ['apply', '-f', path]);
 }
 
-/** kubectl patch: the change that starts a rollout. */
+/** Starts a rollout. */
 export async function changeImage({ stack }: Operator, { kind, name }: GameRef, image: string): Promise<void> {
   const patch = JSON.stringify([{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: image }]);
   await kubectl(stack, ['patch', kind, name, '-n', NAMESPACE, '--type=json', '-p', patch]);
 }
 
-/** kubectl scale --replicas=0. */
 export async function scaleToZero({ stack }: Operator, { kind, name }: GameRef): Promise<void> {
   await kubectl(stack, ['scale', kind, name, '-n', NAMESPACE, '--replicas=0']);
 }
 
-/** Away with the workload and its pods: the next part finds an empty cluster. */
+/** Deletes the workload and waits until its pods are gone, so that the next part starts with an empty cluster. */
 export async function removeGame({ cluster }: Operator, { kind, name }: GameRef, timeoutMs: number): Promise<void> {
   const ref = { namespace: NAMESPACE, name };
   await cluster.delete(resourceOf(kind), ref, { propagationPolicy: 'Background' });
   const check = async () => {
     const { items } = await cluster.list(podType, { namespace: NAMESPACE, labelSelector: `app=${name}` });
-    if (items.length > 0) throw new Error(`${items.length} are left`);
+    if (items.length > 0) throw new Error(`${items.length} pods remain`);
     return true;
   };
-  await waitFor(check, { what: `the pods of ${name} are gone`, timeoutMs, intervalMs: 2_000 });
+  await waitFor(check, { what: `deletion of the pods of ${name}`, timeoutMs, intervalMs: 2_000 });
 }
 
-/** Waits until the workload is Ready at the spec of now. */
+/** Waits until the workload is Ready at its current generation. */
 export async function untilReady({ cluster }: Operator, { kind, name }: GameRef, timeoutMs: number): Promise<void> {
   const check = async () => {
     const workload = await cluster.get(resourceOf(kind), { namespace: NAMESPACE, name });
@@ -94,7 +92,7 @@ export async function untilReady({ cluster }: Operator, { kind, name }: GameRef,
     const { readyReplicas, updatedReadyReplicas, observedGeneration } = workload.status ?? {};
     throw new Error(JSON.stringify({ readyReplicas, updatedReadyReplicas, observedGeneration }));
   };
-  await waitFor(check, { what: `${name} is Ready`, timeoutMs, intervalMs: LOOK_EVERY_MS });
+  await waitFor(check, { what: `readiness of ${name}`, timeoutMs, intervalMs: POLL_INTERVAL_MS });
 }
 
 export function isReady({ metadata, status }: GameWorkload): boolean {
@@ -102,18 +100,18 @@ export function isReady({ metadata, status }: GameWorkload): boolean {
   return status?.observedGeneration === metadata.generation && ready?.status === 'True';
 }
 
-/** From now on each pod takes another time to restart, from a quarter of the longest on, the same in every run. */
-export async function slowDown({ cluster }: Operator, name: string, longestMs: number): Promise<void> {
+/** Gives each pod a deterministic restart delay between 25% and 100% of `maxDelayMs`. */
+export async function slowDown({ cluster }: Operator, name: string, maxDelayMs: number): Promise<void> {
   const { items } = await cluster.list(podType, { namespace: NAMESPACE, labelSelector: `app=${name}` });
   await inLanes(items.length, async (index) => {
-    const delay = Math.round(longestMs * (0.25 + 0.75 * fraction(index)));
+    const delay = Math.round(maxDelayMs * (0.25 + 0.75 * fraction(index)));
     const annotations = { 'holdfast.dev/kwok-restart-delay': String(delay) };
     const ref = { namespace: NAMESPACE, name: items[index]?.metadata.name ?? '' };
     await cluster.patch(podType, ref, { kind: 'merge', body: { metadata: { annotations } } });
   });
 }
 
-/** Spread evenly over 0 to 1 in an order that looks like none. */
+/** Golden-ratio sequence: evenly distributed over [0, 1) in a scattered order. */
 const fraction = (index: number): number => (index * 0.618_033_988_75) % 1;
 
 async function kubectl({ binaries, kubeconfig }: Operator['stack'], args: readonly string[]): Promise<void> {

@@ -1,4 +1,4 @@
-/** Names of the API group and kinds that existing manifests use, and what the API takes as names and labels. Constants only. */
+/** The API group and kinds, shared with the BCS operators, and the Kubernetes syntax of names and labels. */
 
 export const API_GROUP = 'tkex.tencent.com';
 export const API_VERSION_NAME = 'v1alpha1';
@@ -21,9 +21,9 @@ const NAME = '[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?';
 const DNS_LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const DNS_NAME = `${DNS_LABEL}([.]${DNS_LABEL})*`;
 
-/** Regular expressions, for JavaScript and for CEL. */
+/** These patterns are valid in both JavaScript and CEL. */
 export const DNS_NAME_PATTERN = `^${DNS_NAME}$`;
-/** What stands before its slash is a DNS name, and no longer than one. */
+/** Does not limit the length of the prefix. Check it against `MAX_DNS_NAME` separately. */
 export const LABEL_KEY_PATTERN = `^(${DNS_NAME}/)?${NAME}$`;
 export const LABEL_VALUE_PATTERN = `^(${NAME})?$`;
 export const MAX_DNS_NAME = 253;

@@ -1,6 +1,6 @@
 /**
- * Claim templates of a GameStatefulSet. Typed is only what Holdfast reads, the rest is kept as written (decision 3). Their names are
- * the names of volumes and of disks: one that is there stays, or the next pod would come up with an empty disk.
+ * Volume claim templates of a GameStatefulSet. Only the fields that Holdfast reads are typed; the rest are preserved. A
+ * template's name identifies its volumes, so renaming it would give the next pod an empty disk.
  */
 import { z } from 'zod';
 import { labelMap } from './label.ts';
@@ -8,8 +8,15 @@ import { dnsLabel, isDnsLabelInCel } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const claimTemplateSchema = z.looseObject({
-  metadata: z.looseObject({ name: dnsLabel, labels: labelMap.optional() }),
-  spec: z.looseObject({}),
+  metadata: z
+    .looseObject({
+      name: dnsLabel.describe(
+        'Name of the pod volume, and prefix of the claim names. Must be a DNS label and unique in the list.',
+      ),
+      labels: labelMap.optional().describe('Labels of the claims.'),
+    })
+    .describe('Metadata of the claims.'),
+  spec: z.looseObject({}).describe('A standard PersistentVolumeClaimSpec.'),
 });
 
 export type ClaimTemplate = z.infer<typeof claimTemplateSchema>;
@@ -17,7 +24,7 @@ export type ClaimTemplate = z.infer<typeof claimTemplateSchema>;
 export const claimTemplatesSchema = withRules(z.array(claimTemplateSchema).max(64), [
   {
     cel: 'self.all(one, self.exists_one(other, other.metadata.name == one.metadata.name))',
-    message: 'No two claim templates have the same name.',
+    message: 'Two claim templates cannot have the same name.',
     reason: 'FieldValueInvalid',
     isGood: (templates) => new Set(templates.map(({ metadata }) => metadata?.name)).size === templates.length,
   },
@@ -26,11 +33,11 @@ export const claimTemplatesSchema = withRules(z.array(claimTemplateSchema).max(6
 const IS_KEPT =
   'has(self.volumeClaimTemplates) && self.volumeClaimTemplates.exists(now, now.metadata.name == old.metadata.name)';
 
-/** A rule of the spec, since the list may be taken out as a whole. A name that no volume can have may be put right. */
+/** Attached to the spec, so that it also runs if the whole list is removed. An invalid stored name may be corrected. */
 export const claimTemplatesStay: Rule<unknown> = {
   cel: `!has(oldSelf.volumeClaimTemplates) || oldSelf.volumeClaimTemplates.all(old, !${isDnsLabelInCel('old.metadata.name')} || (${IS_KEPT}))`,
   message:
-    'No claim template can be renamed or removed, because the next pod would come up without the disk that is there.',
+    'No claim template can be renamed or removed, because recreated pods would start without their existing volume.',
   reason: 'FieldValueInvalid',
   fieldPath: '.volumeClaimTemplates',
 };

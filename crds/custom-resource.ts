@@ -1,9 +1,9 @@
-/** What the generator needs to know of a kind, and the shape every object of ours has. */
+/** The common shape of Holdfast's custom resources, and the input of the CRD generator. */
 import type { z } from 'zod';
 import type { API_VERSION } from './api.ts';
 import type { ObjectMeta } from './kubernetes.ts';
 
-/** An object of ours as the API server returns it. */
+/** A custom resource as the API server returns it. */
 export interface CustomResource<Kind extends string, Spec, Status> {
   apiVersion: typeof API_VERSION;
   kind: Kind;
@@ -21,17 +21,17 @@ export interface PrinterColumn {
   priority?: number;
 }
 
-/** One kind: everything its CustomResourceDefinition is generated from. */
+/** The source of one CustomResourceDefinition. */
 export interface KindDefinition {
   kind: string;
   plural: string;
   singular: string;
-  /** One sentence for `kubectl explain`. */
+  /** Shown by `kubectl explain`. */
   description: string;
   spec: z.ZodType;
-  /** Absent: the kind has no status and no status subresource. */
+  /** Absent if the kind has no status. */
   status?: z.ZodType;
-  /** True: `spec.replicas`, `status.replicas` and `status.labelSelector` serve `kubectl scale` and autoscalers. */
+  /** Enables the scale subresource, for `kubectl scale` and autoscalers. */
   hasScale: boolean;
   columns: readonly PrinterColumn[];
 }

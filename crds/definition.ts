@@ -15,7 +15,7 @@ export const KIND_DEFINITIONS: readonly KindDefinition[] = [
   hookRunDefinition,
 ];
 
-/** A CustomResourceDefinition as plain JSON, as far as others look into it. */
+/** A CustomResourceDefinition as plain JSON. Only the fields that callers read are typed. */
 export interface CustomResourceDefinition {
   apiVersion: 'apiextensions.k8s.io/v1';
   kind: 'CustomResourceDefinition';
@@ -55,7 +55,9 @@ const SCALE = {
   labelSelectorPath: '.status.labelSelector',
 };
 
-function toRootSchema({ spec, status, description }: KindDefinition): StructuralSchema {
+const STATUS_DESCRIPTION = 'Most recently observed state. Written by the controller.';
+
+function toRootSchema({ kind, spec, status, description }: KindDefinition): StructuralSchema {
   return {
     description,
     type: 'object',
@@ -64,8 +66,8 @@ function toRootSchema({ spec, status, description }: KindDefinition): Structural
       apiVersion: { type: 'string' },
       kind: { type: 'string' },
       metadata: { type: 'object' },
-      spec: toStructural(spec),
-      ...(status === undefined ? {} : { status: toStructural(status) }),
+      spec: { description: `Specification of the ${kind}.`, ...toStructural(spec) },
+      ...(status === undefined ? {} : { status: { description: STATUS_DESCRIPTION, ...toStructural(status) } }),
     },
   };
 }

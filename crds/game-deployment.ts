@@ -1,42 +1,58 @@
-/** GameDeployment: pods without identity, updated under budgets, by canary steps (game-workloads §1.1, §1.3, §1.5). */
+/** The GameDeployment schema. */
 import { z } from 'zod';
 import { GAME_DEPLOYMENT } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { podHookSchema } from './hook-step.ts';
-import { podTemplateSchema } from './pod-template.ts';
 import { count, intOrPercent, intOrShare } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
-import { selectorMatchesTemplate, selectorSchema } from './selector.ts';
-import { canarySchema, inPlaceUpdateStrategySchema, scaleStrategySchema, someBudget } from './update-strategy.ts';
+import { selectorMatchesTemplate } from './selector.ts';
+import { scaleStrategySchema, someBudget, UPDATE_TYPE_DESCRIPTION, updateStrategyFields } from './update-strategy.ts';
+import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
 import { UNOBSERVED_STATUS, WIDE_COLUMNS, workloadStatusFields } from './workload-status.ts';
 
 const updateStrategySchema = withRules(
   z.object({
-    type: z.enum(['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate', 'OnDelete']).optional().meta({
-      description:
-        'How pods become the new revision: deleted and created anew (RollingUpdate, also where absent), given new images by a restart of their containers (InplaceUpdate) or without one where the kubelet can do it (HotPatchUpdate), or created anew when somebody else deletes them (OnDelete).',
-    }),
+    type: z
+      .enum(['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate', 'OnDelete'])
+      .optional()
+      .describe(UPDATE_TYPE_DESCRIPTION),
     partition: intOrShare
       .optional()
-      .meta({ description: 'How many pods stay at the old revision; ignored where canary steps are given.' }),
-    maxUnavailable: intOrShare.optional().meta({ description: 'Absent means 25 %.' }),
-    maxSurge: intOrPercent.optional().meta({ description: 'Absent means 0.' }),
-    paused: z.boolean().optional().meta({ description: 'Stops updates; scaling and healing go on.' }),
-    inPlaceUpdateStrategy: inPlaceUpdateStrategySchema.optional(),
-    canary: canarySchema.optional(),
+      .describe(
+        'Number or percentage of `replicas` to keep at the old revision; a percentage is rounded down. Ignored if ' +
+          'canary steps are set. Defaults to 0.',
+      ),
+    maxUnavailable: intOrShare
+      .optional()
+      .describe(
+        'Maximum number or percentage of `replicas` that may be unavailable during an update, including pods ' +
+          'waiting for a pre-delete or pre-update hook; defaults to 25%. A percentage is rounded up if `maxSurge` ' +
+          'is 0, otherwise down. Setting both fields to 0 is rejected, and if both otherwise resolve to 0, one pod ' +
+          'may be unavailable.',
+      ),
+    maxSurge: intOrPercent
+      .optional()
+      .describe(
+        'Maximum number of pods above `replicas` during an update, or a percentage of `replicas`, rounded up. ' +
+          'Defaults to 0.',
+      ),
+    ...updateStrategyFields,
   }),
   [someBudget],
 );
 
 const gameDeploymentScaleStrategySchema = scaleStrategySchema.extend({
-  podsToDelete: z.array(z.string().max(253)).max(10_000).optional().meta({
-    description:
-      'Pods that are deleted, whatever replicas says, and replaced where replicas asks for it; names that match no pod are ignored. The list is never changed for you.',
-  }),
+  podsToDelete: z
+    .array(z.string().max(253))
+    .max(10_000)
+    .optional()
+    .describe(
+      'Names of pods to delete, subject to the pre-delete hook and `maxUnavailable`. They are replaced unless ' +
+        '`replicas` is also lowered. Unknown names are ignored, and the controller never modifies the list.',
+    ),
 });
 
-/** An update that is done as fast as can be would be too late (kubernetes-controllers §1). */
-const deadlineAfterReady: Rule<{ minReadySeconds?: number; progressDeadlineSeconds?: number }> = {
+/** As for a Deployment: otherwise even the fastest possible update would exceed the deadline. */
+const deadlineExceedsMinReady: Rule<{ minReadySeconds?: number; progressDeadlineSeconds?: number }> = {
   cel: '!has(self.progressDeadlineSeconds) || !has(self.minReadySeconds) || self.progressDeadlineSeconds > self.minReadySeconds',
   message: 'progressDeadlineSeconds must be greater than minReadySeconds, or every update would exceed it.',
   reason: 'FieldValueInvalid',
@@ -47,24 +63,27 @@ const deadlineAfterReady: Rule<{ minReadySeconds?: number; progressDeadlineSecon
 
 const gameDeploymentSpecSchema = withRules(
   z.object({
-    replicas: count.default(1),
-    selector: selectorSchema,
-    template: podTemplateSchema,
-    scaleStrategy: gameDeploymentScaleStrategySchema.optional(),
-    updateStrategy: updateStrategySchema.optional(),
-    preDeleteUpdateStrategy: podHookSchema.optional(),
-    preInplaceUpdateStrategy: podHookSchema.optional(),
-    postInplaceUpdateStrategy: podHookSchema.optional(),
-    revisionHistoryLimit: count
+    ...replicaFields,
+    scaleStrategy: gameDeploymentScaleStrategySchema
       .optional()
-      .meta({ description: 'How many revisions no pod uses are kept; absent means 10.' }),
-    minReadySeconds: count.optional(),
-    progressDeadlineSeconds: count.min(1).optional().meta({
-      description: 'Seconds without progress after which Progressing turns False; pauses and gates do not count.',
-    }),
-    disableReadinessGate: z.boolean().optional().meta({ description: 'True: pods get no readiness gate of ours.' }),
+      .describe('Controls the initial creation of pods and the deletion of specific pods.'),
+    updateStrategy: updateStrategySchema.optional().describe('Controls how a template change is rolled out.'),
+    ...lifecycleHookFields,
+    revisionHistoryLimit,
+    minReadySeconds: count
+      .optional()
+      .describe('Seconds that a pod must be ready before it counts as available. Defaults to 0.'),
+    progressDeadlineSeconds: count
+      .min(1)
+      .optional()
+      .describe(
+        'Seconds without rollout progress after which the `Progressing` condition becomes False, excluding time ' +
+          'spent paused or waiting for hooks. Must be greater than `minReadySeconds`. By default there is no ' +
+          'deadline.',
+      ),
+    disableReadinessGate,
   }),
-  [...selectorMatchesTemplate, deadlineAfterReady],
+  [...selectorMatchesTemplate, deadlineExceedsMinReady],
 );
 
 export const gameDeploymentStatusSchema = z.object(workloadStatusFields);
@@ -77,12 +96,12 @@ export type GameDeployment = CustomResource<typeof GAME_DEPLOYMENT.kind, GameDep
 
 export const gameDeploymentDefinition: KindDefinition = {
   ...GAME_DEPLOYMENT,
-  description: 'Pods without identity that are updated under budgets, in canary steps, in place where possible.',
+  description: 'GameDeployment manages interchangeable pods, with in-place updates, canary steps and lifecycle hooks.',
   spec: gameDeploymentSpecSchema,
   status: gameDeploymentStatusSchema.default(UNOBSERVED_STATUS),
   hasScale: true,
   columns: [
-    { name: 'DESIRED', type: 'integer', jsonPath: '.spec.replicas', description: 'Pods asked for.' },
+    { name: 'DESIRED', type: 'integer', jsonPath: '.spec.replicas', description: 'Desired number of pods.' },
     {
       name: 'UPDATED',
       type: 'integer',

@@ -1,84 +1,115 @@
-/** GameStatefulSet: pods with ordinals and claims of their own (game-workloads §1.2, §1.3, §1.5). */
+/** The GameStatefulSet schema. */
 import { z } from 'zod';
 import { GAME_STATEFUL_SET } from './api.ts';
 import { claimTemplatesSchema, claimTemplatesStay } from './claim-template.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { podHookSchema } from './hook-step.ts';
-import { podTemplateSchema } from './pod-template.ts';
 import { count, intOrPercent, intOrShare, isDnsLabel, isDnsLabelInCel } from './primitives.ts';
 import { withRules } from './rule.ts';
-import { selectorMatchesTemplate, selectorSchema } from './selector.ts';
-import { canarySchema, inPlaceUpdateStrategySchema, scaleStrategySchema, someBudget } from './update-strategy.ts';
+import { selectorMatchesTemplate } from './selector.ts';
+import { scaleStrategySchema, someBudget, UPDATE_TYPE_DESCRIPTION, updateStrategyFields } from './update-strategy.ts';
+import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
 import { UNOBSERVED_STATUS, WIDE_COLUMNS, workloadStatusFields } from './workload-status.ts';
 
 const rollingUpdateSchema = withRules(
   z.object({
-    partition: intOrShare.optional().meta({
-      description:
-        'How many pods stay old, from the lowest ordinal up: where none is reserved, the lowest that may be updated.',
-    }),
-    maxUnavailable: intOrShare.optional().meta({ description: 'Absent means 25 %.' }),
-    maxSurge: intOrPercent.optional().meta({ description: 'Absent means 0; only with Parallel and not OnDelete.' }),
+    partition: intOrShare
+      .optional()
+      .describe(
+        'Number or percentage of `replicas` to keep at the old revision, from the lowest ordinal up and not ' +
+          'counting reserved ordinals; a percentage is rounded down. Ignored if canary steps are set. Defaults to 0.',
+      ),
+    maxUnavailable: intOrShare
+      .optional()
+      .describe(
+        'Maximum number or percentage of `replicas` that may be unavailable during an update, rounded up; ' +
+          'defaults to 25%. `OrderedReady` updates one pod at a time regardless. Setting both this and `maxSurge` ' +
+          'to 0 is rejected, and if both otherwise resolve to 0, one pod may be unavailable.',
+      ),
+    maxSurge: intOrPercent
+      .optional()
+      .describe(
+        'Maximum number of extra pods, at the next ordinals, during an update, or a percentage of `replicas`, ' +
+          'rounded up. Applies only with the `Parallel` policy, and not to `OnDelete`. Defaults to 0.',
+      ),
   }),
   [someBudget],
 );
 
 const updateStrategySchema = z.object({
-  type: z.enum(['RollingUpdate', 'OnDelete', 'InplaceUpdate', 'HotPatchUpdate']).optional(),
-  rollingUpdate: rollingUpdateSchema.optional(),
-  paused: z.boolean().optional().meta({ description: 'Stops updates; scaling and healing go on.' }),
-  inPlaceUpdateStrategy: inPlaceUpdateStrategySchema.optional(),
-  canary: canarySchema.optional(),
+  type: z
+    .enum(['RollingUpdate', 'OnDelete', 'InplaceUpdate', 'HotPatchUpdate'])
+    .optional()
+    .describe(UPDATE_TYPE_DESCRIPTION),
+  rollingUpdate: rollingUpdateSchema
+    .optional()
+    .describe('The partition and the availability limits. Despite its name, it applies to every update type.'),
+  ...updateStrategyFields,
 });
 
 const serviceName = withRules(z.string().max(63), [
   {
     cel: `self == '' || ${isDnsLabelInCel('self')}`,
     message:
-      'The name of a Service has only lower case letters, digits and -, and begins and ends with a letter or a digit.',
+      'The service name must contain only lower case letters, digits and -, and must start and end with a letter or digit.',
     reason: 'FieldValueInvalid',
     isGood: (name) => name === '' || isDnsLabel(name),
   },
   {
-    // A name that no pod could have may be put right.
+    // An empty or invalid stored name may be corrected.
     cel: `self == oldSelf || !${isDnsLabelInCel('oldSelf')}`,
-    message: 'The service name cannot be changed, because pods that are there keep the name in DNS that they have.',
+    message: 'The service name cannot be changed, because existing pods keep their DNS names.',
     reason: 'FieldValueInvalid',
   },
 ]);
 
 const gameStatefulSetSpecSchema = withRules(
   z.object({
-    replicas: count.default(1),
-    selector: selectorSchema,
-    template: podTemplateSchema,
-    volumeClaimTemplates: claimTemplatesSchema.optional(),
-    serviceName,
-    podManagementPolicy: z.enum(['OrderedReady', 'Parallel']).optional(),
-    scaleStrategy: scaleStrategySchema.optional(),
-    updateStrategy: updateStrategySchema.optional(),
-    preDeleteUpdateStrategy: podHookSchema.optional(),
-    preInplaceUpdateStrategy: podHookSchema.optional(),
-    postInplaceUpdateStrategy: podHookSchema.optional(),
-    revisionHistoryLimit: count
+    ...replicaFields,
+    volumeClaimTemplates: claimTemplatesSchema
       .optional()
-      .meta({ description: 'How many revisions no pod uses are kept; absent means 10.' }),
-    progressDeadlineSeconds: count.min(1).optional().meta({
-      description: 'Seconds without progress after which Progressing turns False; pauses and gates do not count.',
-    }),
-    disableReadinessGate: z.boolean().optional().meta({ description: 'True: pods get no readiness gate of ours.' }),
+      .describe(
+        "Templates for each pod's PersistentVolumeClaims, which are named `<template>-<workload>-<ordinal>` and " +
+          'created before the pod. The controller never changes or deletes a claim. A template can be added or ' +
+          'edited, which affects only new claims, but not renamed or removed.',
+      ),
+    serviceName: serviceName.describe(
+      'Name of the headless Service that gives each pod the DNS name `<pod>.<serviceName>`. You must create the ' +
+        'Service yourself. Immutable once set to a valid name.',
+    ),
+    podManagementPolicy: z
+      .enum(['OrderedReady', 'Parallel'])
+      .optional()
+      .describe(
+        '`OrderedReady` (the default) handles one pod at a time: it creates from the lowest ordinal up, and ' +
+          'updates and deletes from the highest down. `Parallel` creates and deletes pods concurrently, and updates ' +
+          'as many as `maxUnavailable` and `maxSurge` allow. A change takes effect immediately.',
+      ),
+    scaleStrategy: scaleStrategySchema
+      .optional()
+      .describe('Controls the initial creation of pods. Applies only with the `Parallel` policy.'),
+    updateStrategy: updateStrategySchema.optional().describe('Controls how a template change is rolled out.'),
+    ...lifecycleHookFields,
+    revisionHistoryLimit,
+    progressDeadlineSeconds: count
+      .min(1)
+      .optional()
+      .describe(
+        'Seconds without rollout progress after which the `Progressing` condition becomes False, excluding time ' +
+          'spent paused or waiting for hooks. By default there is no deadline.',
+      ),
+    disableReadinessGate,
     reserveOrders: z
       .array(count)
       .max(10_000)
       .optional()
-      .meta({ description: 'Ordinals that are never used; higher ones are used instead.' }),
+      .describe('Ordinals to skip. For example, with `[1]` three replicas have the ordinals 0, 2 and 3.'),
   }),
   [...selectorMatchesTemplate, claimTemplatesStay],
 );
 
 const gameStatefulSetStatusSchema = z.object({
   ...workloadStatusFields,
-  currentReplicas: count.optional(),
+  currentReplicas: count.optional().describe('Number of active pods at `currentRevision`.'),
 });
 
 export type GameStatefulSetSpec = z.infer<typeof gameStatefulSetSpecSchema>;
@@ -89,7 +120,7 @@ export type GameStatefulSet = CustomResource<typeof GAME_STATEFUL_SET.kind, Game
 export const gameStatefulSetDefinition: KindDefinition = {
   ...GAME_STATEFUL_SET,
   description:
-    'Pods with ordinals, names and claims of their own, updated under budgets, in canary steps, in place where possible.',
+    'GameStatefulSet manages pods that have stable names and storage, with in-place updates, canary steps and lifecycle hooks.',
   spec: gameStatefulSetSpecSchema,
   status: gameStatefulSetStatusSchema.default(UNOBSERVED_STATUS),
   hasScale: true,
@@ -114,7 +145,13 @@ export const gameStatefulSetDefinition: KindDefinition = {
       jsonPath: '.status.updatedReadyReplicas',
       description: 'Pods at the update revision that are ready.',
     },
-    { name: 'DESIRED', type: 'integer', jsonPath: '.spec.replicas', description: 'Pods asked for.', priority: 1 },
+    {
+      name: 'DESIRED',
+      type: 'integer',
+      jsonPath: '.spec.replicas',
+      description: 'Desired number of pods.',
+      priority: 1,
+    },
     ...WIDE_COLUMNS,
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],

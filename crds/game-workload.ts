@@ -1,4 +1,4 @@
-/** The two kinds that one engine moves. Types only. */
+/** Union types for code that handles both workload kinds. */
 import type { GameDeployment, GameDeploymentStatus } from './game-deployment.ts';
 import type { GameStatefulSet, GameStatefulSetStatus } from './game-stateful-set.ts';
 

@@ -1,4 +1,7 @@
-/** Where a hook stands. `Terminated` (stopped by a person) and `Skipped` (never started) are no successes (decision 34). */
+/**
+ * The phase of a HookRun, metric or measurement. `Terminated` (stopped early) and `Skipped` (never started) are not
+ * successes.
+ */
 import { z } from 'zod';
 
 export const hookPhaseSchema = z.enum([

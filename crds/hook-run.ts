@@ -1,4 +1,4 @@
-/** HookRun: one run of a HookTemplate's checks, with its measurements and verdict (game-workloads §1.4). */
+/** The HookRun schema. */
 import { z } from 'zod';
 import { HOOK_RUN } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
@@ -10,55 +10,96 @@ import { count, timestamp } from './primitives.ts';
 const message = z.string().max(32_768).optional();
 
 /**
- * `policy` is free text, as it was to the existing operators, although HookTemplate's is not: the controller makes runs of templates that
- * an older CRD let in, and one that is refused could not say what is wrong. A word that nobody knows ends the run as Error.
+ * Unlike in HookTemplate, `policy` is not an enum, as with the BCS operators. A template stored under an older CRD may
+ * have any value. Its HookRun must be accepted, so that it can report the invalid policy with phase Error.
  */
 const hookRunSpecSchema = z.object({
-  args: z.array(hookArgumentSchema).max(128).optional(),
+  args: z
+    .array(hookArgumentSchema)
+    .max(128)
+    .optional()
+    .describe('Arguments that the metric providers can reference. Each must have a value.'),
   metrics: metricListSchema,
-  policy: z.string().max(64).optional().meta({ description: 'Parallel or Ordered; absent means Parallel.' }),
-  terminate: z.boolean().optional().meta({ description: 'True ends the run; metrics that never started are skipped.' }),
+  policy: z
+    .string()
+    .max(64)
+    .optional()
+    .describe(
+      '`Parallel` (the default) measures all metrics concurrently. `Ordered` starts each metric after the ' +
+        'previous one has succeeded. Any other value ends the run with phase Error.',
+    ),
+  terminate: z
+    .boolean()
+    .optional()
+    .describe(
+      'If true, the run stops without succeeding. Running metrics become Terminated, and those not yet started ' +
+        'become Skipped. Defaults to false.',
+    ),
   ...hookLimitFields,
 });
 
 const measurementSchema = z.object({
-  phase: hookPhaseSchema,
-  message,
-  startedAt: timestamp.optional(),
-  finishedAt: timestamp.optional(),
-  resumeAt: timestamp.optional(),
-  value: z.string().max(65_536).optional(),
+  phase: hookPhaseSchema.describe(
+    'Successful, Failed, Inconclusive or Error once the measurement has a result. Running while it waits for ' +
+      'a Job.',
+  ),
+  message: message.describe('Details of the result, such as the error.'),
+  startedAt: timestamp.optional().describe('Time at which the measurement started.'),
+  finishedAt: timestamp.optional().describe('Time at which the measurement finished. Absent while it is running.'),
+  resumeAt: timestamp.optional().describe('Time at which a running measurement, such as a Job, is next checked.'),
+  value: z
+    .string()
+    .max(65_536)
+    .optional()
+    .describe('The measured value, truncated to 1024 characters in the latest measurement and to 64 in earlier ones.'),
 });
 
 const metricResultSchema = z.object({
-  name: z.string().max(253),
-  phase: hookPhaseSchema,
-  measurements: z.array(measurementSchema).max(64).optional().meta({ description: 'The last ones, the oldest first.' }),
-  message,
-  count: count.optional(),
-  successful: count.optional(),
-  failed: count.optional(),
-  inconclusive: count.optional(),
-  error: count.optional(),
-  consecutiveError: count.optional(),
-  consecutiveSuccessful: count.optional(),
+  name: z.string().max(253).describe('Name of the metric in `spec.metrics`.'),
+  phase: hookPhaseSchema.describe('Phase of the metric. Every phase except Pending and Running is final.'),
+  measurements: z.array(measurementSchema).max(64).optional().describe('The last 10 measurements, oldest first.'),
+  message: message.describe('Human-readable explanation of the phase.'),
+  count: count.optional().describe('Number of finished measurements, excluding errors.'),
+  successful: count.optional().describe('Number of Successful measurements.'),
+  failed: count.optional().describe('Number of Failed measurements.'),
+  inconclusive: count.optional().describe('Number of Inconclusive measurements.'),
+  error: count.optional().describe('Number of measurements that ended with Error.'),
+  consecutiveError: count.optional().describe('Number of errors since the last measurement with another result.'),
+  consecutiveSuccessful: count
+    .optional()
+    .describe('Number of Successful measurements since the last measurement with another result.'),
 });
 
 const hookRunStatusSchema = z.object({
-  phase: hookPhaseSchema.optional(),
-  message,
-  startedAt: timestamp.optional(),
-  finishedAt: timestamp.optional(),
+  phase: hookPhaseSchema
+    .optional()
+    .describe(
+      'Phase of the run; only Successful lets a pod operation or canary step proceed. A finished run has the ' +
+        'worst phase of its metrics, in the order Failed, Error, Inconclusive, Terminated, Skipped, Successful. ' +
+        'An invalid spec or an exceeded deadline results in Error.',
+    ),
+  message: message.describe('Human-readable explanation of the phase.'),
+  startedAt: timestamp.optional().describe('Time at which the run started.'),
+  finishedAt: timestamp.optional().describe('Time at which the run reached a final phase.'),
   metric: z
     .string()
     .max(253)
     .optional()
-    .meta({ description: 'The metric that tells most: what broke, or is waited for.' }),
-  value: z.string().max(1024).optional().meta({ description: 'What was last measured of it, cut short.' }),
-  nextMeasurementAt: timestamp
+    .describe(
+      'Name of the most relevant metric: the first that is Failed, Error or Inconclusive, otherwise the first ' +
+        'that has not succeeded, otherwise the last.',
+    ),
+  value: z
+    .string()
+    .max(1024)
     .optional()
-    .meta({ description: 'When something is measured next; absent once it ended.' }),
-  metricResults: z.array(metricResultSchema).max(64).optional(),
+    .describe('Last measured value of `status.metric`, truncated to 64 characters.'),
+  nextMeasurementAt: timestamp.optional().describe('Time of the next measurement. Absent once the run has finished.'),
+  metricResults: z
+    .array(metricResultSchema)
+    .max(64)
+    .optional()
+    .describe('Phase, counters and recent measurements of each metric.'),
 });
 
 export type HookRunSpec = z.infer<typeof hookRunSpecSchema>;
@@ -69,19 +110,24 @@ export type HookRun = CustomResource<typeof HOOK_RUN.kind, HookRunSpec, HookRunS
 
 export const hookRunDefinition: KindDefinition = {
   ...HOOK_RUN,
-  description: 'One run of the checks of a HookTemplate, with its measurements and verdict.',
+  description: 'HookRun is one execution of a HookTemplate. Its status holds the measurements and the result.',
   spec: hookRunSpecSchema,
   status: hookRunStatusSchema,
   hasScale: false,
   columns: [
-    { name: 'PHASE', type: 'string', jsonPath: '.status.phase', description: 'Where the run stands.' },
-    { name: 'METRIC', type: 'string', jsonPath: '.status.metric', description: 'What broke, or is waited for.' },
-    { name: 'VALUE', type: 'string', jsonPath: '.status.value', description: 'What was last measured of it.' },
+    { name: 'PHASE', type: 'string', jsonPath: '.status.phase', description: 'Phase of the run.' },
+    {
+      name: 'METRIC',
+      type: 'string',
+      jsonPath: '.status.metric',
+      description: 'The metric that failed or is still running.',
+    },
+    { name: 'VALUE', type: 'string', jsonPath: '.status.value', description: 'Last measured value of that metric.' },
     {
       name: 'NEXT',
       type: 'string',
       jsonPath: '.status.nextMeasurementAt',
-      description: 'When something is measured next.',
+      description: 'Time of the next measurement.',
     },
     { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],

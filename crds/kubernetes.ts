@@ -1,6 +1,6 @@
 /**
- * The parts of Kubernetes' own objects that Holdfast reads, as plain JSON types. Types only: no code, no defaults.
- * Fields that we never read are left out; they survive because objects are never rebuilt from these types.
+ * JSON types for the fields of built-in Kubernetes objects that Holdfast reads. Other fields are preserved at run time,
+ * because objects are never rebuilt from these types.
  */
 
 /** A count or a percentage such as `25%`. */
@@ -24,7 +24,7 @@ export interface ObjectMeta {
   /** RFC 3339, whole seconds. */
   creationTimestamp?: string;
   deletionTimestamp?: string;
-  /** Seconds; 0 where the object goes as soon as no finalizer holds it. */
+  /** If 0, the object is removed as soon as it has no finalizers. */
   deletionGracePeriodSeconds?: number;
   finalizers?: string[];
   labels?: Record<string, string>;
@@ -46,7 +46,7 @@ export interface Condition {
   status: ConditionStatus;
   reason?: string;
   message?: string;
-  /** null where whoever wrote the condition set none. */
+  /** null if the writer of the condition did not set it. */
   lastTransitionTime?: string | null;
   observedGeneration?: number;
 }
@@ -76,7 +76,6 @@ export interface PodSpec {
   [field: string]: unknown;
 }
 
-/** A template's metadata may be absent altogether. */
 export interface PodTemplateSpec {
   metadata?: { labels?: Record<string, string>; annotations?: Record<string, string>; [field: string]: unknown };
   spec: PodSpec;
@@ -124,8 +123,11 @@ export interface Node extends KubernetesObject {
 }
 
 export interface ControllerRevision extends KubernetesObject {
-  /** Ever growing; the newest revision has the highest number. */
+  /** Increases monotonically. The newest revision has the highest number. */
   revision: number;
-  /** What was recorded: `{spec: {template: …}}` with `$patch: replace` in the template; older ones of ours are without. */
+  /**
+   * `{spec: {template: …}}`, with `$patch: replace` in the template. Revisions from older Holdfast releases lack
+   * `$patch`.
+   */
   data?: unknown;
 }

@@ -1,6 +1,6 @@
 /**
- * Labels as the API takes them. One that it does not take is refused at apply: it would refuse every pod and every revision that
- * carries it, and every list that asks for it.
+ * Label syntax validation. An invalid label is rejected at apply time, because the API server would otherwise reject
+ * every pod, revision and list request that uses it.
  */
 import { z } from 'zod';
 import { LABEL_KEY_PATTERN, LABEL_VALUE_PATTERN, MAX_DNS_NAME } from './api.ts';
@@ -10,7 +10,7 @@ const KEY = new RegExp(LABEL_KEY_PATTERN);
 const VALUE = new RegExp(LABEL_VALUE_PATTERN);
 
 const KEY_MESSAGE =
-  'The key of a label is a name of at most 63 letters, digits, -, _ and ., such as tier, or such a name after a DNS name and a slash.';
+  'The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.';
 
 const isLabelKey = (key: string): boolean => KEY.test(key) && key.indexOf('/') <= MAX_DNS_NAME;
 
@@ -25,13 +25,13 @@ export const labelValue = withRules(z.string().max(63), [
   {
     cel: `self.matches(r'${LABEL_VALUE_PATTERN}')`,
     message:
-      'The value of a label has only letters, digits, -, _ and ., and begins and ends with a letter or a digit where it is not empty.',
+      'The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.',
     reason: 'FieldValueInvalid',
     isGood: (value) => VALUE.test(value),
   },
 ]);
 
-/** The rule on its keys stands on the map: no other place of a schema sees them. */
+/** Keys are validated by a rule on the map, because a structural schema cannot constrain them directly. */
 export const labelMap = withRules(z.record(z.string(), labelValue).meta({ maxProperties: 64 }), [
   {
     cel: `self.all(key, ${isKeyInCel('key')})`,

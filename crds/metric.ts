@@ -1,26 +1,78 @@
-/** One check of a hook: whom it asks (provider), how often, and what counts as success (game-workloads §3.1). */
+/** One check of a hook: its provider, schedule and success criteria. Defaults are in core/hooks/metric-defaults.ts. */
 import { z } from 'zod';
 import { count, duration, listByKey } from './primitives.ts';
 import { metricProviderSchema } from './provider.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const metricShape = z.object({
-  name: z.string().min(1).max(253),
+  name: z.string().min(1).max(253).describe('Name of the metric. Must be unique in the list.'),
   interval: duration
     .optional()
-    .meta({ description: 'Between measurements, such as 30s; needed where count is above 1.' }),
-  initialDelay: duration.optional(),
+    .describe(
+      'Duration from the end of one measurement to the start of the next, such as `30s`; required if `count` is ' +
+        'above 1. Values below `100ms` count as `100ms`, and the maximum is `8760h`. Without an interval, an ' +
+        'error is retried after 10 seconds.',
+    ),
+  initialDelay: duration
+    .optional()
+    .describe(
+      'Duration from the start of the run to the first measurement, such as `1m`, at most `8760h`. Defaults to ' +
+        'no delay.',
+    ),
   count: count
     .optional()
-    .meta({ description: 'Measurements; 0 or absent means 1, or without end where an interval is given.' }),
-  successfulLimit: count.optional(),
-  consecutiveSuccessfulLimit: count.min(1).optional(),
-  failureLimit: count.optional(),
-  inconclusiveLimit: count.optional(),
-  consecutiveErrorLimit: count.optional(),
-  successCondition: z.string().max(4096).optional(),
-  failureCondition: z.string().max(4096).optional(),
-  provider: metricProviderSchema,
+    .describe(
+      'Number of measurements to take, excluding errors. If 0 or unset, the metric is measured once or, with an ' +
+        '`interval`, polls until a limit is reached. A metric that reaches a count above 1 is Successful, or ' +
+        'Inconclusive if it has a success limit that was not met.',
+    ),
+  successfulLimit: count
+    .optional()
+    .describe(
+      'Number of Successful measurements that ends the metric as Successful. Must not exceed a non-zero ' +
+        '`count`. Disabled if 0 or unset.',
+    ),
+  consecutiveSuccessfulLimit: count
+    .min(1)
+    .optional()
+    .describe('Number of consecutive Successful measurements that ends the metric as Successful. Disabled by default.'),
+  failureLimit: count
+    .optional()
+    .describe(
+      'Number of Failed measurements to tolerate; one more ends the metric as Failed. Defaults to 0, which for ' +
+        'a polling metric (`interval` without `count`) means unlimited. Must not exceed a non-zero `count`, and ' +
+        'is ignored if the metric is measured only once.',
+    ),
+  inconclusiveLimit: count
+    .optional()
+    .describe(
+      'Number of Inconclusive measurements to tolerate; one more ends the metric as Inconclusive. Defaults to ' +
+        '0. Must not exceed a non-zero `count`, and is ignored if the metric is measured only once.',
+    ),
+  consecutiveErrorLimit: count
+    .optional()
+    .describe(
+      'Number of consecutive errors to tolerate; one more ends the metric with Error. Defaults to 4, or to ' +
+        'unlimited for a polling metric (`interval` without `count`).',
+    ),
+  successCondition: z
+    .string()
+    .max(4096)
+    .optional()
+    .describe(
+      'Expression over `result` that makes a measurement Successful if true, such as `asInt(result) == 0`. If ' +
+        'false, the measurement is Failed, or Inconclusive if `failureCondition` is set and also false. Without ' +
+        'either condition, any valid response is Successful.',
+    ),
+  failureCondition: z
+    .string()
+    .max(4096)
+    .optional()
+    .describe(
+      'Expression over `result` that makes a measurement Failed if true; takes precedence over ' +
+        '`successCondition`. If it is false and the only condition, the measurement is Successful.',
+    ),
+  provider: metricProviderSchema.describe('Source of the measurements. Exactly one provider must be set.'),
 });
 
 type MetricShape = z.output<typeof metricShape>;
@@ -49,7 +101,12 @@ function limitWithinCount(limit: Limit): Rule<MetricShape> {
   };
 }
 
-/** At least one; names are unique because they are the list's keys. */
-export const metricListSchema = listByKey(metricSchema, 'name').min(1).max(64);
+export const metricListSchema = listByKey(metricSchema, 'name')
+  .min(1)
+  .max(64)
+  .describe(
+    'The checks to run, from 1 to 64. The run succeeds if all of them succeed, and ends as soon as one is ' +
+      'Failed, Error or Inconclusive.',
+  );
 
 export type Metric = z.infer<typeof metricSchema>;

@@ -1,67 +1,70 @@
-/** Small values that several kinds share, each with its bound. The bounds keep the API server's CEL cost estimate low. */
+/** Schemas shared by several kinds. Each is bounded, to keep the API server's CEL cost estimate low. */
 import { z } from 'zod';
 import type { IntOrString } from './kubernetes.ts';
 import { withRules } from './rule.ts';
 
-/** A whole number from 0 up, at most int32. */
 export const count = z.int32().min(0);
 
-/** An object name as Kubernetes allows it. */
 export const objectName = z.string().min(1).max(253);
 
 const DNS_LABEL = '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$';
 
-/** CEL that asks whether the value of this CEL is one part of a name in DNS. */
+/** Returns a CEL expression that tests whether the CEL expression `value` is a DNS label. */
 export const isDnsLabelInCel = (value: string): string => `${value}.matches(r'${DNS_LABEL}')`;
 
 export const isDnsLabel = (value: string): boolean => new RegExp(DNS_LABEL).test(value);
 
-/** One part of a name in DNS, as names of volumes are. */
+/** An RFC 1123 label, as required for volume names. */
 export const dnsLabel = withRules(z.string().min(1).max(63), [
   {
     cel: isDnsLabelInCel('self'),
-    message: 'The name has only lower case letters, digits and -, and begins and ends with a letter or a digit.',
+    message:
+      'The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.',
     reason: 'FieldValueInvalid',
     isGood: isDnsLabel,
   },
 ]);
 
-/** RFC 3339. Kept as text: objects are plain JSON from end to end. */
+/** RFC 3339. Kept as a string, so that objects remain plain JSON. */
 export const timestamp = z.string().max(64).meta({ format: 'date-time' });
 
 const DURATION = String.raw`^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$`;
 
-/** A Go duration such as `90s` or `1h30m`; a minus sign is refused, since a hook cannot wait for the past. */
+/** A non-negative Go duration, such as `90s` or `1h30m`. */
 export const duration = withRules(z.string().max(64), [
   {
     cel: `self.matches(r'${DURATION}')`,
-    message: 'A duration is a number with a unit, such as 30s, 500ms or 1h30m.',
+    message: 'A duration must be a number with a unit, such as 30s, 500ms or 1h30m.',
     reason: 'FieldValueInvalid',
     isGood: (text) => new RegExp(DURATION).test(text),
   },
 ]);
 
-/** A count or a percentage without bound: a surge may exceed the replicas. */
-export const intOrPercent = intOrText('^[0-9]+%$', 'The value is a count from 0 up or a percentage, such as 2 or 25%.');
+/** A count or a percentage. The percentage may exceed 100%, as `maxSurge` may. */
+export const intOrPercent = intOrString(
+  '^[0-9]+%$',
+  'The value must be a count from 0 up or a percentage, such as 2 or 25%.',
+);
 
-const SHARE = '^0*([0-9]{1,2}|100)%$';
+const CAPPED_PERCENT = '^0*([0-9]{1,2}|100)%$';
 
-/** A count or a percentage of at most 100 %. */
-export const intOrShare = intOrText(
-  SHARE,
-  'The value is a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.',
+/** A count, or a percentage of at most 100%. */
+export const intOrShare = intOrString(
+  CAPPED_PERCENT,
+  'The value must be a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.',
 );
 
 /**
- * `intOrShare` for list items, validated without CEL. API servers before 1.34 ignore the `maxLength` of an int-or-string
- * when they estimate a rule's cost, so any rule on one inside a list exceeds the cost budget and the CRD is rejected.
+ * `intOrCappedPercent` for list items, validated without CEL. API servers before 1.34 ignore the `maxLength` of an
+ * int-or-string when they estimate a rule's cost, so any rule on one inside a list exceeds the cost budget and the CRD
+ * is rejected.
  */
 export const intOrShareInList: z.ZodType<IntOrString, IntOrString> = z.union([
   count,
-  z.string().max(12).regex(new RegExp(SHARE)),
+  z.string().max(12).regex(new RegExp(CAPPED_PERCENT)),
 ]);
 
-function intOrText(pattern: string, message: string): z.ZodType<IntOrString, IntOrString> {
+function intOrString(pattern: string, message: string): z.ZodType<IntOrString, IntOrString> {
   return withRules(z.union([z.int32(), z.string().max(12)]), [
     {
       cel: `type(self) == int ? self >= 0 : self.matches(r'${pattern}')`,
@@ -72,7 +75,7 @@ function intOrText(pattern: string, message: string): z.ZodType<IntOrString, Int
   ]);
 }
 
-/** A list whose items are told apart by one field; server-side apply merges them by it. */
+/** A list of type `map`: `key` must be unique, and server-side apply merges items by it. */
 export function listByKey<S extends z.ZodType<Record<Key, unknown>>, Key extends string>(item: S, key: Key) {
   return z
     .array(item)

@@ -1,4 +1,4 @@
-/** Whom a metric asks: a web server, Prometheus, an object of the cluster, or a Job (game-workloads §3.5). */
+/** Schemas of the metric providers. See docs/reference/hook-providers.md. */
 import { z } from 'zod';
 import { labelMap } from './label.ts';
 import { podTemplateSchema } from './pod-template.ts';
@@ -6,21 +6,33 @@ import { count, objectName } from './primitives.ts';
 import { withRules } from './rule.ts';
 
 const text = z.string().max(65_536);
-const templated = (schema: z.ZodString) => schema.meta({ description: 'May hold {{ args.NAME }}.' });
 
 /** One key of a Secret in the namespace of the HookRun. */
-const secretKeySchema = z.object({ name: objectName, key: z.string().min(1).max(253) });
+const secretKeySchema = z.object({
+  name: objectName.describe("Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds."),
+  key: z.string().min(1).max(253).describe("Key in the Secret's data."),
+});
 
 const tlsSchema = z.object({
-  ca: text.optional().meta({ description: 'Certificates in PEM that are trusted, instead of those of the system.' }),
-  caSecret: secretKeySchema.optional().meta({ description: 'The same from a Secret.' }),
-  insecureSkipVerify: z.boolean().optional().meta({ description: 'True: any certificate will do. For tests only.' }),
+  ca: text.optional().describe("PEM-encoded CA certificates to trust instead of the system's."),
+  caSecret: secretKeySchema
+    .optional()
+    .describe(
+      "Secret key with PEM-encoded CA certificates to trust instead of the system's. Takes precedence over `ca`.",
+    ),
+  insecureSkipVerify: z
+    .boolean()
+    .optional()
+    .describe("If true, the server's certificate is not verified. Use only for testing. Defaults to false."),
 });
 
 const headerShape = z.object({
-  key: z.string().min(1).max(256),
-  value: templated(text).optional(),
-  valueFrom: z.object({ secretKeyRef: secretKeySchema }).optional(),
+  key: z.string().min(1).max(256).describe('Name of the header.'),
+  value: text.optional().describe('Value of the header. May contain `{{ args.NAME }}`.'),
+  valueFrom: z
+    .object({ secretKeyRef: secretKeySchema.describe('Secret key that holds the value.') })
+    .optional()
+    .describe('Reads the value of the header from a Secret.'),
 });
 
 const headerSchema = withRules(headerShape, [
@@ -35,103 +47,192 @@ const headerSchema = withRules(headerShape, [
 const expectedStatus = withRules(z.int32().min(100).max(599), [
   {
     cel: 'self < 300 || self > 399',
-    message: 'A redirect is followed, it cannot be expected.',
+    message: 'A redirect is followed automatically, so a 3xx status cannot be expected.',
     reason: 'FieldValueInvalid',
     isGood: (status) => status < 300 || status > 399,
   },
 ]);
 
 const webShape = z.object({
-  url: templated(text.min(1)),
+  url: text.min(1).describe('The `http://` or `https://` URL to request. May contain `{{ args.NAME }}`.'),
   method: z
     .enum(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'])
     .optional()
-    .meta({ description: 'GET when absent.' }),
-  headers: z.array(headerSchema).max(64).optional(),
-  body: templated(text).optional(),
+    .describe(
+      'HTTP method; defaults to `GET`. A request may be sent more than once, so the endpoint should be idempotent.',
+    ),
+  headers: z
+    .array(headerSchema)
+    .max(64)
+    .optional()
+    .describe('Request headers. Each needs exactly one of `value` and `valueFrom`.'),
+  body: text.optional().describe('Request body. May contain `{{ args.NAME }}`. Not allowed with `GET` or `HEAD`.'),
   expectedStatuses: z
     .array(expectedStatus)
     .min(1)
     .max(32)
     .optional()
-    .meta({ description: 'Good statuses, any 2xx when absent. Without a jsonPath the status then is the result.' }),
-  timeoutSeconds: count.optional().meta({ description: 'Absent or 0 means 10.' }),
-  jsonPath: z.string().max(4096).optional().meta({ description: "kubectl's syntax, such as {$.age}." }),
-  tls: tlsSchema.optional(),
+    .describe(
+      'Accepted HTTP status codes, which must not include 3xx; defaults to any 2xx. If set without `jsonPath`, ' +
+        '`result` is the status code and the body is ignored.',
+    ),
+  timeoutSeconds: count
+    .optional()
+    .describe(
+      'Timeout in seconds for the whole request, including redirects and the response body, at most 600. ' +
+        'Defaults to 10 if 0 or unset.',
+    ),
+  jsonPath: z
+    .string()
+    .max(4096)
+    .optional()
+    .describe(
+      'JSONPath template in kubectl syntax, such as `{$.count}`, that extracts `result` from the JSON response; ' +
+        'no match is an Error. Defaults to the whole response. Not allowed with `HEAD`.',
+    ),
+  tls: tlsSchema.optional().describe("Controls how the server's certificate is verified."),
 });
 
 const webProviderSchema = withRules(webShape, [
   {
     cel: "!has(self.body) || (has(self.method) && !(self.method in ['GET', 'HEAD']))",
-    message: 'A GET or HEAD has no body.',
+    message: 'A GET or HEAD request has no body.',
     reason: 'FieldValueInvalid',
     fieldPath: '.body',
     isGood: ({ body, method = 'GET' }) => body === undefined || (method !== 'GET' && method !== 'HEAD'),
   },
   {
     cel: "!has(self.jsonPath) || self.jsonPath == '' || !has(self.method) || self.method != 'HEAD'",
-    message: 'The answer to a HEAD has no body to look at.',
+    message: 'jsonPath cannot be used with HEAD, because the response has no body to look at.',
     reason: 'FieldValueInvalid',
     fieldPath: '.jsonPath',
     isGood: ({ jsonPath, method }) => !jsonPath || method !== 'HEAD',
   },
 ]);
 
-const basicAuthSchema = z.object({ username: secretKeySchema, password: secretKeySchema });
+const basicAuthSchema = z.object({
+  username: secretKeySchema.describe('Secret key that holds the user name.'),
+  password: secretKeySchema.describe('Secret key that holds the password.'),
+});
 
 const prometheusShape = z.object({
-  address: templated(text).optional(),
-  query: templated(text).optional(),
-  timeoutSeconds: count.optional().meta({ description: 'Absent or 0 means 30.' }),
-  bearerTokenSecret: secretKeySchema.optional(),
-  basicAuth: basicAuthSchema.optional(),
-  tls: tlsSchema.optional(),
-  emptyResult: z.enum(['Inconclusive', 'Successful', 'Failed', 'Error', 'Evaluate']).optional().meta({
-    description: 'What an answer without any series means; Inconclusive when absent. Evaluate: the conditions see [].',
-  }),
+  address: text
+    .optional()
+    .describe(
+      'Base URL of Prometheus, such as `http://prometheus.monitoring:9090`, with an optional path prefix. May ' +
+        'contain `{{ args.NAME }}`. If unset, the run ends with phase Error.',
+    ),
+  query: text
+    .optional()
+    .describe('The PromQL query. May contain `{{ args.NAME }}`. If unset, the run ends with phase Error.'),
+  timeoutSeconds: count
+    .optional()
+    .describe('Query timeout in seconds, at most 600, which is also sent to Prometheus. Defaults to 30 if 0 or unset.'),
+  bearerTokenSecret: secretKeySchema
+    .optional()
+    .describe('Secret key that holds a bearer token. Cannot be combined with `basicAuth`.'),
+  basicAuth: basicAuthSchema
+    .optional()
+    .describe('Credentials for HTTP basic authentication. Cannot be combined with `bearerTokenSecret`.'),
+  tls: tlsSchema.optional().describe("Controls how the server's certificate is verified."),
+  emptyResult: z
+    .enum(['Inconclusive', 'Successful', 'Failed', 'Error', 'Evaluate'])
+    .optional()
+    .describe(
+      'Phase of the measurement if the query returns no series; defaults to `Inconclusive`. `Evaluate` instead ' +
+        'evaluates the conditions with `result` set to `[]`.',
+    ),
 });
 
 const prometheusProviderSchema = withRules(prometheusShape, [
   {
     cel: '!(has(self.bearerTokenSecret) && has(self.basicAuth))',
-    message: 'Either bearerTokenSecret or basicAuth, not both.',
+    message: 'Set either bearerTokenSecret or basicAuth, not both.',
     reason: 'FieldValueInvalid',
     isGood: ({ bearerTokenSecret, basicAuth }) => bearerTokenSecret === undefined || basicAuth === undefined,
   },
 ]);
 
 const kubernetesProviderSchema = z.object({
-  function: z.enum(['get', 'patch']),
-  fields: z.array(z.object({ path: z.string().max(4096), value: text })).max(64),
+  function: z
+    .enum(['get', 'patch'])
+    .describe(
+      '`get` compares `fields` with the object: Successful if all are equal, Failed if one differs, and Error ' +
+        'if a field or the object is missing. `patch` writes `fields` to the object.',
+    ),
+  fields: z
+    .array(
+      z.object({
+        path: z
+          .string()
+          .max(4096)
+          .describe(
+            'Field path, such as `status.containerStatuses[0].ready`. `patch` accepts only `metadata.labels.KEY` and ' +
+              '`metadata.annotations.KEY`, where KEY may contain dots and slashes. Keys that Holdfast uses to manage ' +
+              'pods cannot be written.',
+          ),
+        value: text.describe('The expected value for `get`, or the value to write for `patch`.'),
+      }),
+    )
+    .max(64)
+    .describe('Fields to compare or write. At least one is required.'),
 });
 
 const execProviderSchema = z.object({
-  container: z.string().max(63).optional(),
-  command: z.array(text).max(256).optional(),
+  container: z.string().max(63).optional().describe('Container in which to run the command. Not implemented.'),
+  command: z.array(text).max(256).optional().describe('The command and its arguments. Not implemented.'),
 });
 
 const jobProviderSchema = z.object({
   metadata: z
     .object({
-      labels: labelMap.optional(),
-      annotations: z.record(z.string(), text).meta({ maxProperties: 64 }).optional(),
+      labels: labelMap.optional().describe('Labels of the Job.'),
+      annotations: z
+        .record(z.string(), text)
+        .meta({ maxProperties: 64 })
+        .optional()
+        .describe('Annotations of the Job.'),
     })
-    .optional(),
-  spec: z.looseObject({ template: podTemplateSchema }).meta({
-    description:
-      'A JobSpec. {{ args.NAME }} may stand in command, args and values of env; restartPolicy is Never when absent.',
-  }),
+    .optional()
+    .describe('Metadata of the Job.'),
+  spec: z
+    .looseObject({
+      template: podTemplateSchema.describe(
+        "Pod template of the Job. A container's `command`, `args` and `env` values may contain `{{ args.NAME }}`. " +
+          '`restartPolicy` defaults to `Never`.',
+      ),
+    })
+    .describe('A standard JobSpec. `ttlSecondsAfterFinished` is not allowed here; set it on the HookTemplate instead.'),
 });
 
 const providerShape = z.object({
-  web: webProviderSchema.optional(),
-  prometheus: prometheusProviderSchema.optional(),
-  kubernetes: kubernetesProviderSchema.optional(),
-  job: jobProviderSchema.optional(),
-  exec: execProviderSchema.optional(),
+  web: webProviderSchema
+    .optional()
+    .describe('Sends one HTTP request per measurement. `result` is a string. The response may be at most 1 MiB.'),
+  prometheus: prometheusProviderSchema
+    .optional()
+    .describe(
+      'Runs one instant query per measurement. `result` is a number for a scalar and a list of numbers for a ' +
+        'vector. A NaN value makes the measurement Inconclusive.',
+    ),
+  kubernetes: kubernetesProviderSchema
+    .optional()
+    .describe(
+      "Reads or patches the pod named by the `PodName` argument, in the HookRun's namespace. The `Group`, " +
+        "`Version` and `Kind` arguments select another kind, if `--hook-kinds` allows it. The metric's conditions " +
+        'are ignored.',
+    ),
+  job: jobProviderSchema
+    .optional()
+    .describe(
+      'Runs one Job per measurement, which is Successful if the Job completes and Failed if it fails. The ' +
+        "metric's conditions are ignored.",
+    ),
+  exec: execProviderSchema
+    .optional()
+    .describe('Not implemented. The field is accepted, but a workload that needs this hook reports `NotImplemented`.'),
 });
 
-/** Every provider by its field, in the order in which they are named to people. */
 const PROVIDER_NAMES = ['web', 'prometheus', 'kubernetes', 'job', 'exec'] as const;
 
 export const metricProviderSchema = withRules(providerShape, [
@@ -139,7 +240,7 @@ export const metricProviderSchema = withRules(providerShape, [
     cel: `[${PROVIDER_NAMES.map((name) => `has(self.${name})`).join(', ')}].exists_one(given, given)`,
     message: 'A provider needs exactly one of web, prometheus, kubernetes, job and exec.',
     reason: 'FieldValueInvalid',
-    isGood: (provider) => Object.values(provider).filter((given) => given !== undefined).length === 1,
+    isGood: (provider) => Object.values(provider).filter((value) => value !== undefined).length === 1,
   },
 ]);
 

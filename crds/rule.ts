@@ -1,30 +1,30 @@
 /**
- * A rule said twice from one place: as CEL for the API server and as a check for zod, with one message. For what OpenAPI
- * cannot say (several fields) or says in words that help nobody (patterns). Plain bounds stay plain zod constraints.
+ * Validation rules with one message and two implementations: CEL for the API server and a predicate for zod. Use them
+ * for cross-field checks, and for patterns whose OpenAPI error would be unreadable. Simple bounds are zod constraints.
  */
 import type { z } from 'zod';
 
 type Reason = 'FieldValueInvalid' | 'FieldValueRequired';
 
-/** @typeParam T the value the rule stands on (CEL's `self`). */
+/** @typeParam T the validated value (`self` in CEL). */
 export interface Rule<T> {
-  /** CEL; true means the value is good. */
+  /** A CEL expression that is true for a valid value. */
   cel: string;
-  /** One sentence that a user reads in the refusal. */
+  /** The validation error, as one sentence. */
   message: string;
   reason: Reason;
-  /** Where the API server points, below the value the rule stands on, such as `.updateStrategy.maxSurge`. */
+  /** The field to report, relative to the validated value, such as `.updateStrategy.maxSurge`. */
   fieldPath?: string;
-  /** The same rule for zod. Absent for rules that compare with the stored object (`oldSelf`). */
+  /** The equivalent check for zod. Absent for transition rules, which use `oldSelf`. */
   isGood?: (value: T) => boolean;
 }
 
-/** Attaches rules to a schema; the schema's type stays what it was. */
+/** Attaches rules to a schema without changing its type. */
 export function withRules<S extends z.ZodType>(schema: S, rules: readonly Rule<z.output<S>>[]): S {
   const checked = schema.superRefine((value, context) => {
     for (const rule of rules) {
       if (rule.isGood?.(value) === false) {
-        context.addIssue({ code: 'custom', message: rule.message, path: pathOf(rule.fieldPath), input: value });
+        context.addIssue({ code: 'custom', message: rule.message, path: splitFieldPath(rule.fieldPath), input: value });
       }
     }
   });
@@ -36,6 +36,6 @@ function toValidation(rule: Rule<never>): Record<string, string> {
   return { rule: cel, message, reason, ...(fieldPath === undefined ? {} : { fieldPath }) };
 }
 
-function pathOf(fieldPath: string | undefined): string[] {
+function splitFieldPath(fieldPath: string | undefined): string[] {
   return fieldPath === undefined ? [] : fieldPath.split('.').filter((part) => part !== '');
 }

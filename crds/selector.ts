@@ -1,13 +1,19 @@
-/** Label selectors, and the rules that a workload selects the pods it makes. */
+/** The label selector schema, and the rules that it must match the pod template. */
 import { z } from 'zod';
 import type { LabelSelector, LabelSelectorRequirement } from './kubernetes.ts';
 import { labelKey, labelMap, labelValue } from './label.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const requirementShape = z.object({
-  key: labelKey,
-  operator: z.enum(['In', 'NotIn', 'Exists', 'DoesNotExist']),
-  values: z.array(labelValue).max(256).optional(),
+  key: labelKey.describe('The label key that the requirement applies to.'),
+  operator: z
+    .enum(['In', 'NotIn', 'Exists', 'DoesNotExist'])
+    .describe('Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`.'),
+  values: z
+    .array(labelValue)
+    .max(256)
+    .optional()
+    .describe('Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.'),
 });
 
 const requirement = withRules(requirementShape, [
@@ -21,8 +27,12 @@ const requirement = withRules(requirementShape, [
 ]);
 
 const selectorShape = z.object({
-  matchLabels: labelMap.optional(),
-  matchExpressions: z.array(requirement).max(64).optional(),
+  matchLabels: labelMap.optional().describe('Labels that a pod must have, with exactly these values.'),
+  matchExpressions: z
+    .array(requirement)
+    .max(64)
+    .optional()
+    .describe('Label requirements that a pod must all meet, in addition to `matchLabels`.'),
 });
 
 export const selectorSchema = withRules(selectorShape, [
@@ -35,12 +45,12 @@ export const selectorSchema = withRules(selectorShape, [
   },
   {
     cel: 'self == oldSelf',
-    message: 'The selector cannot be changed, because the pods it selected before would be lost sight of.',
+    message: 'The selector cannot be changed, because existing pods would be orphaned.',
     reason: 'FieldValueInvalid',
   },
 ]);
 
-interface Selecting {
+interface SelectorAndTemplate {
   selector: LabelSelector;
   template: { metadata?: { labels?: Record<string, string> } };
 }
@@ -48,7 +58,7 @@ interface Selecting {
 const LABELS = 'self.template.metadata.labels';
 const HAS_LABELS = `has(self.template.metadata) && has(${LABELS})`;
 
-const matchesLabels: Rule<Selecting> = {
+const matchesLabels: Rule<SelectorAndTemplate> = {
   cel: [
     '!has(self.selector.matchLabels) || size(self.selector.matchLabels) == 0',
     `(${HAS_LABELS} && self.selector.matchLabels.all(key, key in ${LABELS} && ${LABELS}[key] == self.selector.matchLabels[key]))`,
@@ -60,16 +70,16 @@ const matchesLabels: Rule<Selecting> = {
     Object.entries(selector.matchLabels ?? {}).every(([key, value]) => template.metadata?.labels?.[key] === value),
 };
 
-const IS_THERE = `(${HAS_LABELS} && wanted.key in ${LABELS})`;
-const IS_LISTED = `(${IS_THERE} && has(wanted.values) && ${LABELS}[wanted.key] in wanted.values)`;
+const HAS_KEY = `(${HAS_LABELS} && wanted.key in ${LABELS})`;
+const IS_LISTED = `(${HAS_KEY} && has(wanted.values) && ${LABELS}[wanted.key] in wanted.values)`;
 const IS_MET = [
   `wanted.operator == 'In' ? ${IS_LISTED}`,
   `wanted.operator == 'NotIn' ? !${IS_LISTED}`,
-  `wanted.operator == 'Exists' ? ${IS_THERE}`,
-  `!${IS_THERE}`,
+  `wanted.operator == 'Exists' ? ${HAS_KEY}`,
+  `!${HAS_KEY}`,
 ].join(' : ');
 
-const meetsExpressions: Rule<Selecting> = {
+const meetsExpressions: Rule<SelectorAndTemplate> = {
   cel: `!has(self.selector.matchExpressions) || self.selector.matchExpressions.all(wanted, ${IS_MET})`,
   message: 'The labels of the template must meet every requirement of selector.matchExpressions.',
   reason: 'FieldValueInvalid',
@@ -84,5 +94,8 @@ function isMet({ key, operator, values = [] }: LabelSelectorRequirement, labels:
   return (operator === 'In') === (value !== undefined && values.includes(value));
 }
 
-/** Pods that the selector does not match would belong to nobody. What is stored already is told by the proof of a template. */
-export const selectorMatchesTemplate: readonly Rule<Selecting>[] = [matchesLabels, meetsExpressions];
+/**
+ * Pods that do not match the selector would be orphaned. For objects stored without these rules, the controller reports
+ * the mismatch when it validates the template.
+ */
+export const selectorMatchesTemplate: readonly Rule<SelectorAndTemplate>[] = [matchesLabels, meetsExpressions];

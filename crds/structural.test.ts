@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { toStructural } from './structural.ts';
 
-describe('what zod writes becomes structural', () => {
+describe('converts zod schemas to structural schemas', () => {
   const cases: { name: string; schema: z.ZodType; want: object }[] = [
     {
-      name: 'an open object keeps unknown fields',
+      name: 'a loose object preserves unknown fields',
       schema: z.looseObject({ a: z.string() }),
       want: {
         type: 'object',
@@ -15,17 +15,17 @@ describe('what zod writes becomes structural', () => {
       },
     },
     {
-      name: 'a closed object says nothing about unknown fields, because pruning drops them',
+      name: 'a strict object omits additionalProperties and relies on pruning',
       schema: z.strictObject({ a: z.string().optional() }),
       want: { type: 'object', properties: { a: { type: 'string' } } },
     },
     {
-      name: 'a record keeps the form of its values',
+      name: 'a record keeps its value schema',
       schema: z.record(z.string(), z.string().max(3)),
       want: { type: 'object', additionalProperties: { type: 'string', maxLength: 3 } },
     },
     {
-      name: 'a number or a text becomes int-or-string with the bounds of both',
+      name: 'a union of integer and string becomes int-or-string with the bounds of both',
       schema: z.union([z.int32().min(0), z.string().max(5)]),
       want: { minimum: 0, maximum: 2147483647, maxLength: 5, 'x-kubernetes-int-or-string': true },
     },
@@ -35,7 +35,7 @@ describe('what zod writes becomes structural', () => {
       want: { type: 'integer', maximum: 2147483647, format: 'int32' },
     },
     {
-      name: 'an exact integer of JavaScript is an int64 without bounds of its own',
+      name: 'a safe integer becomes int64 without the safe-integer bounds',
       schema: z.int().min(0),
       want: { type: 'integer', minimum: 0, format: 'int64' },
     },
@@ -54,7 +54,7 @@ describe('what zod writes becomes structural', () => {
   });
 });
 
-describe('what has no structural form is refused with its path', () => {
+describe('rejects unsupported constructs and reports their path', () => {
   const cases: { name: string; schema: z.ZodType; want: RegExp }[] = [
     {
       name: 'a union of objects',

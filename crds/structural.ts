@@ -1,10 +1,10 @@
 /**
- * Turns a zod schema into a structural OpenAPI schema, the only form a CustomResourceDefinition takes.
- * It refuses what has no structural form instead of dropping it: a bound that got lost would be found by users only.
+ * Converts a zod schema to the structural OpenAPI schema that a CustomResourceDefinition requires. Unsupported
+ * constructs throw, so that no constraint is dropped silently.
  */
 import { z } from 'zod';
 
-/** The keywords that our schemas use; anything else is refused. */
+/** The supported keywords. Any other keyword is rejected. */
 export interface StructuralSchema {
   description?: string;
   type?: string;
@@ -30,7 +30,7 @@ export interface StructuralSchema {
   'x-kubernetes-validations'?: Record<string, string>[];
 }
 
-/** A node as zod writes it: structural but for unions and open objects. */
+/** A node of zod's JSON Schema output. It is already structural, except for unions and loose objects. */
 type ZodNode = Omit<StructuralSchema, 'properties' | 'items' | 'additionalProperties'> & {
   anyOf?: ZodNode[];
   properties?: Record<string, ZodNode>;
@@ -38,7 +38,7 @@ type ZodNode = Omit<StructuralSchema, 'properties' | 'items' | 'additionalProper
   additionalProperties?: ZodNode | boolean;
 };
 
-const COPIED = new Set([
+const COPIED_KEYWORDS = new Set([
   'description',
   'type',
   'format',
@@ -57,7 +57,7 @@ const COPIED = new Set([
   'x-kubernetes-list-map-keys',
   'x-kubernetes-validations',
 ]);
-const CONVERTED = new Set(['anyOf', 'properties', 'items', 'additionalProperties']);
+const CONVERTED_KEYWORDS = new Set(['anyOf', 'properties', 'items', 'additionalProperties']);
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT32_MIN = -(2 ** 31);
@@ -70,13 +70,13 @@ export function toStructural(schema: z.ZodType): StructuralSchema {
     unrepresentable: 'throw',
     cycles: 'throw',
     reused: 'inline',
-    override: ({ zodSchema, path }) => refuseLossy(zodSchema, path),
+    override: ({ zodSchema, path }) => assertLossless(zodSchema, path),
   });
   return convert(json as ZodNode, '');
 }
 
-/** zod drops the order of tuples and the flags of patterns without a word. */
-function refuseLossy(schema: z.core.$ZodTypes, path: readonly (string | number)[]): void {
+/** zod silently drops tuple order and regular expression flags. */
+function assertLossless(schema: z.core.$ZodTypes, path: readonly (string | number)[]): void {
   const { type } = schema._zod.def;
   if (type === 'tuple' || type === 'intersection')
     throw new Error(`no structural form for the ${type} at .${path.join('.')}`);
@@ -90,34 +90,34 @@ function refuseLossy(schema: z.core.$ZodTypes, path: readonly (string | number)[
 
 function convert(node: ZodNode, path: string): StructuralSchema {
   if (node.anyOf !== undefined) return intOrString(node, node.anyOf, path);
-  const result: StructuralSchema = withIntegerFormat(copied(node, path));
+  const result: StructuralSchema = withIntegerFormat(copyKeywords(node, path));
   if (node.items !== undefined) result.items = convert(node.items, `${path}[]`);
   if (node.properties !== undefined) {
     result.properties = mapValues(node.properties, (child, name) => convert(child, `${path}.${name}`));
   }
-  return { ...result, ...additional(node, path) };
+  return { ...result, ...convertAdditionalProperties(node, path) };
 }
 
-/** Everything that is the same in both forms. */
-function copied(node: ZodNode, path: string): StructuralSchema {
-  const unknown = Object.keys(node).filter((key) => !COPIED.has(key) && !CONVERTED.has(key));
+/** Returns the keywords that need no conversion. */
+function copyKeywords(node: ZodNode, path: string): StructuralSchema {
+  const unknown = Object.keys(node).filter((key) => !COPIED_KEYWORDS.has(key) && !CONVERTED_KEYWORDS.has(key));
   if (unknown.length > 0) throw new Error(`no structural form for ${unknown.join(', ')} at ${path || 'the root'}`);
-  return Object.fromEntries(Object.entries(node).filter(([key]) => COPIED.has(key)));
+  return Object.fromEntries(Object.entries(node).filter(([key]) => COPIED_KEYWORDS.has(key)));
 }
 
-/** A union is possible in one form only: a whole number or a text, each with its own bounds. */
+/** The only supported union is integer or string. The bounds of both branches are kept. */
 function intOrString(node: ZodNode, branches: ZodNode[], path: string): StructuralSchema {
   const types = branches.map((branch) => branch.type).sort();
   if (types.join() !== 'integer,string') throw new Error(`no structural form for the union at ${path}`);
   const { anyOf: _, ...rest } = node;
-  const bounds = branches.flatMap((branch) => Object.entries(withIntegerFormat(copied(branch, path))));
+  const bounds = branches.flatMap((branch) => Object.entries(withIntegerFormat(copyKeywords(branch, path))));
   const merged = Object.fromEntries(bounds.filter(([key]) => key !== 'type' && key !== 'format'));
-  return { ...copied(rest, path), ...merged, 'x-kubernetes-int-or-string': true };
+  return { ...copyKeywords(rest, path), ...merged, 'x-kubernetes-int-or-string': true };
 }
 
 /**
- * The size of whole numbers is said by a format; bounds that only repeat it are left out,
- * but for the upper one of int32: the API server names no field when a format is violated.
+ * Sets `format` and drops the bounds that it implies. The int32 maximum is kept, because the API server's error for a
+ * format violation does not name the field.
  */
 function withIntegerFormat(schema: StructuralSchema): StructuralSchema {
   if (schema.type !== 'integer') return schema;
@@ -131,15 +131,15 @@ function withIntegerFormat(schema: StructuralSchema): StructuralSchema {
   };
 }
 
-/** Open objects keep unknown fields, closed ones prune them as every structural schema does, records keep their form. */
-function additional(node: ZodNode, path: string): StructuralSchema {
+/** Loose objects preserve unknown fields, other objects prune them, and records keep their value schema. */
+function convertAdditionalProperties(node: ZodNode, path: string): StructuralSchema {
   const { additionalProperties } = node;
   if (additionalProperties === undefined || additionalProperties === false) return {};
-  const isOpen = additionalProperties === true || Object.keys(additionalProperties).length === 0;
-  if (isOpen) return { 'x-kubernetes-preserve-unknown-fields': true };
+  const isLoose = additionalProperties === true || Object.keys(additionalProperties).length === 0;
+  if (isLoose) return { 'x-kubernetes-preserve-unknown-fields': true };
   return { additionalProperties: convert(additionalProperties, `${path}.*`) };
 }
 
-function mapValues<A, B>(record: Record<string, A>, change: (value: A, key: string) => B): Record<string, B> {
-  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value, key)]));
+function mapValues<A, B>(record: Record<string, A>, transform: (value: A, key: string) => B): Record<string, B> {
+  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, transform(value, key)]));
 }

@@ -1,4 +1,4 @@
-/** The parts of `updateStrategy` that both game workloads share: canary steps and in-place settings. */
+/** The update and scale strategy schemas that both workload kinds share. */
 import { z } from 'zod';
 import { hookStepSchema } from './hook-step.ts';
 import type { IntOrString } from './kubernetes.ts';
@@ -6,58 +6,112 @@ import { count, intOrPercent, intOrShareInList } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const canaryStepShape = z.object({
-  partition: intOrShareInList.optional().meta({
-    description: 'How many pods stay at the old revision in this step: a count, or a percentage from 0% to 100%.',
-  }),
+  partition: intOrShareInList
+    .optional()
+    .describe(
+      'Number or percentage (0% to 100%, rounded down) of `replicas` to keep at the old revision; a number ' +
+        'above `replicas` keeps all. Defaults to the partition of the previous step, or to all pods if no earlier ' +
+        'step has one.',
+    ),
   pause: z
-    .object({ duration: count.optional().meta({ description: 'Seconds; absent means until a person resumes.' }) })
-    .optional(),
-  hook: hookStepSchema.optional(),
-  onFailure: z.enum(['pause', 'abort']).optional().meta({
-    description:
-      'What follows when the hook of this step fails: the rollout pauses until a person decides (pause, also where absent), or all pods go back (abort).',
-  }),
+    .object({
+      duration: count
+        .optional()
+        .describe('Seconds after which the rollout resumes automatically. By default it waits for a manual resume.'),
+    })
+    .optional()
+    .describe(
+      "Pauses the rollout after the step's partition is reached and its hook has succeeded. Use `pause: {}` to " +
+        'wait for a manual resume.',
+    ),
+  hook: hookStepSchema
+    .optional()
+    .describe("Hook that must succeed before the rollout continues. It runs after the step's partition is reached."),
+  onFailure: z
+    .enum(['pause', 'abort'])
+    .optional()
+    .describe(
+      "Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip`, " +
+        '`resume` or `abort` command. `abort` returns all pods to the stable revision.',
+    ),
 });
 
 const canaryStepSchema = withRules(canaryStepShape, [
   {
     cel: 'has(self.partition) || has(self.pause) || has(self.hook)',
-    message: 'A step needs at least one of partition, pause (write "pause: {}" to wait for a person) and hook.',
+    message: 'A step needs at least one of partition, pause (use "pause: {}" to wait for a manual resume) and hook.',
     reason: 'FieldValueRequired',
     isGood: (step) => step.partition !== undefined || step.pause !== undefined || step.hook !== undefined,
   },
   {
     cel: '!has(self.onFailure) || has(self.hook)',
-    message: 'onFailure says what follows when the hook of its step fails: it needs a hook.',
+    message: 'onFailure needs a hook in the same step.',
     reason: 'FieldValueInvalid',
     fieldPath: '.onFailure',
     isGood: (step) => step.onFailure === undefined || step.hook !== undefined,
   },
 ]);
 
-export const canarySchema = z.object({
-  steps: z.array(canaryStepSchema).max(256).meta({ 'x-kubernetes-list-type': 'atomic' }),
+const canarySchema = z.object({
+  steps: z
+    .array(canaryStepSchema)
+    .max(256)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe(
+      'Steps to run in order, after which all remaining pods are updated. A step needs at least one of ' +
+        '`partition`, `hook` and `pause`, which run in that order. If the steps are edited during a rollout, it ' +
+        'continues from the current or the first changed step, whichever is earlier.',
+    ),
 });
 
-export const inPlaceUpdateStrategySchema = z.object({
+const inPlaceUpdateStrategySchema = z.object({
   gracePeriodSeconds: count
     .optional()
-    .meta({ description: 'Seconds between taking a pod out of service and changing its images.' }),
-  policy: z.enum(['DisOrdered', 'OrderedReady', 'OrderedUpdated']).optional().meta({
-    description:
-      'The order in which the containers of one pod change: all at once (DisOrdered, also where absent), or as the template lists them, each when the one before runs its new image (OrderedUpdated) and is ready (OrderedReady).',
-  }),
+    .describe("Seconds between setting a pod's readiness gate to False and patching its images. Defaults to 0."),
+  policy: z
+    .enum(['DisOrdered', 'OrderedReady', 'OrderedUpdated'])
+    .optional()
+    .describe(
+      "Order in which a pod's containers are updated. `DisOrdered` (the default) updates all at once. The other " +
+        'values follow template order, and wait until the previous container runs its new image ' +
+        '(`OrderedUpdated`) or is also ready (`OrderedReady`).',
+    ),
   fallback: z
     .enum(['Recreate', 'Fail'])
     .optional()
-    .meta({ description: 'What to do with a change that cannot be made in place; absent means Recreate.' }),
+    .describe(
+      'Action if the template changes more than container images, labels and annotations. `Recreate` (the ' +
+        'default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.',
+    ),
 });
 
+export const UPDATE_TYPE_DESCRIPTION =
+  'How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes ' +
+  'container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, if the ' +
+  'kubelet supports it, without a restart. `OnDelete` updates a pod only after you delete it.';
+
+export const updateStrategyFields = {
+  paused: z
+    .boolean()
+    .optional()
+    .describe('If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.'),
+  inPlaceUpdateStrategy: inPlaceUpdateStrategySchema.optional().describe('Settings for in-place updates.'),
+  canary: canarySchema
+    .optional()
+    .describe(
+      'Rolls out a template change in steps. The initial creation and a rollback to the stable revision skip ' +
+        'the steps.',
+    ),
+};
+
 export const scaleStrategySchema = z.object({
-  createBatch: intOrPercent.optional().meta({
-    description:
-      'How many pods the first creation makes at a time; the next batch comes when the one before is available. A percentage is rounded up; absent means all.',
-  }),
+  createBatch: intOrPercent
+    .optional()
+    .describe(
+      'Number or percentage of `replicas` (rounded up, at least 1) to create at a time during the initial ' +
+        'creation. The next batch starts when all earlier pods are available. By default all pods are created at ' +
+        'once.',
+    ),
 });
 
 interface Budgets {
@@ -65,7 +119,7 @@ interface Budgets {
   maxSurge?: IntOrString;
 }
 
-/** Decision 20. Only what is written counts: two percentages that round to zero are the planner's to settle. */
+/** Rejects only explicit zeros. The planner handles percentages that round to zero. */
 export const someBudget: Rule<Budgets> = {
   cel: '!has(self.maxUnavailable) || !has(self.maxSurge) || !(self.maxUnavailable == 0 || self.maxUnavailable == "0%") || !(self.maxSurge == 0 || self.maxSurge == "0%")',
   message: 'maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.',

@@ -12,16 +12,16 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-test('two runs write the same', async () => {
+test('generation is reproducible', async () => {
   expect(await differenceToGenerated(root)).toBe('');
 });
 
-test('a file changed by hand is shown', async () => {
+test('reports a manually edited file', async () => {
   await writeFile(join(root, 'crds/generated/hookruns.yaml'), 'kind: Changed\n');
   expect(await differenceToGenerated(root)).toContain('-kind: Changed');
 });
 
-test('a file that nobody generates any more is shown', async () => {
+test('reports a file that is no longer generated', async () => {
   await writeFile(join(root, 'crds/generated/forgotten.yaml'), 'kind: Forgotten\n');
   expect(await differenceToGenerated(root)).toContain('-kind: Forgotten');
 });

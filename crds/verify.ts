@@ -1,24 +1,26 @@
-/** `npm run verify`: generates into a temporary directory and fails with the difference to what is committed. */
+/**
+ * `npm run verify`: regenerates the CRDs in a temporary directory, and fails with a diff if the committed ones differ.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { generatedFiles, generateInto } from './generate.ts';
 
-/** @returns the difference as text, empty when there is none. */
+/** Returns the diff, or an empty string if the files are up to date. */
 export async function differenceToGenerated(root: string): Promise<string> {
   const fresh = await mkdtemp(join(tmpdir(), 'holdfast-verify-'));
   try {
     await generateInto(fresh);
     const folders = new Set(generatedFiles().map(({ path }) => path.slice(0, path.lastIndexOf('/'))));
-    return [...folders].map((folder) => differenceOf(join(root, folder), join(fresh, folder))).join('');
+    return [...folders].map((folder) => diffFolders(join(root, folder), join(fresh, folder))).join('');
   } finally {
     await rm(fresh, { recursive: true, force: true });
   }
 }
 
-/** Whole folders are compared, so that a file nobody generates any more is found too. */
-function differenceOf(committed: string, fresh: string): string {
+/** Compares whole folders, to also detect files that are no longer generated. */
+function diffFolders(committed: string, fresh: string): string {
   const git = spawnSync('git', ['--no-pager', 'diff', '--no-index', '--no-color', committed, fresh], {
     encoding: 'utf8',
   });

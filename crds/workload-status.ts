@@ -1,6 +1,6 @@
 /**
- * The status that both game workloads share. Names that existing dashboards read are kept; ours are added beside them.
- * Everything is optional, since an object may carry the status of an earlier operator, or none.
+ * Status fields shared by both workload kinds. The BCS operators' field names are kept for existing dashboards. All
+ * fields are optional, because an object may have a status written by a BCS operator, or none.
  */
 import { z } from 'zod';
 import type { PrinterColumn } from './custom-resource.ts';
@@ -9,12 +9,16 @@ import type { Condition } from './kubernetes.ts';
 import { count, listByKey, timestamp } from './primitives.ts';
 
 const conditionSchema: z.ZodType<Condition> = z.object({
-  type: z.string().min(1).max(316),
-  status: z.enum(['True', 'False', 'Unknown']),
-  reason: z.string().max(1024).optional(),
-  message: z.string().max(32_768).optional(),
-  lastTransitionTime: timestamp.optional(),
-  observedGeneration: z.int().min(0).optional(),
+  type: z.string().min(1).max(316).describe('Type of the condition, such as `Ready`.'),
+  status: z.enum(['True', 'False', 'Unknown']).describe('`True`, `False` or `Unknown`.'),
+  reason: z.string().max(1024).optional().describe('Machine-readable reason for the status, in CamelCase.'),
+  message: z.string().max(32_768).optional().describe('Human-readable explanation of the status.'),
+  lastTransitionTime: timestamp.optional().describe('Time at which the condition last changed its status.'),
+  observedGeneration: z
+    .int()
+    .min(0)
+    .optional()
+    .describe('The `metadata.generation` that the condition was computed from.'),
 });
 
 const PAUSE_REASONS = [
@@ -26,14 +30,22 @@ const PAUSE_REASONS = [
 ] as const;
 
 const pauseConditionSchema = z.object({
-  reason: z.enum(PAUSE_REASONS),
-  startTime: timestamp.optional(),
+  reason: z
+    .enum(PAUSE_REASONS)
+    .describe(
+      'Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step ' +
+        'hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` ' +
+        'is reserved.',
+    ),
+  startTime: timestamp.optional().describe('Time at which the pause started.'),
 });
 
 const podHookConditionSchema = z.object({
-  podName: z.string().max(253),
-  startTime: timestamp.optional(),
-  phase: hookPhaseSchema.optional(),
+  podName: z.string().max(253).describe('Name of the pod.'),
+  startTime: timestamp
+    .optional()
+    .describe("Time at which the pod's HookRun started, or was created if it has not started."),
+  phase: hookPhaseSchema.optional().describe("Phase of the pod's HookRun. Pending if the run has not started."),
 });
 
 const canaryStatusSchema = z.object({
@@ -41,25 +53,25 @@ const canaryStatusSchema = z.object({
     .string()
     .max(253)
     .optional()
-    .meta({ description: 'The stable revision: the last that went through all steps.' }),
-  pauseStartTime: timestamp.optional(),
-  currentStepHookRun: z.string().max(253).optional(),
+    .describe('Name of the stable revision, not of the canary. Equal to `currentRevision`.'),
+  pauseStartTime: timestamp
+    .optional()
+    .describe('Not set by Holdfast; accepted for compatibility with the BCS operators. See `pauseConditions`.'),
+  currentStepHookRun: z.string().max(253).optional().describe("Name of the current step's HookRun, if any."),
 });
 
-const strategyInForceSchema = z.object({
-  type: z.string().max(64),
-  partition: count.meta({
-    description: 'How many pods are kept at the old revision now, by the spec or by the current step.',
-  }),
-  maxUnavailable: count,
-  maxSurge: count,
+const effectiveStrategySchema = z.object({
+  type: z.string().max(64).describe('The effective update type.'),
+  partition: count.describe('Number of pods to keep at the old revision, from the spec or the current canary step.'),
+  maxUnavailable: count.describe('The effective `maxUnavailable`, as a number of pods.'),
+  maxSurge: count.describe('The effective `maxSurge`, as a number of pods.'),
 });
 
 const podHookConditions = z.array(podHookConditionSchema).max(10_000).optional();
 
 /**
- * The status of an object that no controller has looked at: kstatus, and with it Helm and Flux, takes an object without
- * `observedGeneration` for one that is ready (ADR 0015).
+ * The default status until the first reconcile. Without `observedGeneration`, kstatus (used by Helm and Flux) would
+ * consider a new object ready. See docs/adr/0015.
  */
 export const UNOBSERVED_STATUS = { observedGeneration: -1 } as const;
 
@@ -76,65 +88,125 @@ export const WIDE_COLUMNS: readonly PrinterColumn[] = [
     name: 'STEP',
     type: 'integer',
     jsonPath: '.status.currentStepIndex',
-    description: 'The canary step at which the rollout stands.',
+    description: 'Index of the current canary step.',
     priority: 1,
   },
   {
     name: 'STATE',
     type: 'string',
     jsonPath: '.status.conditions[?(@.type=="Ready")].reason',
-    description: 'What keeps it from being ready, or that nothing does.',
+    description: 'Reason of the Ready condition.',
     priority: 1,
   },
   {
     name: 'MESSAGE',
     type: 'string',
     jsonPath: '.status.conditions[?(@.type=="Ready")].message',
-    description: 'The same as a sentence.',
+    description: 'Message of the Ready condition.',
     priority: 1,
   },
 ];
 
 /** Fields of `status`, to be spread into each kind's schema. */
 export const workloadStatusFields = {
-  observedGeneration: z.int().min(-1).optional(),
-  replicas: count.optional().meta({ description: 'Active pods.' }),
-  readyReplicas: count.optional(),
-  availableReplicas: count.optional(),
-  updatedReplicas: count.optional(),
-  updatedReadyReplicas: count.optional(),
-  waitingReplicas: count.optional().meta({ description: 'Pods that wait for a gate.' }),
-  updatingReplicas: count.optional().meta({ description: 'Pods in the middle of an in-place update.' }),
-  unavailableReplicas: count.optional(),
-  moving: z.boolean().optional().meta({ description: 'True while pods are being moved.' }),
-  updateStrategy: strategyInForceSchema
+  observedGeneration: z
+    .int()
+    .min(-1)
     .optional()
-    .meta({ description: 'What spec.updateStrategy comes to, absent fields and percentages resolved.' }),
+    .describe('The `metadata.generation` that this status was computed from, or -1 before the first reconcile.'),
+  replicas: count
+    .optional()
+    .describe('Number of active pods, meaning pods that are not terminating, Failed or Succeeded.'),
+  readyReplicas: count.optional().describe('Number of active pods that are ready.'),
+  availableReplicas: count
+    .optional()
+    .describe(
+      'Number of active pods that are ready (in a GameDeployment, for at least `minReadySeconds`) and that the ' +
+        'controller has not taken out of service.',
+    ),
+  updatedReplicas: count
+    .optional()
+    .describe('Number of active pods at `updateRevision`. Omitted while the workload reports `RevisionRefused`.'),
+  updatedReadyReplicas: count
+    .optional()
+    .describe('Number of ready pods at `updateRevision`. Omitted while the workload reports `RevisionRefused`.'),
+  waitingReplicas: count
+    .optional()
+    .describe('Number of pods that are selected for deletion or update and are waiting for a lifecycle hook.'),
+  updatingReplicas: count.optional().describe('Number of pods with an in-place update in progress.'),
+  unavailableReplicas: count.optional().describe('`spec.replicas` minus `availableReplicas`, but at least 0.'),
+  moving: z.boolean().optional().describe('True while the controller is creating, updating or deleting pods.'),
+  updateStrategy: effectiveStrategySchema
+    .optional()
+    .describe('The effective update strategy, with defaults applied and percentages resolved.'),
   createdInFull: z
     .boolean()
     .optional()
-    .meta({ description: 'True once all pods of the first creation were there; createBatch counts no more.' }),
-  currentRevision: z.string().max(253).optional(),
-  updateRevision: z.string().max(253).optional(),
-  collisionCount: count.optional(),
-  labelSelector: z.string().max(1_048_576).optional(),
-  conditions: listByKey(conditionSchema, 'type').max(64).optional(),
-  pauseConditions: z.array(pauseConditionSchema).max(16).optional(),
-  currentStepIndex: count.optional(),
-  currentStepHash: z.string().max(253).optional(),
-  canary: canaryStatusSchema.optional(),
+    .describe(
+      'True once all desired pods have existed at the same time. From then on, `scaleStrategy.createBatch` no ' +
+        'longer applies.',
+    ),
+  currentRevision: z
+    .string()
+    .max(253)
+    .optional()
+    .describe('Name of the stable ControllerRevision: the last one whose rollout completed.'),
+  updateRevision: z
+    .string()
+    .max(253)
+    .optional()
+    .describe('Name of the ControllerRevision for the current `spec.template`.'),
+  collisionCount: count
+    .optional()
+    .describe('Number of hash collisions between revision names. Used to derive a unique name for a new revision.'),
+  labelSelector: z
+    .string()
+    .max(1_048_576)
+    .optional()
+    .describe('`spec.selector` in string form, for the scale subresource and autoscalers.'),
+  conditions: listByKey(conditionSchema, 'type')
+    .max(64)
+    .optional()
+    .describe(
+      'The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only ' +
+        'if user action is required.',
+    ),
+  pauseConditions: z
+    .array(pauseConditionSchema)
+    .max(16)
+    .optional()
+    .describe("Reason and start time of the rollout's current pause. Absent if no rollout is paused."),
+  currentStepIndex: count
+    .optional()
+    .describe(
+      'Zero-based index of the current canary step. Equals the number of steps once all are complete. Absent if ' +
+        'there are no steps.',
+    ),
+  currentStepHash: z
+    .string()
+    .max(253)
+    .optional()
+    .describe('Hash of the canary steps that `currentStepIndex` refers to.'),
+  canary: canaryStatusSchema.optional().describe('State of the canary rollout.'),
   consumedResume: z
     .array(z.string().max(512))
     .max(20)
     .optional()
-    .meta({ description: 'Values of the resume annotation that were acted upon, the oldest first.' }),
-  preDeleteHookCondition: podHookConditions,
-  preInplaceHookCondition: podHookConditions,
-  postInplaceHookCondition: podHookConditions,
+    .describe(
+      'The last 20 processed values of the `holdfast.dev/resume` annotation, oldest first. A listed value does ' +
+        'not resume a rollout again.',
+    ),
+  preDeleteHookCondition: podHookConditions.describe('Pods that are waiting for their pre-delete hook.'),
+  preInplaceHookCondition: podHookConditions.describe(
+    'Pods that are waiting for their hook before an in-place update.',
+  ),
+  postInplaceHookCondition: podHookConditions.describe(
+    'Pods that are waiting for their hook after an in-place update.',
+  ),
 };
 
 export type PauseCondition = z.infer<typeof pauseConditionSchema>;
 export type PauseReason = PauseCondition['reason'];
 export type PodHookCondition = z.infer<typeof podHookConditionSchema>;
 export type CanaryStatus = z.infer<typeof canaryStatusSchema>;
-export type StrategyInForce = z.infer<typeof strategyInForceSchema>;
+export type StrategyInForce = z.infer<typeof effectiveStrategySchema>;

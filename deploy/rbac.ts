@@ -1,4 +1,4 @@
-/** What the controller may do in a cluster: the least that the code needs, said once. deploy/rbac.yaml is made of this. */
+/** The controller's least-privilege RBAC permissions. The source of deploy/rbac.yaml and the chart's rules. */
 import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 
@@ -15,7 +15,10 @@ const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const WATCH = ['get', 'list', 'watch'];
 export const WORKLOADS: readonly string[] = [GAME_DEPLOYMENT.plural, GAME_STATEFUL_SET.plural];
 
-/** No rule writes a spec that people own (decision 6); the one that does is installed only where it is asked for (decision 9). */
+/**
+ * No rule allows writing a workload or HookTemplate spec, which users own. See write-paused.ts for the opt-in
+ * exception.
+ */
 export const RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, HOOK_TEMPLATE.plural], WATCH),
   rule(API_GROUP, [HOOK_RUN.plural], [...WATCH, 'create', 'patch', 'delete']),
@@ -24,7 +27,7 @@ export const RULES: PolicyRule[] = [
     [...WORKLOADS, HOOK_RUN.plural].map((plural) => `${plural}/status`),
     ['update', 'patch'],
   ),
-  // Asked for by clusters that check who may set blockOwnerDeletion.
+  // Required to set blockOwnerDeletion if the OwnerReferencesPermissionEnforcement admission plugin is on.
   rule(
     API_GROUP,
     WORKLOADS.map((plural) => `${plural}/finalizers`),
@@ -32,16 +35,16 @@ export const RULES: PolicyRule[] = [
   ),
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['pods/status'], ['patch']),
-  // A claim is made for its pod, and is the user's from then on.
+  // The controller creates claims but never changes or deletes them.
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create']),
-  // Of hooks: a Job that is a check and what its pods wrote, and the Secrets that a HookTemplate names.
+  // For hooks: the Jobs of the job provider, their logs, and the Secrets that a HookTemplate references.
   rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete']),
   rule('', ['pods/log'], ['get']),
   rule('', ['secrets'], ['get']),
   rule('apps', ['controllerrevisions'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['nodes'], WATCH),
   rule('', ['events'], ['create', 'patch']),
-  // Checks before a start: which cluster this is, whether it knows our kinds, whether another operator works in it.
+  // For startup checks: the cluster's identity, the installed CRDs, and the leader locks of the BCS operators.
   { ...rule('', ['namespaces'], ['get']), resourceNames: ['kube-system'] },
   rule('apiextensions.k8s.io', ['customresourcedefinitions'], ['get']),
   {
@@ -55,7 +58,7 @@ function rule(group: string, resources: string[], verbs: string[]): PolicyRule {
   return { apiGroups: [group], resources, verbs };
 }
 
-/** The objects that give a service account `holdfast` in `holdfast-system` what the controller needs. */
+/** The controller's Namespace, ServiceAccount, ClusterRole and ClusterRoleBinding. */
 export function rbacObjects(): KubernetesObject[] {
   return [
     object('v1', 'Namespace', { name: NAMESPACE }),
@@ -66,7 +69,7 @@ export function rbacObjects(): KubernetesObject[] {
 
 export const HOOK_KIND_VERBS: string[] = ['get', 'patch'];
 
-/** What hooks may do with kinds besides Pod, where the installation opens some (`--hook-kinds`). */
+/** Permissions for the additional kinds that `--hook-kinds` makes available to hooks. */
 export function hookKindObjects(kinds: readonly { group: string; plural: string }[]): KubernetesObject[] {
   if (kinds.length === 0) return [];
   return boundRole(
@@ -75,7 +78,7 @@ export function hookKindObjects(kinds: readonly { group: string; plural: string 
   );
 }
 
-/** A cluster role, and what gives it to the controller's service account. */
+/** A ClusterRole and its binding to the controller's ServiceAccount. */
 export function boundRole(name: string, rules: PolicyRule[]): KubernetesObject[] {
   const roleRef = { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name };
   const subjects = [{ kind: 'ServiceAccount', name: NAME, namespace: NAMESPACE }];
@@ -85,6 +88,6 @@ export function boundRole(name: string, rules: PolicyRule[]): KubernetesObject[]
   ];
 }
 
-function object(apiVersion: string, kind: string, metadata: KubernetesObject['metadata'], more: object = {}) {
-  return { apiVersion, kind, metadata, ...more };
+function object(apiVersion: string, kind: string, metadata: KubernetesObject['metadata'], fields: object = {}) {
+  return { apiVersion, kind, metadata, ...fields };
 }

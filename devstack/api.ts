@@ -1,4 +1,4 @@
-/** The few requests devstack itself makes to its apiserver (readiness, nodes). Not a client for anything else. */
+/** A minimal client for devstack's own API server requests, such as readiness checks and node setup. */
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'undici';
 import type { Credentials } from './credentials.ts';
@@ -13,20 +13,20 @@ export type ApiCall = (method: Method, path: string, body?: unknown, contentType
 
 type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 
-/** Opens a connection lazily: the authority's file appears only when the apiserver has started once. */
+/** Connects lazily, because the API server writes the CA file when it first starts. */
 export function connectApi(credentials: Credentials): { call: ApiCall; close: () => Promise<void> } {
   let agent: Agent | undefined;
   const call: ApiCall = async (method, path, body, contentType = defaultContentType(method)) => {
     agent ??= new Agent({ connect: { ca: readFileSync(credentials.caFile, 'utf8') }, connections: 4 });
-    const answer = await request(credentials.server + path, {
+    const response = await request(credentials.server + path, {
       method,
       dispatcher: agent,
       headersTimeout: 10_000,
       headers: { authorization: `Bearer ${credentials.token}`, 'content-type': contentType },
       body: body === undefined ? null : JSON.stringify(body),
     });
-    const text = await answer.body.text();
-    return { status: answer.statusCode, body: text.startsWith('{') ? JSON.parse(text) : text };
+    const text = await response.body.text();
+    return { status: response.statusCode, body: text.startsWith('{') ? JSON.parse(text) : text };
   };
   return { call, close: async () => agent?.destroy() };
 }

@@ -8,7 +8,7 @@ interface Policy {
 
 const policyOf = (detail: AuditDetail) => parse(composeAuditPolicy(detail)) as Policy;
 
-test('without bodies the same writes are told of, and none of them with more than who, what and when', () => {
+test('the metadata policy logs the same writes without their bodies', () => {
   expect(policyOf('bodies').rules.map(({ level }) => level)).toContain('RequestResponse');
   expect(new Set(policyOf('metadata').rules.map(({ level }) => level))).toEqual(new Set(['Metadata', 'None']));
   const resourcesOf = (detail: AuditDetail) => policyOf(detail).rules.map(({ resources }) => resources);

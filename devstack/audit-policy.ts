@@ -1,8 +1,8 @@
-/** What the API server's audit log keeps: audit-policy.yaml, as it stands or without the bodies of what was written. */
+/** Builds the API server's audit policy from audit-policy.yaml. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** `bodies`: each write with what was sent and answered, as the checker needs it; `metadata`: who wrote what when, as clusters log. */
+/** `bodies` logs requests and responses, as the audit checker requires. `metadata` omits them, as most clusters do. */
 export type AuditDetail = 'bodies' | 'metadata';
 
 const POLICY = join(import.meta.dirname, 'audit-policy.yaml');

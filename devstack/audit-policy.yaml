@@ -1,4 +1,4 @@
-# What the checker reads: every write of the objects a promise is about, with its body and its answer, and nothing else.
+# Input of the audit checker: logs only writes to the objects that its invariants cover, with request and response.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]

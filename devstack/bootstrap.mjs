@@ -1,6 +1,6 @@
 /**
- * Runs a TypeScript entry point from a fresh clone: installs the locked dependencies when they are missing or others, then
- * starts the entry point under the project's own Node. Plain JavaScript, because any Node from 18 on must understand it.
+ * Runs a TypeScript entry point from a fresh clone. Installs the locked dependencies if they are missing or outdated,
+ * then starts the entry point with the project's Node. This file is plain JavaScript because it must run on Node 18.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Every required package of the lock file is installed at its version. */
+/** Whether every required package of the lock file is installed at its version. */
 function isInstalled() {
   const installed = join(root, 'node_modules', '.package-lock.json');
   if (!existsSync(installed)) return false;
@@ -39,7 +39,7 @@ function install() {
   if (status !== 0) process.exit(status ?? 1);
 }
 
-/** Where npm brings no Node for this platform, a new enough one of the machine serves. */
+/** Falls back to the system's Node, if recent enough, on platforms for which npm installs none. */
 function nodePath() {
   const own = join(root, 'node_modules', '.bin', 'node');
   if (existsSync(own)) return own;
@@ -50,11 +50,11 @@ function nodePath() {
 }
 
 function start([entry, ...args]) {
-  // Threads: cli/main.ts says why. Some versions of Node need one before they can read it.
+  // See cli/main.ts. Some Node versions start the thread pool before that file runs.
   const threads = { UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? '64' };
   const env = { ...process.env, ...threads, PATH: `${join(root, 'node_modules', '.bin')}:${process.env.PATH ?? ''}` };
   const child = spawn(nodePath(), ['--', join(root, entry), ...args], { stdio: 'inherit', env });
-  // A terminal sends Ctrl-C to the child too, and a second one would mean "at once".
+  // A terminal also sends Ctrl-C to the child. Forwarding it would count as a second one and force an immediate exit.
   const hasTerminal = process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => {

@@ -16,7 +16,7 @@ import { buildBinaries, buildModule, formatElapsed, programCache } from './build
 let dir: string;
 let log: string[];
 
-/** A PATH on which go is a script that counts its calls. */
+/** Sets up an empty cache and a PATH entry for `fakeGo`. */
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'holdfast-build-'));
   log = [];
@@ -42,7 +42,7 @@ function fakeGo(script: string): void {
 const calls = () => (existsSync(join(dir, 'calls')) ? readFileSync(join(dir, 'calls'), 'utf8').trim().split('\n') : []);
 const build = () => buildBinaries(['etcd', 'kwok'], (line) => log.push(line));
 
-test('what is missing is built once, each with its place in the order and its time', async () => {
+test('builds each missing program once and logs its position and duration', async () => {
   fakeGo('echo built > $out');
   const paths = await build();
   expect(readFileSync(paths.kwok, 'utf8')).toBe('built\n');
@@ -56,15 +56,15 @@ test('what is missing is built once, each with its place in the order and its ti
   expect(calls()).toHaveLength(2);
 });
 
-test('while it takes long it says what is built, and since when', async () => {
+test('logs progress during a long build', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
   onTestFinished(() => void vi.useRealTimers());
-  const goOn = join(dir, 'go-on');
-  fakeGo(`until [ -e ${goOn} ]; do sleep 0.02; done; echo built > $out`);
+  const continueFile = join(dir, 'go-on');
+  fakeGo(`until [ -e ${continueFile} ]; do sleep 0.02; done; echo built > $out`);
   const built = buildBinaries(['etcd'], (line) => log.push(line));
   await vi.waitUntil(() => calls().length === 1, { timeout: 30_000 });
   vi.advanceTimersByTime(125_000);
-  writeFileSync(goOn, '');
+  writeFileSync(continueFile, '');
   await built;
   vi.advanceTimersByTime(60_000);
   expect(log.slice(0, 3)).toEqual([
@@ -75,9 +75,9 @@ test('while it takes long it says what is built, and since when', async () => {
   expect(log.slice(-2)).toEqual(['building etcd (1 of 1): 2 min 00 s so far', 'built etcd (1 of 1) in 2 min 05 s']);
 });
 
-test('a build that failed leaves nothing that looks finished, and the next one goes on from there', async () => {
+test('a failed build leaves no partial binary, and the next build resumes', async () => {
   fakeGo('echo half > $out; case "$*" in *kwok*) echo "no space left" >&2; exit 1;; esac');
-  await expect(build()).rejects.toThrow(/go build ended with 1:\nno space left/);
+  await expect(build()).rejects.toThrow(/go build exited with 1:\nno space left/);
   expect(readdirSync(join(programCache(), 'bin'))).toEqual([expect.stringMatching(/^etcd-/)]);
   fakeGo('echo whole > $out');
   const paths = await build();
@@ -86,14 +86,14 @@ test('a build that failed leaves nothing that looks finished, and the next one g
   expect(readdirSync(programCache())).toEqual(['bin']);
 });
 
-test('two builds at once build everything once', async () => {
+test('concurrent builds build each program once', async () => {
   fakeGo('sleep 0.3; echo built > $out');
   await Promise.all([build(), build()]);
   expect(calls()).toHaveLength(2);
   expect(log.filter((line) => line.includes('waiting for it'))).toHaveLength(1);
 });
 
-test('a build that is told to end leaves nothing and can be done again', async () => {
+test('an aborted build leaves no files and can be retried', async () => {
   fakeGo('echo half > $out; exec sleep 60');
   const controller = new AbortController();
   const onLog = (line: string) => line.startsWith('building etcd') && setTimeout(() => controller.abort(), 50);
@@ -103,7 +103,7 @@ test('a build that is told to end leaves nothing and can be done again', async (
   await build();
 });
 
-test('a module of its own is built apart from the servers, and anew when its sources change', async () => {
+test('builds a separate Go module, and rebuilds it when its sources change', async () => {
   fakeGo('pwd >> $out');
   const module = join(dir, 'module');
   mkdirSync(module);
@@ -158,6 +158,6 @@ test.each([
   [400, '0 s'],
   [59_400, '59 s'],
   [125_000, '2 min 05 s'],
-])('%i ms reads as %s', (milliseconds, want) => {
+])('formats %i ms as %s', (milliseconds, want) => {
   expect(formatElapsed(milliseconds)).toBe(want);
 });

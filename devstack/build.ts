@@ -1,6 +1,6 @@
 /**
- * Fetches and builds the programs a stack needs into the cache. A finished program is never built again; an interrupted
- * build leaves nothing behind that looks finished.
+ * Downloads or compiles a stack's programs into the cache. Cached programs are reused. An interrupted build never
+ * leaves a partial binary under the final name.
  */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,11 +27,11 @@ export interface BuildOptions {
 }
 
 const PROGRESS_MS = 10_000;
-const SCRATCH_MARK = '.partial-';
+const SCRATCH_INFIX = '.partial-';
 
 export const programCache = (): string => cacheDirectory('programs');
 
-const pathOf = ({ name, source }: Program): string => join(programCache(), 'bin', `${name}-${versionKey(source)}`);
+const cachedPath = ({ name, source }: Program): string => join(programCache(), 'bin', `${name}-${versionKey(source)}`);
 
 /** Builds the `wanted` programs that are not cached, and returns the paths. @throws Error with the failed tool's last lines. */
 export async function buildBinaries(
@@ -46,14 +46,14 @@ export async function buildBinaries(
     log,
     options,
   );
-  return Object.fromEntries(programs.map((program) => [program.name, pathOf(program)])) as Binaries;
+  return Object.fromEntries(programs.map((program) => [program.name, cachedPath(program)])) as Binaries;
 }
 
-/** The same for a Go program that has a module of its own. */
+/** Like `buildBinaries`, for a Go program in a separate module. */
 export async function buildModule(name: string, moduleDir: string, log: Log): Promise<string> {
   const program: Program = { name, source: { kind: 'go-build', moduleDir, package: '.', linkerFlags: '-s -w' } };
   await buildMissing([program], log, {});
-  return pathOf(program);
+  return cachedPath(program);
 }
 
 async function buildMissing(
@@ -61,7 +61,7 @@ async function buildMissing(
   log: Log,
   { prerequisites = [], signal }: BuildOptions,
 ): Promise<void> {
-  const missing = () => programs.filter((program) => !existsSync(pathOf(program)));
+  const missing = () => programs.filter((program) => !existsSync(cachedPath(program)));
   checkPrerequisites([...prerequisites, ...missing().map(prerequisiteOf)]);
   if (missing().length === 0) return;
   const cache = programCache();
@@ -70,20 +70,20 @@ async function buildMissing(
   const build = async () => {
     const all = missing();
     for (const [index, program] of all.entries()) {
-      await showProgress(`${program.name} (${index + 1} of ${all.length})`, log, () => produce(program, signal));
+      await showProgress(`${program.name} (${index + 1} of ${all.length})`, log, () => fetchIntoCache(program, signal));
     }
   };
   await withLock(join(cache, 'lock'), onWait, build, signal);
 }
 
-async function showProgress(what: string, log: Log, work: () => Promise<void>): Promise<void> {
+async function showProgress(label: string, log: Log, work: () => Promise<void>): Promise<void> {
   const started = performance.now();
   const elapsed = () => formatElapsed(performance.now() - started);
-  log(`building ${what}`);
-  const timer = setInterval(() => log(`building ${what}: ${elapsed()} so far`), PROGRESS_MS);
+  log(`building ${label}`);
+  const timer = setInterval(() => log(`building ${label}: ${elapsed()} so far`), PROGRESS_MS);
   try {
     await work();
-    log(`built ${what} in ${elapsed()}`);
+    log(`built ${label} in ${elapsed()}`);
   } finally {
     clearInterval(timer);
   }
@@ -96,19 +96,21 @@ export function formatElapsed(milliseconds: number): string {
   return `${Math.floor(seconds / 60)} min ${String(seconds % 60).padStart(2, '0')} s`;
 }
 
-async function produce(program: Program, signal?: AbortSignal): Promise<void> {
+async function fetchIntoCache(program: Program, signal?: AbortSignal): Promise<void> {
   const cache = programCache();
   removeLeftovers(cache);
-  const scratch = mkdtempSync(join(cache, `${program.name}${SCRATCH_MARK}`));
+  const scratch = mkdtempSync(join(cache, `${program.name}${SCRATCH_INFIX}`));
   try {
-    renameSync(await fetchProgram(program, scratch, signal), pathOf(program));
+    renameSync(await fetchProgram(program, scratch, signal), cachedPath(program));
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
 }
 
-/** What killed builds left behind; the compiler of one may still write there, so names are never used twice. */
+/**
+ * Removes the scratch folders of killed builds. An orphaned compiler may still write there, so names are never reused.
+ */
 function removeLeftovers(cache: string): void {
-  const leftovers = readdirSync(cache).filter((entry) => entry.includes(SCRATCH_MARK));
+  const leftovers = readdirSync(cache).filter((entry) => entry.includes(SCRATCH_INFIX));
   for (const entry of leftovers) rmSync(join(cache, entry), { recursive: true, force: true });
 }

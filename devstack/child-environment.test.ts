@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { childEnvironment } from './child-environment.ts';
 
-const own = { TEMPORAL_ADDRESS: '127.0.0.1:1234', KUBECONFIG: '/stack/kubeconfig' };
+const overrides = { TEMPORAL_ADDRESS: '127.0.0.1:1234', KUBECONFIG: '/stack/kubeconfig' };
 
 test.each([
   ...[
@@ -13,13 +13,13 @@ test.each([
   ],
   ...['TEMPORAL_GRPC_META_X', 'KUBECONFIG', 'KUBECTL_KUBERC', 'KUBE_FEATURE_WatchListClient', 'ETCD_NAME'],
   ...['KWOK_KUBE_APISERVER', 'HOLDFAST_WRITE_QPS', 'HOLDFAST_LISTEN'],
-])('%s of this machine does not count', (name) => {
-  expect(childEnvironment(own, { [name]: 'elsewhere' })).toEqual({ ...own, KUBERC: 'off' });
+])('does not inherit %s', (name) => {
+  expect(childEnvironment(overrides, { [name]: 'elsewhere' })).toEqual({ ...overrides, KUBERC: 'off' });
 });
 
 test.each(['PATH', 'HOME', 'XDG_CACHE_HOME', 'TEMPORALITY', 'KUBERNETES_SERVICE_HOST', 'HOLDFAST_DEBUG'])(
-  '%s is handed on',
+  'inherits %s',
   (name) => {
-    expect(childEnvironment(own, { [name]: 'here' })).toMatchObject({ ...own, [name]: 'here' });
+    expect(childEnvironment(overrides, { [name]: 'here' })).toMatchObject({ ...overrides, [name]: 'here' });
   },
 );

@@ -1,6 +1,6 @@
 /**
- * The files a cluster of one stack authenticates with: a token, the key of service accounts and the kubeconfig. They
- * protect nothing but a loopback port that lives as long as the stack.
+ * Generates a stack's admin token, service account key and kubeconfig. They only protect a loopback port for the
+ * lifetime of the stack.
  */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,13 +13,13 @@ export interface Credentials {
   serviceAccountKey: string;
   serviceAccountPublicKey: string;
   kubeconfig: string;
-  /** Written by the apiserver at its first start: its own certificate, which is also the authority to trust. */
+  /** The API server writes its self-signed certificate here on first start. Clients use it as the CA. */
   certDir: string;
   caFile: string;
   server: string;
 }
 
-/** Writes the files into `dir`, or takes those of an earlier start from there. */
+/** Writes the files to `dir`. Reuses the token and keys of an earlier start. */
 export function writeCredentials(dir: string, port: number, host = '127.0.0.1'): Credentials {
   const certDir = join(dir, 'certs');
   const files = {

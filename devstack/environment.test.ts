@@ -11,39 +11,39 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-/** What a shell with these variables has after it sourced the file. */
-function sourced(environment: Record<string, string>, before: Record<string, string>): string[] {
+/** Sources the environment file in a shell that starts with `before`, and returns the resulting variables. */
+function sourceInShell(environment: Record<string, string>, before: Record<string, string>): string[] {
   const path = join(dir, 'env');
   writeEnvironmentFile(path, environment);
   const PATH = process.env.PATH ?? '';
-  const answer = execFileSync('sh', ['-euc', `. ${path}; env`], { env: { PATH, ...before } }).toString();
-  return answer
+  const output = execFileSync('sh', ['-euc', `. ${path}; env`], { env: { PATH, ...before } }).toString();
+  return output
     .split('\n')
     .filter((line) => /^(TEMPORAL|PROMETHEUS|OTHER)/.test(line))
     .sort();
 }
 
-const foreign = {
+const inherited = {
   TEMPORAL_NAMESPACE: 'work',
   TEMPORAL_API_KEY: 'secret',
   TEMPORAL_TLS_SERVER_NAME: 'work.example',
   TEMPORAL_GRPC_META_Team: 'a b',
 };
 
-test('a shell that sources it forgets another Temporal, and nothing else', () => {
+test('sourcing the file unsets inherited Temporal variables and keeps others', () => {
   const environment = { TEMPORAL_ADDRESS: '127.0.0.1:1234', TEMPORAL_NAMESPACE: 'default' };
   const want = ['OTHER=kept', 'TEMPORAL_ADDRESS=127.0.0.1:1234', 'TEMPORAL_NAMESPACE=default'];
-  expect(sourced(environment, { ...foreign, OTHER: 'kept' })).toEqual(want);
-  expect(sourced(environment, { OTHER: 'kept' })).toEqual(want);
+  expect(sourceInShell(environment, { ...inherited, OTHER: 'kept' })).toEqual(want);
+  expect(sourceInShell(environment, { OTHER: 'kept' })).toEqual(want);
 });
 
-test('a stack without Temporal leaves that of the shell alone', () => {
-  expect(sourced({ PROMETHEUS_URL: 'http://127.0.0.1:9090' }, foreign)).toHaveLength(5);
+test('a stack without Temporal keeps inherited Temporal variables', () => {
+  expect(sourceInShell({ PROMETHEUS_URL: 'http://127.0.0.1:9090' }, inherited)).toHaveLength(5);
   expect(renderEnvironment({})).toBe('');
 });
 
 test.each(['plain', '/a/path:with@signs', 'two words', "it's", '$HOME `x` "y"', ''])(
-  'the word %j is one word',
+  'quotes %j as one shell argument',
   (word) => {
     expect(execFileSync('sh', ['-c', `printf %s ${shellWord(word)}`]).toString()).toBe(word);
   },

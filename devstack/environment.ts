@@ -1,4 +1,4 @@
-/** The environment of a stack: what a process is told to find its servers, and the file a shell reads it from. */
+/** The environment variables that locate a stack's servers, and the shell file that exports them. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ComponentName, ServerContext } from './servers.ts';
@@ -6,7 +6,7 @@ import { auditLogPath, temporalConfigPath } from './servers.ts';
 
 export type Environment = Record<string, string>;
 
-/** Only what runs is named. */
+/** Includes variables only for the components that the stack runs. */
 export function describeEnvironment(context: ServerContext): Environment {
   const { dir, ports, components, credentials } = context;
   const runs = (name: ComponentName) => components.includes(name);
@@ -25,23 +25,23 @@ export function describeEnvironment(context: ServerContext): Environment {
   };
 }
 
-/** Names of what a shell may have of another Temporal: keys, certificates, a profile. */
-const FOREIGN_NAMES = String.raw`env | sed -n 's/^\(TEMPORAL_[A-Za-z0-9_]*\)=.*/\1/p'`;
+/** Lists the shell's TEMPORAL_* variables, which may hold another server's keys, certificates or profile. */
+const LIST_TEMPORAL_VARIABLES = String.raw`env | sed -n 's/^\(TEMPORAL_[A-Za-z0-9_]*\)=.*/\1/p'`;
 
 /** Lines a shell can source. */
 export function renderEnvironment(environment: Environment): string {
   const exports = Object.entries(environment).map(([name, value]) => `export ${name}=${shellWord(value)}\n`);
-  const isTemporal = environment.TEMPORAL_ADDRESS !== undefined;
-  return [...(isTemporal ? [`unset TEMPORAL_API_KEY $(${FOREIGN_NAMES})\n`] : []), ...exports].join('');
+  const hasTemporal = environment.TEMPORAL_ADDRESS !== undefined;
+  return [...(hasTemporal ? [`unset TEMPORAL_API_KEY $(${LIST_TEMPORAL_VARIABLES})\n`] : []), ...exports].join('');
 }
 
-/** A word as a shell takes it. */
+/** Quotes one argument for a POSIX shell, if necessary. */
 export const shellWord = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 
-/** Writes the file whole or not at all: whoever waits for it may read it as soon as it exists. */
+/** Writes atomically, because scripts read the file as soon as it exists. */
 export function writeEnvironmentFile(path: string, environment: Environment): void {
-  const draft = `${path}.${process.pid}.partial`;
-  writeFileSync(draft, renderEnvironment(environment));
-  renameSync(draft, path);
+  const tempPath = `${path}.${process.pid}.partial`;
+  writeFileSync(tempPath, renderEnvironment(environment));
+  renameSync(tempPath, path);
 }

@@ -1,6 +1,6 @@
-/** Ctrl-C for commands that start servers: the first one lets them take everything down, the second one ends at once. */
+/** Ctrl-C handling for commands that start servers. */
 
-/** Aborts at the first signal. The second one ends the process; the watchdog then ends the servers. */
+/** Aborts on the first signal, for a clean shutdown. A second signal exits, and the watchdog kills the servers. */
 export function interruption(): AbortSignal {
   const controller = new AbortController();
   const onSignal = (name: NodeJS.Signals) => {

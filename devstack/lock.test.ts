@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-test('two that want it get it one after the other, and the second is told who has it', async () => {
+test('serializes two callers and reports the holder to the waiting one', async () => {
   const order: string[] = [];
   const waitedFor: number[] = [];
   const hold = Promise.withResolvers<void>();
@@ -40,7 +40,7 @@ test('two that want it get it one after the other, and the second is told who ha
   expect(waitedFor).toEqual([process.pid]);
 });
 
-test('it is free again after its work failed', async () => {
+test('releases the lock when the work fails', async () => {
   const failing = withLock(path, fail, () => Promise.reject(new Error('broken')));
   await expect(failing).rejects.toThrow('broken');
   expect(await withLock(path, fail, async () => 'done')).toBe('done');
@@ -48,15 +48,15 @@ test('it is free again after its work failed', async () => {
 });
 
 test.each([
-  ['a process that is gone', JSON.stringify({ pid: spawnSync('true').pid, startedAt: '1' })],
-  ['an earlier process with the number of a living one', JSON.stringify({ pid: process.pid, startedAt: '1' })],
-  ['nobody who can be read', 'half a li'],
-])('a lock of %s is taken over', async (_, content) => {
+  ['an exited process', JSON.stringify({ pid: spawnSync('true').pid, startedAt: '1' })],
+  ['a process whose PID was reused', JSON.stringify({ pid: process.pid, startedAt: '1' })],
+  ['an unparsable owner', 'half a li'],
+])('takes over a lock held by %s', async (_, content) => {
   writeFileSync(path, content);
   expect(await withLock(path, fail, async () => 'done')).toBe('done');
 });
 
-test('a takeover that died in the middle does not block the next one', async () => {
+test('an interrupted takeover does not block the next one', async () => {
   writeFileSync(path, '');
   mkdirSync(`${path}.takeover`);
   utimesSync(`${path}.takeover`, 1, 1);

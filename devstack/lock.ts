@@ -1,6 +1,6 @@
 /**
- * One builder at a time per cache directory. The lock is a file that names its owner's process; a lock whose owner is
- * gone is taken over, so a killed build never blocks the next one.
+ * A lock file that allows one builder per cache directory. It records the owning process. If that process has exited,
+ * the lock is taken over, so a killed build never blocks the next one.
  */
 import { randomBytes } from 'node:crypto';
 import { linkSync, mkdirSync, readFileSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -11,13 +11,13 @@ const STALE_GUARD_MS = 10_000;
 
 interface Owner {
   pid: number;
-  /** When the process started, in ticks since boot: tells it from a later process with the same number. */
+  /** Process start time in ticks since boot, to detect PID reuse. */
   startedAt: string;
 }
 
 /**
- * Runs `work` while holding the lock at `path`. While another living process holds it, waits and calls `onWait` once
- * with that process's id; `signal` ends the waiting.
+ * Runs `work` while holding the lock at `path`. If another process holds it, calls `onWait` once with that PID and
+ * waits. `signal` aborts the wait.
  */
 export async function withLock<T>(
   path: string,
@@ -25,12 +25,12 @@ export async function withLock<T>(
   work: () => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
-  let told = false;
+  let notified = false;
   while (!tryLock(path)) {
     const owner = readOwner(path);
     if (owner !== undefined && isAlive(owner)) {
-      if (!told) onWait(owner.pid);
-      told = true;
+      if (!notified) onWait(owner.pid);
+      notified = true;
       await delay(250, undefined, { signal });
     } else {
       removeStale(path);
@@ -43,23 +43,23 @@ export async function withLock<T>(
   }
 }
 
-/** Creates the lock whole or not at all: a link appears with its content. */
+/** Uses a hard link so that the lock file and its content appear atomically. */
 function tryLock(path: string): boolean {
-  const draft = `${path}.${process.pid}.${randomBytes(4).toString('hex')}`;
+  const tempPath = `${path}.${process.pid}.${randomBytes(4).toString('hex')}`;
   const owner: Owner = { pid: process.pid, startedAt: startTime(process.pid) ?? '' };
-  writeFileSync(draft, JSON.stringify(owner));
+  writeFileSync(tempPath, JSON.stringify(owner));
   try {
-    linkSync(draft, path);
+    linkSync(tempPath, path);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
     throw error;
   } finally {
-    rmSync(draft, { force: true });
+    rmSync(tempPath, { force: true });
   }
 }
 
-/** Removes a lock whose owner is gone. A guard directory keeps two processes from removing one after the other. */
+/** Removes a lock whose owner has exited. The guard directory stops a second process from removing the new lock. */
 function removeStale(path: string): void {
   const guard = `${path}.takeover`;
   try {
@@ -77,8 +77,9 @@ function removeStale(path: string): void {
 }
 
 function removeOldGuard(guard: string): void {
-  const made = statSync(guard, { throwIfNoEntry: false })?.mtimeMs;
-  if (made !== undefined && Date.now() - made > STALE_GUARD_MS) rmSync(guard, { recursive: true, force: true });
+  const createdMs = statSync(guard, { throwIfNoEntry: false })?.mtimeMs;
+  if (createdMs !== undefined && Date.now() - createdMs > STALE_GUARD_MS)
+    rmSync(guard, { recursive: true, force: true });
 }
 
 function readOwner(path: string): Owner | undefined {
@@ -93,11 +94,11 @@ function isAlive(owner: Owner): boolean {
   return startTime(owner.pid) === owner.startedAt;
 }
 
-/** The start time of a living process, or undefined when there is none with this number. */
+/** Returns undefined if no process has this PID. */
 function startTime(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // The command name in parentheses may hold blanks; the start time is the 20th field after it.
+    // The command name in parentheses may contain spaces. The start time is the 20th field after it.
     return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
   } catch {
     return undefined;

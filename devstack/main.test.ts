@@ -9,18 +9,18 @@ import { readArguments } from './main.ts';
 import { COMPONENT_NAMES, withNeeded } from './servers.ts';
 import { fakeNodesOf } from './stack.ts';
 
-test('without arguments everything starts, with three nodes', () => {
+test('defaults to all components and three nodes', () => {
   expect(readArguments([])).toMatchObject({ components: COMPONENT_NAMES, buildOnly: false, help: false });
   expect(fakeNodesOf(readArguments([]))).toBe(3);
 });
 
-test('real nodes replace the fake ones, unless both are asked for', () => {
+test('real nodes replace the fake ones unless both are requested', () => {
   expect(readArguments(['--real-nodes=2', '--kubernetes=1.29'])).toMatchObject({ realNodes: 2, kubernetes: '1.29' });
   expect(fakeNodesOf(readArguments(['--real-nodes=2']))).toBe(0);
   expect(fakeNodesOf(readArguments(['--real-nodes=2', '--nodes=1']))).toBe(1);
 });
 
-test('every argument is understood', () => {
+test('parses every flag', () => {
   const args = [
     '--nodes',
     '5',
@@ -39,12 +39,12 @@ test('every argument is understood', () => {
 test.each([
   [['--nodes', 'many'], '--nodes must be a whole number'],
   [['--nodes=-1'], '--nodes must be a whole number'],
-  [['--components', 'kubelet'], 'no "kubelet"; there are etcd'],
+  [['--components', 'kubelet'], 'unknown component "kubelet"; expected one of etcd'],
   [['--real-nodes=17'], '--real-nodes must be a whole number from 0 to 16'],
   [['--kubernetes=1.28'], '--kubernetes must be one of 1.29,'],
   [['--frobnicate'], 'Unknown option'],
   [['extra'], 'Unexpected argument'],
-])('%j is refused', (args, wantMessage) => {
+])('rejects %j', (args, wantMessage) => {
   expect(() => readArguments(args)).toThrow(wantMessage);
 });
 

@@ -1,4 +1,4 @@
-/** npm run devstack: starts the servers, prints their environment and stays in the foreground until told to stop. */
+/** npm run devstack: starts the servers, prints their environment and runs until interrupted. */
 import { parseArgs } from 'node:util';
 import { KUBERNETES_VERSIONS, type KubernetesVersion, parseKubernetesVersion } from './binaries.ts';
 import { type Environment, renderEnvironment, writeEnvironmentFile } from './environment.ts';
@@ -8,15 +8,15 @@ import { buildStack, startDevstack } from './stack.ts';
 
 const HELP = `Usage: npm run devstack -- [options]
 
-Builds what is missing, starts real servers on free ports and prints their environment. Ctrl-C stops them.
+Builds missing programs, starts real servers on free ports and prints their environment. Ctrl-C stops them.
 
   --nodes N          fake nodes to create (default 3, or 0 with --real-nodes)
   --real-nodes N     nodes with a real kubelet and containerd, plus a registry, DNS and volumes; needs root
   --kubernetes V     ${KUBERNETES_VERSIONS.join(', ')} (default: 1.34 with micromamba on PATH, else 1.36 built from source)
-  --components A,B   only these servers and what they need: ${COMPONENT_NAMES.join(', ')}
+  --components A,B   only these servers and their dependencies: ${COMPONENT_NAMES.join(', ')}
   --env-file F       write the environment to F, once all are ready, as lines a shell can source
   --dir D            keep data and logs in D instead of a temporary directory
-  --build-only       build what is missing and end
+  --build-only       build missing programs and exit
   --help             show this text
 `;
 
@@ -31,7 +31,7 @@ interface Arguments {
   help: boolean;
 }
 
-/** @throws Error in one sentence when an argument makes no sense. */
+/** @throws Error if an argument is invalid. */
 export function readArguments(args: readonly string[]): Arguments {
   const { values } = parseArgs({
     args: [...args],
@@ -68,40 +68,42 @@ function readComponents(text: string | undefined): readonly ComponentName[] {
   if (text === undefined) return COMPONENT_NAMES;
   return text.split(',').map((name) => {
     const known = COMPONENT_NAMES.find((component) => component === name);
-    if (known === undefined) throw new Error(`--components: no "${name}"; there are ${COMPONENT_NAMES.join(', ')}`);
+    if (known === undefined)
+      throw new Error(`--components: unknown component "${name}"; expected one of ${COMPONENT_NAMES.join(', ')}`);
     return known;
   });
 }
 
 const log = (line: string) => console.error(`devstack: ${line}`);
 
-/** Resolves when the stack has been stopped because it was asked to. */
+/** Resolves after `stopSignal` has stopped the stack. Rejects if a server crashes. */
 async function run(options: Arguments, stopSignal: AbortSignal): Promise<void> {
   const crash = Promise.withResolvers<never>();
   crash.promise.catch(() => {});
-  const stopWanted = new Promise<void>((resolve) => stopSignal.addEventListener('abort', () => resolve()));
+  const stopRequested = new Promise<void>((resolve) => stopSignal.addEventListener('abort', () => resolve()));
   const stack = await startDevstack({
     ...options,
     log,
     signal: stopSignal,
-    onCrash: (server) => crash.reject(new Error(`${server.name} ended by itself; last lines:\n${server.tail()}`)),
+    onCrash: (server) =>
+      crash.reject(new Error(`${server.name} exited unexpectedly; last log lines:\n${server.tail()}`)),
   });
   try {
-    announce(stack.env, options.envFile);
-    await Promise.race([stopWanted, crash.promise]);
+    publishEnvironment(stack.env, options.envFile);
+    await Promise.race([stopRequested, crash.promise]);
     log('stopping');
   } finally {
     await stack.stop();
   }
 }
 
-function announce(environment: Environment, envFile: string | undefined): void {
+function publishEnvironment(environment: Environment, envFile: string | undefined): void {
   process.stdout.write(renderEnvironment(environment));
   if (envFile !== undefined) writeEnvironmentFile(envFile, environment);
   log('all servers are ready; Ctrl-C stops them');
 }
 
-/** Aborts at the first request to stop; a second one ends this process at once, and the watchdog ends the servers. */
+/** Aborts on the first signal. A second signal exits immediately, and the watchdog kills the servers. */
 function stopOnSignals(): AbortSignal {
   const controller = new AbortController();
   const onSignal = (name: NodeJS.Signals) => {

@@ -1,4 +1,4 @@
-/** Fake nodes that kwok plays the kubelet of, and how a test takes one down and brings it back. */
+/** Creates, stops and resumes fake nodes, whose kubelets kwok simulates. */
 import { type ApiCall, createIfAbsent } from './api.ts';
 import { waitFor } from './wait.ts';
 
@@ -28,21 +28,29 @@ export function makeNode(number: number): Record<string, unknown> {
   };
 }
 
-/** Creates nodes 1 to `count` (those that exist stay) and waits until kwok reports each Ready. */
+/** Creates the missing nodes among 1 to `count` and waits until all are Ready. */
 export async function createNodes(api: ApiCall, count: number): Promise<void> {
   for (let number = 1; number <= count; number++) await createIfAbsent(api, '/api/v1/nodes', makeNode(number));
   for (let number = 1; number <= count; number++) await waitForNode(api, `node-${number}`, 'True');
 }
 
 /**
- * Takes the kubelet of a node away: its pods no longer change and its lease is no longer renewed. The node and the pods
- * on it are reported as the controller-manager does after its grace period, so that a test need not wait for that.
+ * Simulates a stopped kubelet: pod statuses freeze and the node lease is not renewed. Also updates the node and pod
+ * conditions as the node lifecycle controller would, so that tests need not wait for its grace period.
  */
 export async function stopNode(api: ApiCall, name: string): Promise<void> {
   await patchNode(api, name, '', { metadata: { labels: { [LABEL_KEY]: null } } });
-  const lost = { status: 'Unknown', reason: 'NodeStatusUnknown', message: 'Kubelet stopped posting node status.' };
+  const unreachable = {
+    status: 'Unknown',
+    reason: 'NodeStatusUnknown',
+    message: 'Kubelet stopped posting node status.',
+  };
   const { body } = await api('GET', `/api/v1/nodes/${name}`);
-  const conditions = readConditions(body).map((before) => ({ ...before, ...lost, lastTransitionTime: timestamp() }));
+  const conditions = readConditions(body).map((before) => ({
+    ...before,
+    ...unreachable,
+    lastTransitionTime: timestamp(),
+  }));
   await patchNode(api, name, '/status', { status: { conditions } });
   await markPodsNotReady(api, name);
 }
@@ -56,12 +64,12 @@ async function markPodsNotReady(api: ApiCall, node: string): Promise<void> {
   }
 }
 
-/** Now, as Kubernetes writes times: in whole seconds. */
+/** The current time in whole seconds, as Kubernetes stores it. */
 function timestamp(): string {
   return new Date().toISOString().replace(/\.\d+/, '');
 }
 
-/** Gives a stopped node its kubelet back and waits until it is Ready. */
+/** Undoes `stopNode` and waits until the node is Ready. */
 export async function resumeNode(api: ApiCall, name: string): Promise<void> {
   await patchNode(api, name, '', { metadata: { labels: { [LABEL_KEY]: 'managed' } } });
   await waitForNode(api, name, 'True');

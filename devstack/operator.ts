@@ -1,6 +1,6 @@
 /**
- * The whole operator beside a stack, as a person starts it: `holdfast install`, then `holdfast controller` as a child
- * process. The demo and the bench run on it; both end with everything taken down.
+ * Runs the operator on a devstack as a user would: `holdfast install`, then `holdfast controller` as a child process.
+ * Used by the demo and the benchmarks.
  */
 import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
@@ -19,7 +19,6 @@ const ENTRY = join(dirname(import.meta.dirname), 'cli', 'main.ts');
 
 export interface Operator {
   stack: Devstack;
-  /** The controller. */
   controller: ServerProcess;
   cluster: KubernetesClient;
   temporal: Client;
@@ -27,52 +26,52 @@ export interface Operator {
 
 interface OperatorOptions extends Pick<DevstackOptions, 'components' | 'nodes' | 'audit'> {
   log: Log;
-  /** Of the client: the audit log tells who wrote by it. */
+  /** Identifies the writes of `Operator.cluster` in the audit log. */
   userAgent: string;
-  /** Ends all of it early; `withOperator` then throws its reason. */
+  /** Aborts the run. `withOperator` then throws the abort reason. */
   signal: AbortSignal;
 }
 
 /**
- * Starts everything, runs `use`, and takes everything down, however it ended.
- * @throws Error of `use`, or with the last lines of a server that ended by itself.
+ * Starts the stack and the controller, calls `use`, and always tears both down.
+ * @throws the error from `use`, or an Error with the last log lines of a crashed server.
  */
 export async function withOperator(
   { log, userAgent, signal, ...options }: OperatorOptions,
   use: (operator: Operator) => Promise<void>,
 ): Promise<void> {
-  const ends: End[] = [];
-  const trouble = Promise.withResolvers<never>();
-  signal.addEventListener('abort', () => trouble.reject(signal.reason));
-  trouble.promise.catch(() => {});
+  const cleanups: Cleanup[] = [];
+  const failure = Promise.withResolvers<never>();
+  signal.addEventListener('abort', () => failure.reject(signal.reason));
+  failure.promise.catch(() => {});
   const onCrash: CrashListener = (server) =>
-    trouble.reject(new Error(`${server.name} ended by itself; its last lines:\n${server.tail()}`));
+    failure.reject(new Error(`${server.name} exited unexpectedly; last log lines:\n${server.tail()}`));
   try {
     const stack = await startDevstack({ ...options, log, onCrash, signal });
-    ends.unshift(() => stack.stop());
+    cleanups.unshift(() => stack.stop());
     log('starting the operator');
-    const controller = await Promise.race([startController(stack, ends, onCrash), trouble.promise]);
+    const controller = await Promise.race([startController(stack, cleanups, onCrash), failure.promise]);
     const cluster = createKubernetesClient({ kubeconfigPath: stack.kubeconfig, userAgent });
-    ends.unshift(() => cluster.close());
-    const temporal = await connectTemporal({ ...temporalOf(stack), identity: userAgent });
-    ends.unshift(() => temporal.close());
-    await Promise.race([use({ stack, controller, cluster, temporal: temporal.client }), trouble.promise]);
+    cleanups.unshift(() => cluster.close());
+    const temporal = await connectTemporal({ ...getTemporalOptions(stack), identity: userAgent });
+    cleanups.unshift(() => temporal.close());
+    await Promise.race([use({ stack, controller, cluster, temporal: temporal.client }), failure.promise]);
   } finally {
-    for (const end of ends) await end();
+    for (const cleanup of cleanups) await cleanup();
   }
 }
 
-type End = () => Promise<void> | void;
+type Cleanup = () => Promise<void> | void;
 
-/** Whatever this machine says of another Temporal does not count. */
-const temporalOf = ({ env }: Devstack) => ({
+/** Connection options that ignore the user's own Temporal configuration. */
+const getTemporalOptions = ({ env }: Devstack) => ({
   temporalAddress: env.TEMPORAL_ADDRESS ?? '',
   temporalNamespace: 'default',
   isAlone: true,
 });
 
-async function startController(stack: Devstack, ends: End[], onCrash: CrashListener): Promise<ServerProcess> {
-  const { temporalAddress, temporalNamespace } = temporalOf(stack);
+async function startController(stack: Devstack, cleanups: Cleanup[], onCrash: CrashListener): Promise<ServerProcess> {
+  const { temporalAddress, temporalNamespace } = getTemporalOptions(stack);
   const temporal = ['--temporal-address', temporalAddress, '--temporal-namespace', temporalNamespace];
   const connection = ['--kubeconfig', stack.kubeconfig, ...temporal];
   const env = childEnvironment(stack.env);
@@ -88,9 +87,9 @@ async function startController(stack: Devstack, ends: End[], onCrash: CrashListe
     isReady: async () => (await fetch(`http://${listen}/readyz`)).ok,
   };
   const watchdog = startWatchdog();
-  ends.unshift(() => watchdog.close());
+  cleanups.unshift(() => watchdog.close());
   const controller = new ServerProcess(spec, watchdog, onCrash);
-  ends.unshift(() => controller.stop(15_000));
+  cleanups.unshift(() => controller.stop(15_000));
   await controller.start();
   return controller;
 }

@@ -1,13 +1,13 @@
 /**
- * Free TCP ports for one stack. They lie below the range the kernel uses for outgoing connections: a server that is
- * stopped for a while must find its port free when it comes back.
+ * Allocates free TCP ports below the kernel's ephemeral range, so that no outgoing connection takes the port of a
+ * temporarily stopped server.
  */
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
 
-const LOWEST = 12_000;
-const HIGHEST = 32_000;
-const handedOut = new Set<number>();
+const MIN_PORT = 12_000;
+const MAX_PORT = 32_000;
+const allocated = new Set<number>();
 
 /** Returns one port per name, each free on the loopback address at the time of the call. */
 export async function findPorts<Name extends string>(names: readonly Name[]): Promise<Record<Name, number>> {
@@ -18,12 +18,12 @@ export async function findPorts<Name extends string>(names: readonly Name[]): Pr
 
 async function findPort(): Promise<number> {
   for (let attempt = 0; attempt < 200; attempt++) {
-    const port = randomInt(LOWEST, HIGHEST);
-    if (handedOut.has(port) || !(await isFree(port))) continue;
-    handedOut.add(port);
+    const port = randomInt(MIN_PORT, MAX_PORT);
+    if (allocated.has(port) || !(await isFree(port))) continue;
+    allocated.add(port);
     return port;
   }
-  throw new Error(`no free port found between ${LOWEST} and ${HIGHEST}`);
+  throw new Error(`no free port found between ${MIN_PORT} and ${MAX_PORT}`);
 }
 
 function isFree(port: number): Promise<boolean> {

@@ -1,4 +1,4 @@
-/** What must be installed on the machine. It is checked before any long work, and all that is missing is reported at once. */
+/** Checks for required tools before any long-running work, and reports all missing ones together. */
 import { spawnSync } from 'node:child_process';
 import { findProgram } from './run.ts';
 
@@ -28,7 +28,7 @@ export const pip = (neededFor: string): Prerequisite => ({
   isMet: () => spawnSync('python3', ['-m', 'pip', '--version']).status === 0,
 });
 
-/** One entry for each missing prerequisite, with all that needs it. */
+/** One entry per missing prerequisite, listing everything that needs it. */
 export function missingPrerequisites(prerequisites: readonly Prerequisite[]): string[] {
   const missing = Map.groupBy(
     prerequisites.filter(({ isMet }) => !isMet()),

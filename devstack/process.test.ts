@@ -30,8 +30,8 @@ function makeServer(script: string, readyTimeoutMs = 10_000): ServerProcess {
 
 const readState = (pid: number) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.[0];
 
-describe('a server', () => {
-  test('is ready when its check says so, and stops when it is asked to', async () => {
+describe('ServerProcess', () => {
+  test('starts and stops without reporting a crash', async () => {
     const server = makeServer('echo ready; exec sleep 60');
     await server.start();
     expect(server.isRunning).toBe(true);
@@ -40,7 +40,7 @@ describe('a server', () => {
     expect(crashed).toEqual([]);
   });
 
-  test('that ignores SIGTERM is killed, with its children', async () => {
+  test('kills the process group if SIGTERM is ignored', async () => {
     const server = makeServer('trap "" TERM; sleep 60 & echo $!; echo ready; while :; do sleep 60; done');
     await server.start();
     const sleeper = Number(server.tail().split('\n')[0]);
@@ -48,27 +48,27 @@ describe('a server', () => {
     await waitFor(async () => isGone(sleeper), { what: 'end of the child', timeoutMs: 5_000 });
   });
 
-  test('that ends before it is ready is reported with its last words', async () => {
+  test('reports the last log lines if the server exits before it is ready', async () => {
     const server = makeServer('echo "no disk" >&2; exit 3');
-    await expect(server.start()).rejects.toThrow(/toy ended before it was ready.*no disk/s);
+    await expect(server.start()).rejects.toThrow(/toy exited before it was ready.*no disk/s);
   });
 
-  test('that is never ready is reported with its last words', async () => {
+  test('reports the last log lines if the server never becomes ready', async () => {
     const server = makeServer('echo "still waiting"; exec sleep 60', 200);
     await expect(server.start()).rejects.toThrow(/start of toy did not happen.*still waiting/s);
     await server.kill();
   });
 
-  test('that ends by itself is reported', async () => {
+  test('reports an unexpected exit', async () => {
     const server = makeServer('echo ready; read _ < /dev/zero; sleep 0.1');
     await server.start();
-    if (server.pid === undefined) throw new Error('toy does not run');
+    if (server.pid === undefined) throw new Error('toy is not running');
     process.kill(server.pid, 'SIGKILL');
     await waitFor(async () => crashed.length > 0, { what: 'report of the crash', timeoutMs: 5_000 });
     expect(crashed).toEqual(['toy']);
   });
 
-  test('can be frozen and woken', async () => {
+  test('freezes and resumes the server', async () => {
     const server = makeServer('echo ready; exec sleep 60');
     await server.start();
     const pid = server.pid ?? 0;
@@ -82,7 +82,7 @@ describe('a server', () => {
   });
 });
 
-test('servers die with a parent that is killed', async () => {
+test('the watchdog kills the servers when their parent is killed', async () => {
   const script = `
     const { startWatchdog } = await import('${import.meta.dirname}/watchdog.ts');
     const { spawn } = await import('node:child_process');
@@ -101,7 +101,7 @@ test('servers die with a parent that is killed', async () => {
   await waitFor(async () => isGone(pid), { what: 'end of the server', timeoutMs: 5_000 });
 });
 
-test('a process the watchdog was told to forget is left alone', async () => {
+test('the watchdog does not kill a removed process group', async () => {
   const [kept, killed] = [1, 2].map(() => spawn('sleep', ['60'], { detached: true }));
   const own = startWatchdog();
   for (const child of [kept, killed]) own.add(child?.pid ?? 0);
@@ -112,7 +112,7 @@ test('a process the watchdog was told to forget is left alone', async () => {
   kept?.kill();
 });
 
-/** Gone, or a zombie nobody has waited for yet. */
+/** An unreaped zombie counts as gone. */
 function isGone(pid: number): boolean {
   try {
     return readState(pid) === 'Z';

@@ -1,6 +1,6 @@
 /**
- * One server of a stack: started in a process group of its own with its log in a file, and stopped, killed, frozen or
- * restarted with the same ports and data. It knows nothing about what the server is.
+ * Manages one server in its own process group, with output in a log file. The server can be stopped, killed, frozen, or
+ * restarted with the same ports and data.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
@@ -13,21 +13,21 @@ export interface ProcessSpec {
   command: string;
   args: readonly string[];
   logPath: string;
-  /** Added to the environment of this process, of which settings of other servers are left out. */
+  /** Added to the inherited environment. See `childEnvironment`. */
   env?: Record<string, string>;
-  /** True once the server does its work; called until it is, errors count as "not yet". */
+  /** Polled until it returns true. An error counts as not ready. */
   isReady: () => Promise<boolean>;
   readyTimeoutMs?: number;
   /** Runs before every start. */
   beforeStart?: () => Promise<void>;
-  /** Runs after every start but the first: what must be done when this server came back. */
+  /** Runs after every start except the first. */
   afterRestart?: () => Promise<void>;
 }
 
-/** All servers here are Go programs. Memory is at hand, processors are not: garbage is collected a third as often. */
+/** Trades memory for CPU in the Go servers: garbage collection runs a third as often. */
 const GO_RUNTIME = { GOGC: '300', GOMEMLIMIT: '2GiB' };
 
-/** Told when the server exits although nobody asked it to. */
+/** Called when the server exits unexpectedly. */
 export type CrashListener = (crashed: ServerProcess) => void;
 
 export class ServerProcess {
@@ -36,7 +36,7 @@ export class ServerProcess {
   readonly #onCrash: CrashListener;
   #child: ChildProcess | undefined;
   #exited: Promise<void> = Promise.resolve();
-  #endWanted = false;
+  #exitExpected = false;
   #wasReady = false;
 
   constructor(spec: ProcessSpec, watchdog: Watchdog, onCrash: CrashListener) {
@@ -57,7 +57,7 @@ export class ServerProcess {
     return this.#child !== undefined;
   }
 
-  /** Starts the server and waits until it is ready. @throws Error with the end of its log when it does not come up. */
+  /** Starts the server and waits until it is ready. @throws Error with the last log lines if startup fails. */
   async start(): Promise<void> {
     await this.spec.beforeStart?.();
     this.#launch();
@@ -75,13 +75,13 @@ export class ServerProcess {
   }
 
   async #checkReady(): Promise<boolean> {
-    if (!this.isRunning) throw new GaveUp(`${this.name} ended before it was ready`);
+    if (!this.isRunning) throw new GaveUp(`${this.name} exited before it was ready`);
     return this.spec.isReady();
   }
 
   #launch(): void {
     if (this.#child !== undefined) throw new Error(`${this.name} is already running`);
-    this.#endWanted = false;
+    this.#exitExpected = false;
     const log = openSync(this.spec.logPath, 'a');
     const env = { ...GO_RUNTIME, ...childEnvironment(this.spec.env ?? {}) };
     const child = spawn(this.spec.command, this.spec.args, { detached: true, stdio: ['ignore', log, log], env });
@@ -89,19 +89,19 @@ export class ServerProcess {
     this.#child = child;
     if (child.pid !== undefined) this.#watchdog.add(child.pid);
     this.#exited = new Promise((resolve) => {
-      child.once('error', () => this.#ended(child, resolve));
-      child.once('exit', () => this.#ended(child, resolve));
+      child.once('error', () => this.#handleExit(child, resolve));
+      child.once('exit', () => this.#handleExit(child, resolve));
     });
   }
 
-  #ended(child: ChildProcess, resolve: () => void): void {
+  #handleExit(child: ChildProcess, resolve: () => void): void {
     if (this.#child === child) this.#child = undefined;
     if (child.pid !== undefined) this.#watchdog.remove(child.pid);
     resolve();
-    if (!this.#endWanted) this.#onCrash(this);
+    if (!this.#exitExpected) this.#onCrash(this);
   }
 
-  /** Asks the server to end and kills it when it has not after `graceMs`. Harmless when it does not run. */
+  /** Sends SIGTERM, then SIGKILL after `graceMs`. Does nothing if the server is not running. */
   async stop(graceMs = 5_000): Promise<void> {
     this.#signal('SIGTERM');
     this.#signal('SIGCONT');
@@ -110,23 +110,23 @@ export class ServerProcess {
     clearTimeout(timer);
   }
 
-  /** Sends a signal that ends the server (SIGKILL unless told) and waits until it is gone. */
+  /** Sends `signal` and waits for the server to exit. */
   async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
     this.#signal(signal);
     await this.#exited;
   }
 
-  /** Stops the server in its tracks (SIGSTOP): its connections stay open and say nothing. */
+  /** Sends SIGSTOP. Connections stay open but get no response. */
   freeze(): void {
     this.#signal('SIGSTOP', false);
   }
 
-  /** Wakes a frozen server. */
+  /** Undoes `freeze`. */
   resume(): void {
     this.#signal('SIGCONT', false);
   }
 
-  /** Starts the server again on its ports and data, ending it first when it still runs. */
+  /** Stops the server if it is running, then starts it with the same ports and data. */
   async restart(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     if (signal === 'SIGKILL') await this.kill();
     else await this.stop();
@@ -139,10 +139,10 @@ export class ServerProcess {
     return readFileSync(this.spec.logPath, 'utf8').trimEnd().split('\n').slice(-lines).join('\n');
   }
 
-  #signal(signal: NodeJS.Signals, endWanted = true): void {
+  #signal(signal: NodeJS.Signals, exitExpected = true): void {
     const pid = this.#child?.pid;
     if (pid === undefined) return;
-    if (endWanted) this.#endWanted = true;
+    if (exitExpected) this.#exitExpected = true;
     try {
       process.kill(-pid, signal);
     } catch (error) {

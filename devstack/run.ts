@@ -26,7 +26,7 @@ export function run(command: string, args: readonly string[], { input, ...option
     let stderr = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
-    // A program that exits without reading its input is judged by its exit code.
+    // Ignore EPIPE from a program that exits without reading its input. Its exit code decides the result.
     child.stdin.on('error', () => {}).end(input);
     const kill = () => child.kill();
     process.once('exit', kill);
@@ -35,7 +35,7 @@ export function run(command: string, args: readonly string[], { input, ...option
       process.off('exit', kill);
       if (code === 0) return resolve(stdout);
       const tail = (stdout + stderr).trimEnd().split('\n').slice(-TAIL_LINES).join('\n');
-      reject(new Error(`${basename(command)} ${args[0]} ended with ${signal ?? code}:\n${tail}`));
+      reject(new Error(`${basename(command)} ${args[0]} exited with ${signal ?? code}:\n${tail}`));
     });
   });
 }

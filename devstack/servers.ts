@@ -1,4 +1,4 @@
-/** The servers a stack can run: the command line of each, what it needs, and how one sees that it works. */
+/** The command line, dependencies and readiness check of each server that a stack can run. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -10,7 +10,7 @@ import type { Credentials } from './credentials.ts';
 import { NODE_LABEL } from './nodes.ts';
 import { CONTROL_PLANE_IP, SERVICE_CIDR } from './real-nodes/addresses.ts';
 
-/** In the order in which they start; each may need those before it. */
+/** In start order. A component may depend on earlier ones. */
 export const COMPONENT_NAMES = [
   'etcd',
   'kube-apiserver',
@@ -34,18 +34,18 @@ export const PORT_NAMES = [
 ] as const;
 export type Ports = Record<(typeof PORT_NAMES)[number], number>;
 
-const NEEDS: Partial<Record<ComponentName, readonly ComponentName[]>> = {
+const DEPENDENCIES: Partial<Record<ComponentName, readonly ComponentName[]>> = {
   'kube-apiserver': ['etcd'],
   'kube-controller-manager': ['kube-apiserver'],
   'kube-scheduler': ['kube-apiserver'],
   kwok: ['kube-apiserver'],
 };
 
-/** The components asked for and all they need, in the order of their start. */
+/** Returns the `wanted` components and their dependencies, in start order. */
 export function withNeeded(wanted: readonly ComponentName[]): ComponentName[] {
   const all = new Set<ComponentName>();
   const add = (name: ComponentName) => {
-    for (const needed of NEEDS[name] ?? []) add(needed);
+    for (const needed of DEPENDENCIES[name] ?? []) add(needed);
     all.add(name);
   };
   wanted.forEach(add);
@@ -132,10 +132,10 @@ function describeApiserver({
     '--kubelet-preferred-address-types=InternalIP',
     `--audit-policy-file=${auditPolicyPath(dir)}`,
     `--audit-log-path=${auditLogPath(dir)}`,
-    // One file: whoever follows it must not miss a rotation.
+    // Disable rotation, so that readers tailing the file miss no events.
     '--audit-log-maxsize=0',
   ];
-  // Nobody creates the default ServiceAccount without the controller-manager, and pods would be refused.
+  // Without the controller-manager there is no default ServiceAccount, and admission would reject pods.
   if (!components.includes('kube-controller-manager')) args.push('--disable-admission-plugins=ServiceAccount');
   // On conda-forge's old etcd a watch-list fails inside the stream, and kwok does not fall back to a plain watch then.
   if (components.includes('kwok') && isPrebuilt(kubernetes)) args.push('--feature-gates=WatchList=false');
@@ -146,7 +146,6 @@ export function auditLogPath(dir: string): string {
   return join(dir, 'audit.jsonl');
 }
 
-/** Where the audit policy is written for the apiserver. */
 export function auditPolicyPath(dir: string): string {
   return join(dir, 'audit-policy.yaml');
 }
@@ -189,7 +188,7 @@ function describeKwok({ dir, ports, credentials, api }: ServerContext): ServerCo
   return {
     args: [
       `--kubeconfig=${credentials.kubeconfig}`,
-      // By label, not by annotation: only then does kwok let go of a node that loses it.
+      // kwok releases a node that stops matching a label selector, but not an annotation selector.
       `--manage-nodes-with-label-selector=${NODE_LABEL}`,
       `--config=${stagesPath(dir)}`,
       `--server-address=${address}`,
@@ -198,17 +197,16 @@ function describeKwok({ dir, ports, credentials, api }: ServerContext): ServerCo
       '--v=WARN',
     ],
     isReady: () => answers(`http://${address}/healthz`),
-    // A kwok before this one still holds the nodes: they would stand still until its leases expire.
+    // A previous kwok process may still hold the node leases, which would stall the nodes until they expire.
     beforeStart: async () => void (await api('DELETE', LEASES)),
   };
 }
 
-/** Where the composed stages are written for kwok. */
 export function stagesPath(dir: string): string {
   return join(dir, 'stages.yaml');
 }
 
-/** No such file is ever made: programs that are pointed at it do not read what this user's home says of another Temporal. */
+/** This file never exists. Pointing TEMPORAL_CONFIG_FILE at it stops programs from reading the user's own config. */
 export const temporalConfigPath = (dir: string): string => join(dir, 'no-temporal.toml');
 
 function describeTemporal({ dir, ports, binaries }: ServerContext): ServerCommand {
@@ -222,10 +220,10 @@ function describeTemporal({ dir, ports, binaries }: ServerContext): ServerComman
       `--ui-port=${ports.temporalUi}`,
       `--db-filename=${join(dir, 'temporal.db')}`,
       '--log-level=warn',
-      // These two are worth 2.7 times the throughput.
+      // These two pragmas increase throughput 2.7 times.
       '--sqlite-pragma=journal_mode=WAL',
       '--sqlite-pragma=synchronous=NORMAL',
-      // One process, one database: parts of a task queue would only hand tasks to each other.
+      // On a single server, task queue partitions only add forwarding overhead.
       '--dynamic-config-value=matching.numTaskqueueReadPartitions=1',
       '--dynamic-config-value=matching.numTaskqueueWritePartitions=1',
     ],
@@ -233,7 +231,7 @@ function describeTemporal({ dir, ports, binaries }: ServerContext): ServerComman
   };
 }
 
-/** 30 days instead of one: a rollout may pause for days. Succeeds only when the server serves. */
+/** Raises retention from 1 to 30 days, because a rollout may pause for days. Doubles as the readiness check. */
 async function setRetention(temporal: string, address: string, dir: string): Promise<boolean> {
   const command = ['operator', 'namespace', 'update', '--namespace=default', '--retention=720h'];
   const options = { timeout: 10_000, env: childEnvironment({ TEMPORAL_CONFIG_FILE: temporalConfigPath(dir) }) };
@@ -259,7 +257,7 @@ export function prometheusConfigPath(dir: string): string {
 }
 
 export async function answers(url: string): Promise<boolean> {
-  const answer = await request(url, { headersTimeout: 5_000 });
-  await answer.body.dump();
-  return answer.statusCode === 200;
+  const response = await request(url, { headersTimeout: 5_000 });
+  await response.body.dump();
+  return response.statusCode === 200;
 }

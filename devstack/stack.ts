@@ -1,6 +1,6 @@
 /**
- * Starts real servers on free ports under one directory and hands out the means to use and to break them. Development,
- * tests and the demo all start their servers here.
+ * Starts real servers on free ports, with their data in one directory, and exposes them for use and fault injection.
+ * Used for development, tests and the demo.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,46 +39,48 @@ export interface DevstackOptions {
   /** Nodes with a real kubelet and containerd. Needs root. */
   realNodes?: number;
   kubernetes?: KubernetesVersion;
-  /** The servers to start, with those they need; all unless told. */
+  /** The servers to start, along with their dependencies. Defaults to all. */
   components?: readonly ComponentName[];
-  /** Where everything is kept; unless told a temporary directory that `stop` removes. */
+  /** Directory for data and logs. Defaults to a temporary directory that `stop` removes. */
   dir?: string;
-  /** What the audit log keeps of a write; its bodies, too, unless told. */
+  /** Defaults to `bodies`. */
   audit?: AuditDetail;
   /** Receives progress, one line at a time. */
   log?: Log;
-  /** Told when a server ends that nobody stopped. */
+  /** Called when a server exits unexpectedly. */
   onCrash?: CrashListener;
-  /** Ends building and starting: what was started is stopped and `startDevstack` throws the signal's reason. */
+  /** Aborts the build and startup. `startDevstack` then stops all servers and throws the abort reason. */
   signal?: AbortSignal;
 }
 
 export interface Devstack {
-  /** What a process needs to use the stack: KUBECONFIG, TEMPORAL_ADDRESS, TEMPORAL_UI, PROMETHEUS_URL, … */
+  /** Variables for clients of the stack, such as KUBECONFIG, TEMPORAL_ADDRESS and PROMETHEUS_URL. */
   env: Environment;
   dir: string;
   ports: Ports;
-  /** One JSON event a line: the writes named in audit-policy.yaml. */
+  /** One JSON event per line, for the writes that audit-policy.yaml selects. */
   auditLogPath: string;
   /** Prometheus scrapes the targets listed in this file (file_sd format: [{ targets, labels }]). */
   targetsPath: string;
   kubeconfig: string;
   /** Paths of kubectl, temporal and the servers. */
   binaries: Record<BinaryName, string>;
-  /** A bare request to the apiserver as admin, for what a test does beside the code it tests. */
+  /** Sends a raw API server request as admin, independently of the client under test. */
   api: ApiCall;
-  /** One running server, to stop, kill, freeze or restart. @throws Error when this stack does not have it. */
+  /** Returns a server to stop, kill, freeze or restart. @throws Error if the stack does not include it. */
   process(name: ComponentName): ServerProcess;
-  /** The servers that run now. */
   running(): ServerProcess[];
-  /** Ends every server and removes the temporary directory. */
+  /** Stops every server and removes the temporary directory. */
   stop(): Promise<void>;
 }
 
-/** Builds what is missing, starts the servers and returns when all are ready. @throws Error that ends with the log that matters. */
+/**
+ * Builds missing programs, starts the servers and waits until all are ready. @throws Error with the failed server's
+ * log.
+ */
 export async function startDevstack(options: DevstackOptions = {}): Promise<Devstack> {
   const { realNodes = 0, kubernetes = defaultKubernetesVersion(), log = () => {}, onCrash = () => {} } = options;
-  const components = componentsOf(options);
+  const components = resolveComponents(options);
   const cached = await buildStack(options);
   const dir = resolve(options.dir ?? mkdtempSync(join(tmpdir(), 'holdfast-devstack-')));
   const binaries = linkBinaries(cached, join(dir, 'bin'));
@@ -102,8 +104,8 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     realNodes > 0 ? new RealCluster(context, (spec) => new ServerProcess(spec, watchdog, onCrash)) : undefined;
   const processes = makeProcesses(context, watchdog, onCrash, cluster);
   const isTemporary = options.dir === undefined;
-  const end = async (keepDir: boolean) => {
-    await endProcesses(processes);
+  const shutDown = async (keepDir: boolean) => {
+    await stopProcesses(processes);
     await cluster?.stop();
     watchdog.close();
     await api.close();
@@ -118,8 +120,8 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
   try {
     await unlessAborted(start(), options.signal);
   } catch (error) {
-    // A failure leaves its logs to be read.
-    await end(!isTemporary || !options.signal?.aborted);
+    // Keep the logs after a failure, but not after an abort.
+    await shutDown(!isTemporary || !options.signal?.aborted);
     throw error;
   }
   return {
@@ -133,11 +135,11 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     api: api.call,
     process: (name) => requireProcess(processes, name),
     running: () => [...processes.values()].filter(({ isRunning }) => isRunning),
-    stop: () => end(!isTemporary),
+    stop: () => shutDown(!isTemporary),
   };
 }
 
-/** The outcome of `work`, or the signal's reason when that comes first. */
+/** Waits for `work`, or rejects with the abort reason if `signal` aborts first. */
 async function unlessAborted(work: Promise<void>, signal?: AbortSignal): Promise<void> {
   if (signal === undefined) return work;
   const aborted = Promise.withResolvers<never>();
@@ -155,7 +157,7 @@ async function unlessAborted(work: Promise<void>, signal?: AbortSignal): Promise
 /** Fake nodes would attract the pods that are meant for real ones. */
 export const fakeNodesOf = ({ nodes, realNodes }: DevstackOptions): number => nodes ?? (realNodes ? 0 : 3);
 
-function componentsOf(options: DevstackOptions): ComponentName[] {
+function resolveComponents(options: DevstackOptions): ComponentName[] {
   const { components = COMPONENT_NAMES, realNodes } = options;
   if (!realNodes) return withNeeded(components);
   const wanted = components.filter((name) => name !== 'kwok' || fakeNodesOf(options) > 0);
@@ -165,7 +167,7 @@ function componentsOf(options: DevstackOptions): ComponentName[] {
 /** Checks the prerequisites of a stack and builds the programs that it needs. */
 export function buildStack(options: DevstackOptions): Promise<Binaries> {
   const { realNodes, kubernetes, signal, log = () => {} } = options;
-  const wanted: BinaryName[] = [...componentsOf(options), ...(realNodes ? REAL_NODE_BINARIES : [])];
+  const wanted: BinaryName[] = [...resolveComponents(options), ...(realNodes ? REAL_NODE_BINARIES : [])];
   if (wanted.includes('kube-apiserver')) wanted.push('kubectl');
   return buildBinaries(wanted, log, { kubernetes, signal, prerequisites: realNodes ? REAL_NODE_PREREQUISITES : [] });
 }
@@ -215,10 +217,11 @@ function makeProcesses(
     const onHost = { name, command: context.binaries[name], logPath, ...describeServer(name, context) };
     // The API server must reach kubelets and be reached by pods.
     const spec = cluster && (name === 'kube-apiserver' || name === 'etcd') ? cluster.network.wrap(onHost) : onHost;
-    // kwok drops what it was doing when a write fails and has no resync, which a kubelet has.
+    // Unlike a kubelet, kwok neither retries a failed write nor resyncs, so restart it after an API server outage.
     const afterRestart = async () => {
-      const served = name === 'kube-apiserver' || (name === 'etcd' && processes.get('kube-apiserver')?.isRunning);
-      if (served) await restartIfRunning(processes.get('kwok'));
+      const isApiRestored =
+        name === 'kube-apiserver' || (name === 'etcd' && processes.get('kube-apiserver')?.isRunning);
+      if (isApiRestored) await restartIfRunning(processes.get('kwok'));
     };
     processes.set(name, new ServerProcess({ ...spec, afterRestart }, watchdog, onCrash));
   }
@@ -231,11 +234,12 @@ async function restartIfRunning(server: ServerProcess | undefined): Promise<void
 
 function requireProcess(processes: Processes, name: ComponentName): ServerProcess {
   const server = processes.get(name);
-  if (server === undefined) throw new Error(`this devstack runs no ${name}, only ${[...processes.keys()].join(', ')}`);
+  if (server === undefined)
+    throw new Error(`this devstack does not run ${name}, only ${[...processes.keys()].join(', ')}`);
   return server;
 }
 
-/** Two chains at once: the cluster, where each server waits for the one before, and what stands alone. */
+/** Starts the Kubernetes components in dependency order, in parallel with Temporal and Prometheus. */
 async function startInOrder(processes: Processes, log: Log): Promise<void> {
   const start = async (name: ComponentName) => {
     const server = processes.get(name);
@@ -254,8 +258,8 @@ async function startInOrder(processes: Processes, log: Log): Promise<void> {
   if (failed !== undefined) throw failed.reason;
 }
 
-/** The apiserver and its store go last, and quickly: nobody is left to serve. */
-async function endProcesses(processes: Processes): Promise<void> {
+/** The API server and etcd stop last, with a short grace period because their clients are gone. */
+async function stopProcesses(processes: Processes): Promise<void> {
   const last: readonly ComponentName[] = ['kube-apiserver', 'etcd'];
   const others = [...processes].filter(([name]) => !last.includes(name));
   await Promise.all(others.map(([, server]) => server.stop(3_000)));

@@ -7,7 +7,7 @@ interface Document {
   metadata?: { name: string };
 }
 
-test('every include is resolved and every stage has a name of its own', () => {
+test('resolves every include and has unique stage names', () => {
   const text = composeStages();
   const documents = parseAllDocuments(text).map((document) => document.toJS() as Document);
   const names = documents.flatMap(({ kind, metadata }) => (kind === 'Stage' ? [metadata?.name] : []));

@@ -1,4 +1,4 @@
-/** Puts the stages of stages/*.yaml, with the files they include, into one configuration that kwok reads. */
+/** Combines the kwok Stages in stages/*.yaml, and the files they include, into one kwok configuration. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments, stringify } from 'yaml';
@@ -6,7 +6,7 @@ import { parseAllDocuments, stringify } from 'yaml';
 const STAGES_DIR = join(import.meta.dirname, 'stages');
 const INCLUDE = /@include (\S+)/g;
 
-/** All stages as YAML documents, every "@include F" replaced by the text of F. @throws Error when a file is no YAML. */
+/** Returns YAML documents with each "@include F" replaced by the contents of F. @throws Error on invalid YAML. */
 export function composeStages(dir: string = STAGES_DIR): string {
   const files = readdirSync(dir).filter((file) => file.endsWith('.yaml'));
   return files.flatMap((file) => readStages(dir, file)).join('---\n');

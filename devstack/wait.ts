@@ -1,8 +1,8 @@
-/** Polling with a deadline: the only way devstack waits. It never sleeps for a fixed time and then hopes. */
+/** Polling with a deadline. devstack uses this instead of fixed sleeps. */
 import { setTimeout as delay } from 'node:timers/promises';
 
 export interface WaitOptions {
-  /** What is awaited, as the subject of "… did not happen". */
+  /** The awaited event, as the subject of "… did not happen" in the timeout error. */
   what: string;
   timeoutMs: number;
   intervalMs?: number;
@@ -14,21 +14,21 @@ export interface WaitOptions {
  */
 export async function waitFor<T>(check: () => Promise<T | undefined | false>, options: WaitOptions): Promise<T> {
   const deadline = performance.now() + options.timeoutMs;
-  let seen = 'nothing';
+  let lastError = 'nothing';
   for (;;) {
     try {
       const value = await check();
       if (value !== undefined && value !== false) return value;
     } catch (error) {
       if (error instanceof GaveUp) throw error;
-      seen = error instanceof Error ? error.message : String(error);
+      lastError = error instanceof Error ? error.message : String(error);
     }
     if (performance.now() > deadline) {
-      throw new Error(`${options.what} did not happen within ${options.timeoutMs / 1000} s; last seen: ${seen}`);
+      throw new Error(`${options.what} did not happen within ${options.timeoutMs / 1000} s; last seen: ${lastError}`);
     }
     await delay(options.intervalMs ?? 100);
   }
 }
 
-/** Thrown inside a check when waiting longer is useless; `waitFor` passes it on at once. */
+/** Thrown by a check that can no longer succeed. `waitFor` rethrows it immediately. */
 export class GaveUp extends Error {}

@@ -1,6 +1,6 @@
 /**
- * Kills a stack's servers when the process that started them is gone, however it went. A small shell in a session of
- * its own reads a pipe that only the parent holds; when the parent dies, even by SIGKILL, the kernel closes the pipe.
+ * Kills a stack's servers when their parent process exits. A shell in a separate session reads a pipe that only the
+ * parent holds. The kernel closes that pipe when the parent dies, even by SIGKILL.
  */
 import { spawn } from 'node:child_process';
 
@@ -17,9 +17,9 @@ for group in $groups; do kill -s KILL -- "-$group" 2>/dev/null; done
 `;
 
 export interface Watchdog {
-  /** From now on this process group dies with the parent. */
+  /** Registers a process group to kill when the parent exits. */
   add(group: number): void;
-  /** The group ended by itself: its number may be reused by somebody else. */
+  /** Unregisters a group that has exited, because its ID may be reused. */
   remove(group: number): void;
   close(): void;
 }

@@ -1,4 +1,4 @@
-# Settings of the Temporal server of docker-compose.yml. A new search attribute must be seen at once, or the first worker
-# that is started after it was registered would refuse to start.
+# Dynamic config of the Temporal server in docker-compose.yml. New search attributes must be visible immediately,
+# or a worker that starts right after their registration fails its startup check.
 system.forceSearchAttributesCacheRefreshOnRead:
   - value: true

@@ -1,9 +1,8 @@
 #!/bin/sh
-# Creates the namespace that Holdfast uses, with a month of history, and the search attributes of its workflows. Every step
-# may be repeated: a second start changes nothing.
+# Creates Holdfast's Temporal namespace, with one month of retention, and its search attributes. Idempotent.
 set -eu
 
-attribute() { # name, type; the server sees a new namespace only after some seconds
+attribute() { # name, type. A new namespace takes a few seconds to become visible.
   tries=0
   until temporal operator search-attribute create --namespace "$TEMPORAL_NAMESPACE" --name "$1" --type "$2"; do
     tries=$((tries + 1))

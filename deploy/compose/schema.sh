@@ -1,8 +1,8 @@
 #!/bin/sh
-# Creates and upgrades the two databases of Temporal. Every step may be repeated: a second start changes nothing.
+# Creates and upgrades Temporal's two databases. Idempotent.
 set -eu
 
-migrate() { # database, folder of its schema
+migrate() { # database, schema folder
   tool="temporal-sql-tool --plugin postgres12 --ep $POSTGRES_SEEDS -p $DB_PORT -u $POSTGRES_USER --db $1"
   $tool create
   $tool setup-schema -v 0.0

@@ -38,7 +38,7 @@ export async function buildImage(image: ImageDefinition, layout: string, signal?
     await image.addFiles(root, signal);
     const layer = join(scratch, 'layer.tar');
     // The layer must not depend on the builder's user, umask or clock.
-    const normalise = [
+    const normalize = [
       '--owner=0',
       '--group=0',
       '--numeric-owner',
@@ -46,7 +46,7 @@ export async function buildImage(image: ImageDefinition, layout: string, signal?
       '--mtime=@0',
       '--sort=name',
     ];
-    await run('tar', ['--create', ...normalise, '--file', layer, '--directory', root, '.'], { signal });
+    await run('tar', ['--create', ...normalize, '--file', layer, '--directory', root, '.'], { signal });
     rmSync(layout, { recursive: true, force: true });
     mkdirSync(dirname(layout), { recursive: true });
     await run(umoci, ['init', '--layout', layout], { signal });
@@ -84,8 +84,8 @@ function configFlags({ entrypoint, cmd = [], env = {}, labels = {} }: ImageDefin
   const variables = { PATH: '/usr/local/bin:/usr/sbin:/usr/bin', ...env };
   return [
     `--config.user=${IMAGE_USER}`,
-    ...entrypoint.map((word) => `--config.entrypoint=${word}`),
-    ...cmd.map((word) => `--config.cmd=${word}`),
+    ...entrypoint.map((arg) => `--config.entrypoint=${arg}`),
+    ...cmd.map((arg) => `--config.cmd=${arg}`),
     ...Object.entries(variables).map(([name, value]) => `--config.env=${name}=${value}`),
     ...Object.entries(labels).map(([name, value]) => `--config.label=${name}=${value}`),
   ];

@@ -1,4 +1,4 @@
-/** What the demo plays on: the operator on real servers, what the hooks ask, and the commands of a person. */
+/** The demo's environment: the operator on a devstack, the hook target, and a command runner. */
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,38 +11,44 @@ import { type LobbyAdmin, startLobbyAdmin } from './lobby-admin.ts';
 export interface Stage extends Operator {
   admin: LobbyAdmin;
   workload: { namespace: string; name: string };
-  /** Of `performance.now()`, when the operator was ready. */
+  /** `performance.now()` when the operator became ready. */
   startedAt: number;
-  /** kubectl and temporal as a person types them: the command and its answer are shown. @throws Error with its complaint. */
+  /** Runs a command, and prints the command line and its output. @throws Error with its stderr if it fails. */
   type(program: 'kubectl' | 'temporal', ...args: string[]): Promise<void>;
 }
 
 const ROOT = dirname(dirname(import.meta.dirname));
 
-/** Runs `play` on a stage and takes everything down again, however it ends. */
+/** Starts the environment, calls `use`, and always tears the environment down. */
 export async function onStage(
   log: (line: string) => void,
   signal: AbortSignal,
-  play: (stage: Stage) => Promise<void>,
+  use: (demo: Stage) => Promise<void>,
 ): Promise<void> {
   await withOperator({ log, signal, userAgent: 'holdfast-demo' }, async (operator) => {
     const admin = await startLobbyAdmin();
     const workload = { namespace: 'default', name: 'lobby' };
     try {
-      await play({ ...operator, admin, workload, startedAt: performance.now(), type: typist(operator.stack) });
+      await use({
+        ...operator,
+        admin,
+        workload,
+        startedAt: performance.now(),
+        type: createCommandRunner(operator.stack),
+      });
     } finally {
       admin.close();
     }
   });
 }
 
-function typist(stack: Devstack): Stage['type'] {
+function createCommandRunner(stack: Devstack): Stage['type'] {
   return async (program, ...args) => {
     console.log(`\n$ ${[program, ...args].map(shellWord).join(' ')}`);
     const env = childEnvironment(stack.env);
-    // What `temporal env set` has kept in the home directory wins over variables.
-    const more = program === 'temporal' ? ['--env-file', stack.env.TEMPORAL_CONFIG_FILE ?? ''] : [];
-    const { stdout } = await promisify(execFile)(stack.binaries[program], [...args, ...more], { cwd: ROOT, env });
+    // Settings saved by `temporal env set` would override the environment variables.
+    const extraArgs = program === 'temporal' ? ['--env-file', stack.env.TEMPORAL_CONFIG_FILE ?? ''] : [];
+    const { stdout } = await promisify(execFile)(stack.binaries[program], [...args, ...extraArgs], { cwd: ROOT, env });
     if (stdout !== '') process.stdout.write(stdout);
   };
 }

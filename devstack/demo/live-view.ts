@@ -1,4 +1,4 @@
-/** The rollout as a person watches it: a page drawn in place on a terminal, one line per change where the output is kept. */
+/** Displays a rollout: a page redrawn in place on a terminal, otherwise one line per change. */
 import { type RolloutFacts, readRolloutFacts, targetOf } from '../../cli/rollout-data.ts';
 import { rolloutPage } from '../../cli/rollout-page.ts';
 import { Screen } from '../../cli/screen.ts';
@@ -6,70 +6,70 @@ import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { waitFor } from '../wait.ts';
 import type { Stage } from './environment.ts';
 
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 export interface WatchOptions {
-  /** What is awaited, for the error when it does not come. */
+  /** Names the awaited event in the timeout error. */
   what: string;
   timeoutMs: number;
-  /** Stays below the page. */
+  /** Printed below the page. */
   footer?: string;
 }
 
-/** Shows the rollout until `holds` says so, and answers what was seen then. @throws Error with the last page. */
+/** Displays the rollout until `isDone` is true, and returns that state. @throws Error with the last page on timeout. */
 export async function watchRollout(
-  stage: Stage,
-  holds: (facts: RolloutFacts) => boolean,
+  demo: Stage,
+  isDone: (data: RolloutFacts) => boolean,
   { what, timeoutMs, footer = '' }: WatchOptions,
 ): Promise<RolloutFacts> {
-  const show = process.stdout.isTTY ? onScreen(footer) : asLog(stage.startedAt);
+  const render = process.stdout.isTTY ? createScreenRenderer(footer) : createLogRenderer(demo.startedAt);
   let page = '';
-  const look = async () => {
-    const key = { kind: 'GameDeployment', ...stage.workload } as const;
-    const facts = await readRolloutFacts(stage.cluster, stage.temporal, key);
-    page = rolloutPage(facts, Date.now());
-    show(page, facts);
-    return holds(facts) && facts;
+  const poll = async () => {
+    const key = { kind: 'GameDeployment', ...demo.workload } as const;
+    const data = await readRolloutFacts(demo.cluster, demo.temporal, key);
+    page = rolloutPage(data, Date.now());
+    render(page, data);
+    return isDone(data) && data;
   };
   try {
-    return await waitFor(look, { what, timeoutMs, intervalMs: LOOK_EVERY_MS });
+    return await waitFor(poll, { what, timeoutMs, intervalMs: POLL_INTERVAL_MS });
   } catch (error) {
     throw new Error(`${error instanceof Error ? error.message : String(error)}\n\n${page}`);
   }
 }
 
-type Show = (page: string, facts: RolloutFacts) => void;
+type Renderer = (page: string, data: RolloutFacts) => void;
 
-function onScreen(footer: string): Show {
+function createScreenRenderer(footer: string): Renderer {
   const screen = new Screen();
   return (page) => screen.show(`${page}\n\n${footer}`);
 }
 
-/** One line per change, with the seconds since the beginning. */
-function asLog(startedAt: number): Show {
-  let shown = '';
-  return (_page, facts) => {
-    const line = lineOf(facts);
-    if (line !== shown) console.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${line}`);
-    shown = line;
+/** Prints one line per change, prefixed with the elapsed seconds. */
+function createLogRenderer(startedAt: number): Renderer {
+  let lastLine = '';
+  return (_page, data) => {
+    const line = formatLine(data);
+    if (line !== lastLine) console.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${line}`);
+    lastLine = line;
   };
 }
 
-/** Pods per revision, the step, and what it waits for. */
-function lineOf(facts: RolloutFacts): string {
-  const { revisions, rollout } = facts;
-  const target = targetOf(facts);
+/** Pods per revision, the current step, and what the step is waiting for. */
+function formatLine(data: RolloutFacts): string {
+  const { revisions, rollout } = data;
+  const target = targetOf(data);
   const counts = revisions.map(({ name, pods, ready }) => {
     return `${name === target ? 'new' : 'old'} ${pods} (${ready} ready)`;
   });
-  return [counts.reverse().join(', '), standing(rollout)].filter((part) => part !== '').join(' | ');
+  return [counts.reverse().join(', '), formatRolloutState(rollout)].filter((part) => part !== '').join(' | ');
 }
 
-function standing(rollout: RolloutFacts['rollout']): string {
-  if (rollout.from === 'run') return waitOf(rollout.report);
+function formatRolloutState(rollout: RolloutFacts['rollout']): string {
+  if (rollout.from === 'run') return formatCurrentStep(rollout.report);
   return rollout.from === 'result' ? rollout.result.outcome : '';
 }
 
-/** The sentence of a pause goes on with the ways out of it, which the demo prints itself. */
-const waitOf = ({ view }: RolloutReport): string =>
+/** Drops the resume instructions from a pause message, because the demo prints its own. */
+const formatCurrentStep = ({ view }: RolloutReport): string =>
   `step ${view.stepIndex} of ${view.stepCount} | ${view.message.split(';')[0]}`;

@@ -1,8 +1,8 @@
-/** What the hooks of the demo ask: how many players a pod still has, and how many requests fail. Players leave when they are asked about. */
+/** A fake game admin API for the demo's hooks. It reports each pod's player count and an error rate. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-const PLAYERS_AT_FIRST = 2;
+const INITIAL_PLAYERS = 2;
 
 export interface LobbyAdmin {
   /** host:port */
@@ -10,23 +10,23 @@ export interface LobbyAdmin {
   close(): void;
 }
 
-/** Each question about a pod's players finds one fewer, so every pod is asked three times before it may go. */
+/** Each request decrements the pod's player count, so a pod's hook succeeds on its third poll. */
 export async function startLobbyAdmin(): Promise<LobbyAdmin> {
   const players = new Map<string, number>();
   const server = createServer((request, response) => {
-    const answer = answerTo(request.url ?? '', players);
-    response.writeHead(answer === undefined ? 404 : 200, { 'content-type': 'application/json' });
-    response.end(JSON.stringify(answer ?? { error: 'no such question' }));
+    const body = handleRequest(request.url ?? '', players);
+    response.writeHead(body === undefined ? 404 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(body ?? { error: 'not found' }));
   });
   const port = await listen(server);
-  return { address: `127.0.0.1:${port}`, close: () => end(server) };
+  return { address: `127.0.0.1:${port}`, close: () => closeServer(server) };
 }
 
-function answerTo(path: string, players: Map<string, number>): object | undefined {
+function handleRequest(path: string, players: Map<string, number>): object | undefined {
   if (path === '/errors') return { percent: 0.2 };
   const pod = /^\/players\/([\w.-]+)$/.exec(path)?.[1];
   if (pod === undefined) return undefined;
-  const left = players.get(pod) ?? PLAYERS_AT_FIRST;
+  const left = players.get(pod) ?? INITIAL_PLAYERS;
   players.set(pod, Math.max(0, left - 1));
   return { players: left };
 }
@@ -38,7 +38,7 @@ function listen(server: Server): Promise<number> {
   });
 }
 
-function end(server: Server): void {
+function closeServer(server: Server): void {
   server.close();
   server.closeAllConnections();
 }

@@ -30,33 +30,33 @@ const commandsFor = (inherited: NodeJS.ProcessEnv) =>
     .filter((line) => line.startsWith('  '))
     .map((line) => line.trim());
 
-/** What a program is handed when a shell runs the command. */
-const wordsOf = (command: string) =>
+/** Splits a command into arguments, using a real shell. */
+const splitCommand = (command: string) =>
   execFileSync('sh', ['-c', `for word in ${command}; do printf '%s\\n' "$word"; done`])
     .toString()
     .trimEnd()
     .split('\n');
 
-test('the command says who resumes, and leaves neither address nor namespace to the terminal', () => {
-  const [bySignal = '', byHoldfast = ''] = commandsFor({});
-  const words = wordsOf(bySignal);
-  expect(words.slice(0, 3)).toEqual(['/cache/bin/temporal', 'workflow', 'signal']);
-  const message = words[words.indexOf('--input') + 1] ?? '';
+test('the commands include the user, the Temporal address and the namespace', () => {
+  const [temporalCommand = '', holdfastCommand = ''] = commandsFor({});
+  const args = splitCommand(temporalCommand);
+  expect(args.slice(0, 3)).toEqual(['/cache/bin/temporal', 'workflow', 'signal']);
+  const message = args[args.indexOf('--input') + 1] ?? '';
   expect(JSON.parse(message)).toEqual({ by: userInfo().username, step: 1 });
-  expect(words.slice(-4)).toEqual(['--address', '127.0.0.1:7233', '--namespace', 'default']);
-  expect(byHoldfast).toMatch(/ --temporal-address 127.0.0.1:7233 --temporal-namespace default$/);
+  expect(args.slice(-4)).toEqual(['--address', '127.0.0.1:7233', '--namespace', 'default']);
+  expect(holdfastCommand).toMatch(/ --temporal-address 127.0.0.1:7233 --temporal-namespace default$/);
 });
 
-test('settings of another Temporal are taken away for the command', () => {
+test('the commands unset inherited Temporal variables', () => {
   const inherited = { TEMPORAL_API_KEY: 'secret', TEMPORAL_PROFILE: 'work', TEMPORAL_CONFIG_FILE: '/elsewhere.toml' };
-  const without = 'env -u TEMPORAL_API_KEY -u TEMPORAL_PROFILE TEMPORAL_CONFIG_FILE=/stack/no-temporal.toml ';
+  const envPrefix = 'env -u TEMPORAL_API_KEY -u TEMPORAL_PROFILE TEMPORAL_CONFIG_FILE=/stack/no-temporal.toml ';
   for (const command of commandsFor(inherited)) {
-    expect(command.startsWith(without)).toBe(true);
+    expect(command.startsWith(envPrefix)).toBe(true);
     expect(command).not.toContain('secret');
   }
 });
 
-test('so is the configuration file of the home directory', () => {
+test('the commands override the Temporal config file in the home directory', () => {
   mkdirSync(join(home, '.config', 'temporalio'), { recursive: true });
   writeFileSync(join(home, '.config', 'temporalio', 'temporal.toml'), '');
   for (const command of commandsFor({}))

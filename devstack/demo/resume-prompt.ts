@@ -1,4 +1,4 @@
-/** What the demo prints at the pause: commands of a person that work in any other terminal. */
+/** The resume commands that the demo prints at the pause, for use in another terminal. */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -10,45 +10,47 @@ import type { Stage } from './environment.ts';
 
 type Workload = Stage['workload'];
 
-const idOf = (workload: Workload): string => rolloutId({ kind: 'gamedeployment', ...workload });
+const getRolloutId = (workload: Workload): string => rolloutId({ kind: 'gamedeployment', ...workload });
 
-/** The signal that ends the pause, as the temporal CLI takes it; the summary tells who sent it. */
+/** Arguments of the `temporal` CLI that send the resume signal. `by` appears in the rollout summary. */
 export function signalOf(workload: Workload, by: string): string[] {
   const message = JSON.stringify({ by, step: 1 });
-  return ['workflow', 'signal', '-w', idOf(workload), '--name', 'resume', '--input', message];
+  return ['workflow', 'signal', '-w', getRolloutId(workload), '--name', 'resume', '--input', message];
 }
 
-/** Whatever PATH the other terminal has, and whatever `inherited` says there of another Temporal. */
+/** The commands work regardless of the other terminal's PATH and of Temporal settings in `inherited`. */
 export function invitation(
   { binaries, env, kubeconfig }: Pick<Devstack, 'binaries' | 'env' | 'kubeconfig'>,
   workload: Workload,
   inherited: NodeJS.ProcessEnv,
 ): string {
   const { TEMPORAL_ADDRESS: address = '', TEMPORAL_NAMESPACE: namespace = '', TEMPORAL_UI: ui } = env;
-  const without = withoutSettings(inherited, env.TEMPORAL_CONFIG_FILE ?? '');
-  const bySignal = [
+  const envPrefix = buildEnvPrefix(inherited, env.TEMPORAL_CONFIG_FILE ?? '');
+  const temporalCommand = [
     ...[binaries.temporal, ...signalOf(workload, userName() ?? 'somebody')],
     ...['--address', address, '--namespace', namespace],
   ];
-  const byHoldfast = [
+  const holdfastCommand = [
     ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `gamedeployment/${workload.name}`],
     ...['--kubeconfig', kubeconfig, '--temporal-address', address, '--temporal-namespace', namespace],
   ];
   return [
-    'The canary waits for you. Go on from another terminal with one of',
-    `  ${[...without, ...bySignal].map(shellWord).join(' ')}`,
-    `  ${[...without, ...byHoldfast].map(shellWord).join(' ')}`,
-    `The whole story: ${ui}/namespaces/${namespace}/workflows/${encodeURIComponent(idOf(workload))}`,
+    'The canary is paused. Resume it from another terminal with one of:',
+    `  ${[...envPrefix, ...temporalCommand].map(shellWord).join(' ')}`,
+    `  ${[...envPrefix, ...holdfastCommand].map(shellWord).join(' ')}`,
+    `Workflow history: ${ui}/namespaces/${namespace}/workflows/${encodeURIComponent(getRolloutId(workload))}`,
     'Ctrl-C stops everything.',
   ].join('\n');
 }
 
-/** Flags win over address and namespace, but not over a key or certificates: both programs would use those here, too. */
-function withoutSettings(inherited: NodeJS.ProcessEnv, noFile: string): string[] {
+/**
+ * An `env` prefix that hides inherited API keys and certificates. The flags override only the address and namespace.
+ */
+function buildEnvPrefix(inherited: NodeJS.ProcessEnv, missingConfigPath: string): string[] {
   const names = Object.keys(inherited).filter((name) => name.startsWith('TEMPORAL_'));
   const config = join(inherited.XDG_CONFIG_HOME || join(inherited.HOME || homedir(), '.config'), 'temporalio');
   const hasFile = names.includes('TEMPORAL_CONFIG_FILE') || existsSync(join(config, 'temporal.toml'));
   if (names.length === 0 && !hasFile) return [];
   const unset = names.filter((name) => name !== 'TEMPORAL_CONFIG_FILE').flatMap((name) => ['-u', name]);
-  return ['env', ...unset, ...(hasFile ? [`TEMPORAL_CONFIG_FILE=${noFile}`] : [])];
+  return ['env', ...unset, ...(hasFile ? [`TEMPORAL_CONFIG_FILE=${missingConfigPath}`] : [])];
 }

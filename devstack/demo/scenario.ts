@@ -1,4 +1,4 @@
-/** The demo as a story: a lobby comes up, its image changes, a person (or `--yes`) lets the canary go on. */
+/** The demo scenario: deploy a lobby, change its image, and let the user (or `--yes`) resume the canary. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { RolloutFacts } from '../../cli/rollout-data.ts';
@@ -9,54 +9,57 @@ import { invitation, signalOf } from './resume-prompt.ts';
 import { summaryOf } from './summary.ts';
 
 const EXAMPLE = join(dirname(dirname(import.meta.dirname)), 'examples', 'lobby');
-const PATIENCE_MS = 120_000;
-/** A person may look around first. */
-const PERSON_MS = 12 * 3_600_000;
+const STEP_TIMEOUT_MS = 120_000;
+/** Leaves the user time to explore before resuming. */
+const RESUME_TIMEOUT_MS = 12 * 3_600_000;
 
-/** @throws Error where the rollout does not complete. */
-export async function tellStory(stage: Stage, isAnsweredByItself: boolean): Promise<void> {
-  await bringUp(stage);
-  await changeImage(stage);
-  await goOn(stage, isAnsweredByItself);
-  const result = await finish(stage);
+/** @throws Error if the rollout does not complete. */
+export async function tellStory(demo: Stage, autoResume: boolean): Promise<void> {
+  await deployLobby(demo);
+  await changeImage(demo);
+  await resumeRollout(demo, autoResume);
+  const result = await waitForResult(demo);
   console.log(`\n${summaryOf(result)}\n`);
   if (result.outcome !== 'Completed') throw new Error(`the rollout ended as ${result.outcome}, not as Completed`);
 }
 
-async function bringUp(stage: Stage): Promise<void> {
+async function deployLobby(demo: Stage): Promise<void> {
   const hooks = await readFile(join(EXAMPLE, 'hooktemplates.yaml'), 'utf8');
-  const path = join(stage.stack.dir, 'hooktemplates.yaml');
-  await writeFile(path, hooks.replaceAll('lobby-admin.example:8080', stage.admin.address));
-  await stage.type('kubectl', 'apply', '-f', path, '-f', 'examples/lobby/gamedeployment.yaml');
-  await watchRollout(stage, isReady, { what: 'the lobby is up', timeoutMs: PATIENCE_MS });
-  await stage.type('kubectl', 'get', 'gamedeployment', 'lobby');
+  const path = join(demo.stack.dir, 'hooktemplates.yaml');
+  await writeFile(path, hooks.replaceAll('lobby-admin.example:8080', demo.admin.address));
+  await demo.type('kubectl', 'apply', '-f', path, '-f', 'examples/lobby/gamedeployment.yaml');
+  await watchRollout(demo, isReady, { what: 'readiness of the lobby', timeoutMs: STEP_TIMEOUT_MS });
+  await demo.type('kubectl', 'get', 'gamedeployment', 'lobby');
 }
 
-async function changeImage(stage: Stage): Promise<void> {
+async function changeImage(demo: Stage): Promise<void> {
   const path = '/spec/template/spec/containers/0/image';
   const patch = JSON.stringify([{ op: 'replace', path, value: 'example/lobby:2' }]);
-  await stage.type('kubectl', 'patch', 'gamedeployment', 'lobby', '--type=json', '-p', patch);
-  const options = { what: 'the canary stands at its pause', timeoutMs: PATIENCE_MS };
-  await watchRollout(stage, isPausedForPerson, options);
+  await demo.type('kubectl', 'patch', 'gamedeployment', 'lobby', '--type=json', '-p', patch);
+  const options = { what: 'the canary pause', timeoutMs: STEP_TIMEOUT_MS };
+  await watchRollout(demo, isAtManualPause, options);
 }
 
-async function goOn(stage: Stage, isAnsweredByItself: boolean): Promise<void> {
-  const { stack, workload } = stage;
-  if (isAnsweredByItself) {
-    await stage.type('temporal', ...signalOf(workload, 'demo'));
+async function resumeRollout(demo: Stage, autoResume: boolean): Promise<void> {
+  const { stack, workload } = demo;
+  if (autoResume) {
+    await demo.type('temporal', ...signalOf(workload, 'demo'));
     return;
   }
   const footer = invitation(stack, workload, process.env);
   if (!process.stdout.isTTY) console.log(`\n${footer}\n`);
-  const options: WatchOptions = { what: 'somebody resumes the rollout', timeoutMs: PERSON_MS, footer };
-  await watchRollout(stage, (facts) => !isPausedForPerson(facts), options);
+  const options: WatchOptions = { what: 'the resume command', timeoutMs: RESUME_TIMEOUT_MS, footer };
+  await watchRollout(demo, (data) => !isAtManualPause(data), options);
 }
 
-async function finish(stage: Stage): Promise<RolloutResult> {
-  const isOver = (facts: RolloutFacts) => facts.rollout.from === 'result' && isReady(facts);
-  const { rollout } = await watchRollout(stage, isOver, { what: 'the rollout ends', timeoutMs: PATIENCE_MS });
-  await stage.type('kubectl', 'get', 'gamedeployment', 'lobby');
-  if (rollout.from !== 'result') throw new Error('the rollout left no result');
+async function waitForResult(demo: Stage): Promise<RolloutResult> {
+  const isFinished = (data: RolloutFacts) => data.rollout.from === 'result' && isReady(data);
+  const { rollout } = await watchRollout(demo, isFinished, {
+    what: 'the end of the rollout',
+    timeoutMs: STEP_TIMEOUT_MS,
+  });
+  await demo.type('kubectl', 'get', 'gamedeployment', 'lobby');
+  if (rollout.from !== 'result') throw new Error('the rollout has no result');
   return rollout.result;
 }
 
@@ -65,7 +68,7 @@ function isReady({ workload: { metadata, status } }: RolloutFacts): boolean {
   return status?.observedGeneration === metadata.generation && ready?.status === 'True';
 }
 
-function isPausedForPerson({ rollout }: RolloutFacts): boolean {
+function isAtManualPause({ rollout }: RolloutFacts): boolean {
   if (rollout.from !== 'run') return false;
   const { pause, stepIndex } = rollout.report.view;
   return pause !== undefined && pause.endsAtMs === undefined && stepIndex === 1;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { summaryOf } from './summary.ts';
 
-test('a summary says how each step ended, by whom, and how long it took', () => {
+test('lists the outcome, user and duration of each step', () => {
   const text = summaryOf({
     ...{ outcome: 'Completed', number: 2, fromRevision: 'lobby-a', toRevision: 'lobby-b' },
     ...{ startedAt: '2026-01-01T10:00:00.000Z', endedAt: '2026-01-01T10:00:20.500Z' },

@@ -1,5 +1,5 @@
-# kwok itself. It plays the kubelets of a whole cluster, which work side by side: with its usual four writes at a time a
-# stack waits for kubelets, not for what is tested. A configuration replaces every default, so the others are repeated.
+# kwok simulates all kubelets of the cluster, so its default of 4 concurrent pod writes would be the bottleneck.
+# A KwokConfiguration replaces all defaults, so the other options are repeated here.
 apiVersion: config.kwok.x-k8s.io/v1alpha1
 kind: KwokConfiguration
 options:

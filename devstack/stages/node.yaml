@@ -1,6 +1,6 @@
-# What the kubelet of a fake node reports. Leases are renewed by kwok itself.
+# Stages that simulate a kubelet's node status updates. kwok renews the leases itself.
 ---
-# A node is ready unless its annotation says otherwise.
+# A node is Ready unless it has the annotation described below.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:

@@ -1,8 +1,8 @@
-# How kwok plays the kubelet, one stage per step of step.jq. A pod can ask for its own delays by annotation, in
-# milliseconds or as a Go duration; the delay of a step starts again when the pod changes meanwhile.
-# The expressions before step.jq cost little and spare most pods the dear one.
-# A kubelet needs a moment to see a change of a pod, and answers what has come by then in one status: 100 ms here.
-# "@include F" stands for the text of file F beside this one.
+# Stages that simulate the kubelet, one per result of step.jq. Pod annotations can override the delays, in
+# milliseconds or as a Go duration. A delay restarts if the pod changes before it expires.
+# Cheap expressions come first in each selector, so that most pods skip the expensive step.jq.
+# The 100 ms delays model the kubelet's latency: changes within that time result in one status update.
+# "@include F" is replaced by the contents of file F in this folder.
 #
 # Images are reported as containerd reports them:
 #   spec image       status.image               status.imageID
@@ -13,7 +13,7 @@
 # A pod created with the annotation holdfast.dev/kwok-observed-generation: "false" gets no status.observedGeneration, as on a
 # kubelet before 1.34.
 ---
-# The kubelet has seen the pod: containers are being created.
+# The kubelet admits the pod and reports ContainerCreating.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -54,7 +54,7 @@ spec:
         type: strategic
         template: '{{ $step := "start" }}@include status.tpl'
 ---
-# The same for containers that ran before.
+# Like pod-start, for containers that have run before.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -77,7 +77,7 @@ spec:
         type: strategic
         template: '{{ $step := "restart" }}@include status.tpl'
 ---
-# A container whose image changed ends; the others run on.
+# A container whose image changed terminates. The others keep running.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -97,7 +97,7 @@ spec:
         type: strategic
         template: '{{ $step := "stop" }}@include status.tpl'
 ---
-# Only where the pod asks for a delay between running and ready.
+# Applies only to pods with a ready delay. Other containers are ready as soon as they start.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -120,7 +120,7 @@ spec:
         type: strategic
         template: '{{ $step := "ready" }}@include status.tpl'
 ---
-# A failed pull is not tried again at once.
+# ErrImagePull becomes ImagePullBackOff.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -145,7 +145,7 @@ spec:
         type: strategic
         template: '{{ $step := "back-off" }}@include status.tpl'
 ---
-# A readiness gate turned, or a change of the spec needs no other answer.
+# Updates the status after a readiness gate change, or a spec change that restarts no container.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -165,7 +165,7 @@ spec:
         type: strategic
         template: '{{ $step := "observe" }}@include status.tpl'
 ---
-# The node evicts the pod because a test asked for it.
+# Simulates a kubelet eviction, which a test requests by annotation.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -182,7 +182,7 @@ spec:
         type: strategic
         template: '{{ $step := "fail" }}@include status.tpl'
 ---
-# A deleted pod first ends its containers and is not ready any more.
+# A deleted pod's containers terminate, and the pod becomes unready.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -204,7 +204,7 @@ spec:
         type: strategic
         template: '{{ $step := "terminate" }}@include status.tpl'
 ---
-# Its containers are gone: the pod goes too, unless somebody's finalizer keeps it.
+# Once its containers have terminated, the pod is removed unless it has a finalizer.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:

@@ -1,4 +1,4 @@
-{{- /* The status a kubelet would report after $step. Every write carries the version it was derived from: a late one is refused. */}}
+{{- /* The status a kubelet would report after $step. The patch includes resourceVersion, so a stale write is rejected. */}}
 
 {{- /* Takes a container status and a spec image, and sets image and imageID as containerd reports them. */}}
 {{- define "setImage" }}
@@ -92,7 +92,7 @@
   {{- $statuses = append $statuses $status }}
 {{- end }}
 
-{{- /* Conditions; the gates themselves belong to whoever defined them. */}}
+{{- /* Conditions. Readiness gate conditions are only read, because other controllers own them. */}}
 {{- $conditions := dict }}
 {{- range .status.conditions }}{{ $_ := set $conditions .type . }}{{ end }}
 {{- $unmet := list }}

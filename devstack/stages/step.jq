@@ -1,4 +1,4 @@
-# The one thing a kubelet would do next about a pod, by name: the stages in pod.yaml carry it out, status.tpl writes it.
+# Returns the kubelet's next step for a pod. pod.yaml has a Stage for each step, and status.tpl renders the new status.
 def is_unpullable: test(":(404|nonexistent)$");
 
 # A container ID ends in the spec image that the container was started from.

@@ -11,14 +11,14 @@ import { setup as buildServers } from '../../devstack/vitest-setup.ts';
 import { addTallies, EMPTY, sentenceOf, type Tally, tallyCheck, tallyReport } from './tally.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
-const say = (line: string) => console.log(`\n== ${line}`);
+const printHeading = (line: string) => console.log(`\n== ${line}`);
 
-/** Checks that are no vitest tests; each counts as one. */
+/** Static checks. Each counts as one test. */
 const CHECKS: readonly { name: string; command: readonly string[] }[] = [
   { name: 'types', command: ['tsc', '-p', '.'] },
   { name: 'format and lint', command: ['biome', 'check', '--diagnostic-level=error', '.'] },
   { name: 'import rule and promises', command: ['oxlint', '--type-aware'] },
-  { name: 'generated CRDs are what the schemas say', command: ['node', 'crds/verify.ts'] },
+  { name: 'generated CRDs are up to date', command: ['node', 'crds/verify.ts'] },
   { name: 'generated manifests and chart files are up to date', command: ['node', 'deploy/generate.ts', '--verify'] },
 ];
 
@@ -28,7 +28,7 @@ function checkPart({ name, command }: (typeof CHECKS)[number]): Part {
   return async () => tallyCheck(name, (await run(command)) === 0);
 }
 
-/** Files of one project; extra arguments are vitest's, such as a file filter. */
+/** Runs one vitest project. `args`, such as a file filter, are passed to vitest. */
 function vitestPart(project: string, args: readonly string[]): Part {
   return async () => {
     const folder = mkdtempSync(join(tmpdir(), 'holdfast-report-'));
@@ -50,14 +50,14 @@ function run([program = '', ...args]: readonly string[]): Promise<number> {
 }
 
 async function runPart(name: string, part: Part): Promise<Tally> {
-  say(name);
+  printHeading(name);
   const started = performance.now();
   const tally = await part().catch((error: unknown) => tallyCheck(`${name}: ${String(error)}`, false));
-  say(`${name}: ${sentenceOf(tally)} in ${formatElapsed(performance.now() - started)}`);
+  printHeading(`${name}: ${sentenceOf(tally)} in ${formatElapsed(performance.now() - started)}`);
   return tally;
 }
 
-function partsFor(wanted: string | undefined, args: readonly string[]): Record<string, Part> {
+function selectParts(wanted: string | undefined, args: readonly string[]): Record<string, Part> {
   const all: Record<string, Part> = {
     ...Object.fromEntries(CHECKS.map((check) => [check.name, checkPart(check)])),
     unit: vitestPart('unit', args),
@@ -68,7 +68,7 @@ function partsFor(wanted: string | undefined, args: readonly string[]): Record<s
 }
 
 const noSuchPart = (name: string): Part => {
-  return async () => tallyCheck(`there is no part "${name}"`, false);
+  return async () => tallyCheck(`unknown part "${name}"`, false);
 };
 
 async function runParts([wanted, ...args]: readonly string[]): Promise<Tally> {
@@ -76,13 +76,13 @@ async function runParts([wanted, ...args]: readonly string[]): Promise<Tally> {
   // A missing prerequisite is reported at once, not after minutes of tests.
   if (wanted === undefined) total = await runPart('servers for the tests', () => buildServers().then(() => EMPTY));
   if (total.failed > 0) return total;
-  for (const [name, part] of Object.entries(partsFor(wanted, args))) {
+  for (const [name, part] of Object.entries(selectParts(wanted, args))) {
     total = addTallies(total, await runPart(name, part));
   }
   return total;
 }
 
-/** The report of every part, the failures once more, and the line that CI reads. */
+/** Runs the parts, lists skipped and failed tests, and prints the summary line that CI parses. */
 async function main(args: readonly string[]): Promise<number> {
   console.log(`Node ${process.version}, ${availableParallelism()} processors`);
   if (args.includes('--full')) {

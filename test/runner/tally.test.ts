@@ -36,13 +36,13 @@ describe('a vitest report', () => {
     expect(failures).toHaveLength(failed);
   });
 
-  test('says why a file did not load in one line', () => {
+  test('reports the first line of a load error', () => {
     const { failures } = tallyReport('unit', report(file('failed', [], 'no such module\nat x')), 1);
     expect(failures).toEqual(['core/x.test.ts: no such module']);
   });
 });
 
-test('checks and runs add up to the last line', () => {
+test('sums the checks in the summary line', () => {
   const total = addTallies(tallyCheck('types', true), tallyCheck('lint', false));
   expect(sentenceOf(total)).toBe('1 passed, 1 failed');
   expect(total.failures).toEqual(['lint']);

@@ -1,18 +1,18 @@
-/** Counts tests over several vitest runs and the checks beside them. It runs nothing. */
+/** Aggregates the results of vitest runs and static checks. */
 
 export interface Tally {
   passed: number;
   failed: number;
-  /** One line for each failure that a reader should find without scrolling. */
+  /** One line per failure, printed at the end of the run. */
   failures: readonly string[];
   /** The names of the tests that lack a prerequisite on this machine. */
   skipped: readonly string[];
 }
 
-/** In the name of a test that was skipped for a missing prerequisite. */
+/** Appears in the name of a test that was skipped for a missing prerequisite. */
 export const SKIP_MARK = '[needs';
 
-/** What is read of vitest's JSON report. */
+/** The fields of vitest's JSON report that are used here. */
 interface JsonReport {
   testResults: readonly {
     name: string;
@@ -33,21 +33,21 @@ export function addTallies(first: Tally, second: Tally): Tally {
   };
 }
 
-/** A check that is no vitest test counts as one. */
+/** Counts a check as one test. */
 export function tallyCheck(name: string, isPassed: boolean): Tally {
   return isPassed ? { ...EMPTY, passed: 1 } : failure(name);
 }
 
 /**
- * A file that could not be loaded, a test skipped without a reason and a run that failed for a reason outside its tests are failures too:
- * nothing that did not run may look as if it had passed.
+ * Also counts as failures: a file that did not load, a test skipped without a reason, and an error outside any test.
+ * Tests that did not run must never appear to have passed.
  */
 export function tallyReport(name: string, report: string | undefined, exitCode: number): Tally {
   if (report === undefined) return failure(`${name}: vitest wrote no report (exit code ${exitCode})`);
   const { testResults } = JSON.parse(report) as JsonReport;
   const tally = testResults.map(tallyFile).reduce(addTallies, EMPTY);
   if (exitCode === 0 || tally.failed > 0) return tally;
-  return addTallies(tally, failure(`${name}: vitest ended with ${exitCode} although no test failed`));
+  return addTallies(tally, failure(`${name}: vitest exited with ${exitCode} although no test failed`));
 }
 
 function tallyFile(file: JsonReport['testResults'][number]): Tally {

@@ -22,7 +22,7 @@ labels:
   {{- include "holdfast.labels" . | nindent 2 }}
 {{- end }}
 
-{{/* What all containers share. Takes the values of an image. */}}
+{{/* Fields common to all containers. Takes the values of an image. */}}
 {{- define "holdfast.container" -}}
 image: {{ ternary (printf "%s:%s" .repository .tag) (printf "%s@%s" .repository .digest) (empty .digest) | quote }}
 imagePullPolicy: {{ .pullPolicy }}
@@ -33,7 +33,7 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end }}
 
-{{/* What all pods share. Service links are off because they would set HOLDFAST_* and TEMPORAL_* variables. */}}
+{{/* Fields common to all pods. Service links are off because they would set HOLDFAST_* and TEMPORAL_* variables. */}}
 {{- define "holdfast.pod" -}}
 enableServiceLinks: false
 securityContext: {{ toJson (.Values.podSecurityContext | default dict) }}

@@ -5,7 +5,7 @@ metadata:
   {{- include "holdfast.metadata" . | nindent 2 }}
     {{- include "holdfast.selector" "controller" | nindent 4 }}
 spec:
-  # The metrics of an unready controller say why it is unready.
+  # The metrics of an unready controller show why it is unready.
   publishNotReadyAddresses: true
   selector:
     {{- include "holdfast.selector" "controller" | nindent 4 }}

@@ -1,0 +1,52 @@
+/** Spec fields that are identical in both workload kinds. */
+import { z } from 'zod';
+import { podHookSchema } from './hook-step.ts';
+import { podTemplateSchema } from './pod-template.ts';
+import { count } from './primitives.ts';
+import { selectorSchema } from './selector.ts';
+
+export const replicaFields = {
+  replicas: count
+    .default(1)
+    .describe('Desired number of pods. `kubectl scale` and autoscalers write this field. Defaults to 1.'),
+  selector: selectorSchema.describe(
+    "Label query for the pods of this workload. It must be non-empty and match the template's labels. Immutable.",
+  ),
+  template: podTemplateSchema.describe(
+    'The pod template. It accepts every pod field that the cluster supports. Changing it starts a rollout.',
+  ),
+};
+
+export const lifecycleHookFields = {
+  preDeleteUpdateStrategy: podHookSchema
+    .optional()
+    .describe(
+      'Lifecycle hook that must succeed before the controller deletes a running pod for a scale-in or an ' +
+        'update. It also runs before in-place updates unless `preInplaceUpdateStrategy` has a hook. It does not ' +
+        'run for evictions or for deletions by other clients.',
+    ),
+  preInplaceUpdateStrategy: podHookSchema
+    .optional()
+    .describe(
+      'Lifecycle hook that must succeed before a running pod is updated in place. It does not run for hot ' +
+        'patches or if only labels and annotations change. Defaults to the hook of `preDeleteUpdateStrategy`.',
+    ),
+  postInplaceUpdateStrategy: podHookSchema
+    .optional()
+    .describe(
+      "Lifecycle hook that runs after a pod's in-place update is complete. If it fails, no further update " +
+        'starts until a retry succeeds or the hook is skipped.',
+    ),
+};
+
+export const revisionHistoryLimit = count
+  .optional()
+  .describe('Number of unused ControllerRevisions to keep for rollback. Defaults to 10.');
+
+export const disableReadinessGate = z
+  .boolean()
+  .optional()
+  .describe(
+    'If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of ' +
+      'service before an in-place update. Defaults to false.',
+  );
