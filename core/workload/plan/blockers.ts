@@ -1,4 +1,4 @@
-/** Why a plan waits, in sentences for people: one per kind of reason, about the pod that waits longest. */
+/** Builds the blockers that explain to the user why a plan is waiting. */
 
 import { completionDeadlineMs } from '../../pods/in-place/state.ts';
 import { conditionOf, faultOf } from '../../pods/predicates.ts';
@@ -14,9 +14,9 @@ function describeCompletionWait({ stage }: PodView): string | undefined {
 }
 
 /** A hot-patched pod, or one without a readiness gate, stays available while the rollout waits for its completion deadline. */
-export function unconfirmedUpdateBlocker({ unavailable, underWay }: Situation): Blocker[] {
+export function unconfirmedUpdateBlocker({ unavailable, underWay: updating }: Situation): Blocker[] {
   if (unavailable.length > 0) return [];
-  return underWay.flatMap((view): Blocker[] => {
+  return updating.flatMap((view): Blocker[] => {
     const wait = describeCompletionWait(view);
     if (wait === undefined) return [];
     return [
@@ -25,15 +25,15 @@ export function unconfirmedUpdateBlocker({ unavailable, underWay }: Situation): 
   });
 }
 
-function whyUnavailable(view: PodView): string {
+function describeUnavailability(view: PodView): string {
   const { pod } = view;
   if (!view.isScheduled) return conditionOf(pod, 'PodScheduled')?.message ?? 'it is not scheduled yet';
-  const fault = faultOf(pod);
-  if (fault !== undefined) return `container ${fault}`;
+  const error = faultOf(pod);
+  if (error !== undefined) return `container ${error}`;
   if (!view.isNodeReady) return `its node ${pod.spec.nodeName} is not Ready`;
-  if (view.stage.stage === 'grace') return 'its grace period runs';
+  if (view.stage.stage === 'grace') return 'it is in its grace period';
   if (view.stage.stage === 'restarting' || view.stage.stage === 'next')
-    return describeCompletionWait(view) ?? 'its containers restart';
+    return describeCompletionWait(view) ?? 'its containers are restarting';
   if (view.isReady) return 'it is ready, but not yet for minReadySeconds';
   return conditionOf(pod, 'Ready')?.message || 'it is not ready';
 }
@@ -41,7 +41,7 @@ function whyUnavailable(view: PodView): string {
 const unreadySinceMs = ({ pod }: PodView): number =>
   momentOf(conditionOf(pod, 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 
-/** The unavailable pod that waits longest, and why. */
+/** Reports the pod that has been unavailable the longest. */
 export function unavailableBlocker({ unavailable }: Situation): Blocker[] {
   let first: { view: PodView; sinceMs: number } | undefined;
   for (const view of unavailable) {
@@ -51,30 +51,30 @@ export function unavailableBlocker({ unavailable }: Situation): Blocker[] {
   if (first === undefined) return [];
   const { view, sinceMs } = first;
   const others = unavailable.length === 1 ? '' : ` (and ${unavailable.length - 1} more)`;
-  const message = `Pod ${view.name} is not available: ${whyUnavailable(view).replace(/\.+$/, '')}${others}.`;
+  const message = `Pod ${view.name} is not available: ${describeUnavailability(view).replace(/\.+$/, '')}${others}.`;
   return [{ reason: 'PodsNotReady', message, pod: view.name, sinceMs }];
 }
 
-/** Type OnDelete: the pods that are left are up to those who delete pods. */
-export function waitsForDeletion({ isPaused, target }: Situation, left: PodView[]): Blocker[] {
-  const [pod] = left.map(({ name }) => name).sort();
+/** Reports the old pods that the user still has to delete under the OnDelete strategy. */
+export function waitsForDeletion({ isPaused, target }: Situation, remaining: PodView[]): Blocker[] {
+  const [pod] = remaining.map(({ name }) => name).sort();
   if (isPaused || pod === undefined) return [];
-  const consequence = 'under type OnDelete a pod is replaced when somebody deletes it';
+  const consequence = 'with the OnDelete strategy a pod is updated only when you delete it';
   const message =
-    left.length === 1
+    remaining.length === 1
       ? `Pod ${pod} does not run ${target} yet; ${consequence}.`
-      : `${left.length} pods do not run ${target} yet, such as ${pod}; ${consequence}.`;
+      : `${remaining.length} pods do not run ${target} yet, such as ${pod}; ${consequence}.`;
   return [{ reason: 'WaitsForDeletion', message, pod }];
 }
 
-/** What the API refused and what is still wanted: a person has to know why nothing comes of it. */
+/** Reports the unresolved writes that the API server rejected. */
 export const refusals = ({ input }: Situation): Blocker[] =>
   input.unresolved.flatMap(({ act, pod, message }): Blocker[] => {
     if (message === undefined) return [];
     return [{ reason: act === 'create' ? 'PodCreateFailed' : 'MoveRefused', message, pod }];
   });
 
-/** One of a kind, with how many there are; what nothing waits for comes last. */
+/** Keeps the first blocker of each reason and appends how many more there are. Notices come last. */
 export function summarise(blockers: Blocker[]): Blocker[] {
   const byReason = new Map<string, { first: Blocker; count: number }>();
   for (const blocker of blockers) {

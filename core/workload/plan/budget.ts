@@ -1,22 +1,26 @@
-/** How many available pods may be spent in one plan (protocol §1). */
+/** Enforces maxUnavailable: tracks how many available pods one plan may still disrupt. */
 import type { PodView } from './pod-view.ts';
 import { isChanging, isSpendable } from './pod-view.ts';
 
 /**
- * `free` counts slots for new choices, `reserved` those held by pods that are marked and wait for a gate. Both start from
- * what is available now; what is missing counts against them, so either may be negative.
+ * `free` counts the slots left for newly chosen pods. `#reserved` counts the slots held by marked pods, which are
+ * waiting for a lifecycle hook. Missing and unavailable pods count against the budget, so it can be negative.
  */
 export class Budget {
   free: number;
   #reserved: number;
 
-  constructor(views: PodView[], floor: number) {
-    const spendable = views.filter(isSpendable);
-    this.#reserved = spendable.filter(({ mark }) => mark !== undefined).length;
-    this.free = spendable.length - floor - this.#reserved;
+  constructor(views: PodView[], minAvailable: number) {
+    const undisrupted = views.filter(isSpendable);
+    this.#reserved = undisrupted.filter(({ mark }) => mark !== undefined).length;
+    this.free = undisrupted.length - minAvailable - this.#reserved;
   }
 
-  /** A new choice: a broken pod is free, an unavailable one must not make a shortage worse, an available one costs a slot. */
+  /**
+   * Returns whether an unmarked pod may be moved, and takes a slot if the move needs one. A broken pod that is not
+   * serving is always allowed. Any other pod that already counts as disrupted is allowed unless the budget is
+   * overdrawn.
+   */
   take(view: PodView): boolean {
     if (!view.isServing) return view.isBroken || this.free >= 0;
     if (view.unresolved !== undefined || isChanging(view)) return this.free >= 0;
@@ -25,7 +29,7 @@ export class Budget {
     return true;
   }
 
-  /** Acts on a pod that holds a reservation since it was marked. */
+  /** Like `take`, for a marked pod: uses the slot that its mark reserved. */
   spendReserved(view: PodView): boolean {
     if (!view.isServing) return view.isBroken || this.free >= 0;
     if (isChanging(view)) return this.free >= 0;

@@ -1,4 +1,4 @@
-/** What is counted, and whether the allowance is reached (decisions 13, 15, 43). */
+/** Counts pods for the status and decides whether the allowance is reached. */
 import { failuresOfGonePods } from './hooks/deleted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { Situation } from './snapshot.ts';
@@ -10,7 +10,7 @@ interface Tally {
   available: number;
 }
 
-/** In one pass: a large workload is counted in every plan. */
+/** Uses a single pass, because every plan counts all pods of a workload. */
 function tallyByRevision(active: PodView[]): Map<string, Tally> {
   const tallies = new Map<string, Tally>();
   for (const { revision, isReady, isAvailable } of active) {
@@ -23,7 +23,7 @@ function tallyByRevision(active: PodView[]): Map<string, Tally> {
   return tallies;
 }
 
-export function countPods({ active, input, numbers, marked, underWay, terminal }: Situation): Counts {
+export function countPods({ active, input, numbers: limits, marked, underWay: updating, terminal }: Situation): Counts {
   const tallies = tallyByRevision(active);
   const updated = tallies.get(input.updateRevision);
   const sum = (of: keyof Tally) => [...tallies.values()].reduce((total, tally) => total + tally[of], 0);
@@ -36,36 +36,44 @@ export function countPods({ active, input, numbers, marked, underWay, terminal }
     updatedReady: updated?.ready ?? 0,
     updatedAvailable: updated?.available ?? 0,
     waiting: marked.length,
-    updating: underWay.length,
-    unavailable: Math.max(0, numbers.replicas - available),
+    updating: updating.length,
+    unavailable: Math.max(0, limits.replicas - available),
     ...(terminal.length === 0 ? {} : { failed: terminal.length }),
     perRevision: Object.fromEntries([...tallies].map(([revision, { pods }]) => [revision, pods])),
   };
 }
 
-/** What a kind counts as replicas, and whether there is more. */
-interface Reach {
+/** The pods that count as replicas, and whether any surplus pods remain. */
+interface ReplicaState {
   counted: PodView[];
   hasSurplus: boolean;
 }
 
 /**
- * At partition 0 every active pod is at the target and enough are available; above it, enough updated pods are available.
- * Pods of the surge are gone by then, and hooks after updates in place have succeeded (docs/adr/0016),
- * also those of pods that are gone since.
+ * The allowance is reached when `replicas - partition` updated pods are available and the surplus pods are gone. At
+ * partition 0, no old pod may remain. All post-update hooks must have succeeded, including those of pods that have
+ * since been deleted (docs/adr/0016).
  */
-export function isReached(situation: Situation, moves: Move[], { counted, hasSurplus }: Reach): boolean {
-  const { numbers, target, old, input, underWay, owing, unanswered } = situation;
+export function isReached(snapshot: Situation, moves: Move[], { counted, hasSurplus }: ReplicaState): boolean {
+  const {
+    numbers: limits,
+    target,
+    old,
+    input,
+    underWay: updating,
+    owing: awaitingPostUpdateHook,
+    unanswered: withUnresolvedWrite,
+  } = snapshot;
   if (input.allowance === null || target === input.invalidRevision || hasSurplus) return false;
   const isAtTarget = ({ revision }: PodView) => revision === target;
-  if ([underWay, owing, unanswered].some((unfinished) => unfinished.some(isAtTarget))) return false;
+  if ([updating, awaitingPostUpdateHook, withUnresolvedWrite].some((unfinished) => unfinished.some(isAtTarget)))
+    return false;
   const available = counted.filter((view) => isAtTarget(view) && view.isAvailable).length;
-  if (available < numbers.replicas - numbers.partition || failuresOfGonePods(situation).length > 0) return false;
-  if (numbers.partition > 0) return true;
+  if (available < limits.replicas - limits.partition || failuresOfGonePods(snapshot).length > 0) return false;
+  if (limits.partition > 0) return true;
   return old.length === 0 && !moves.some(({ act }) => act === 'create');
 }
 
-/** Of a workload without any. */
 export const NO_PODS: Counts = {
   replicas: 0,
   ready: 0,

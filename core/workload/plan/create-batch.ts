@@ -1,32 +1,35 @@
-/** The first creation of a workload goes batch by batch: a bad template stops itself before all of its pods are there. */
+/** Creates a new workload's pods in batches (`createBatch`), so that a bad template affects only one batch. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import type { PodView } from './pod-view.ts';
 import type { Counts, PlanInput } from './types.ts';
 
-/** One that says nothing of it was written by another operator (or an earlier release): its pods were made long ago. */
-const isFromBefore = (status: GameWorkload['status']): boolean =>
+/**
+ * A status with a revision but no `createdInFull` comes from a BCS operator or an earlier release. Its initial creation
+ * counts as complete.
+ */
+const isLegacyStatus = (status: GameWorkload['status']): boolean =>
   status?.currentRevision !== undefined || status?.canary?.revision !== undefined;
 
-type Creation = Pick<PlanInput<GameWorkload>, 'workload' | 'createdInFull'>;
+type CreationInput = Pick<PlanInput<GameWorkload>, 'workload' | 'createdInFull'>;
 
 /**
- * The first creation is over: as many pods as asked for were there at one time. From then on pods that are missing are
- * created at once. Remembered in the status, since pods that were lost tell nothing of it, and by the workflow until a status
- * says so.
+ * Whether the initial creation is complete: all replicas have existed at the same time. After that, missing pods are
+ * created without batching. The pods alone cannot show this, so the status records it. The workflow keeps the flag
+ * until that status is written.
  */
-export function isCreatedInFull({ workload, createdInFull }: Creation, counts: Pick<Counts, 'replicas'>): boolean {
+export function isCreatedInFull({ workload, createdInFull }: CreationInput, counts: Pick<Counts, 'replicas'>): boolean {
   const { spec, status } = workload;
   const { replicas = 1 } = spec;
-  const isKnown = createdInFull ?? status?.createdInFull ?? isFromBefore(status);
+  const isKnown = createdInFull ?? status?.createdInFull ?? isLegacyStatus(status);
   return isKnown || (replicas > 0 && counts.replicas >= replicas);
 }
 
 /**
- * How many pods there may be now: whole batches, of which all but the last are available. A percentage is one of replicas,
- * rounded up; a batch has one pod at least, or nothing would ever be created.
+ * Returns the maximum number of pods for now: the fully available batches plus one more. A percentage refers to
+ * `replicas` and rounds up. A batch has at least one pod, or creation would never start.
  */
-export function batchLimit(creation: Creation, active: readonly PodView[]): number {
+export function batchLimit(creation: CreationInput, active: readonly PodView[]): number {
   const { replicas = 1, scaleStrategy } = creation.workload.spec;
   const batch = resolveIntOrPercent(scaleStrategy?.createBatch, replicas, 'up');
   if (batch === undefined || isCreatedInFull(creation, { replicas: active.length })) return Number.POSITIVE_INFINITY;

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
 
-describe('progressDeadlineSeconds of a first creation, which has no rollout (decision 17)', () => {
-  const ask = (ageSeconds: number, changes: Parameters<typeof plan>[0] = {}) => {
+describe('progressDeadlineSeconds during the initial creation', () => {
+  const planFor = (ageSeconds: number, changes: Parameters<typeof plan>[0] = {}) => {
     const pod = aPod('r2').phase('Pending').notReady().build();
     pod.metadata.creationTimestamp = iso(NOW - ageSeconds * 1000);
     const first = { updateRevision: 'r2', stableRevision: 'r2', hasNeverServed: true as const, allowance: null };
@@ -13,21 +13,21 @@ describe('progressDeadlineSeconds of a first creation, which has no rollout (dec
     return { exceeded, lookAgainAtMs };
   };
 
-  it('is looked at when it ends', () => {
-    expect(ask(20)).toEqual({ exceeded: undefined, lookAgainAtMs: NOW + 40_000 });
+  it('plans again at the deadline', () => {
+    expect(planFor(20)).toEqual({ exceeded: undefined, lookAgainAtMs: NOW + 40_000 });
   });
 
-  it('then says what the first pods wait for', () => {
-    expect(ask(60).exceeded?.message).toMatch(
-      /^No pod was ready within progressDeadlineSeconds 60; it goes on trying: change the template\. Pod lobby-\S+ is not/,
+  it('reports why the pods are unavailable once the deadline passes', () => {
+    expect(planFor(60).exceeded?.message).toMatch(
+      /^No pod was ready within progressDeadlineSeconds 60; still retrying: change the template\. Pod lobby-\S+ is not/,
     );
   });
 
   it.each([
-    ['once a pod was ready: lost ones are healed', { hasNeverServed: undefined }],
-    ['where a rollout keeps its own', { allowance: { revision: 'r2', partition: 0, paused: false } }],
-    ['where none is given', { spec: { replicas: 1 } }],
-  ])('does not count %s', (_sentence, changes) => {
-    expect(ask(600, changes).exceeded).toBeUndefined();
+    ['once a pod has been ready', { hasNeverServed: undefined }],
+    ['if a rollout tracks the deadline', { allowance: { revision: 'r2', partition: 0, paused: false } }],
+    ['if it is not set', { spec: { replicas: 1 } }],
+  ])('does not apply %s', (_title, changes) => {
+    expect(planFor(600, changes).exceeded).toBeUndefined();
   });
 });

@@ -1,27 +1,27 @@
-/** The deadline of a first creation: there is no rollout that would keep one (decision 17). */
+/** Applies progressDeadlineSeconds to the initial creation, which has no rollout to track the deadline. */
 import type { Situation } from './snapshot.ts';
 import type { Blocker } from './types.ts';
 
 interface Deadline {
   blockers: Blocker[];
-  /** Epoch milliseconds at which it is exceeded. */
+  /** The deadline in epoch milliseconds, if it is still ahead. */
   endsMs: number[];
 }
 
 const NONE: Deadline = { blockers: [], endsMs: [] };
 
-/** Exceeded when none of the first pods is ready in time; `unavailable` says what they wait for. It goes on trying. */
+/** Reports a blocker if no pod becomes ready in time, with the cause from `unavailable`. Creation continues. */
 export function creationDeadline({ input, active }: Situation, unavailable: Blocker[]): Deadline {
   const { allowance, hasNeverServed, workload, nowMs } = input;
   const { progressDeadlineSeconds: seconds } = workload.spec;
-  const isCounted = allowance === null && hasNeverServed === true && !active.some(({ isReady }) => isReady);
-  if (seconds === undefined || !isCounted || active.length === 0) return NONE;
+  const applies = allowance === null && hasNeverServed === true && !active.some(({ isReady }) => isReady);
+  if (seconds === undefined || !applies || active.length === 0) return NONE;
   const sinceMs = active.reduce((first, { createdAtMs }) => Math.min(first, createdAtMs), nowMs) + seconds * 1000;
   if (nowMs < sinceMs) return { ...NONE, endsMs: [sinceMs] };
   const [{ message = '', pod } = {}] = unavailable as [Blocker?];
-  const passed = `No pod was ready within progressDeadlineSeconds ${seconds}; it goes on trying: change the template`;
+  const summary = `No pod was ready within progressDeadlineSeconds ${seconds}; still retrying: change the template`;
   return {
     ...NONE,
-    blockers: [{ reason: 'ProgressDeadlineExceeded', message: `${passed}. ${message}`, pod, sinceMs }],
+    blockers: [{ reason: 'ProgressDeadlineExceeded', message: `${summary}. ${message}`, pod, sinceMs }],
   };
 }

@@ -18,7 +18,7 @@ const annotationsOf = (pod: Pod, isHot: boolean, from = r1, to = r2): Annotation
   (patchImagesPatch(pod, { from: from.template, to, isHot }, NOW) as { metadata: { annotations: Annotations } })
     .metadata.annotations;
 
-/** Given the image of r2 by a hot patch; what the kubelet shows is that of r1, and may be changed. */
+/** A pod hot-patched to r2 whose container status still shows r1, unless `change` edits it. */
 const patched = (change: (pod: Pod) => void = () => undefined) => {
   const before = aPod('r1').build();
   const state = annotationsOf(before, true)[HOT_PATCH_STATE_ANNOTATION] ?? '';
@@ -33,30 +33,30 @@ const patched = (change: (pod: Pod) => void = () => undefined) => {
 };
 const status = (pod: Pod) => pod.status!.containerStatuses![0]!;
 
-describe('HotPatchUpdate (decision 29)', () => {
-  it('row 46: an image-only difference: the pod is written in one write, its gate stays open', () => {
-    const p = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: pods(2, 'r1') });
-    expect(p.moves).toMatchObject([{ act: 'patch-images', revision: 'r2', spends: true, isHot: true }]);
+describe('HotPatchUpdate', () => {
+  it('applies an image change in one write, without closing the readiness gate', () => {
+    const result = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: pods(2, 'r1') });
+    expect(result.moves).toMatchObject([{ act: 'patch-images', revision: 'r2', spends: true, isHot: true }]);
   });
 
-  it('row 46: any other difference recreates, or keeps the pods with fallback Fail, and is said', () => {
+  it('reports any other change and recreates the pod, or keeps it with fallback Fail', () => {
     const target = revision('r2', 2);
     Object.assign(target.template.spec.containers[0]!, { env: [{ name: 'MAP', value: 'desert' }] });
     const given = { revisions: [r1, target], pods: pods(2, 'r1') };
-    const p = plan({ spec: { replicas: 2, updateStrategy: hot }, ...given });
-    expect(p.moves.map(({ act }) => act)).toEqual(['delete']);
-    expect(p.blockers[0]?.reason).toBe('InPlaceNotPossible');
+    const result = plan({ spec: { replicas: 2, updateStrategy: hot }, ...given });
+    expect(result.moves.map(({ act }) => act)).toEqual(['delete']);
+    expect(result.blockers[0]?.reason).toBe('InPlaceNotPossible');
     const updateStrategy = { ...hot, inPlaceUpdateStrategy: { fallback: 'Fail' as const } };
     expect(plan({ spec: { replicas: 2, updateStrategy }, ...given }).moves).toEqual([]);
   });
 
-  it('asks no hook (game-workloads §2.8)', () => {
+  it('runs no lifecycle hook', () => {
     const preDeleteUpdateStrategy = { hook: { templateName: 'drain' } };
-    const p = plan({ spec: { replicas: 2, updateStrategy: hot, preDeleteUpdateStrategy }, pods: pods(2, 'r1') });
-    expect(p.moves.map(({ act }) => act)).toEqual(['patch-images']);
+    const result = plan({ spec: { replicas: 2, updateStrategy: hot, preDeleteUpdateStrategy }, pods: pods(2, 'r1') });
+    expect(result.moves.map(({ act }) => act)).toEqual(['patch-images']);
   });
 
-  it('says so as the existing operators do; one record at a time is on the pod', () => {
+  it('writes the annotations of the BCS operators and keeps only one state annotation', () => {
     const pod = aPod('r1')
       .annotated({ [IN_PLACE_STATE_ANNOTATION]: '{}' })
       .build();
@@ -68,16 +68,16 @@ describe('HotPatchUpdate (decision 29)', () => {
     expect(Object.keys(annotationsOf(aPod('r1').build(), false))).not.toContain(HOT_PATCH_STATE_ANNOTATION);
   });
 
-  it('keeps the mark of a template that asks for hot patches itself', () => {
-    const asking = revision('r2', 2);
-    asking.template.metadata!.annotations = { [HOT_PATCH_ANNOTATION]: 'true' };
+  it('keeps a hot-patch annotation that comes from the template', () => {
+    const annotated = revision('r2', 2);
+    annotated.template.metadata!.annotations = { [HOT_PATCH_ANNOTATION]: 'true' };
     const pod = aPod('r1')
       .annotated({ [HOT_PATCH_ANNOTATION]: 'true' })
       .build();
-    expect(annotationsOf(pod, false, r1, asking)[HOT_PATCH_ANNOTATION]).toBe('true');
+    expect(annotationsOf(pod, false, r1, annotated)[HOT_PATCH_ANNOTATION]).toBe('true');
   });
 
-  it.each<[seen: string, change: (pod: Pod) => void, isDone: boolean]>([
+  it.each<[title: string, change: (pod: Pod) => void, isDone: boolean]>([
     ['nothing has happened yet', () => undefined, false],
     [
       'the kubelet saw the patch, the old image still runs',
@@ -85,12 +85,12 @@ describe('HotPatchUpdate (decision 29)', () => {
       false,
     ],
     [
-      'the image was exchanged, the container runs on',
+      'the image was swapped without a restart',
       (pod) => Object.assign(status(pod), { image: 'game:r2', imageID: 'sha256:r2' }),
       true,
     ],
     [
-      'another image, under a name that the runtime made',
+      'a new image runs under a name assigned by the runtime',
       (pod) => Object.assign(status(pod), { image: 'sha256:r2', imageID: 'sha256:r2' }),
       true,
     ],
@@ -110,36 +110,36 @@ describe('HotPatchUpdate (decision 29)', () => {
       (pod) => Object.assign(status(pod), { containerID: 'containerd://other' }),
       false,
     ],
-  ])('what counts as complete: %s', (_seen, change, isDone) => {
-    const p = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [patched(change), r('r2')] });
-    expect([p.counts.updating, p.reached]).toEqual(isDone ? [0, true] : [1, false]);
-    expect(p.moves).toEqual([]);
+  ])('detects whether the patch is complete: %s', (_title, change, isDone) => {
+    const result = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [patched(change), r('r2')] });
+    expect([result.counts.updating, result.reached]).toEqual(isDone ? [0, true] : [1, false]);
+    expect(result.moves).toEqual([]);
   });
 
-  it('spends until the evidence: the next pod waits, though all are Ready', () => {
+  it('holds a budget slot until the patch is confirmed, even if all pods are Ready', () => {
     const spec = { replicas: 3, updateStrategy: hot };
     expect(plan({ spec, pods: [patched(), r('r1'), r('r1')] }).moves).toEqual([]);
-    const seen = patched((pod) => Object.assign(status(pod), { image: 'game:r2' }));
-    Object.assign(seen.status!, { observedGeneration: 2 });
-    expect(acts(plan({ spec, pods: [seen, r('r1'), r('r1')] }), 'patch-images')).toHaveLength(1);
+    const confirmed = patched((pod) => Object.assign(status(pod), { image: 'game:r2' }));
+    Object.assign(confirmed.status!, { observedGeneration: 2 });
+    expect(acts(plan({ spec, pods: [confirmed, r('r1'), r('r1')] }), 'patch-images')).toHaveLength(1);
   });
 
-  it('an image that never comes is replaced by the next target, within the slot that it holds', () => {
-    const p = plan({
+  it('reuses the slot of an unconfirmed patch for the next target revision', () => {
+    const result = plan({
       ...{ spec: { replicas: 3, updateStrategy: hot }, revisions: [r1, r2, revision('r3', 3)], updateRevision: 'r3' },
       allowance: { revision: 'r3', partition: 0, paused: false },
       pods: [r('r1'), r('r1'), patched()],
     });
-    expect(p.moves.map(({ pod }) => pod)).toEqual([expect.stringContaining('lobby-r2')]);
+    expect(result.moves.map(({ pod }) => pod)).toEqual([expect.stringContaining('lobby-r2')]);
   });
 
-  it('a pod that an update in place left with a closed gate gets it opened after the exchange', () => {
+  it('opens a readiness gate that an in-place update left closed', () => {
     const gate = { type: READINESS_GATE, status: 'False' as const, reason: 'StartInPlaceUpdate', message: 'r2' };
     const pod = patched((each) => {
       Object.assign(status(each), { image: 'game:r2', imageID: 'sha256:r2', containerID: 'containerd://other' });
       each.status!.conditions = [{ ...gate, lastTransitionTime: iso(NOW - 60_000) }];
     });
-    const p = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [pod, r('r2')] });
-    expect(acts(p, 'open-gate').map((move) => move.pod)).toEqual([pod.metadata.name]);
+    const result = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [pod, r('r2')] });
+    expect(acts(result, 'open-gate').map((move) => move.pod)).toEqual([pod.metadata.name]);
   });
 });

@@ -1,4 +1,6 @@
-/** Plans read what stores hold and change none of it (game-workloads §5, 31): here a change of anything would throw. */
+/**
+ * The planner reads shared cache objects and must not mutate them. The inputs here are frozen, so a mutation throws.
+ */
 import { describe, expect, it } from 'vitest';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
@@ -26,24 +28,24 @@ const hookRuns = [
     status: { phase: 'Successful' },
   } as unknown as HookRun,
 ];
-const gated = { preDeleteUpdateStrategy: DRAIN };
+const withHook = { preDeleteUpdateStrategy: DRAIN };
 
-describe('what a plan is made on stays as it is', () => {
+describe('the planner does not mutate its input', () => {
   it.each([
     ['pods are missing', { spec: { replicas: 3 }, pods: pods(1, 'r2') }, 'create'],
-    ['there are too many', { spec: { replicas: 1 }, pods: pods(3, 'r2'), stableRevision: 'r2' }, 'delete'],
+    ['there are surplus pods', { spec: { replicas: 1 }, pods: pods(3, 'r2'), stableRevision: 'r2' }, 'delete'],
     [
-      'they are updated in place',
+      'pods are updated in place',
       { spec: { replicas: 2, ...updating({}, 'InplaceUpdate') }, pods: pods(2, 'r1') },
       'close-gate',
     ],
-    ['a hook has to be asked', { spec: { replicas: 2, ...gated }, pods: pods(2, 'r1'), hookTemplates }, 'mark'],
+    ['a hook must run', { spec: { replicas: 2, ...withHook }, pods: pods(2, 'r1'), hookTemplates }, 'mark'],
     [
       'a hook has passed',
-      { spec: { replicas: 2, ...gated }, pods: [marked, ...pods(1, 'r1')], hookTemplates, hookRuns },
+      { spec: { replicas: 2, ...withHook }, pods: [marked, ...pods(1, 'r1')], hookTemplates, hookRuns },
       'delete',
     ],
-  ] as const)('of a GameDeployment: %s', (_sentence, changes, act) => {
+  ] as const)('GameDeployment: %s', (_title, changes, act) => {
     const input = planInput(changes as unknown as Parameters<typeof planInput>[0]);
     deepFreeze(input);
     expect(planGameDeployment(input).moves.map((move) => move.act)).toContain(act);
@@ -52,19 +54,19 @@ describe('what a plan is made on stays as it is', () => {
   it.each([
     ['an ordinal is missing', { spec: { replicas: 3 }, pods: setPods('uu') }, 'create'],
     [
-      'there are too many',
+      'there are surplus pods',
       { spec: { replicas: 1, ...PARALLEL }, pods: setPods('uuu'), stableRevision: 'r2' },
       'delete',
     ],
     ['an old pod is broken', { spec: { replicas: 3, ...updating() }, pods: setPods('ooO') }, 'delete'],
     [
-      'they are updated in place',
+      'pods are updated in place',
       { spec: { replicas: 2, ...updating({}, 'InplaceUpdate') }, pods: setPods('oo') },
       'close-gate',
     ],
-    ['a hook has to be asked', { spec: { replicas: 2, ...gated }, pods: setPods('oo'), hookTemplates }, 'mark'],
+    ['a hook must run', { spec: { replicas: 2, ...withHook }, pods: setPods('oo'), hookTemplates }, 'mark'],
     [
-      'a pod is gone with its node',
+      'the node of a terminating pod is gone',
       {
         spec: { replicas: 1 },
         ...{ updateRevision: 'r2', stableRevision: 'r2', nodes: {} },
@@ -79,13 +81,13 @@ describe('what a plan is made on stays as it is', () => {
       },
       'delete',
     ],
-  ] as const)('of a GameStatefulSet: %s', (_sentence, changes, act) => {
+  ] as const)('GameStatefulSet: %s', (_title, changes, act) => {
     const input = setInput(changes as unknown as Parameters<typeof setInput>[0]);
     deepFreeze(input);
     expect(planGameStatefulSet(input).moves.map((move) => move.act)).toContain(act);
   });
 
-  it('a change would be seen', () => {
+  it('a mutation of the frozen input throws', () => {
     const input = planInput({ pods: pods(2, 'r1') });
     deepFreeze(input);
     expect(() => Object.assign(input.pods[0]!.metadata.labels!, { 'controller-revision-hash': 'r2' })).toThrow(

@@ -4,12 +4,12 @@ import { acts, plan, r } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, pods, revision } from '../../../test/support/fixtures/pods.ts';
 import { READINESS_GATE } from '../../well-known-keys.ts';
 
-describe('in place', () => {
-  const inPlace = (grace = 0, more = {}) => ({
+describe('in-place updates', () => {
+  const inPlace = (grace = 0, overrides = {}) => ({
     type: 'InplaceUpdate' as const,
     maxUnavailable: 1,
     inPlaceUpdateStrategy: { gracePeriodSeconds: grace },
-    ...more,
+    ...overrides,
   });
   const closed = (since: number, message = 'r2') => ({
     type: READINESS_GATE,
@@ -19,12 +19,12 @@ describe('in place', () => {
     lastTransitionTime: iso(since),
   });
 
-  it('closes the gate and patches in one activity without grace', () => {
-    const p = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, pods: pods(2, 'r1') });
-    expect(p.moves).toMatchObject([{ act: 'close-gate', revision: 'r2', thenPatch: true, spends: true }]);
+  it('closes the readiness gate and patches in one activity if there is no grace period', () => {
+    const result = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, pods: pods(2, 'r1') });
+    expect(result.moves).toMatchObject([{ act: 'close-gate', revision: 'r2', thenPatch: true, spends: true }]);
   });
 
-  it('row 42: with a grace the gate is closed once, then nothing until the grace is over', () => {
+  it('closes the readiness gate once and waits for the grace period', () => {
     const spec = { replicas: 2, updateStrategy: inPlace(10) };
     expect(plan({ spec, pods: pods(2, 'r1') }).moves).toMatchObject([{ act: 'close-gate', thenPatch: false }]);
     const waiting = aPod('r1')
@@ -43,52 +43,52 @@ describe('in place', () => {
     ]);
   });
 
-  it('the image is not patched before Ready=False was seen (report 6)', () => {
+  it('does not patch the image until Ready=False is observed', () => {
     const over = aPod('r1')
       .condition(closed(NOW - 10_000))
       .build();
     expect(plan({ spec: { replicas: 2, updateStrategy: inPlace(5) }, pods: [over, r('r1')] }).moves).toEqual([]);
   });
 
-  it('row 107: rolled back during the grace: the gate opens, nothing restarts', () => {
+  it('opens the readiness gate without a restart on a rollback during the grace period', () => {
     const waiting = aPod('r1')
       .condition(closed(NOW - 5_000))
       .notReady(4_000)
       .build();
-    const p = plan({
+    const result = plan({
       spec: { replicas: 2, updateStrategy: inPlace(30) },
       updateRevision: 'r1',
       allowance: { revision: 'r1', partition: 0, paused: false },
       pods: [waiting, r('r1')],
     });
-    expect(p.moves).toMatchObject([{ act: 'open-gate', pod: waiting.metadata.name }]);
+    expect(result.moves).toMatchObject([{ act: 'open-gate', pod: waiting.metadata.name }]);
   });
 
   it.each([
     {
-      row: '43, 109 env differs',
+      title: 'env differs',
       change: (spec: { containers: { env?: unknown }[] }) =>
         Object.assign(spec.containers[0]!, { env: [{ name: 'A', value: '1' }] }),
       where: 'env',
     },
-    { row: '43 nodeName differs', change: (spec: object) => Object.assign(spec, { nodeName: 'x' }), where: 'nodeName' },
+    { title: 'nodeName differs', change: (spec: object) => Object.assign(spec, { nodeName: 'x' }), where: 'nodeName' },
     {
-      row: '109 init container image',
+      title: 'an init container differs',
       change: (spec: object) => Object.assign(spec, { initContainers: [{ name: 'i', image: 'i:2' }] }),
       where: 'initContainers',
     },
     {
-      row: 'resources differ, beside an image or alone (peers 23, 26 to 29 and 41)',
+      title: 'resources differ',
       change: (spec: { containers: { resources?: unknown }[] }) =>
         Object.assign(spec.containers[0]!, { resources: { limits: { memory: '1Gi' } } }),
       where: 'resources',
     },
     {
-      row: '109 container added',
+      title: 'a container is added',
       change: (spec: { containers: unknown[] }) => spec.containers.push({ name: 'x', image: 'x' }),
       where: 'containers',
     },
-  ])('row $row: recreated by default, kept with fallback Fail, and said in one sentence', ({ change, where }) => {
+  ])('reports and recreates the pod, or keeps it with fallback Fail, if $title', ({ change, where }) => {
     const target = revision('r2', 2);
     change(target.template.spec as never);
     const revisions = [revision('r1', 1), target];
@@ -99,7 +99,7 @@ describe('in place', () => {
     expect(plan({ spec: { replicas: 2, updateStrategy: fail }, revisions, pods: pods(2, 'r1') }).moves).toEqual([]);
   });
 
-  it('row 109: containers swapped', () => {
+  it('cannot reorder containers in place', () => {
     const two = (first: string, second: string) => ({
       metadata: {},
       spec: {
@@ -113,39 +113,42 @@ describe('in place', () => {
       { name: 'r1', number: 1, template: two('x', 'y') },
       { name: 'r2', number: 2, template: two('y', 'x') },
     ];
-    const p = plan({ spec: { replicas: 1, updateStrategy: inPlace() }, revisions, pods: pods(1, 'r1') });
-    expect(p.blockers.map(({ reason }) => reason)).toContain('InPlaceNotPossible');
+    const result = plan({ spec: { replicas: 1, updateStrategy: inPlace() }, revisions, pods: pods(1, 'r1') });
+    expect(result.blockers.map(({ reason }) => reason)).toContain('InPlaceNotPossible');
   });
 
-  it('a hook that failed is told before what cannot be done in place', () => {
+  it('reports a hook error instead of InPlaceNotPossible', () => {
     const target = revision('r2', 2);
     target.template.spec.containers[0]!.env = [{ name: 'MODE', value: 'new' }];
     const spec = {
       ...{ replicas: 1, updateStrategy: inPlace() },
       preDeleteUpdateStrategy: { hook: { templateName: 'gone' } },
     };
-    const p = plan({ spec, revisions: [revision('r1', 1), target], pods: pods(1, 'r1') });
-    expect(p.blockers.map(({ reason }) => reason)).toEqual(['HookTemplateMissing']);
+    const result = plan({ spec, revisions: [revision('r1', 1), target], pods: pods(1, 'r1') });
+    expect(result.blockers.map(({ reason }) => reason)).toEqual(['HookTemplateMissing']);
   });
 
-  it.each(['RollingUpdate', 'InplaceUpdate'] as const)('equal revisions under two names move no pod (%s)', (type) => {
-    const p = plan({
-      spec: { replicas: 2, updateStrategy: { type } },
-      revisions: [revision('r1', 1, 'game:1'), revision('r2', 2, 'game:1')],
-      pods: pods(2, 'r1'),
-    });
-    expect(p.moves.map(({ act }) => act)).toEqual(['patch-metadata', 'patch-metadata']);
-  });
+  it.each(['RollingUpdate', 'InplaceUpdate'] as const)(
+    'only relabels pods if the two revisions are equivalent (%s)',
+    (type) => {
+      const result = plan({
+        spec: { replicas: 2, updateStrategy: { type } },
+        revisions: [revision('r1', 1, 'game:1'), revision('r2', 2, 'game:1')],
+        pods: pods(2, 'r1'),
+      });
+      expect(result.moves.map(({ act }) => act)).toEqual(['patch-metadata', 'patch-metadata']);
+    },
+  );
 
-  it('row 108: template metadata only: the label moves, nothing restarts', () => {
+  it('patches a metadata-only change without a restart', () => {
     const target = revision('r2', 2, 'game:r1');
     target.template.metadata = { labels: { app: 'lobby', tier: 'gold' } };
-    const p = plan({
+    const result = plan({
       spec: { replicas: 2, updateStrategy: inPlace() },
       revisions: [revision('r1', 1), target],
       pods: pods(2, 'r1'),
     });
-    expect(p.moves.map(({ act }) => act)).toEqual(['patch-metadata', 'patch-metadata']);
+    expect(result.moves.map(({ act }) => act)).toEqual(['patch-metadata', 'patch-metadata']);
   });
 
   const restarted = (change: (pod: Pod) => void) =>
@@ -167,16 +170,16 @@ describe('in place', () => {
       .build();
   const status = (pod: Pod) => pod.status!.containerStatuses![0]!;
   it.each([
-    { row: 'another image runs', change: (_: Pod) => undefined, opens: true },
+    { title: 'another image runs', change: (_: Pod) => undefined, opens: true },
     {
-      row: 'the container did not restart',
+      title: 'the container did not restart',
       change: (pod: Pod) => {
         status(pod).containerID = 'containerd://old';
       },
       opens: false,
     },
     {
-      row: '106 same digest under a new tag, observed generation seen (peers 11, report 1)',
+      title: 'same digest under a new tag, and the kubelet observed the generation',
       change: (pod: Pod) => {
         Object.assign(status(pod), { imageID: 'sha256:r1', image: 'game:r1' });
         status(pod).lastState = { terminated: { exitCode: 0, finishedAt: iso(NOW - 4_000) } };
@@ -185,26 +188,30 @@ describe('in place', () => {
       opens: true,
     },
     {
-      row: 'a crash before the kubelet saw the patch proves nothing',
+      title: 'the container crashed before the kubelet saw the patch',
       change: (pod: Pod) => {
         Object.assign(status(pod), { imageID: 'sha256:r1', image: 'game:r1' });
       },
       opens: false,
     },
     {
-      row: 'not ready yet',
+      title: 'not ready yet',
       change: (pod: Pod) => {
         status(pod).ready = false;
       },
       opens: false,
     },
-  ])('evidence: $row', ({ change, opens }) => {
+  ])('opens the readiness gate only after a confirmed restart: $title', ({ change, opens }) => {
     const pod = restarted(change);
-    const p = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, stableRevision: 'r1', pods: [pod, r('r2')] });
-    expect(acts(p, 'open-gate')).toHaveLength(opens ? 1 : 0);
+    const result = plan({
+      spec: { replicas: 2, updateStrategy: inPlace() },
+      stableRevision: 'r1',
+      pods: [pod, r('r2')],
+    });
+    expect(acts(result, 'open-gate')).toHaveLength(opens ? 1 : 0);
   });
 
-  it('a gate is not given back while the images of before are still to come up (report 5)', () => {
+  it('keeps the readiness gate of a canceled update closed while an earlier patch is pending', () => {
     const given = (change: (pod: Pod) => void) =>
       restarted((pod) => {
         const gate = pod.status!.conditions!.find(({ type }) => type === READINESS_GATE)!;
@@ -222,51 +229,58 @@ describe('in place', () => {
   });
 
   it.each<[string, number, boolean]>([
-    ['before the kubelet saw the patch nothing is known', 1, false],
-    ['once it saw the patch and runs the image, no restart will come', 2, true],
-  ])('a patch back to the image that runs: %s', (_sentence, observedGeneration, opens) => {
-    const pod = restarted((seen) => {
+    ['waits until the kubelet observes the patch', 1, false],
+    ['completes without a restart once the kubelet observes the patch', 2, true],
+  ])('a patch back to the running image %s', (_title, observedGeneration, opens) => {
+    const pod = restarted((draft) => {
       const state = {
         revision: 'r2',
         updateTimestamp: iso(NOW - 5_000),
         lastContainerStatuses: { game: {} },
         podGeneration: 2,
       };
-      seen.metadata.annotations!['inplace-update-state'] = JSON.stringify(state);
-      seen.status!.observedGeneration = observedGeneration;
+      draft.metadata.annotations!['inplace-update-state'] = JSON.stringify(state);
+      draft.status!.observedGeneration = observedGeneration;
     });
-    const p = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, stableRevision: 'r1', pods: [pod, r('r2')] });
-    expect(acts(p, 'open-gate')).toHaveLength(opens ? 1 : 0);
+    const result = plan({
+      spec: { replicas: 2, updateStrategy: inPlace() },
+      stableRevision: 'r1',
+      pods: [pod, r('r2')],
+    });
+    expect(acts(result, 'open-gate')).toHaveLength(opens ? 1 : 0);
   });
 
   it.each([
     ['True', []],
     ['False', ['open-gate']],
-  ] as const)('a grace of existing operators for a revision that is gone, gate %s: opened once', (status, moves) => {
-    const pod = aPod('gone')
-      .annotated({ 'inplace-update-grace': '{}' })
-      .condition({ type: READINESS_GATE, status })
-      .build();
-    const allowance = { revision: 'r2', partition: 2, paused: false };
-    const p = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, allowance, pods: [pod, r('r1')] });
-    expect(p.moves.map(({ act }) => act)).toEqual(moves);
-  });
+  ] as const)(
+    'opens the readiness gate at most once for a BCS grace period whose revision is missing (status %s)',
+    (status, moves) => {
+      const pod = aPod('gone')
+        .annotated({ 'inplace-update-grace': '{}' })
+        .condition({ type: READINESS_GATE, status })
+        .build();
+      const allowance = { revision: 'r2', partition: 2, paused: false };
+      const result = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, allowance, pods: [pod, r('r1')] });
+      expect(result.moves.map(({ act }) => act)).toEqual(moves);
+    },
+  );
 
-  it('superseded canary pods are updated before stable ones (game-workloads §5, 8)', () => {
+  it('updates superseded canary pods before stable ones', () => {
     const canary = aPod('r2').build();
-    const p = plan({
+    const result = plan({
       spec: { replicas: 3, updateStrategy: inPlace() },
       revisions: [revision('r1', 1), revision('r2', 2), revision('r3', 3)],
       updateRevision: 'r3',
       allowance: { revision: 'r3', partition: 2, paused: false },
       pods: [r('r1'), r('r1'), canary],
     });
-    expect(p.moves.map(({ pod }) => pod)).toEqual([canary.metadata.name]);
+    expect(result.moves.map(({ pod }) => pod)).toEqual([canary.metadata.name]);
   });
 
-  it('without an allowance for a revision nothing moves to it', () => {
-    const p = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, allowance: null, pods: pods(2, 'r1') });
-    expect(p.moves).toEqual([]);
+  it('updates nothing without an allowance', () => {
+    const result = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, allowance: null, pods: pods(2, 'r1') });
+    expect(result.moves).toEqual([]);
     const canary = { updateStrategy: inPlace(), preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } };
     const lost = plan({ spec: { ...canary, replicas: 3 }, allowance: null, pods: [r('r1'), r('r2')] });
     expect(lost.moves).toMatchObject([{ act: 'create', revision: 'r1' }]);

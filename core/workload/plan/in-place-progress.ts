@@ -1,4 +1,7 @@
-/** Pods in the middle of an update in place, by the table of protocol §3: image patch after the grace, gate after evidence. */
+/**
+ * Advances in-place updates that have already started. Patches the images after the grace period, and sets the
+ * readiness gate to True once the restart is confirmed.
+ */
 import { patchStageOf } from '../../pods/in-place/state.ts';
 import { gateOf, hasGate, isReady } from '../../pods/predicates.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
@@ -8,85 +11,92 @@ import type { Situation } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
 
 /**
- * A pod in its grace is finished where its target is still wanted and the partition leaves room for it, also while
- * paused: it is out of service already, and finishing is the shortest way back. Otherwise its gate opens, no restart.
+ * Whether to finish updating a pod in its grace period: the revision must still be wanted and the partition must allow
+ * it. This also applies while paused, because the pod is already out of service. Otherwise the update is canceled
+ * without a restart.
  */
-function isWanted(situation: Situation, view: PodView, chosen: Set<string>): boolean {
-  if (view.stage.stage !== 'grace' || !situation.revisions.has(view.stage.revision)) return false;
+function shouldFinishUpdate(snapshot: Situation, view: PodView, chosen: Set<string>): boolean {
+  if (view.stage.stage !== 'grace' || !snapshot.revisions.has(view.stage.revision)) return false;
   const { revision } = view.stage;
   if (revision === view.revision) return true;
-  return revision === situation.target && revision !== situation.input.invalidRevision && chosen.has(view.uid);
+  return revision === snapshot.target && revision !== snapshot.input.invalidRevision && chosen.has(view.uid);
 }
 
-export const graceEndMs = (situation: Situation, view: PodView): number =>
-  view.stage.stage === 'grace' ? view.stage.sinceMs + situation.numbers.gracePeriodSeconds * 1000 : 0;
+export const graceEndMs = (snapshot: Situation, view: PodView): number =>
+  view.stage.stage === 'grace' ? view.stage.sinceMs + snapshot.numbers.gracePeriodSeconds * 1000 : 0;
 
-function afterGrace(situation: Situation, view: PodView): Move[] {
-  const isOver = graceEndMs(situation, view) <= situation.input.nowMs;
+function planImagePatch(snapshot: Situation, view: PodView): Move[] {
+  const isOver = graceEndMs(snapshot, view) <= snapshot.input.nowMs;
   if (!isOver || (hasGate(view.pod) && isReady(view.pod)) || view.stage.stage !== 'grace') return [];
-  const item = itemOf(view, 'its grace is over');
+  const item = itemOf(view, 'its grace period has ended');
   return [{ act: 'patch-images', ...item, revision: view.stage.revision, spends: isReady(view.pod) }];
 }
 
 /**
- * Pods that other operators were about to update in place (their grace is an annotation) to a revision that is gone: nobody can
- * finish that, and nobody knows what they run.
+ * Reports the pods that a BCS operator left in a grace period for a revision that no longer exists. Such an update
+ * cannot be finished, and the pod's actual revision is unknown.
  */
-export const strandedGraces = ({ underWay, revisions }: Situation, isMoved: ReadonlySet<string>): Blocker[] =>
-  underWay
-    .filter(({ stage, revision, uid }) => stage.stage === 'grace' && stage.revision === revision && !isMoved.has(uid))
+export const strandedGraces = ({ underWay: updating, revisions }: Situation, moving: ReadonlySet<string>): Blocker[] =>
+  updating
+    .filter(({ stage, revision, uid }) => stage.stage === 'grace' && stage.revision === revision && !moving.has(uid))
     .filter(({ revision }) => !revisions.has(revision))
     .map(({ name, revision }) => {
-      const what = `is in the grace of an update in place that another operator began, to revision ${revision}, which is gone`;
-      const ways = `delete it to have it replaced, or take its annotation ${IN_PLACE_GRACE_ANNOTATION} away`;
-      return { reason: 'RevisionMissing', message: `Pod ${name} ${what}: it is left as it is; ${ways}.`, pod: name };
+      const problem = `is in the grace period of an in-place update that another operator started, to revision ${revision}, which no longer exists`;
+      const remedies = `delete it to have it replaced, or remove its annotation ${IN_PLACE_GRACE_ANNOTATION}`;
+      return {
+        reason: 'RevisionMissing',
+        message: `Pod ${name} ${problem}: it is left unchanged; ${remedies}.`,
+        pod: name,
+      };
     });
 
 /**
- * The next container of a pod whose containers change in order, also while paused: finishing is the shortest way back. A
- * pod without a gate may serve again by then, and is spent anew.
+ * Patches the next container of a pod whose containers are updated in sequence. This continues while paused, because
+ * finishing is the fastest way back into service. A pod without a readiness gate may be serving again and then needs
+ * another budget slot.
  */
-function nextContainer(situation: Situation, view: PodView): Move[] {
-  if (!situation.revisions.has(view.revision)) return [];
-  if (view.isServing && !situation.budget.take(view)) return [];
-  const item = itemOf(view, 'the turn of its next container has come');
+function planNextContainer(snapshot: Situation, view: PodView): Move[] {
+  if (!snapshot.revisions.has(view.revision)) return [];
+  if (view.isServing && !snapshot.budget.take(view)) return [];
+  const item = itemOf(view, 'its next container is due for the update');
   return [{ act: 'patch-images', ...item, revision: view.revision, spends: view.isServing }];
 }
 
-/** Back into service without a restart; where an earlier patch is still to restart it, once that is proven. */
-function giveBack(situation: Situation, view: PodView, unwanted: string): Move[] {
-  switch (patchStageOf(view.pod, situation.input.nowMs).stage) {
+/** Returns the pod to service without a restart. If an earlier image patch is pending, that finishes first. */
+function cancelUpdate(snapshot: Situation, view: PodView, unwanted: string): Move[] {
+  switch (patchStageOf(view.pod, snapshot.input.nowMs).stage) {
     case 'next':
-      return nextContainer(situation, view);
+      return planNextContainer(snapshot, view);
     case 'restarting':
       return [];
     default:
-      // A grace of the existing operators is an annotation: it stays where its revision is gone, and nothing is left to open.
+      // BCS operators record the grace period in an annotation. It remains if the revision is gone, so the readiness
+      // gate may already be True.
       if (gateOf(view.pod) === 'open' || gateOf(view.pod) === 'none') return [];
-      return [{ act: 'open-gate', ...itemOf(view, `${unwanted} is not wanted any more`) }];
+      return [{ act: 'open-gate', ...itemOf(view, `${unwanted} is no longer wanted`) }];
   }
 }
 
-/** Pods at the target whose next container is due: finished before others are begun. */
-export function planNextContainers(situation: Situation, victims: PodView[]): Move[] {
-  const given = new Set(victims);
-  return situation.underWay
-    .filter((view) => view.stage.stage === 'next' && view.revision === situation.target && !given.has(view))
-    .flatMap((view) => nextContainer(situation, view));
+/** Continues the partly updated pods at the target revision. They get budget before any new update starts. */
+export function planNextContainers(snapshot: Situation, toDelete: PodView[]): Move[] {
+  const deleting = new Set(toDelete);
+  return snapshot.underWay
+    .filter((view) => view.stage.stage === 'next' && view.revision === snapshot.target && !deleting.has(view))
+    .flatMap((view) => planNextContainer(snapshot, view));
 }
 
-export function planProgress(situation: Situation, chosen: Set<string>, moving: Set<string>): Move[] {
-  return situation.underWay.flatMap((view): Move[] => {
+export function planProgress(snapshot: Situation, chosen: Set<string>, moving: Set<string>): Move[] {
+  return snapshot.underWay.flatMap((view): Move[] => {
     if (moving.has(view.uid)) return [];
     switch (view.stage.stage) {
       case 'grace':
-        return isWanted(situation, view, chosen)
-          ? afterGrace(situation, view)
-          : giveBack(situation, view, view.stage.revision);
+        return shouldFinishUpdate(snapshot, view, chosen)
+          ? planImagePatch(snapshot, view)
+          : cancelUpdate(snapshot, view, view.stage.revision);
       case 'next':
-        return nextContainer(situation, view);
+        return planNextContainer(snapshot, view);
       case 'restarted':
-        return [{ act: 'open-gate', ...itemOf(view, 'its restart is proven') }];
+        return [{ act: 'open-gate', ...itemOf(view, 'its restart is confirmed') }];
       default:
         return [];
     }

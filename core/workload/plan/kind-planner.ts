@@ -1,4 +1,4 @@
-/** What a kind decides for itself. Everything else, and the order in which it is done, is the engine's. */
+/** The decisions that differ between GameDeployment and GameStatefulSet. planner.ts holds the shared logic. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { RevisionDiff } from '../../pods/in-place/state.ts';
 import type { PodView } from './pod-view.ts';
@@ -10,45 +10,44 @@ export interface Planned {
   blockers: Blocker[];
 }
 
-/** Pods that are chosen keep what was begun on them (mark, grace); only those under `now` may begin. */
+/** Pods in `chosen` keep their mark or grace period. Only the subset `now` may start a move in this plan. */
 export interface Choice {
   chosen: PodView[];
   now: PodView[];
 }
 
-/** How pods of each old revision become the target. */
+/** Returns the difference between a revision and the target revision. */
 export type DiffOf = (revision: string) => RevisionDiff;
 
-/** What only one kind does. */
+/** Additional moves and blockers that are specific to one kind. */
 export interface Extras extends Planned {
-  /** Epoch milliseconds at which it changes by time alone. */
+  /** The times, in epoch milliseconds, at which to plan again. */
   deadlinesMs: number[];
-  /** It waits for pods to come or to go. */
+  /** Whether the workload is waiting for a terminating pod. */
   isWaiting: boolean;
 }
 
 export interface Kind<W extends GameWorkload, S extends Situation> {
-  /** Which pods count, and how far they may move. */
   assess(input: PlanInput<W>): S;
-  /** Pods that shall go for good. */
-  victims(situation: S): Choice;
-  /** One clause for people: why this victim goes. */
-  whyVictim(situation: S, view: PodView): string;
-  /** Failed and Succeeded pods whose place is needed now. */
-  terminal(situation: S): PodView[];
-  /** Old pods that may move to the target, first come first. */
-  candidates(situation: S, victims: PodView[], diffOf: DiffOf): Choice;
-  /** Old pods that the partition gives up; where it keeps just a number of them, any so many. */
-  beyondPartition(situation: S): PodView[];
-  /** `scaleIn`: what is done now with pods that are too many. */
-  creates(situation: S, scaleIn: Move[]): Planned;
-  /** Until when creates wait that the API refused; epoch milliseconds. */
-  refusedUntilMs(situation: S): number[];
-  /** Issued names that nobody needs any more. */
-  retired(situation: S, scaleIn: Move[]): string[];
-  /** All that the allowance permits is done. */
-  isReached(situation: S, moves: Move[]): boolean;
-  extras(situation: S): Extras;
+  /** Chooses the pods to delete for a reason other than an update. */
+  victims(snapshot: S): Choice;
+  /** Returns the move's `reason` for a pod from `choosePodsToDelete`. */
+  whyVictim(snapshot: S, view: PodView): string;
+  /** Chooses the Failed and Succeeded pods to delete now. */
+  terminal(snapshot: S): PodView[];
+  /** Chooses the old pods to update, in update order. */
+  candidates(snapshot: S, toDelete: PodView[], diffOf: DiffOf): Choice;
+  /** Returns the old pods that the partition allows to be updated. For a GameDeployment only their number matters. */
+  beyondPartition(snapshot: S): PodView[];
+  /** `scaleIn` holds the scale-in moves of the same plan. */
+  creates(snapshot: S, scaleIn: Move[]): Planned;
+  /** Returns the times, in epoch milliseconds, at which rejected creates may be retried. */
+  refusedUntilMs(snapshot: S): number[];
+  /** Returns the issued pod names that are no longer needed. */
+  retired(snapshot: S, scaleIn: Move[]): string[];
+  /** Whether everything that the allowance permits is done. */
+  isReached(snapshot: S, moves: Move[]): boolean;
+  extras(snapshot: S): Extras;
 }
 
 export const NOTHING_MORE: Extras = { moves: [], blockers: [], deadlinesMs: [], isWaiting: false };

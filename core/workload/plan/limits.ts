@@ -1,4 +1,4 @@
-/** The numbers of a workload resolved against its replicas (decisions 1, 19, 20). */
+/** Resolves a workload's update limits, which may be percentages, against its replica count. */
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
@@ -10,38 +10,40 @@ export interface Numbers {
   replicas: number;
   maxUnavailable: number;
   maxSurge: number;
-  /** Pods that stay at another revision than the target; 0 … replicas. */
+  /** The number of pods that stay at an old revision, from 0 to `replicas`. */
   partition: number;
   minReadySeconds: number;
   gracePeriodSeconds: number;
 }
 
-/** As it stands in the spec. */
 export const specPartition = (workload: GameWorkload): IntOrString | undefined =>
   isGameStatefulSet(workload)
     ? workload.spec.updateStrategy?.rollingUpdate?.partition
     : workload.spec.updateStrategy?.partition;
 
-type Allowed = Pick<PlanInput<GameWorkload>, 'allowance' | 'workload'>;
+type PartitionInput = Pick<PlanInput<GameWorkload>, 'allowance' | 'workload'>;
 
-/** As it stands where the word of now has it from: in the allowance, or in the spec. */
-export const partitionInForce = ({ allowance, workload }: Allowed): IntOrString | undefined =>
+/** Returns the allowance's partition, or the spec's if the allowance defers to it. */
+export const partitionInForce = ({ allowance, workload }: PartitionInput): IntOrString | undefined =>
   allowance?.partition === 'spec' ? specPartition(workload) : allowance?.partition;
 
-/** As it stands in the spec; undefined where another one is in force, and where nobody asks for old pods. */
-export function askedPartition({ allowance, workload }: Allowed): IntOrString | undefined {
+/** Returns the spec's partition if it is in effect and above zero. */
+export function askedPartition({ allowance, workload }: PartitionInput): IntOrString | undefined {
   if (allowance?.partition !== 'spec') return undefined;
-  const written = specPartition(workload);
-  return (resolveIntOrPercent(written, 100, 'up') ?? 0) > 0 ? written : undefined;
+  const partition = specPartition(workload);
+  return (resolveIntOrPercent(partition, 100, 'up') ?? 0) > 0 ? partition : undefined;
 }
 
-/** Percent rounds down; clamped to replicas, so that a partition above them is satisfied, never stuck. */
+/** Percentages round down. The result is clamped to `replicas`, so that a larger partition can still be reached. */
 export function resolvePartition(partition: IntOrString | undefined, replicas: number): number {
   const resolved = resolveIntOrPercent(partition, replicas, 'down') ?? 0;
   return Math.min(Math.max(resolved, 0), replicas);
 }
 
-/** maxSurge rounds up; maxUnavailable up without surge, else down; both rounding to zero counts as one unavailable. */
+/**
+ * maxSurge rounds up. maxUnavailable rounds down if there is a surge, and up otherwise. If both are zero,
+ * maxUnavailable becomes 1 so that updates can proceed.
+ */
 export function resolveBudgets(
   strategy: { maxUnavailable?: IntOrString; maxSurge?: IntOrString },
   replicas: number,
@@ -52,7 +54,6 @@ export function resolveBudgets(
   return { maxSurge, maxUnavailable: maxSurge === 0 && maxUnavailable === 0 ? 1 : maxUnavailable };
 }
 
-/** Of a GameDeployment, under the partition that holds now. */
 export function resolveNumbers(spec: GameDeploymentSpec, partition: IntOrString | undefined): Numbers {
   const replicas = spec.replicas ?? 1;
   const strategy = spec.updateStrategy ?? {};

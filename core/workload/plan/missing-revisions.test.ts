@@ -1,4 +1,7 @@
-/** Pods whose revision is gone (docs/adr/0017): what surely runs something else moves, what may run the target stays and is said. */
+/**
+ * A pod whose revision is missing is updated if it clearly differs from the target. Otherwise it is kept and reported
+ * (docs/adr/0017).
+ */
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
@@ -6,8 +9,8 @@ import { aPod, iso, NOW, revision, templateOf } from '../../../test/support/fixt
 import { aSetPod, setInput } from '../../../test/support/fixtures/stateful-sets.ts';
 import { planGameStatefulSet } from './game-stateful-set/planner.ts';
 
-/** It runs the image of r2 and a container that nobody asks for. */
-const alike = (name = 'lobby-a'): Pod =>
+/** A pod with the image of r2 and an injected sidecar. */
+const matchingPod = (name = 'lobby-a'): Pod =>
   aPod('gone', name)
     .with(({ spec }) => {
       spec.containers = [
@@ -16,34 +19,41 @@ const alike = (name = 'lobby-a'): Pod =>
       ];
     })
     .build();
-const other = (name = 'lobby-b'): Pod => aPod('gone', name).build();
+const differingPod = (name = 'lobby-b'): Pod => aPod('gone', name).build();
 
 const moved = ({ moves }: ReturnType<typeof plan>) => moves.map(({ act, pod }) => `${act} ${pod}`);
 
 describe.each(['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate'] as const)('under %s', (type) => {
   const spec = { replicas: 2, updateStrategy: { type, maxUnavailable: 2 } };
 
-  it('a pod that runs something else moves as any old pod', () => {
-    expect(moved(plan({ spec, pods: [other('lobby-a'), other()] }))).toEqual(['delete lobby-a', 'delete lobby-b']);
-  });
-
-  it('a pod that may run the target already is left alone, and a condition says so until somebody acts', () => {
-    const p = plan({ spec, pods: [alike(), other()] });
-    expect(moved(p)).toEqual(['delete lobby-b']);
-    expect([p.reached, p.blockers.find(({ reason }) => reason === 'RevisionMissing')]).toEqual([
-      false,
-      expect.objectContaining({ pod: 'lobby-a', message: expect.stringMatching(/carries revision gone.*delete it/) }),
+  it('replaces a pod that differs from the target', () => {
+    expect(moved(plan({ spec, pods: [differingPod('lobby-a'), differingPod()] }))).toEqual([
+      'delete lobby-a',
+      'delete lobby-b',
     ]);
   });
 
-  it('a restart that the template asks for is such an act', () => {
+  it('keeps and reports a pod that may already match the target', () => {
+    const result = plan({ spec, pods: [matchingPod(), differingPod()] });
+    expect(moved(result)).toEqual(['delete lobby-b']);
+    expect([result.reached, result.blockers.find(({ reason }) => reason === 'RevisionMissing')]).toEqual([
+      false,
+      expect.objectContaining({ pod: 'lobby-a', message: expect.stringMatching(/has revision gone.*delete it/) }),
+    ]);
+  });
+
+  it('replaces such a pod once the template gets a new annotation', () => {
     const template = { ...templateOf('game:r2'), metadata: { labels: { app: 'lobby' }, annotations: { now: '1' } } };
-    const p = plan({ spec, pods: [alike(), aPod('r2').build()], revisions: [{ ...revision('r2', 2), template }] });
-    expect(moved(p)).toEqual(['delete lobby-a']);
+    const result = plan({
+      spec,
+      pods: [matchingPod(), aPod('r2').build()],
+      revisions: [{ ...revision('r2', 2), template }],
+    });
+    expect(moved(result)).toEqual(['delete lobby-a']);
   });
 });
 
-it('of a GameStatefulSet as well: the others go on around it', () => {
+it('keeps such a pod in a GameStatefulSet and updates the others', () => {
   const pods = [
     aSetPod(0, 'r1').build(),
     aSetPod(1, 'gone')
@@ -55,17 +65,17 @@ it('of a GameStatefulSet as well: the others go on around it', () => {
       })
       .build(),
   ];
-  const p = planGameStatefulSet(setInput({ spec: { replicas: 2, podManagementPolicy: 'Parallel' }, pods }));
-  expect(moved(p)).toEqual(['delete lobby-0']);
-  expect(p.blockers).toContainEqual(expect.objectContaining({ reason: 'RevisionMissing', pod: 'lobby-1' }));
+  const result = planGameStatefulSet(setInput({ spec: { replicas: 2, podManagementPolicy: 'Parallel' }, pods }));
+  expect(moved(result)).toEqual(['delete lobby-0']);
+  expect(result.blockers).toContainEqual(expect.objectContaining({ reason: 'RevisionMissing', pod: 'lobby-1' }));
 });
 
-it('in a pause nothing is said of it: nothing would move anyhow', () => {
+it('does not report a missing revision while paused', () => {
   const allowance = { revision: 'r2', partition: 0, paused: true };
-  expect(plan({ spec: { replicas: 1 }, allowance, pods: [alike()] }).blockers).toEqual([]);
+  expect(plan({ spec: { replicas: 1 }, allowance, pods: [matchingPod()] }).blockers).toEqual([]);
 });
 
-describe('a pod in the grace of another operator, whose revision is gone', () => {
+describe('a pod in a BCS grace period whose revision is missing', () => {
   const stranded = (gate: 'True' | 'False') =>
     aPod('gone', 'lobby-a')
       .with((pod) => {
@@ -79,25 +89,25 @@ describe('a pod in the grace of another operator, whose revision is gone', () =>
       })
       .build();
 
-  it.each(['True', 'False'] as const)('is not finished, and that is said; gate %s', (gate) => {
-    const p = plan({ spec: { replicas: 1, updateStrategy: { type: 'InplaceUpdate' } }, pods: [stranded(gate)] });
-    expect(moved(p)).toEqual(gate === 'True' ? [] : ['open-gate lobby-a']);
-    expect(p.blockers[0]).toMatchObject({ reason: 'RevisionMissing', pod: 'lobby-a' });
+  it.each(['True', 'False'] as const)('is reported and not updated (readiness gate %s)', (gate) => {
+    const result = plan({ spec: { replicas: 1, updateStrategy: { type: 'InplaceUpdate' } }, pods: [stranded(gate)] });
+    expect(moved(result)).toEqual(gate === 'True' ? [] : ['open-gate lobby-a']);
+    expect(result.blockers[0]).toMatchObject({ reason: 'RevisionMissing', pod: 'lobby-a' });
   });
 
-  it('also in a pause', () => {
+  it('is also reported while paused', () => {
     const allowance = { revision: 'r2', partition: 0, paused: true };
     const { blockers } = plan({ spec: { replicas: 1 }, allowance, pods: [stranded('True')] });
     expect(blockers).toMatchObject([
-      { reason: 'RevisionMissing', message: expect.stringContaining('take its annotation inplace-update-grace away') },
+      { reason: 'RevisionMissing', message: expect.stringContaining('remove its annotation inplace-update-grace') },
     ]);
   });
 
-  it('is not said where the pod is replaced now', () => {
+  it('is not reported if this plan replaces it', () => {
     const pod = stranded('True');
     pod.spec.containers[0]!.image = 'game:r1';
-    const p = plan({ spec: { replicas: 1, updateStrategy: { type: 'InplaceUpdate' } }, pods: [pod] });
-    expect(moved(p)).toEqual(['delete lobby-a']);
-    expect(p.blockers.map(({ reason }) => reason)).not.toContain('RevisionMissing');
+    const result = plan({ spec: { replicas: 1, updateStrategy: { type: 'InplaceUpdate' } }, pods: [pod] });
+    expect(moved(result)).toEqual(['delete lobby-a']);
+    expect(result.blockers.map(({ reason }) => reason)).not.toContain('RevisionMissing');
   });
 });

@@ -3,40 +3,42 @@ import { acts, created, deletedRevisions, n, plan, r } from '../../../test/suppo
 import { aPod, iso, NOW, pods } from '../../../test/support/fixtures/pods.ts';
 import { MOVE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 
-describe('OnDelete (decision 25)', () => {
+describe('OnDelete', () => {
   const onDelete = { type: 'OnDelete' as const, maxUnavailable: 1 };
   const at = (partition: number, paused = false) => ({ revision: 'r2', partition, paused });
 
-  it('38: no pod is updated, however broken, and the plan says who has to do it', () => {
+  it('updates no pod, even a broken one, and reports the pods to delete', () => {
     const given = [r('r1'), r('r1'), n('r1')];
     const [first] = given.map(({ metadata }) => metadata.name).sort();
-    const p = plan({ spec: { replicas: 3, updateStrategy: onDelete }, pods: given });
-    expect(p.moves).toEqual([]);
-    expect(p.reached).toBe(false);
-    expect(p.blockers.map(({ reason }) => reason)).toEqual(['PodsNotReady', 'WaitsForDeletion']);
-    expect(p.blockers[1]).toMatchObject({
-      message: `3 pods do not run r2 yet, such as ${first}; under type OnDelete a pod is replaced when somebody deletes it.`,
+    const result = plan({ spec: { replicas: 3, updateStrategy: onDelete }, pods: given });
+    expect(result.moves).toEqual([]);
+    expect(result.reached).toBe(false);
+    expect(result.blockers.map(({ reason }) => reason)).toEqual(['PodsNotReady', 'WaitsForDeletion']);
+    expect(result.blockers[1]).toMatchObject({
+      message: `3 pods do not run r2 yet, such as ${first}; with the OnDelete strategy a pod is updated only when you delete it.`,
       pod: first,
     });
   });
 
-  it('names the last one', () => {
+  it('names the last old pod', () => {
     const given = [r('r2'), aPod('r1', 'lobby-last').build()];
-    const p = plan({ spec: { replicas: 2, updateStrategy: onDelete }, pods: given });
-    expect(p.blockers[0]).toMatchObject({ message: expect.stringMatching(/^Pod lobby-last does not run r2 yet; /) });
+    const result = plan({ spec: { replicas: 2, updateStrategy: onDelete }, pods: given });
+    expect(result.blockers[0]).toMatchObject({
+      message: expect.stringMatching(/^Pod lobby-last does not run r2 yet; /),
+    });
   });
 
-  it.each<[sentence: string, partition: number, paused: boolean, old: number, revisions: string[]]>([
-    ['comes back at the update revision', 0, false, 2, ['r2']],
-    ['stays old where the partition keeps as many', 3, false, 2, ['r1']],
-    ['comes back updated where the partition is satisfied without it', 2, false, 2, ['r2']],
-    ['comes back at the stable revision in a pause', 0, true, 2, ['r1']],
-  ])('a pod that somebody deletes %s', (_sentence, partition, paused, old, revisions) => {
+  it.each<[title: string, partition: number, paused: boolean, old: number, revisions: string[]]>([
+    ['at the update revision', 0, false, 2, ['r2']],
+    ['at the stable revision if the partition needs it', 3, false, 2, ['r1']],
+    ['at the update revision if the partition is already satisfied', 2, false, 2, ['r2']],
+    ['at the stable revision while paused', 0, true, 2, ['r1']],
+  ])('replaces a deleted pod %s', (_title, partition, paused, old, revisions) => {
     const spec = { replicas: 3, updateStrategy: onDelete };
     expect(created(plan({ spec, allowance: at(partition, paused), pods: pods(old, 'r1') }))).toEqual(revisions);
   });
 
-  it('makes no pod beyond replicas: there is nothing to surge for', () => {
+  it('creates no surge pods', () => {
     const updateStrategy = { ...onDelete, maxSurge: 2 };
     expect(plan({ spec: { replicas: 3, updateStrategy }, pods: pods(3, 'r1') }).moves).toEqual([]);
   });
@@ -52,7 +54,7 @@ describe('OnDelete (decision 25)', () => {
     expect(plan({ spec: { replicas: 2, updateStrategy: onDelete }, pods: pods(2, 'r2') }).reached).toBe(true);
   });
 
-  it('what the type before had begun is given back: grace and marks', () => {
+  it('cancels grace periods and marks left by the previous strategy', () => {
     const condition = { type: READINESS_GATE, status: 'False' as const, reason: 'StartInPlaceUpdate', message: 'r2' };
     const inGrace = aPod('r1')
       .condition({ ...condition, lastTransitionTime: iso(NOW - 60_000) })
@@ -62,9 +64,9 @@ describe('OnDelete (decision 25)', () => {
     const marked = aPod('r1')
       .annotated({ [MOVE_ANNOTATION]: mark })
       .build();
-    const p = plan({ spec: { replicas: 2, updateStrategy: onDelete }, pods: [inGrace, marked] });
-    expect(acts(p, 'open-gate').map(({ pod }) => pod)).toEqual([inGrace.metadata.name]);
-    expect(acts(p, 'unmark').map(({ pod }) => pod)).toEqual([marked.metadata.name]);
-    expect(p.moves).toHaveLength(2);
+    const result = plan({ spec: { replicas: 2, updateStrategy: onDelete }, pods: [inGrace, marked] });
+    expect(acts(result, 'open-gate').map(({ pod }) => pod)).toEqual([inGrace.metadata.name]);
+    expect(acts(result, 'unmark').map(({ pod }) => pod)).toEqual([marked.metadata.name]);
+    expect(result.moves).toHaveLength(2);
   });
 });

@@ -1,6 +1,8 @@
 /**
- * The planner of every kind whose pods we move: one pure function from what was observed to the moves that are allowed now.
- * All counting rules live in this folder and nowhere else; what differs between kinds stands in their `Kind`.
+ * The workload planner: a pure function from the observed state to the moves that are allowed now. A move is one
+ * planned write to one pod. The planner performs no I/O; activities apply the moves.
+ *
+ * Start at `planWorkload`. The rules that differ between GameDeployment and GameStatefulSet are behind `KindPlanner`.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { completionDeadlineMs, patchStageOf } from '../../pods/in-place/state.ts';
@@ -19,76 +21,17 @@ import type { Situation } from './snapshot.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { planUpdates, type UpdatePlan } from './updates.ts';
 
-const isAdoption = ({ act }: Move): boolean => act === 'adopt';
-
-function uidsOf(moves: Move[]): Set<string> {
-  const uids = new Set<string>();
-  for (const move of moves) if ('uid' in move) uids.add(move.uid);
-  return uids;
-}
-
+/** The combined result of the planning stages. */
 interface Decision extends Planned {
   update: UpdatePlan;
   extras: Extras;
+  /** Issued pod names that are no longer needed. */
   retired: string[];
-  /** Failed and Succeeded pods that are deleted. */
+  /** The number of Failed and Succeeded pods that the moves delete. */
   replacesFailed: number;
 }
 
-function decide<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>, situation: S): Decision {
-  const victims = kind.victims(situation);
-  const scaleIn = planScaleIn(situation, victims.now, (view) => kind.whyVictim(situation, view));
-  // Those that are to go later are finished until then: out of service they would take the budget from those that go first.
-  const finishing = planNextContainers(situation, victims.now);
-  const update = planUpdates(situation, (diffOf) => kind.candidates(situation, victims.chosen, diffOf));
-  const creates = kind.creates(situation, scaleIn.moves);
-  const extras = kind.extras(situation);
-  const failed = planTerminal(situation, kind.terminal(situation));
-  const before = [...failed, ...scaleIn.moves, ...finishing, ...update.moves];
-  const isMoved = uidsOf(before);
-  const moves = [...before, ...extras.moves.filter((move) => !('uid' in move) || !isMoved.has(move.uid))];
-  const moving = uidsOf(moves);
-  for (const { uid } of victims.now) moving.add(uid);
-  const progress = planProgress(situation, update.chosen, moving);
-  const marks = { victims, update, moving: uidsOf([...moves, ...progress]), short: scaleIn.short };
-  const unmarks = planUnmarks(situation, marks);
-  const pending = [...moves, ...progress, ...unmarks];
-  const after = planAfterUpdates(situation, uidsOf(pending));
-  const chosen = [...pending, ...after.moves, ...planReleases(situation.input)];
-  const blockers = [scaleIn, update, creates, extras, after].flatMap((part) => part.blockers);
-  return {
-    moves: [...chosen, ...planFences(situation, uidsOf(chosen)), ...creates.moves],
-    blockers: [...blockers, ...refusals(situation), ...strandedGraces(situation, moving)],
-    update,
-    extras,
-    retired: kind.retired(situation, scaleIn.moves),
-    replacesFailed: failed.length,
-  };
-}
-
-/** Moments at which one pod's part in the plan changes without anybody's doing. */
-function deadlinesOf(situation: Situation, view: PodView): number[] {
-  const { minReadySeconds } = situation.numbers;
-  if (view.stage.stage === 'grace') return [graceEndMs(situation, view)];
-  if (view.isReady && !view.isAvailable) return [availableAtMs(view.pod, minReadySeconds) ?? 0];
-  if (view.isReady || view.isBroken || view.revision === situation.target) return [];
-  const unready = Date.parse(conditionOf(view.pod, 'Ready')?.lastTransitionTime ?? '');
-  return Number.isNaN(unready) ? [] : [unready + BROKEN_AFTER_MS];
-}
-
-function lookAgainAt(situation: Situation, others: number[]): number | undefined {
-  const { failures, nowMs } = situation.input;
-  const restless = new Set([...situation.unavailable, ...situation.underWay]);
-  const deadlines = [...restless].flatMap((view) => deadlinesOf(situation, view));
-  const completions = situation.underWay.flatMap(
-    // A pod in its grace period may still be waiting for an earlier patch.
-    ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
-  );
-  const upcoming = [...deadlines, ...completions, ...others, failures?.untilMs ?? 0].filter((at) => at > nowMs);
-  return upcoming.length === 0 ? undefined : Math.min(...upcoming);
-}
-
-const NOTHING: Decision = {
+const EMPTY_DECISION: Decision = {
   moves: [],
   blockers: [],
   update: { moves: [], blockers: [], chosen: new Set(), idle: new Set() },
@@ -97,50 +40,132 @@ const NOTHING: Decision = {
   replacesFailed: 0,
 };
 
-const FROZEN: Decision = {
-  ...NOTHING,
-  blockers: [{ reason: 'Suspended', message: 'The annotation holdfast.dev/suspend freezes every move.' }],
+const SUSPENDED_DECISION: Decision = {
+  ...EMPTY_DECISION,
+  blockers: [{ reason: 'Suspended', message: 'All pod changes are suspended by the annotation holdfast.dev/suspend.' }],
 };
 
-/** Pods that wait to be adopted come first: what is missing or too many is not known before. */
-function decideInOrder<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>, situation: S): Decision {
-  if (situation.isFrozen) return { ...FROZEN, moves: planFrozenUnmarks(situation) };
-  const adoptions = planAdoptions(situation.input);
-  if (adoptions.length === 0) return decide(kind, situation);
-  // All of them make a wave: there is nothing to wait for.
-  const update = { ...NOTHING.update, chosen: uidsOf(adoptions) };
-  return { ...NOTHING, moves: adoptions, blockers: refusals(situation), update };
-}
-
+/** Plans the next moves for a workload, along with the counts and blockers that its status reports. */
 export function planWorkload<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>, input: PlanInput<W>): Plan {
-  const situation = kind.assess(input);
-  const decision = decideInOrder(kind, situation);
-  const { replicas, partition, maxUnavailable, maxSurge } = situation.numbers;
-  const unavailable = unavailableBlocker(situation);
-  const byHand = situation.isByHand ? waitsForDeletion(situation, kind.beyondPartition(situation)) : [];
-  const creation = situation.isFrozen ? { blockers: [], endsMs: [] } : creationDeadline(situation, unavailable);
-  const isMarked = situation.marked.length > 0 || situation.owing.some((view) => isAwaited(view, situation));
+  const snapshot = kind.assess(input);
+  const decision = decide(kind, snapshot);
+  const { replicas, partition, maxUnavailable, maxSurge } = snapshot.numbers;
+  const unavailable = unavailableBlocker(snapshot);
+  const onDelete = snapshot.isByHand ? waitsForDeletion(snapshot, kind.beyondPartition(snapshot)) : [];
+  const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : creationDeadline(snapshot, unavailable);
+  const hasPendingHooks = snapshot.marked.length > 0 || snapshot.owing.some((view) => isAwaited(view, snapshot));
   return {
     moves: decision.moves,
     retired: decision.retired,
-    counts: countPods(situation),
+    counts: countPods(snapshot),
     resolved: { replicas, partition, maxUnavailable, maxSurge },
-    reached: !decision.moves.some(isAdoption) && kind.isReached(situation, decision.moves),
+    reached: !decision.moves.some(isAdoption) && kind.isReached(snapshot, decision.moves),
     blockers: summarise([
       ...creation.blockers,
       ...decision.blockers,
       ...unavailable,
-      ...unconfirmedUpdateBlocker(situation),
-      ...byHand,
+      ...unconfirmedUpdateBlocker(snapshot),
+      ...onDelete,
     ]),
-    inTransition: unavailable.length > 0 || isMarked || decision.extras.isWaiting,
-    freeBudget: Math.max(0, situation.budget.free),
+    inTransition: unavailable.length > 0 || hasPendingHooks || decision.extras.isWaiting,
+    freeBudget: Math.max(0, snapshot.budget.free),
     remaining: decision.update.chosen.size,
     replacesFailed: decision.replacesFailed,
-    lookAgainAtMs: lookAgainAt(situation, [
+    lookAgainAtMs: getNextDeadlineMs(snapshot, [
       ...decision.extras.deadlinesMs,
-      ...kind.refusedUntilMs(situation),
+      ...kind.refusedUntilMs(snapshot),
       ...creation.endsMs,
     ]),
   };
+}
+
+/** Suspension overrides everything else. Adoption comes next, because the pod count is uncertain until it is done. */
+function decide<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>, snapshot: S): Decision {
+  if (snapshot.isFrozen) return { ...SUSPENDED_DECISION, moves: planFrozenUnmarks(snapshot) };
+  const adoptions = planAdoptions(snapshot.input);
+  if (adoptions.length === 0) return planMoves(kind, snapshot);
+  // Counting the adoptions as all the remaining work makes them a full wave, which is applied without delay.
+  const update = { ...EMPTY_DECISION.update, chosen: uidsOf(adoptions) };
+  return { ...EMPTY_DECISION, moves: adoptions, blockers: refusals(snapshot), update };
+}
+
+/**
+ * Runs the planning stages. They draw on the same mutable `snapshot.budget`, so their order is their priority:
+ * scale-in first, then partly updated pods, then new updates.
+ */
+function planMoves<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>, snapshot: S): Decision {
+  const toDelete = kind.victims(snapshot);
+  const scaleIn = planScaleIn(snapshot, toDelete.now, (view) => kind.whyVictim(snapshot, view));
+  // Partly updated pods are finished even if they will be deleted later. Left out of service, they would hold the
+  // budget that the earlier deletes need.
+  const nextContainers = planNextContainers(snapshot, toDelete.now);
+  const update = planUpdates(snapshot, (diffOf) => kind.candidates(snapshot, toDelete.chosen, diffOf));
+  const creates = kind.creates(snapshot, scaleIn.moves);
+  const extras = kind.extras(snapshot);
+  const terminalDeletes = planTerminal(snapshot, kind.terminal(snapshot));
+
+  // A pod gets at most one move, so each of the following stages skips the pods that already have one.
+  const moves = [...terminalDeletes, ...scaleIn.moves, ...nextContainers, ...update.moves];
+  const movedUids = uidsOf(moves);
+  const withExtras = [...moves, ...extras.moves.filter((move) => !('uid' in move) || !movedUids.has(move.uid))];
+
+  // Advance the in-place updates in progress, except on pods that are about to be deleted.
+  const busyUids = uidsOf(withExtras);
+  for (const { uid } of toDelete.now) busyUids.add(uid);
+  const withProgress = [...withExtras, ...planProgress(snapshot, update.chosen, busyUids)];
+
+  // Remove stale marks, run post-update hooks, release unselected pods and fence unresolved writes.
+  const unmarks = planUnmarks(snapshot, {
+    toDelete,
+    update,
+    moving: uidsOf(withProgress),
+    waitingForBudget: scaleIn.short,
+  });
+  const withUnmarks = [...withProgress, ...unmarks];
+  const postUpdate = planAfterUpdates(snapshot, uidsOf(withUnmarks));
+  const existingPodMoves = [...withUnmarks, ...postUpdate.moves, ...planReleases(snapshot.input)];
+  const fences = planFences(snapshot, uidsOf(existingPodMoves));
+
+  const blockers = [scaleIn, update, creates, extras, postUpdate].flatMap((part) => part.blockers);
+  return {
+    moves: [...existingPodMoves, ...fences, ...creates.moves],
+    blockers: [...blockers, ...refusals(snapshot), ...strandedGraces(snapshot, busyUids)],
+    update,
+    extras,
+    retired: kind.retired(snapshot, scaleIn.moves),
+    replacesFailed: terminalDeletes.length,
+  };
+}
+
+/** Returns when the pod's grace period ends, it becomes available, or it starts to count as broken. */
+function getPodDeadlinesMs(snapshot: Situation, view: PodView): number[] {
+  const { minReadySeconds } = snapshot.numbers;
+  if (view.stage.stage === 'grace') return [graceEndMs(snapshot, view)];
+  if (view.isReady && !view.isAvailable) return [availableAtMs(view.pod, minReadySeconds) ?? 0];
+  if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
+  const unreadySinceMs = Date.parse(conditionOf(view.pod, 'Ready')?.lastTransitionTime ?? '');
+  return Number.isNaN(unreadySinceMs) ? [] : [unreadySinceMs + BROKEN_AFTER_MS];
+}
+
+/** Returns the next time at which the plan can change without a watch event. */
+function getNextDeadlineMs(snapshot: Situation, otherDeadlinesMs: number[]): number | undefined {
+  const { failures, nowMs } = snapshot.input;
+  const inTransition = new Set([...snapshot.unavailable, ...snapshot.underWay]);
+  const deadlines = [...inTransition].flatMap((view) => getPodDeadlinesMs(snapshot, view));
+  const completions = snapshot.underWay.flatMap(
+    // A pod in its grace period may still be waiting for an earlier patch.
+    ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
+  );
+  const upcoming = [...deadlines, ...completions, ...otherDeadlinesMs, failures?.untilMs ?? 0].filter(
+    (at) => at > nowMs,
+  );
+  return upcoming.length === 0 ? undefined : Math.min(...upcoming);
+}
+
+const isAdoption = ({ act }: Move): boolean => act === 'adopt';
+
+function uidsOf(moves: Move[]): Set<string> {
+  const uids = new Set<string>();
+  for (const move of moves) if ('uid' in move) uids.add(move.uid);
+  return uids;
 }

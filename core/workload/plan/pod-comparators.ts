@@ -1,16 +1,22 @@
+/** Sort criteria shared by the scale-in order (scale-in-order.ts) and the update order (update-order.ts). */
 import type { PodView } from './pod-view.ts';
 
-type Compare = (a: PodView, b: PodView) => number;
+type Comparator = (a: PodView, b: PodView) => number;
 
 export const isUnscheduled = ({ isScheduled }: PodView): boolean => !isScheduled;
 export const isPending = (view: PodView): boolean => view.isPending;
 export const isNotReady = ({ isReady }: PodView): boolean => !isReady;
 
-const readyMostRecentlyFirst: Compare = (a, b) => b.readySinceMs - a.readySinceMs;
-const newestFirst: Compare = (a, b) => b.createdAtMs - a.createdAtMs;
-const byUid: Compare = (a, b) => (a.uid < b.uid ? -1 : a.uid > b.uid ? 1 : 0);
-export const healthiestLast: Compare = (a, b) => readyMostRecentlyFirst(a, b) || newestFirst(a, b) || byUid(a, b);
+const readyMostRecentlyFirst: Comparator = (a, b) => b.readySinceMs - a.readySinceMs;
+const newestFirst: Comparator = (a, b) => b.createdAtMs - a.createdAtMs;
+const byUid: Comparator = (a, b) => (a.uid < b.uid ? -1 : a.uid > b.uid ? 1 : 0);
 
-/** The number whose bits say which of the questions are answered by yes, the first one the highest: large goes first. */
-export const placeOf = (view: PodView, questions: ((view: PodView) => boolean)[]): number =>
-  questions.reduce((place, isFirst) => place * 2 + Number(isFirst(view)), 0);
+/** The final tie-breaker of both orders. Comparing UIDs last makes the result independent of the input order. */
+export const healthiestLast: Comparator = (a, b) => readyMostRecentlyFirst(a, b) || newestFirst(a, b) || byUid(a, b);
+
+/**
+ * Packs the results of the predicates into one number, with the first predicate as the highest bit. Sorting by this
+ * number in descending order is the same as sorting by each predicate in turn, matches first.
+ */
+export const placeOf = (view: PodView, criteria: ((view: PodView) => boolean)[]): number =>
+  criteria.reduce((score, matches) => score * 2 + Number(matches(view)), 0);

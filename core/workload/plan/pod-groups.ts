@@ -1,24 +1,19 @@
-/**
- * Pods by what is under way on them. Most pods of a large workload stand in few of these lists: each part of the plan looks at
- * its own, and all pods are gone through once.
- */
+/** Groups pods by state in a single pass, so that each planning stage scans only the pods relevant to it. */
 import type { PodView } from './pod-view.ts';
 
 type ViewWith<Key extends keyof PodView> = PodView & Required<Pick<PodView, Key>>;
 
-/** Each in the order of the views; all but `terminal` are of active pods. */
+/** Each group keeps the input order. All groups except `terminal` hold only active pods. */
 export interface Groups {
   active: PodView[];
   unavailable: PodView[];
-  /** In the middle of an update in place. */
+  /** Pods with an in-place update in progress. */
   underWay: PodView[];
-  /** Chosen to go or to be updated, and to pass a gate before. */
+  /** Pods chosen for deletion or update, which must pass a lifecycle hook first. */
   marked: ViewWith<'mark'>[];
-  /** They owe the hook that follows an update in place. */
   owing: ViewWith<'owes'>[];
-  /** With a write of ours whose outcome is open. */
   unanswered: ViewWith<'unresolved'>[];
-  /** Failed and Succeeded pods that nobody has deleted. */
+  /** Failed and Succeeded pods that are not terminating. */
   terminal: PodView[];
 }
 
@@ -33,13 +28,13 @@ export function groupsOf(views: readonly PodView[]): Groups {
     terminal: [],
   };
   for (const view of views) {
-    if (view.isActive) putActive(groups, view);
+    if (view.isActive) addActivePod(groups, view);
     else if (view.isTerminal && !view.isTerminating) groups.terminal.push(view);
   }
   return groups;
 }
 
-function putActive(groups: Groups, view: PodView): void {
+function addActivePod(groups: Groups, view: PodView): void {
   groups.active.push(view);
   if (!view.isAvailable) groups.unavailable.push(view);
   if (view.stage.stage !== 'none') groups.underWay.push(view);

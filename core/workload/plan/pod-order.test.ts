@@ -6,7 +6,7 @@ import { aPod, aWorkload, planInput } from '../../../test/support/fixtures/pods.
 import { COST_SORT_METHOD_ANNOTATION, POD_DELETION_COST_ANNOTATION } from '../../well-known-keys.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
 
-describe('order of scale-in', () => {
+describe('scale-in order', () => {
   const onNode = (node: string, cost?: string) =>
     aPod('r2')
       .node(node)
@@ -14,40 +14,40 @@ describe('order of scale-in', () => {
       .build();
   const nodes = {
     cheap: { ready: true, deletionCost: '10' },
-    dear: { ready: true, deletionCost: '20' },
+    costly: { ready: true, deletionCost: '20' },
     odd: { ready: true, deletionCost: 'ff' },
   };
   const first = (given: Pod[], method = 'ascend'): string | undefined => {
     const workload = aWorkload({ replicas: given.length - 1 });
     workload.metadata.annotations = { [COST_SORT_METHOD_ANNOTATION]: method };
-    const p = planGameDeployment({ ...planInput({ stableRevision: 'r2', pods: given, nodes }), workload });
-    return acts(p, 'delete')[0]?.pod;
+    const result = planGameDeployment({ ...planInput({ stableRevision: 'r2', pods: given, nodes }), workload });
+    return acts(result, 'delete')[0]?.pod;
   };
-  it('row 29: the cheaper node first', () => {
-    const given = [onNode('dear', '1'), onNode('cheap', '1')];
+  it('deletes the pod on the node with the lower cost first', () => {
+    const given = [onNode('costly', '1'), onNode('cheap', '1')];
     expect(first(given)).toBe(given[1]!.metadata.name);
   });
-  it('row 31: the dearer pod first when descending', () => {
+  it('deletes the pod with the higher cost first when descending', () => {
     const given = [onNode('cheap', '1'), onNode('cheap', '7')];
     expect(first(given, 'descend')).toBe(given[1]!.metadata.name);
   });
-  it('row 32: a node with an invalid cost comes last', () => {
-    const given = [onNode('odd', '-8'), onNode('dear')];
+  it('sorts a node with an invalid cost last', () => {
+    const given = [onNode('odd', '-8'), onNode('costly')];
     expect(first(given)).toBe(given[1]!.metadata.name);
   });
-  it.each(['ascend', 'descend'])('row 33: a missing or invalid pod cost comes last, %s', (method) => {
+  it.each(['ascend', 'descend'])('sorts a missing or invalid pod cost last (%s)', (method) => {
     const given = [onNode('cheap', ''), onNode('cheap', 'ff'), onNode('cheap', '10')];
     expect(first(given, method)).toBe(given[2]!.metadata.name);
   });
-  it('taking over: the pod whose hook an existing operator asked, not one that carries its annotation only', () => {
+  it('prefers a pod whose hook a BCS operator started, but not one that only has the annotation', () => {
     const annotation = { 'io.tencent.bcs.dev/game-pod-deleting': 'true' };
     const given = [
       aPod('r2').annotated(annotation).build(),
       aPod('r2').annotated(annotation).build(),
       onNode('cheap', '-1'),
     ];
-    const asked = given[1]!.metadata.labels!['tkex.bkbcs.tencent.com/gamedeployment-instance-id'];
-    const labels = { 'hookrun-type': 'pre-delete-step', 'workload-revision': 'r2', 'instance-id': asked! };
+    const instanceId = given[1]!.metadata.labels!['tkex.bkbcs.tencent.com/gamedeployment-instance-id'];
+    const labels = { 'hookrun-type': 'pre-delete-step', 'workload-revision': 'r2', 'instance-id': instanceId! };
     const kind = { apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'HookRun' } as const;
     const hookRun: HookRun = { ...kind, metadata: { name: 'theirs', labels }, spec: { metrics: [] } };
     const firstOf = (hookRuns: HookRun[]) =>
@@ -61,7 +61,7 @@ describe('order of scale-in', () => {
     expect(firstOf([hookRun])).toBe(given[1]!.metadata.name);
     expect(firstOf([])).toBe(given[2]!.metadata.name);
   });
-  it('unscheduled, then Pending, then not ready, whatever the costs', () => {
+  it('deletes unscheduled and Pending pods, then unready pods, regardless of cost', () => {
     const given = [
       onNode('cheap', '-100'),
       aPod('r2').node('cheap').notReady().build(),

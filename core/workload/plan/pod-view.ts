@@ -1,4 +1,4 @@
-/** One pod as the planner reads it: every question about it answered once. */
+/** A PodView holds the properties that the planner derives from a pod, computed once per plan. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isChosenBefore } from '../../hooks/inherited-runs.ts';
@@ -33,34 +33,36 @@ export interface PodView {
   isScheduled: boolean;
   isPending: boolean;
   isReady: boolean;
-  /** For people: active, Ready long enough, gate not closed. */
+  /** Serving for at least minReadySeconds. The status reports this count. */
   isAvailable: boolean;
-  /** Ready with an open gate: available now, or by time alone before a write lands. Moving it spends. */
+  /**
+   * Active and Ready, with a readiness gate that is not False. Such a pod may become available before a write is
+   * applied, so moving it counts as a disruption.
+   */
   isServing: boolean;
-  /** The fault is the pod's own: moving it needs no budget. */
+  /** The pod itself is failing, as opposed to its node, so moving it needs no budget. */
   isBroken: boolean;
   isNodeReady: boolean;
-  /** Epoch milliseconds, read once: orders compare them again and again. */
+  /** Epoch milliseconds, parsed once because sorting compares it repeatedly. */
   createdAtMs: number;
-  /** Epoch milliseconds; 0 while it is not ready. */
+  /** Epoch milliseconds, or 0 if the pod is not ready. */
   readySinceMs: number;
   stage: InPlaceStage;
   mark?: Mark;
-  /** It was updated in place, and owes the hook that follows (decision 37). */
+  /** Set from an in-place update until the post-update hook passes. */
   owes?: Mark;
-  /** An existing operator chose it to go: its hook was asked, its players may be on their way (decision 2). */
+  /** A BCS operator already started this pod's hook, so its players may be draining. */
   isChosenBefore: boolean;
-  /** A write of ours on exactly this version of the pod whose outcome is open. */
+  /** An unresolved write that was sent for the pod's current resourceVersion. */
   unresolved?: Unresolved;
 }
 
-/** Undefined where the annotation is missing or was written by nobody we know. */
+/** Returns undefined if the annotation is missing or malformed. */
 export const markOf = (pod: Pod): Mark | undefined => readMark(pod, MOVE_ANNOTATION);
 
-/** The mark that an update in place has left. */
 export const owedMarkOf = (pod: Pod): Mark | undefined => readMark(pod, UPDATED_ANNOTATION);
 
-/** HookRuns that the pod waits for, or will. */
+/** Returns the names of the HookRuns that the pod's marks refer to. */
 export const runsNamedBy = (pod: Pod): string[] =>
   [markOf(pod), owedMarkOf(pod)].flatMap((mark) => (mark === undefined ? [] : [mark.hookRun]));
 
@@ -75,30 +77,35 @@ function readMark(pod: Pod, annotation: string): Mark | undefined {
   }
 }
 
-/** Writes whose outcome is open, by the pod's uid: a large workload has many of either. */
-function openWrites(unresolved: Unresolved[]): ReadonlyMap<string | undefined, Unresolved[]> {
+/** Avoids a scan per pod: a large workload can have many pods and many unresolved writes. */
+function groupWritesByUid(unresolved: Unresolved[]): ReadonlyMap<string | undefined, Unresolved[]> {
   return Map.groupBy(
     unresolved.filter(({ act }) => act !== 'create'),
     ({ uid }) => uid,
   );
 }
 
-/** An unresolved write can only land on the version that it was sent for. */
-const openOn = ({ metadata }: Pod, open: ReturnType<typeof openWrites>): Unresolved | undefined =>
-  open.size === 0
+/** An unresolved write can be applied only to the resourceVersion that it was sent for. */
+const findUnresolvedWrite = (
+  { metadata }: Pod,
+  writesByUid: ReturnType<typeof groupWritesByUid>,
+): Unresolved | undefined =>
+  writesByUid.size === 0
     ? undefined
-    : open.get(metadata.uid)?.find(({ resourceVersion }) => resourceVersion === metadata.resourceVersion);
+    : writesByUid.get(metadata.uid)?.find(({ resourceVersion }) => resourceVersion === metadata.resourceVersion);
 
 /**
- * Of all pods of the input, in its order; made anew in every plan. Views that were kept by pod saved an eighth of a later plan, and
- * made the first one half as dear again.
+ * Builds the views in input order. They are not cached between plans: a cache makes later plans about an eighth faster,
+ * but the first plan about 50% slower.
  */
 export function viewPods(input: PlanInput<GameWorkload>, minReadySeconds: number): PodView[] {
-  const open = openWrites(input.unresolved);
-  return input.pods.map((pod) => viewPod(pod, input, { minReadySeconds, unresolved: openOn(pod, open) }));
+  const writesByUid = groupWritesByUid(input.unresolved);
+  return input.pods.map((pod) =>
+    buildPodView(pod, input, { minReadySeconds, unresolved: findUnresolvedWrite(pod, writesByUid) }),
+  );
 }
 
-function viewPod(
+function buildPodView(
   pod: Pod,
   input: PlanInput<GameWorkload>,
   { minReadySeconds, unresolved }: { minReadySeconds: number; unresolved: Unresolved | undefined },
@@ -134,22 +141,21 @@ function viewPod(
   };
 }
 
-/** Its containers have yet to restart: where no gate is closed it may serve still, and will go down. */
+/** Whether a container restart is pending. The pod may still be serving if no readiness gate is False. */
 export const isChanging = ({ stage }: PodView): boolean => stage.stage === 'restarting';
 
-/** Its next container is due, and it serves until then: where no gate is closed it is spent anew. */
+/** Whether a partly updated pod is back in service, so that patching its next container disrupts it again. */
 export const isHalfWay = ({ stage, isServing }: PodView): boolean => stage.stage === 'next' && isServing;
 
-/** Available, and no write of ours is open on it, and no restart without a gate is under way (protocol §1, "spent"). */
+/** Whether the budget can rely on the pod: it is available, with no unresolved write and no pending restart. */
 export const isSpendable = (view: PodView): boolean =>
   view.isAvailable && view.unresolved === undefined && !isChanging(view);
 
-/** Nobody can say what the pod does. */
+/** The actual state of such a pod is unknown. */
 export const isOnLostNode = ({ pod, isNodeReady }: PodView): boolean => pod.spec.nodeName !== undefined && !isNodeReady;
 
-/** Broken, and nobody is served by it. */
 export const isDown = ({ isBroken, isServing }: PodView): boolean => isBroken && !isServing;
 
-/** Broken, and not because it has just been made: it had its time to start, or says itself what is wrong. */
+/** Whether the pod is down and not merely starting: it has had time to start, or a container reports an error. */
 export const isStuck = (view: PodView, nowMs: number): boolean =>
   isDown(view) && (view.createdAtMs + BROKEN_AFTER_MS <= nowMs || faultOf(view.pod) !== undefined);

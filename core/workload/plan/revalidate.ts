@@ -1,12 +1,18 @@
-/** Whether a non-spending move still makes sense on a pod that was read again (protocol §2, rule 1). */
+/**
+ * Decides whether a non-disruptive move can be retried on a newer version of its pod
+ * (docs/architecture.md#write-protocol).
+ */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { inPlaceStageOf, mayOpenGate, patchStageOf } from '../../pods/in-place/state.ts';
 import { gateOf, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
 import { markOf, owedMarkOf } from './pod-view.ts';
 import type { Move } from './types.ts';
 
-/** The image patch after W1 may meet the kubelet's Ready=False in between; a closed gate proves that nothing is spent. */
-function isPatchWanted(pod: Pod, revision: string, nowMs: number): boolean {
+/**
+ * The image patch can conflict with the kubelet's Ready=False update, which follows the readiness-gate-off patch. While
+ * the readiness gate is False, a retry causes no further disruption.
+ */
+function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
   if (gateOf(pod) !== 'closed') return false;
   const stage = inPlaceStageOf(pod, nowMs);
   if (stage.stage === 'grace' && stage.revision === revision) return true;
@@ -14,12 +20,12 @@ function isPatchWanted(pod: Pod, revision: string, nowMs: number): boolean {
   return patched === 'next' && revisionOf(pod) === revision;
 }
 
-/** Spending moves answer false: they are planned again, never repeated on another version. */
+/** Returns false for disruptive moves. They must be planned again and are never retried on another resourceVersion. */
 export function stillWanted(pod: Pod, move: Move, nowMs: number): boolean {
   if (!('uid' in move) || pod.metadata.uid !== move.uid || !isActive(pod)) return false;
   switch (move.act) {
     case 'patch-images':
-      return isPatchWanted(pod, move.revision, nowMs);
+      return isImagePatchValid(pod, move.revision, nowMs);
     case 'close-gate':
       return !move.spends && !isReady(pod) && revisionOf(pod) !== move.revision;
     case 'open-gate':

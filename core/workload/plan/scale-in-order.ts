@@ -4,45 +4,56 @@ import { healthiestLast, isNotReady, isPending, isUnscheduled, placeOf } from '.
 import type { PodView } from './pod-view.ts';
 import type { NodeFacts } from './types.ts';
 
-/** Small goes first; a missing or invalid cost comes last in either direction. */
-function costOf(text: string | undefined, descend = false): number {
+/** Parses a deletion cost into an ascending sort key. A missing or invalid cost sorts last in either direction. */
+function parseCost(text: string | undefined, isDescending = false): number {
   const cost = text === undefined || text.trim() === '' ? Number.NaN : Number(text);
   if (!Number.isFinite(cost)) return Number.POSITIVE_INFINITY;
-  return descend ? -cost : cost;
+  return isDescending ? -cost : cost;
 }
 
-/** Where costs of pods and nodes stand. */
-interface Costs {
+interface CostSources {
+  /** The workload's annotations, which set the sort direction for pod costs. */
   annotations: Record<string, string> | undefined;
+  /** The nodes by name, with their deletion costs. */
   nodes: Record<string, NodeFacts>;
 }
 
 /**
- * First is given up first: the highest rank, unscheduled, Pending, not ready, node cost, pod cost, ready most recently, newest,
- * uid. Each pod is asked once: a large workload has thousands to sort.
+ * Returns the pods in deletion order. Each rule breaks the ties left by the previous one:
+ *
+ * 1. Higher `getPriority` first. The caller uses it to keep its earlier choices.
+ * 2. Unscheduled before scheduled.
+ * 3. Pending before running.
+ * 4. Not ready before ready.
+ * 5. Lower node deletion cost first.
+ * 6. Lower pod deletion cost first, or higher if the workload's sort method is `descend`.
+ * 7. Ready for a shorter time first.
+ * 8. Newer first.
+ * 9. Lower UID first, to make the order deterministic.
  */
 export function inScaleInOrder(
   views: readonly PodView[],
-  rankOf: (view: PodView) => number,
-  { annotations, nodes }: Costs,
+  getPriority: (view: PodView) => number,
+  { annotations, nodes }: CostSources,
 ): PodView[] {
-  const descend = annotations?.[COST_SORT_METHOD_ANNOTATION] === 'descend';
-  const questions = [isUnscheduled, isPending, isNotReady];
-  const placed = views.map((view) => ({
+  const isDescending = annotations?.[COST_SORT_METHOD_ANNOTATION] === 'descend';
+  const unhealthyCriteria = [isUnscheduled, isPending, isNotReady];
+  // Compute the sort keys once per pod, not once per comparison: a workload can have thousands of pods.
+  const keyed = views.map((view) => ({
     view,
-    rank: rankOf(view),
-    place: placeOf(view, questions),
-    nodeCost: costOf(nodes[view.pod.spec.nodeName ?? '']?.deletionCost),
-    podCost: costOf(view.pod.metadata.annotations?.[POD_DELETION_COST_ANNOTATION], descend),
+    priority: getPriority(view),
+    unhealthyScore: placeOf(view, unhealthyCriteria),
+    nodeCost: parseCost(nodes[view.pod.spec.nodeName ?? '']?.deletionCost),
+    podCost: parseCost(view.pod.metadata.annotations?.[POD_DELETION_COST_ANNOTATION], isDescending),
   }));
-  placed.sort(
+  keyed.sort(
     (a, b) =>
-      b.rank - a.rank ||
-      b.place - a.place ||
-      // Both may be infinite: their difference is NaN, and says no more than 0.
+      b.priority - a.priority ||
+      b.unhealthyScore - a.unhealthyScore ||
+      // Two missing costs give Infinity - Infinity = NaN, which is falsy and so counts as a tie.
       a.nodeCost - b.nodeCost ||
       a.podCost - b.podCost ||
       healthiestLast(a.view, b.view),
   );
-  return placed.map(({ view }) => view);
+  return keyed.map(({ view }) => view);
 }

@@ -1,4 +1,4 @@
-/** Pods that are given up: too many, asked to be gone, or never to run again (decisions 23 and 24). */
+/** Turns chosen pods into moves, subject to their lifecycle hook and the budget. */
 import {
   awaitRun,
   failureOf,
@@ -15,21 +15,21 @@ import type { PodView } from './pod-view.ts';
 import type { Situation } from './snapshot.ts';
 import type { Move } from './types.ts';
 
-/** How one pod is to pass its gate: what it is chosen for, why it is marked, and the move behind the gate. */
-interface Passage extends Passing {
+/** A move that must pass a lifecycle hook first. */
+interface GuardedMove extends Passing {
   markReason: string;
   /** The move needs no budget. */
   isFree: boolean;
-  /** Asked for only where it is made: most pods of a large workload wait for the budget. */
+  /** Built lazily, because most chosen pods of a large workload are still waiting for budget. */
   move: () => Move;
 }
 
-/** What happens to one chosen pod: the move, a mark, or nothing yet. `blocker` says what it waits for. */
-export function throughGate(situation: Situation, view: PodView, passage: Passage): Step {
-  const { purpose, markReason, isFree, move } = passage;
-  const gate = gateOfPod(situation, view, passage);
-  const { budget } = situation;
-  switch (gate.state) {
+/** Returns the move if the hook and the budget allow it. Otherwise starts the hook or waits. */
+export function throughGate(snapshot: Situation, view: PodView, guarded: GuardedMove): Step {
+  const { purpose, markReason, isFree, move } = guarded;
+  const hook = gateOfPod(snapshot, view, guarded);
+  const { budget } = snapshot;
+  switch (hook.state) {
     case 'exempt':
     case 'passed': {
       const granted = isFree || (view.mark === undefined ? budget.take(view) : budget.spendReserved(view));
@@ -37,44 +37,46 @@ export function throughGate(situation: Situation, view: PodView, passage: Passag
     }
     case 'unmarked':
       return view.mark !== undefined || budget.take(view)
-        ? { move: markMove(situation, view, purpose, markReason) }
+        ? { move: markMove(snapshot, view, purpose, markReason) }
         : {};
     case 'waiting':
-      return view.mark === undefined ? {} : awaitRun(situation, view, view.mark, gate);
+      return view.mark === undefined ? {} : awaitRun(snapshot, view, view.mark, hook);
     case 'failed':
-      return { blocker: { reason: 'GateFailed', ...failureOf(situation, view, view.mark, gate) } };
+      return { blocker: { reason: 'GateFailed', ...failureOf(snapshot, view, view.mark, hook) } };
     case 'blocked':
-      return { blocker: gate.blocker };
+      return { blocker: hook.blocker };
   }
 }
 
-/** One pod that shall go, for good or to come back at the target. */
-export function giveUp(situation: Situation, view: PodView, purpose: Purpose, reason: string): Step {
+/** Plans the deletion of one pod, either for scale-in or to recreate it at the target revision. */
+export function giveUp(snapshot: Situation, view: PodView, purpose: Purpose, reason: string): Step {
   const isFree = purpose.kind === 'scale-in' && !view.isServing;
   const cause = purpose.kind === 'update' ? ({ cause: 'update' } as const) : {};
   const move = (): Move => ({ act: 'delete', ...itemOf(view, reason), spends: view.isServing, ...cause });
-  return throughGate(situation, view, { purpose, isInPlace: false, markReason: reason, isFree, move });
+  return throughGate(snapshot, view, { purpose, isInPlace: false, markReason: reason, isFree, move });
 }
 
 interface ScaleInPlan extends Planned {
-  /** How many wait for the budget alone. */
+  /** The number of deletes that are waiting only for budget. */
   short: number;
 }
 
-/** Each of them through its gate and the budget; `why` is one clause for people. */
-export function planScaleIn(situation: Situation, views: PodView[], why: (view: PodView) => string): ScaleInPlan {
-  const steps = views.map((view) => giveUp(situation, view, { kind: 'scale-in' }, why(view)));
+export function planScaleIn(snapshot: Situation, views: PodView[], getReason: (view: PodView) => string): ScaleInPlan {
+  const decisions = views.map((view) => giveUp(snapshot, view, { kind: 'scale-in' }, getReason(view)));
   return {
-    short: steps.filter(({ move, blocker }) => move === undefined && blocker === undefined).length,
-    ...gather(steps),
+    short: decisions.filter(({ move, blocker }) => move === undefined && blocker === undefined).length,
+    ...gather(decisions),
   };
 }
 
-/** Failed and Succeeded pods are deleted without gates, once their back-off is over; creates do not wait for it. */
+/**
+ * Deletes Failed and Succeeded pods after their backoff, without running hooks. Other creates do not wait for this
+ * backoff.
+ */
 export function planTerminal({ input }: Situation, views: PodView[]): Move[] {
   if ((input.failures?.untilMs ?? 0) > input.nowMs) return [];
   return views.map((view) => {
-    const why = view.pod.status?.reason ?? view.pod.status?.phase ?? 'Failed';
-    return { act: 'delete', ...itemOf(view, `it will not run again (${why})`), spends: false, cause: 'failed' };
+    const detail = view.pod.status?.reason ?? view.pod.status?.phase ?? 'Failed';
+    return { act: 'delete', ...itemOf(view, `it will not run again (${detail})`), spends: false, cause: 'failed' };
   });
 }

@@ -1,4 +1,4 @@
-/** What a plan starts from: the views, the target, and how far pods may move. Computed once, read by every part of the planner. */
+/** The state that all planning stages share: pod views, target revision, limits and budget. Built once per plan. */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
@@ -15,49 +15,52 @@ export interface Situation extends Groups {
   input: PlanInput<GameWorkload>;
   numbers: Numbers;
   views: PodView[];
-  /** Active pods at another revision than the target. */
+  /** Active pods that are not at the target revision. */
   old: PodView[];
-  /** The revision that pods move to. */
+  /** The revision that pods are updated to. */
   target: string;
   stable: string;
-  /** No pod is updated; scaling and healing go on. */
+  /** No update starts. Scaling and pod replacement continue. */
   isPaused: boolean;
-  /** Type OnDelete: a pod is updated when somebody else deletes it (decision 25). */
+  /** The update strategy is OnDelete: a pod is updated only when the user deletes it. */
   isByHand: boolean;
-  /** While paused: new pods by share (percentage) or all at stable (integer), decision 11. */
+  /**
+   * While paused, a percentage partition splits new pods between revisions. An integer one creates them all at
+   * `stable`.
+   */
   createsByShare: boolean;
-  /** No pod is moved at all. */
+  /** The workload is suspended or being deleted, so no pod is created, deleted or updated. */
   isFrozen: boolean;
   revisions: Map<string, Revision>;
   budget: Budget;
 }
 
-/** What each kind reads from its own spec. */
-interface KindFacts {
+/** The settings that each kind resolves from its own spec. */
+interface KindSettings {
   numbers: Numbers;
-  /** As it stands in the allowance or in the spec. */
+  /** The unresolved value from the allowance or the spec. */
   partition: IntOrString | undefined;
 }
 
-/** The target that the allowance names, and whether pods may move to it now. */
-function targetOf(input: PlanInput<GameWorkload>): { target: string; isPaused: boolean } {
+/** Returns the allowance's revision and whether updates to it are paused. */
+function resolveTarget(input: PlanInput<GameWorkload>): { target: string; isPaused: boolean } {
   const { allowance, stableRevision, updateRevision, workload } = input;
   const target = allowance?.revision ?? stableRevision;
-  // A workload that lost its allowance moves nothing, not even back: pods of a canary may be where they belong.
+  // Without an allowance nothing is updated or rolled back, because existing canary pods may still be wanted.
   const isCurrent = allowance !== null && (target === stableRevision || target === updateRevision);
   const pausedByUser = workload.spec.updateStrategy?.paused === true;
   const isBlocked = notImplementedField(workload) !== null || target === input.invalidRevision;
   return { target, isPaused: pausedByUser || allowance?.paused === true || !isCurrent || isBlocked };
 }
 
-export function assess(input: PlanInput<GameWorkload>, { numbers, partition }: KindFacts): Situation {
-  const views = viewPods(input, numbers.minReadySeconds);
+export function assess(input: PlanInput<GameWorkload>, { numbers: limits, partition }: KindSettings): Situation {
+  const views = viewPods(input, limits.minReadySeconds);
   const groups = groupsOf(views);
   const { active } = groups;
-  const { target, isPaused } = targetOf(input);
+  const { target, isPaused } = resolveTarget(input);
   return {
     input,
-    numbers,
+    numbers: limits,
     views,
     ...groups,
     old: active.filter(({ revision }) => revision !== target),
@@ -68,6 +71,6 @@ export function assess(input: PlanInput<GameWorkload>, { numbers, partition }: K
     createsByShare: partition !== undefined && isPercent(partition),
     isFrozen: isSuspended(input.workload.metadata) || input.workload.metadata.deletionTimestamp !== undefined,
     revisions: new Map(input.revisions.map((revision) => [revision.name, revision])),
-    budget: new Budget(active, numbers.replicas - numbers.maxUnavailable),
+    budget: new Budget(active, limits.replicas - limits.maxUnavailable),
   };
 }

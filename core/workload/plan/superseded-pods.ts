@@ -1,17 +1,13 @@
-/** Pods that a superseded rollout left broken, and that the partition keeps from the present one (game-workloads §5, 8). */
+/** Handles broken pods that a superseded rollout left behind and that the partition excludes from the current one. */
 import { isDown, type PodView } from './pod-view.ts';
 import type { Situation } from './snapshot.ts';
 
-type Aim = Pick<Situation, 'target' | 'stable' | 'isPaused' | 'isByHand'>;
-
 /**
- * No partition is to mend it, and it takes the budget from the pods that are to move: its place goes back to the stable
- * revision. A healthy one serves on until its turn comes: what is old stays old, and no pod is moved back that nobody asked
- * to be (decision 16).
+ * Such a pod would hold budget without ever being updated, so it is recreated at the stable revision. A healthy
+ * superseded pod keeps serving until the rollout reaches it, because the user did not request a rollback.
  */
-export const isBrokenStray = (view: PodView, { target, stable, isPaused, isByHand }: Aim): boolean =>
-  !isPaused && !isByHand && isDown(view) && view.revision !== target && view.revision !== stable;
+export const isBrokenStray = (view: PodView, { target, stable, isPaused, isByHand: isOnDelete }: Situation): boolean =>
+  !isPaused && !isOnDelete && isDown(view) && view.revision !== target && view.revision !== stable;
 
-/** One clause for people. */
-export const whyStray = ({ revision }: PodView, { stable }: Aim): string =>
-  `it is broken, and goes back from ${revision} to ${stable}`;
+export const whyStray = ({ revision }: PodView, { stable }: Situation): string =>
+  `it is broken and is reverted from ${revision} to ${stable}`;

@@ -20,7 +20,7 @@ function makePod(createdAt: number, readyAt?: number, updatedAt?: number): Pod {
   };
 }
 
-/** Its containers became ready then; the gate may have kept the pod from it. */
+/** Adds a ContainersReady condition. The readiness gate may still keep the pod unready. */
 function withContainers(pod: Pod, readyAt: number, status: 'True' | 'False' = 'True'): Pod {
   pod.status!.conditions!.push({ type: 'ContainersReady', status, lastTransitionTime: at(readyAt) });
   return pod;
@@ -28,22 +28,30 @@ function withContainers(pod: Pod, readyAt: number, status: 'True' | 'False' = 'T
 
 describe('usualTimeToReadyMs', () => {
   it.each([
-    ['nothing known', [], 0],
-    ['pods that are not ready do not count', [makePod(0), makePod(0, 8)], 8_000],
-    ['the median of created pods', [makePod(0, 2), makePod(0, 30), makePod(0, 6)], 6_000],
-    ['an image change starts the clock anew', [makePod(0, 95, 90)], 5_000],
-    ['a readiness older than the image change is not counted', [makePod(0, 80, 90)], 0],
-    ['a pod that restarted and waits for its gate', [withContainers(makePod(0, undefined, 90), 97)], 7_000],
-    ['a gate that opened late does not count', [withContainers(makePod(0, 99, 90), 97)], 7_000],
-    ['containers that have not stopped yet do not count', [withContainers(makePod(0, undefined, 90), 5)], 0],
-    ['containers that restart do not count', [withContainers(makePod(0, undefined, 90), 92, 'False')], 0],
-    ['a new pod is to be Ready itself', [withContainers(makePod(0), 5), withContainers(makePod(0, 8), 5)], 8_000],
-    ['a moment that nobody can read is none', [{ ...makePod(0, 8), metadata: { name: 'p' } }], 0],
-  ])('%s', (_sentence, pods, want) => {
+    ['returns 0 without pods', [], 0],
+    ['ignores unready pods', [makePod(0), makePod(0, 8)], 8_000],
+    ['returns the median time since creation', [makePod(0, 2), makePod(0, 30), makePod(0, 6)], 6_000],
+    ['measures from the image patch', [makePod(0, 95, 90)], 5_000],
+    ['ignores readiness from before the image patch', [makePod(0, 80, 90)], 0],
+    [
+      'includes a restarted pod whose readiness gate is still closed',
+      [withContainers(makePod(0, undefined, 90), 97)],
+      7_000,
+    ],
+    ['excludes the delay in opening the readiness gate', [withContainers(makePod(0, 99, 90), 97)], 7_000],
+    ['ignores containers that have not stopped yet', [withContainers(makePod(0, undefined, 90), 5)], 0],
+    ['ignores restarting containers', [withContainers(makePod(0, undefined, 90), 92, 'False')], 0],
+    [
+      'uses the Ready condition for a new pod',
+      [withContainers(makePod(0), 5), withContainers(makePod(0, 8), 5)],
+      8_000,
+    ],
+    ['ignores a pod without usable metadata', [{ ...makePod(0, 8), metadata: { name: 'p' } }], 0],
+  ])('%s', (_title, pods, want) => {
     expect(usualTimeToReadyMs(pods, 'r')).toBe(want);
   });
 
-  it('goes by 200 pods that got there, wherever they stand', () => {
+  it('samples the first 200 ready pods', () => {
     const others = Array.from({ length: 300 }, () => makePod(0));
     const known = [...Array.from({ length: 200 }, () => makePod(0, 9)), ...others, makePod(0, 1), makePod(0, 1)];
     expect(usualTimeToReadyMs([...others, ...known], 'r')).toBe(9_000);

@@ -1,4 +1,4 @@
-/** The planner's words: what it is given and what it answers. Pure data; templates stay on this side of the activities. */
+/** The planner's input and output types. Pod templates stay inside activities and never enter workflow history. */
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
@@ -7,8 +7,8 @@ import type { IntOrString, Pod, PodTemplateSpec } from '../../../crds/kubernetes
 import type { GateType } from '../../hooks/names.ts';
 
 /**
- * How far pods may move right now. The rollout sets it, the workload obeys it.
- * `partition: 'spec'` follows `spec.updateStrategy.partition` as it stands (a rollout without steps, decision 12).
+ * How far the rollout lets pods be updated. The rollout workflow sets it and the workload workflow enforces it. A
+ * rollout without steps uses `partition: 'spec'`, which follows the partition in the current spec.
  */
 export interface Allowance {
   revision: string;
@@ -16,7 +16,7 @@ export interface Allowance {
   paused: boolean;
 }
 
-/** One version of the template as the planner sees it. */
+/** One version of the pod template. */
 export interface Revision {
   name: string;
   /** ControllerRevision.revision. */
@@ -24,7 +24,7 @@ export interface Revision {
   template: PodTemplateSpec;
 }
 
-/** What the planner must know of a node. Absent from the record means that the Node object is gone or not seen. */
+/** The Node fields that the planner uses. A deleted or not yet observed Node has no entry. */
 export interface NodeFacts {
   ready: boolean;
   /** Annotation `io.tencent.bcs.dev/node-deletion-cost`, unparsed. */
@@ -32,8 +32,9 @@ export interface NodeFacts {
 }
 
 /**
- * Written on a pod before the act it announces (protocol §3): it is chosen to go or to be updated. `updated`: it was given new
- * images, in the write that also left this mark, and is to ask its postInplace hook once they run (docs/adr/0016).
+ * A pod annotation that records a chosen move and its HookRun. `scale-in` and `update` marks are written before the
+ * move. An `updated` mark is written with the image patch and means that the post-update hook is due once the new
+ * containers run (docs/adr/0016).
  */
 export interface Mark {
   kind: 'scale-in' | 'update' | 'updated';
@@ -42,155 +43,170 @@ export interface Mark {
   hookRun: string;
   /** Target revision of an update. */
   revision?: string;
-  /** The hook that is asked before an update in place, where it is not preDelete. */
+  /** The lifecycle hook that guards the move. Absent for the pre-delete hook. */
   gate?: 'preinplace';
-  /** The run before it failed, and somebody asked for another one. */
+  /** The previous run failed and the user requested a retry. */
   isRetry?: true;
 }
 
 interface PodItem {
   pod: string;
   uid: string;
-  /** The pod's resourceVersion that the plan saw; the write is a compare-and-swap on it. */
+  /** The resourceVersion that the plan was based on, used as the write's precondition. */
   resourceVersion: string;
-  /** One clause for people: why this move is made. */
+  /** A short, human-readable explanation of the move. */
   reason: string;
 }
 
-/** What a new pod is told of its number: the index, or that the range had none left for it. Neither where none is asked for. */
+/** A new pod's index, or `isUnnumbered` if the range is exhausted. Both are absent if indexes are disabled. */
 export interface Numbering {
   index?: number;
   isUnnumbered?: true;
 }
 
-/** One change that the planner wants. Only `spends: true` moves can lower availability. */
+/**
+ * One planned write to one pod. `spends: true` identifies a disruptive move, the only kind that lowers availability.
+ */
 export type Move =
-  /** `claims` are missing PersistentVolumeClaims, which are made before the pod. */
+  /** `claims` lists the missing PersistentVolumeClaims to create before the pod. */
   | ({ act: 'create'; pod: string; revision: string; reason: string; claims?: string[] } & Numbering)
   /**
-   * `spends` is false for a pod that was not available anyway. `force`: without the word of its kubelet (grace period 0). `cause`, where
-   * it is no scale-in: it comes back at the target, or it will not run again.
+   * `spends` is false if the pod is not serving. `force` uses grace period 0 and does not wait for the kubelet. `cause`
+   * is absent for scale-in, `update` for a recreation and `failed` for a terminal pod.
    */
   | (PodItem & { act: 'delete'; spends: boolean; force?: true; cause?: 'update' | 'failed' })
-  /** W1: gate False on /status. Spends. With `thenPatch` W2 follows in the same activity (grace 0). */
+  /**
+   * Sets the readiness gate to False. With `thenPatch`, the image patch follows in the same activity, without a grace
+   * period.
+   */
   | (PodItem & { act: 'close-gate'; revision: string; thenPatch: boolean; spends: boolean })
-  /** W2: label, state annotation, images in one write. Spends where no closed gate says so already, as with a hot patch. */
+  /**
+   * Patches the images, revision label and state annotation in one write. Disruptive if the pod is still serving, as in
+   * a hot patch.
+   */
   | (PodItem & { act: 'patch-images'; revision: string; spends: boolean; isHot?: true })
-  /** Template metadata and the revision label only; nothing restarts (decision 28). */
+  /** Patches only the template metadata and the revision label. No container restarts. */
   | (PodItem & { act: 'patch-metadata'; revision: string })
-  /** W3, the gate of a new pod, or the gate of an update that is no longer wanted. */
+  /** Sets the readiness gate to True on a new pod, or after an update completes or is canceled. */
   | (PodItem & { act: 'open-gate' })
-  /** Writes the mark and creates its HookRun; a repeated one creates the missing HookRun only. */
+  /** Writes the mark and creates its HookRun. If the mark exists, only creates the missing HookRun. */
   | (PodItem & { act: 'mark'; mark: Mark; template: string })
-  /** Drops the mark; its HookRun is terminated and deleted. */
+  /** Removes the mark, and terminates and deletes its HookRun. */
   | (PodItem & { act: 'unmark'; hookRun: string; kind?: 'updated' })
-  /** Ends a HookRun that a person does not want to wait for; the pod is not written. */
+  /** Terminates a HookRun that the user aborted. Does not write to the pod. */
   | (PodItem & { act: 'end-hook'; hookRun: string })
-  /** Raises the RV so that an unresolved write of ours cannot land any more. */
+  /** Bumps the pod's resourceVersion, so that an unresolved write can no longer be applied. */
   | (PodItem & { act: 'fence' })
   /** Makes the workload the controller of a pod that has none. */
   | (PodItem & { act: 'adopt' })
-  /** Lets go of a pod that the selector does not match any more, without a mark of ours. */
+  /** Orphans a pod that no longer matches the selector, and removes its marks. */
   | (PodItem & { act: 'release' });
 
 export type Act = Move['act'];
 
-/** A move whose outcome is not known, or that was refused: it counts as spent until it is settled (protocol §2, rule 4). */
+/**
+ * A write that was rejected (`refused`) or whose outcome is unknown. Its pod counts as disrupted until the write is
+ * resolved (docs/architecture.md#write-protocol).
+ */
 export interface Unresolved {
   act: Act;
   pod: string;
   uid?: string;
   resourceVersion?: string;
   outcome: 'refused' | 'unknown';
-  /** Why it was refused: one sentence. */
+  /** The reason for the rejection. */
   message?: string;
-  /** Of a create that was refused: how often in a row, and until when its name is left alone. */
+  /** For a rejected create, the backoff of this pod name. */
   backOff?: BackOff;
 }
 
-/** What the planner must know of a PersistentVolumeClaim; one that is absent from the record is not there. */
+/** The PersistentVolumeClaim fields that the planner uses. A missing claim has no entry. */
 export interface ClaimFacts {
   isTerminating: boolean;
 }
 
-/** A name given to a create and not yet seen, with what goes with it. */
+/** A pod whose create was issued, but which has not been observed yet. */
 export interface Issued extends Numbering {
   pod: string;
   revision: string;
 }
 
-/** Epoch milliseconds: runs that failed before count as retried or skipped, runs that began before are to be ended. */
+/**
+ * The latest time of each hook command, in epoch milliseconds. Retry and skip apply to the runs that had failed by
+ * then. Abort applies to the runs that had started by then.
+ */
 export interface GateWord {
   retriedAtMs?: number;
   skippedAtMs?: number;
   abortedAtMs?: number;
 }
 
-/** People's words on hooks of pods: on all of them, on those of single pods by name, and on one hook of all pods. */
+/** The user's lifecycle hook commands. The inherited fields apply to all pods, and `pods` to single pods by name. */
 export interface GateDecisions extends GateWord {
   pods?: Record<string, GateWord>;
-  /** `retry: true` in the spec is about the hook that it stands beside (decision 10). */
+  /** Retries requested with `retry: true` in the spec, which applies to one hook type. */
   hooks?: Partial<Record<GateType, Pick<GateWord, 'retriedAtMs'>>>;
-  /** Where pods move, and since when: what failed before was another attempt at it. 0 where that is not known. */
+  /** The target revision and when it became the target (0 if unknown). Older failures belong to an earlier attempt. */
   target?: { revision: string; sinceMs: number };
 }
 
-/** Something that goes wrong again and again is tried less and less often (protocol §4). */
+/** The retry backoff of an operation that keeps failing. */
 export interface BackOff {
-  /** Failures in a row. */
+  /** The number of consecutive failures. */
   count: number;
-  /** It is not tried before; epoch milliseconds. */
+  /** The earliest time of the next attempt, in epoch milliseconds. */
   untilMs: number;
 }
 
-/** What is observed of one workload; code that both kinds share takes `PlanInput<GameWorkload>`. */
+/** The observed state of one workload. Code shared by both kinds takes `PlanInput<GameWorkload>`. */
 export interface PlanInput<W extends GameWorkload = GameDeployment> {
   workload: W;
-  /** All revisions of the workload, any order. */
+  /** All revisions of the workload, in any order. */
   revisions: Revision[];
-  /** Name of the revision that the spec asks for. */
+  /** The revision of the template in the spec. */
   updateRevision: string;
   /** The last revision that finished its rollout. */
   stableRevision: string;
-  /** null: nothing moves to any other revision than the stable one. */
+  /** If null, no pod is updated and new pods get the stable revision. */
   allowance: Allowance | null;
-  /** Pods whose controller is this workload, terminating ones included, and `orphans`. */
+  /** The pods that this workload controls, including terminating ones, plus `orphans`. */
   pods: Pod[];
-  /** Those of `pods` that nobody controls yet: they are adopted before anything else is done. */
+  /** The subset of `pods` without a controller. They are adopted before any other move. */
   orphans?: Pod[];
-  /** Controlled by this workload and not selected any more: to be let go. None of `pods`. */
+  /** Owned pods that no longer match the selector and must be released. Not included in `pods`. */
   strays?: Pod[];
-  /** Names that a GameStatefulSet needs and that pods have which are not its own. */
+  /** Names that a GameStatefulSet needs, but that are taken by pods it does not own. */
   takenNames?: string[];
   nodes: Record<string, NodeFacts>;
-  /** Nobody has heard of the nodes lately: on these facts none of them is lost. */
+  /** The node cache may be out of date, so `nodes` must not be used to justify a force deletion. */
   areNodesStale?: true;
-  /** Of a GameStatefulSet's pods, by name. */
+  /** The PersistentVolumeClaims of a GameStatefulSet's pods, by name. */
   claims?: Record<string, ClaimFacts>;
   hookRuns: HookRun[];
-  /** Templates of the namespace by name. */
+  /** The HookTemplates in the namespace, by name. */
   hookTemplates: Record<string, HookTemplate>;
   unresolved: Unresolved[];
   issued: Issued[];
-  /** Of creates that the API refused; a GameStatefulSet goes by that of each name, which is in `unresolved`. */
+  /** The backoff after rejected creates. A GameStatefulSet uses the per-name backoff in `unresolved` instead. */
   backOff: BackOff;
-  /** Of deleting Failed and Succeeded pods; absent where there was none lately. */
+  /** The backoff for deleting Failed and Succeeded pods. Absent if there were none recently. */
   failures?: BackOff;
+  /** The user's retry, skip and abort commands for lifecycle hooks. */
   gates: GateDecisions;
-  /** All of its pods were seen at one time, whether a status says so yet or not; absent where they were not. */
+  /** All replicas have existed at the same time, even if the status does not record that yet. */
   createdInFull?: true;
-  /** No pod was ever ready since the first template was settled; absent where one was, or where nobody knows. */
+  /** No pod of the workload has ever been ready. Absent if one has, or if that is unknown. */
   hasNeverServed?: true;
-  /** A revision that the API refused in a dry run: nothing is created at it or moved to it. */
+  /** A revision that failed dry-run validation. No pod is created at it or updated to it. */
   invalidRevision?: string;
-  /** Of Temporal, where it is not `default`. */
+  /** Absent for the `default` namespace. */
   temporalNamespace?: string;
   nowMs: number;
   /** Varies between plans; new pod names are derived from it. */
   seed: string;
 }
 
-/** Counts of one moment, over active pods (decision 43). */
+/** Pod counts from one observation. Terminating pods are excluded. */
 export interface Counts {
   replicas: number;
   ready: number;
@@ -198,18 +214,18 @@ export interface Counts {
   updated: number;
   updatedReady: number;
   updatedAvailable: number;
-  /** Pods marked and waiting for a gate. */
+  /** Marked pods, which are waiting for a lifecycle hook. */
   waiting: number;
-  /** Pods whose gate is closed or whose restart has no evidence yet. */
+  /** Pods whose readiness gate is False or whose restart is not confirmed yet. */
   updating: number;
   unavailable: number;
-  /** Pods that Failed or Succeeded and are to be replaced; absent where there is none. */
+  /** Failed and Succeeded pods that await replacement. Absent if there are none. */
   failed?: number;
   /** Active pods per revision name. */
   perRevision: Record<string, number>;
 }
 
-/** Why nothing more moves though something should: one sentence, with the pod it waits for. */
+/** Explains why the workload is not progressing. `GateWaiting` and `GateFailed` refer to lifecycle hooks. */
 export interface Blocker {
   reason:
     | 'PodsNotReady'
@@ -233,28 +249,33 @@ export interface Blocker {
   message: string;
   pod?: string;
   sinceMs?: number;
-  /** Says only how something is done: nothing waits for it. */
+  /** The blocker is informational and does not stop progress. */
   isNotice?: true;
 }
 
 export interface Plan {
   moves: Move[];
-  /** Issued names that are not needed any more. */
+  /** Issued pod names that are no longer needed. */
   retired: string[];
   counts: Counts;
-  /** Resolved numbers, shown in status (decision 1). */
+  /** The limits as absolute numbers, for the status. */
   resolved: { replicas: number; partition: number; maxUnavailable: number; maxSurge: number };
-  /** All that the allowance permits is done: counts fit, updated pods available, nothing in flight. */
+  /**
+   * Everything that the allowance permits is done: the counts match, updated pods are available and nothing is in
+   * flight.
+   */
   reached: boolean;
   blockers: Blocker[];
-  /** Something is on its way without us: pods starting, restarting, terminating, gates running. */
+  /** Pods are starting, restarting or terminating, or hooks are running. */
   inTransition: boolean;
   /** Free slots of the update budget after these moves. */
   freeBudget: number;
   /** Pods that may still move under this allowance, including those of this plan. */
   remaining: number;
-  /** Terminal pods that this plan deletes: raises the back-off. */
+  /** The number of terminal pods that this plan deletes. Deleting any increases the `failures` backoff. */
   replacesFailed: number;
-  /** Epoch milliseconds at which the plan changes by time alone (grace, minReadySeconds, back-off). */
+  /**
+   * When to plan again without an event, in epoch milliseconds: a grace period, minReadySeconds or backoff ends then.
+   */
   lookAgainAtMs?: number;
 }

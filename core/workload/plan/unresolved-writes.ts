@@ -1,8 +1,8 @@
-/** Settles open items and given names against what was seen (protocol §2, rules 4 and 5). */
+/** Resolves pending writes and issued pod names against the observed pods (docs/architecture.md#write-protocol). */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Issued, Move, Unresolved } from './types.ts';
 
-/** The name of a create, as it is kept until its pod is seen. */
+/** Builds the record of a create that the workflow keeps until the pod is observed. */
 export const issuedOf = ({ pod, revision, index, isUnnumbered }: Extract<Move, { act: 'create' }>): Issued => ({
   pod,
   revision,
@@ -10,38 +10,38 @@ export const issuedOf = ({ pod, revision, index, isUnnumbered }: Extract<Move, {
   ...(isUnnumbered ? { isUnnumbered } : {}),
 });
 
-/** The item as it stays open in the workflow until it is settled (protocol §2, rule 4). */
-export function unresolvedItem(item: Move, outcome: Unresolved['outcome']): Unresolved {
-  if (item.act === 'create') return { act: item.act, pod: item.pod, outcome };
-  return { act: item.act, pod: item.pod, uid: item.uid, resourceVersion: item.resourceVersion, outcome };
+/** Builds the record of a write that the workflow keeps until the write is resolved. */
+export function unresolvedItem(move: Move, outcome: Unresolved['outcome']): Unresolved {
+  if (move.act === 'create') return { act: move.act, pod: move.pod, outcome };
+  return { act: move.act, pod: move.pod, uid: move.uid, resourceVersion: move.resourceVersion, outcome };
 }
 
 /**
- * Keeps the items that may still land: a write is bound to one version of its pod, so it is settled once the pod has
- * another version or is gone. Creates are settled when their pod is seen or their name is retired.
+ * Keeps the writes that could still be applied. A write is conditional on a resourceVersion, so it is resolved once the
+ * pod changes or is gone. A create is resolved once its pod is observed or its name is retired.
  */
 export function settleUnresolved(unresolved: Unresolved[], pods: Pod[], retired: readonly string[] = []): Unresolved[] {
   const versions = new Map(pods.map(({ metadata }) => [metadata.name, metadata]));
-  return unresolved.filter((item) => {
-    const seen = versions.get(item.pod);
-    if (item.act === 'create') return seen === undefined && !retired.includes(item.pod);
-    return seen?.uid === item.uid && seen?.resourceVersion === item.resourceVersion;
+  return unresolved.filter((write) => {
+    const observed = versions.get(write.pod);
+    if (write.act === 'create') return observed === undefined && !retired.includes(write.pod);
+    return observed?.uid === write.uid && observed?.resourceVersion === write.resourceVersion;
   });
 }
 
 /**
- * Keeps the names whose pods were not seen. After a quorum LIST a name without an open create is dropped too: its pod was
- * made and has gone again.
+ * Keeps the names whose pods have not been observed. After a consistent read (`isQuorum`), also drops the names whose
+ * create succeeded, because those pods must have been deleted since.
  */
 export function settleIssued(
   issued: Issued[],
   pods: Pod[],
-  open: { unresolved: Unresolved[]; isQuorum: boolean; retired?: readonly string[] },
+  options: { unresolved: Unresolved[]; isQuorum: boolean; retired?: readonly string[] },
 ): Issued[] {
-  const seen = new Set(pods.map(({ metadata }) => metadata.name));
-  const unanswered = new Set(open.unresolved.filter(({ act }) => act === 'create').map(({ pod }) => pod));
+  const observed = new Set(pods.map(({ metadata }) => metadata.name));
+  const pendingCreates = new Set(options.unresolved.filter(({ act }) => act === 'create').map(({ pod }) => pod));
   return issued.filter(({ pod }) => {
-    if (seen.has(pod) || open.retired?.includes(pod)) return false;
-    return unanswered.has(pod) || !open.isQuorum;
+    if (observed.has(pod) || options.retired?.includes(pod)) return false;
+    return pendingCreates.has(pod) || !options.isQuorum;
   });
 }

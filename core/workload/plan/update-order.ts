@@ -3,12 +3,12 @@ import type { PodView } from './pod-view.ts';
 import { isInGraceFor } from './updates.ts';
 
 /**
- * First is updated first: graces for the target that have begun, marked pods, those that an existing operator chose, other
- * graces, pods of superseded revisions (game-workloads §5, 8), broken, unavailable, and last the healthiest, which so stay
- * old under a partition. Each pod is asked once here, too.
+ * Returns a GameDeployment's pods in update order. Pods whose update has started or that were already chosen come
+ * first, then superseded revisions, then unhealthy pods. The healthiest pods come last, so they are the ones that a
+ * partition keeps.
  */
 export function inUpdateOrder(views: PodView[], { stable, target }: { stable: string; target: string }): PodView[] {
-  const questions = [
+  const criteria = [
     (view: PodView) => isInGraceFor(view, target),
     ({ mark }: PodView) => mark?.kind === 'update',
     (view: PodView) => view.isChosenBefore,
@@ -18,7 +18,7 @@ export function inUpdateOrder(views: PodView[], { stable, target }: { stable: st
     ...[isUnscheduled, isPending, isNotReady],
     ({ isAvailable }: PodView) => !isAvailable,
   ];
-  const placed = views.map((view) => ({ view, place: placeOf(view, questions) }));
-  placed.sort((a, b) => b.place - a.place || healthiestLast(a.view, b.view));
-  return placed.map(({ view }) => view);
+  const keyed = views.map((view) => ({ view, score: placeOf(view, criteria) }));
+  keyed.sort((a, b) => b.score - a.score || healthiestLast(a.view, b.view));
+  return keyed.map(({ view }) => view);
 }

@@ -1,4 +1,4 @@
-/** How old pods move to the target: in place, by recreation, or by metadata only (decisions 21, 27, 28). */
+/** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
 import { diffRevisions, isPatchPending, type RevisionDiff, withoutRestart } from '../../pods/in-place/state.ts';
 import { hasGate } from '../../pods/predicates.ts';
 import { isContradicted } from '../../revisions/match-pod-template.ts';
@@ -12,184 +12,192 @@ import type { Situation } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
 
 export interface UpdatePlan extends Planned {
-  /** Uids of the pods that may move under this allowance, in progress or not. */
+  /** The UIDs of the pods that this allowance permits to update, whether or not they have started. */
   chosen: Set<string>;
-  /** Those of them that nothing is begun with now. */
+  /** The subset of `chosen` that may not start in this plan. */
   idle: Set<string>;
 }
 
-/** The stable revision was there before, but where the first pods never served and another template has taken its place. */
-const isWayBack = ({ target, stable, input }: Situation): boolean => target === stable && input.hasNeverServed !== true;
+/** If no pod has ever served, a new template becomes stable immediately. Updating to it is not a rollback. */
+const isRollback = ({ target, stable, input }: Situation): boolean =>
+  target === stable && input.hasNeverServed !== true;
 
-/** How pods of each old revision become the target; a revision that is gone cannot be compared. */
-export function diffs(situation: Situation): DiffOf {
-  const known = new Map<string, RevisionDiff>();
-  const target = situation.revisions.get(situation.target);
+/** Returns a memoized diff against the target revision. A missing revision rules out an in-place update. */
+export function diffs(snapshot: Situation): DiffOf {
+  const cache = new Map<string, RevisionDiff>();
+  const target = snapshot.revisions.get(snapshot.target);
   return (revision) => {
-    const cached = known.get(revision);
+    const cached = cache.get(revision);
     if (cached !== undefined) return cached;
-    const from = situation.revisions.get(revision);
+    const from = snapshot.revisions.get(revision);
     const isComparable = from !== undefined && target !== undefined;
-    const whole: RevisionDiff = isComparable
+    const fullDiff: RevisionDiff = isComparable
       ? diffRevisions(from.template, target.template)
       : { kind: 'other', where: `revision ${revision} (it is gone)` };
-    const diff = isWayBack(situation) ? withoutRestart(whole) : whole;
-    known.set(revision, diff);
+    const diff = isRollback(snapshot) ? withoutRestart(fullDiff) : fullDiff;
+    cache.set(revision, diff);
     return diff;
   };
 }
 
-const typeOf = ({ input }: Situation) => input.workload.spec.updateStrategy?.type;
+const getStrategyType = ({ input }: Situation) => input.workload.spec.updateStrategy?.type;
 
-/** Pods stay and get new images, by a restart of containers or without one. */
-const keepsIdentity = (situation: Situation): boolean =>
-  typeOf(situation) === 'InplaceUpdate' || typeOf(situation) === 'HotPatchUpdate';
+const isInPlaceStrategy = (snapshot: Situation): boolean =>
+  getStrategyType(snapshot) === 'InplaceUpdate' || getStrategyType(snapshot) === 'HotPatchUpdate';
 
-/** The pod makes room for a new one. */
-export const isRecreated = (situation: Situation, { kind }: RevisionDiff): boolean =>
-  kind !== 'none' && (!keepsIdentity(situation) || kind === 'restart' || kind === 'other');
+/** Whether the update deletes the pod and creates a new one. */
+export const isRecreated = (snapshot: Situation, { kind }: RevisionDiff): boolean =>
+  kind !== 'none' && (!isInPlaceStrategy(snapshot) || kind === 'restart' || kind === 'other');
 
-/** The pod goes, or its containers restart: what is broken about it may be mended by that. */
-export const isMadeAnew = (situation: Situation, diff: RevisionDiff): boolean =>
-  diff.kind === 'images' || isRecreated(situation, diff);
+/** Whether the update restarts containers or recreates the pod. Either may fix a broken pod. */
+export const isMadeAnew = (snapshot: Situation, diff: RevisionDiff): boolean =>
+  diff.kind === 'images' || isRecreated(snapshot, diff);
 
-const keepsPods = ({ input }: Situation): boolean =>
+const isFallbackFail = ({ input }: Situation): boolean =>
   input.workload.spec.updateStrategy?.inPlaceUpdateStrategy?.fallback === 'Fail';
 
-function notPossible(situation: Situation, view: PodView, where: string): Blocker {
-  const isKept = keepsPods(situation);
+function buildNotInPlaceBlocker(snapshot: Situation, view: PodView, field: string): Blocker {
+  const isKept = isFallbackFail(snapshot);
   const consequence = isKept ? 'the pod is kept' : 'the pod is recreated';
-  const message = `Pod ${view.name} cannot be updated in place because ${where} differs; ${consequence}.`;
+  const message = `Pod ${view.name} cannot be updated in place because ${field} differs; ${consequence}.`;
   return { reason: 'InPlaceNotPossible', message, pod: view.name, ...(isKept ? {} : { isNotice: true }) };
 }
 
-/** W1, or W2 at once where the pod has no gate. An unavailable pod needs no grace: nobody is served by it. */
-function updateMove(situation: Situation, view: PodView): Move {
-  const reason = `${view.revision} becomes ${situation.target}`;
-  const item = { ...itemOf(view, reason), revision: situation.target, spends: view.isServing };
+/**
+ * Starts an in-place update with the readiness-gate-off patch, or with the image patch if the pod has no readiness
+ * gate. A pod that is not serving skips the grace period.
+ */
+function buildInPlaceMove(snapshot: Situation, view: PodView): Move {
+  const reason = `${view.revision} becomes ${snapshot.target}`;
+  const item = { ...itemOf(view, reason), revision: snapshot.target, spends: view.isServing };
   if (!hasGate(view.pod)) return { act: 'patch-images', ...item };
-  const thenPatch = situation.numbers.gracePeriodSeconds === 0 || !view.isServing;
+  const thenPatch = snapshot.numbers.gracePeriodSeconds === 0 || !view.isServing;
   return { act: 'close-gate', ...item, thenPatch };
 }
 
-function updateInPlace(situation: Situation, view: PodView): Step {
-  const { input, target } = situation;
-  const gate = gateBeforeUpdate(input.workload) === 'preinplace' ? ({ gate: 'preinplace' } as const) : {};
-  const purpose = { kind: 'update', revision: target, ...gate } as const;
-  const markReason = `asks its hook before ${target}`;
-  const move = () => updateMove(situation, view);
-  return throughGate(situation, view, { purpose, isInPlace: true, markReason, isFree: false, move });
+function updateInPlace(snapshot: Situation, view: PodView): Step {
+  const { input, target } = snapshot;
+  const hookField = gateBeforeUpdate(input.workload) === 'preinplace' ? ({ gate: 'preinplace' } as const) : {};
+  const purpose = { kind: 'update', revision: target, ...hookField } as const;
+  const markReason = `run its hook before the update to ${target}`;
+  const move = () => buildInPlaceMove(snapshot, view);
+  return throughGate(snapshot, view, { purpose, isInPlace: true, markReason, isFree: false, move });
 }
 
-/** One write, without gate and hook: whether the kubelet restarts the container or exchanges its image is up to it. */
-function hotPatch(situation: Situation, view: PodView): Step {
-  const { budget, target } = situation;
+/**
+ * A hot patch is a single write, with no readiness gate change and no hook. The kubelet either restarts the container
+ * or swaps its image.
+ */
+function hotPatch(snapshot: Situation, view: PodView): Step {
+  const { budget, target } = snapshot;
   const isGranted = view.mark === undefined ? budget.take(view) : budget.spendReserved(view);
   if (!isGranted) return {};
   const item = { ...itemOf(view, `${view.revision} becomes ${target}`), revision: target, spends: view.isServing };
   return { move: { act: 'patch-images', ...item, isHot: true } };
 }
 
-function updatePod(situation: Situation, view: PodView, diff: RevisionDiff): Step {
-  const { target: revision } = situation;
-  const recreate = () => giveUp(situation, view, { kind: 'update', revision }, `${view.revision} becomes ${revision}`);
-  // The label tells which restart is waited for: it stays until that one is proven.
-  const relabel = (why: string): Step =>
-    isPatchPending(view.pod, situation.input.nowMs)
+function updatePod(snapshot: Situation, view: PodView, diff: RevisionDiff): Step {
+  const { target: revision } = snapshot;
+  // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
+  const recreate = () => giveUp(snapshot, view, { kind: 'update', revision }, `${view.revision} becomes ${revision}`);
+  // The revision label identifies the pending restart, so it must not change until that restart is confirmed.
+  const relabel = (reason: string): Step =>
+    isPatchPending(view.pod, snapshot.input.nowMs)
       ? {}
-      : { move: { act: 'patch-metadata', ...itemOf(view, why), revision: situation.target } };
-  // Two recorded revisions may ask for the same pod, by the rules of a later release: no pod is moved for a name.
-  if (diff.kind === 'none') return relabel('both revisions ask for the same pod');
-  if (!keepsIdentity(situation)) return recreate();
+      : { move: { act: 'patch-metadata', ...itemOf(view, reason), revision: snapshot.target } };
+  // Revisions recorded by an earlier release can be equivalent under the current rules. A different name alone must not
+  // restart a pod.
+  if (diff.kind === 'none') return relabel('both revisions define the same pod');
+  if (!isInPlaceStrategy(snapshot)) return recreate();
   switch (diff.kind) {
     case 'metadata':
       return relabel('only metadata differs');
     case 'images':
-      return typeOf(situation) === 'HotPatchUpdate' ? hotPatch(situation, view) : updateInPlace(situation, view);
+      return getStrategyType(snapshot) === 'HotPatchUpdate' ? hotPatch(snapshot, view) : updateInPlace(snapshot, view);
     case 'restart':
       return recreate();
     case 'other':
-      // What its hook waits for is the more urgent news.
-      return { blocker: notPossible(situation, view, diff.where), ...recreate() };
+      // A blocker from the hook is more urgent and overrides this one.
+      return { blocker: buildNotInPlaceBlocker(snapshot, view, diff.where), ...recreate() };
   }
 }
 
 export const isInGraceFor = ({ stage }: PodView, target: string): boolean =>
   stage.stage === 'grace' && stage.revision === target;
 
-/** Its revision is gone, and nothing shows that it is to become another pod: it may run just what the target asks for. */
-function isUnproven({ input, revisions, target }: Situation, { pod, revision }: PodView): boolean {
+/** Whether the pod's revision is missing and nothing in the pod differs from the target template. */
+function mayAlreadyMatchTarget({ input, revisions, target }: Situation, { pod, revision }: PodView): boolean {
   if (revisions.has(revision)) return false;
   const to = revisions.get(target);
   return to !== undefined && !isContradicted(input.workload, to, pod);
 }
 
-function leftAlone(situation: Situation): Blocker[] {
-  const unproven = situation.old.filter((view) => isUnproven(situation, view));
-  return unproven.map(({ name, revision }) => {
-    const why = `carries revision ${revision}, which is gone, and nothing shows whether it runs ${situation.target} already`;
-    const message = `Pod ${name} ${why}: it is left as it is; delete it to have it replaced.`;
+function getMissingRevisionBlockers(snapshot: Situation): Blocker[] {
+  const ambiguous = snapshot.old.filter((view) => mayAlreadyMatchTarget(snapshot, view));
+  return ambiguous.map(({ name, revision }) => {
+    const problem = `has revision ${revision}, which no longer exists, and may already be running ${snapshot.target}`;
+    const message = `Pod ${name} ${problem}: it is left unchanged; delete it to have it replaced.`;
     return { reason: 'RevisionMissing', message, pod: name };
   });
 }
 
-/**
- * Pods on lost nodes are not touched, nor those that may be at the target under a name that is lost; those that cannot be updated
- * in place are kept where the user says so.
- */
-export function isMovable(situation: Situation, view: PodView, diffOf: DiffOf): boolean {
-  return !isOnLostNode(view) && !isUnproven(situation, view) && !isKept(situation, view, diffOf);
+/** Excludes pods on unreachable nodes, pods that may already match the target, and pods kept by `fallback: Fail`. */
+export function isMovable(snapshot: Situation, view: PodView, diffOf: DiffOf): boolean {
+  return !isOnLostNode(view) && !mayAlreadyMatchTarget(snapshot, view) && !isKept(snapshot, view, diffOf);
 }
 
-const isKept = (situation: Situation, { revision }: PodView, diffOf: DiffOf): boolean =>
-  keepsIdentity(situation) && keepsPods(situation) && diffOf(revision).kind === 'other';
+const isKept = (snapshot: Situation, { revision }: PodView, diffOf: DiffOf): boolean =>
+  isInPlaceStrategy(snapshot) && isFallbackFail(snapshot) && diffOf(revision).kind === 'other';
 
 /**
- * Those that go out of service for the update, and need a surge: neither those that are kept for good nor those that get metadata
- * only, unless an update before has left them half-way.
+ * Returns the pods that the update takes out of service, and that therefore need a surge. Excludes pods kept by
+ * `fallback: Fail`. Also excludes metadata-only updates, unless an earlier update of the pod is unfinished.
  */
-export function toBeUpdated(situation: Situation, old: PodView[]): PodView[] {
-  const diffOf = diffs(situation);
-  const goesDown = ({ revision, stage }: PodView) => stage.stage !== 'none' || isMadeAnew(situation, diffOf(revision));
-  return old.filter((view) => goesDown(view) && !isKept(situation, view, diffOf));
+export function toBeUpdated(snapshot: Situation, old: PodView[]): PodView[] {
+  const diffOf = diffs(snapshot);
+  const isDisrupted = ({ revision, stage }: PodView) =>
+    stage.stage !== 'none' || isMadeAnew(snapshot, diffOf(revision));
+  return old.filter((view) => isDisrupted(view) && !isKept(snapshot, view, diffOf));
 }
 
-const NOTHING: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idle: new Set() };
+const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idle: new Set() };
 
-/** No update is begun, for an open end: until a person speaks, or a hook that failed has succeeded. */
-export const isStandingStill = (situation: Situation): boolean => situation.isPaused || isHeldByHook(situation);
+/** Whether no update may start until the user intervenes or a failed post-update hook succeeds. */
+export const isStandingStill = (snapshot: Situation): boolean => snapshot.isPaused || isHeldByHook(snapshot);
 
-/** Plans nothing while it stands still: pods that wait for their hook keep their mark, those in progress are finished by `planProgress`. */
-export function planUpdates(situation: Situation, candidatesOf: (diffOf: DiffOf) => Choice): UpdatePlan {
-  if (situation.isByHand) return NOTHING;
-  const diffOf = diffs(situation);
-  const isKnown = situation.revisions.has(situation.target);
-  const candidates = isKnown ? candidatesOf(diffOf) : { chosen: [], now: [] };
+/**
+ * Starts nothing while updates are halted. Pods that wait for a hook then stay chosen, and `planInPlaceProgress`
+ * finishes the updates in progress.
+ */
+export function planUpdates(snapshot: Situation, chooseCandidates: (diffOf: DiffOf) => Choice): UpdatePlan {
+  if (snapshot.isByHand) return NO_UPDATES;
+  const diffOf = diffs(snapshot);
+  const isKnown = snapshot.revisions.has(snapshot.target);
+  const candidates = isKnown ? chooseCandidates(diffOf) : { chosen: [], now: [] };
   const chosen = new Set(candidates.chosen.map(({ uid }) => uid));
-  if (isStandingStill(situation)) return { moves: [], blockers: [], chosen, idle: chosen };
-  const steps = candidates.now
-    .filter((view) => !isInGraceFor(view, situation.target))
-    .map((view) => updatePod(situation, view, diffOf(view.revision)));
-  const { moves, blockers } = gather(steps);
+  if (isStandingStill(snapshot)) return { moves: [], blockers: [], chosen, idle: chosen };
+  const decisions = candidates.now
+    .filter((view) => !isInGraceFor(view, snapshot.target))
+    .map((view) => updatePod(snapshot, view, diffOf(view.revision)));
+  const { moves, blockers } = gather(decisions);
   return {
     moves,
-    blockers: [...blockers, ...kept(situation, diffOf), ...leftAlone(situation)],
+    blockers: [...blockers, ...getKeptPodBlockers(snapshot, diffOf), ...getMissingRevisionBlockers(snapshot)],
     chosen,
-    idle: idleOf(candidates),
+    idle: getIdleUids(candidates),
   };
 }
 
-/** Uids of the pods whose turn comes later. */
-function idleOf({ chosen, now }: Choice): Set<string> {
+function getIdleUids({ chosen, now }: Choice): Set<string> {
   if (now === chosen) return new Set();
-  const begun = new Set(now);
-  return new Set(chosen.filter((view) => !begun.has(view)).map(({ uid }) => uid));
+  const starting = new Set(now);
+  return new Set(chosen.filter((view) => !starting.has(view)).map(({ uid }) => uid));
 }
 
-function kept(situation: Situation, diffOf: DiffOf): Blocker[] {
-  if (!keepsIdentity(situation) || !keepsPods(situation)) return [];
-  return situation.old.flatMap((view) => {
+function getKeptPodBlockers(snapshot: Situation, diffOf: DiffOf): Blocker[] {
+  if (!isInPlaceStrategy(snapshot) || !isFallbackFail(snapshot)) return [];
+  return snapshot.old.flatMap((view) => {
     const diff = diffOf(view.revision);
-    return diff.kind === 'other' ? [notPossible(situation, view, diff.where)] : [];
+    return diff.kind === 'other' ? [buildNotInPlaceBlocker(snapshot, view, diff.where)] : [];
   });
 }

@@ -1,6 +1,9 @@
 /**
- * When an observation is worth returning (design §3): few, large waves instead of one for every pod that gets ready.
- * Pure; the activity that parks on the store calls it after each plan.
+ * Batches moves into waves. A wave is the set of moves applied between two observations. Each wave adds workflow
+ * history events, so a few large waves are cheaper than one per pod (docs/adr/0006).
+ *
+ * The long-polling observe activity calls `shouldReturn` after each plan. A "slot" here is one unit of the update
+ * budget.
  */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { conditionOf, isActive, readySinceMs, revisionOf } from '../../pods/predicates.ts';
@@ -9,34 +12,37 @@ import { IN_PLACE_STATE_ANNOTATION } from '../../well-known-keys.ts';
 import { spends } from './disruption.ts';
 import type { Blocker, Counts, Move, Plan } from './types.ts';
 
-/** A wave holds at most this many moves that spend (protocol, design §3); the next one has the rest. */
+/** The maximum number of disruptive moves in a wave. */
 export const WAVE_SIZE = 200;
-/** More moves than this do not travel in one observation. */
+/** The maximum number of moves in an observation's payload. */
 const MAX_MOVES = 1_000;
-/** An observation ends this long after the last change, whatever it sees. */
+/** An observation returns at the latest this long after the last change. */
 export const PARK_LIMIT_MS = 60_000;
 
-/** See docs/adr/0006: more than the quarter in which evenly spread restarts fill a wave, so that few waves go early. */
-const LINGER_SHARE = 0.3;
+/**
+ * The fraction of the typical time to ready that a partial wave waits for more moves. Evenly spread restarts fill a
+ * wave in a quarter of that time, so slightly more lets most waves fill up.
+ */
+const LINGER_FRACTION = 0.3;
 const LINGER_MIN_MS = 500;
 const LINGER_MAX_MS = 60_000;
-/** Gates of a small workload: a pod that is proven serves nobody while it waits. */
-const GATHER_MAX_MS = 5_000;
+/** A lower cap for opening the readiness gates of a small workload, because those pods could already be serving. */
+const OPEN_GATE_LINGER_MAX_MS = 5_000;
 
 export interface WaveView {
   plan: Plan;
-  /** Generation or the annotations that matter differ from what the workflow has dealt with. */
+  /** The generation or a relevant annotation has changed since the workflow last processed it. */
   isSpecNew: boolean;
-  /** `reached` was told to the rollout already. */
+  /** The rollout has already been notified that the allowance is reached. */
   toldReached: boolean;
-  /** `blockedKey` of what was told already; empty if nothing was. */
+  /** The `getBlockerKey` of the blockers already reported. Empty if there were none. */
   toldBlocked: string;
-  /** The status says what this plan says; where it does not, it may be written again from `showAtMs` on. */
+  /** The status matches this plan. If it does not, it may be rewritten from `nextStatusAtMs` on. */
   isShown: boolean;
   showAtMs: number;
-  /** Pods have come further than the rollout knows, and from then on it is to hear of it; absent where they have not. */
+  /** The earliest time to notify the rollout of new progress. Absent if there is none. */
   progressFromMs?: number;
-  /** Since when the plans of this observation have had moves; absent while there were none. */
+  /** When this observation first produced a plan with moves. Absent until then. */
   movesSinceMs?: number;
   /** When the workload or its pods last changed, or the observation began. */
   changedAtMs: number;
@@ -46,107 +52,116 @@ export interface WaveView {
 
 export type WaveDecision =
   | { return: true; why: 'spec' | 'reached' | 'blocked' | 'settled' | 'idle' | 'status' | 'wave' | 'linger' }
-  /** Parks on; looks again at the latest then (epoch milliseconds), earlier if something changes. */
+  /** Keep waiting. Plan again on the next change, or at `untilMs` (epoch milliseconds) at the latest. */
   | { return: false; untilMs: number };
 
-/** Whether an observation returns with this plan, or parks on and until when. */
-export function shouldReturn(view: WaveView): WaveDecision {
-  const { plan, nowMs } = view;
-  if (view.isSpecNew) return { return: true, why: 'spec' };
-  if (plan.reached && !view.toldReached) return { return: true, why: 'reached' };
-  if (hasNewVerdict(plan.blockers, view.toldBlocked)) return { return: true, why: 'blocked' };
+/** Decides whether the observation returns this plan or keeps waiting. */
+export function shouldReturn(input: WaveView): WaveDecision {
+  const { plan, nowMs } = input;
+  if (input.isSpecNew) return { return: true, why: 'spec' };
+  if (plan.reached && !input.toldReached) return { return: true, why: 'reached' };
+  if (hasNewVerdict(plan.blockers, input.toldBlocked)) return { return: true, why: 'blocked' };
   if (!plan.inTransition) return { return: true, why: 'settled' };
-  const idleAtMs = view.changedAtMs + PARK_LIMIT_MS;
+  const idleAtMs = input.changedAtMs + PARK_LIMIT_MS;
   if (nowMs >= idleAtMs) return { return: true, why: 'idle' };
   const untilMs = Math.min(idleAtMs, plan.lookAgainAtMs ?? Number.POSITIVE_INFINITY);
-  if (plan.moves.length === 0) return waitForPods(view, untilMs);
-  const patienceMs = patienceMsOf(view);
-  if (patienceMs === 0) return { return: true, why: 'wave' };
-  const lingerEndsMs = (view.movesSinceMs ?? nowMs) + patienceMs;
+  if (plan.moves.length === 0) return waitForPods(input, untilMs);
+  const delayMs = getBatchDelayMs(input);
+  if (delayMs === 0) return { return: true, why: 'wave' };
+  const lingerEndsMs = (input.movesSinceMs ?? nowMs) + delayMs;
   return nowMs >= lingerEndsMs
     ? { return: true, why: 'linger' }
     : { return: false, untilMs: Math.min(untilMs, lingerEndsMs) };
 }
 
-/** A wave of fewer moves waits for others that are about to come: each costs as much as a large one. */
-const FEW = 10;
+/** A wave below this size waits for imminent moves, because a small wave costs as much as a large one. */
+const SMALL_WAVE_SIZE = 10;
 
-/** How long the moves wait for others; 0: they go at once. */
-function patienceMsOf({ plan, usualTimeToReadyMs }: WaveView): number {
-  const least = worthwhile(plan);
-  const size = waveSize(plan, least);
-  const isOnlyGates = plan.moves.every(isOpening);
-  if (size < least) return isOnlyGates && isNothingElseUnderWay(plan) ? 0 : lingerMs(usualTimeToReadyMs, LINGER_MAX_MS);
-  if (size >= FEW) return 0;
-  if (isOnlyGates && areGatesComing(plan)) return lingerMs(usualTimeToReadyMs, GATHER_MAX_MS);
-  return areSlotsComing(plan) ? LINGER_MIN_MS : 0;
+/** Returns how long the planned moves wait for more moves, or 0 to apply them immediately. */
+function getBatchDelayMs({ plan, usualTimeToReadyMs }: WaveView): number {
+  const targetSize = getTargetWaveSize(plan);
+  const size = getWeightedWaveSize(plan, targetSize);
+  const onlyOpensGates = plan.moves.every(isOpening);
+  if (size < targetSize)
+    return onlyOpensGates && isNothingElsePending(plan) ? 0 : lingerMs(usualTimeToReadyMs, LINGER_MAX_MS);
+  if (size >= SMALL_WAVE_SIZE) return 0;
+  if (onlyOpensGates && expectsMoreOpenings(plan)) return lingerMs(usualTimeToReadyMs, OPEN_GATE_LINGER_MAX_MS);
+  return expectsFreeSlots(plan) ? LINGER_MIN_MS : 0;
 }
 
 const isOpening = ({ act }: Move): boolean => act === 'open-gate';
-const openingsOf = (moves: Move[]): number => moves.filter(isOpening).length;
+const countOpenings = (moves: Move[]): number => moves.filter(isOpening).length;
 
-/** Other pods restart besides those whose gates open. */
-const areGatesComing = ({ counts, moves }: Plan): boolean => counts.updating > openingsOf(moves);
+/** Whether pods are being updated other than those whose readiness gate this plan opens. */
+const expectsMoreOpenings = ({ counts, moves }: Plan): boolean => counts.updating > countOpenings(moves);
 
-/** Other pods do not serve besides those whose gates open: their slots become free. */
-const areSlotsComing = ({ counts, moves }: Plan): boolean => counts.replicas - counts.available > openingsOf(moves);
+/** Whether other pods are unavailable and will free their slots when they recover. */
+const expectsFreeSlots = ({ counts, moves }: Plan): boolean =>
+  counts.replicas - counts.available > countOpenings(moves);
 
-const isNothingElseUnderWay = (plan: Plan): boolean =>
-  !areGatesComing(plan) && !areSlotsComing(plan) && plan.counts.waiting === 0;
+const isNothingElsePending = (plan: Plan): boolean =>
+  !expectsMoreOpenings(plan) && !expectsFreeSlots(plan) && plan.counts.waiting === 0;
 
-/** Such a wait may take long: what people see of it must not be what was true before it began. */
-function waitForPods(view: WaveView, untilMs: number): WaveDecision {
-  const { isShown, showAtMs, progressFromMs = Number.POSITIVE_INFINITY, nowMs } = view;
-  const newsAtMs = Math.min(isShown ? Number.POSITIVE_INFINITY : showAtMs, progressFromMs);
-  return nowMs >= newsAtMs ? { return: true, why: 'status' } : { return: false, untilMs: Math.min(untilMs, newsAtMs) };
+/** Waiting for pods can take long, so return early if the status or the rollout's progress is out of date. */
+function waitForPods(input: WaveView, untilMs: number): WaveDecision {
+  const {
+    isShown: isStatusCurrent,
+    showAtMs: nextStatusAtMs,
+    progressFromMs = Number.POSITIVE_INFINITY,
+    nowMs,
+  } = input;
+  const reportAtMs = Math.min(isStatusCurrent ? Number.POSITIVE_INFINITY : nextStatusAtMs, progressFromMs);
+  return nowMs >= reportAtMs
+    ? { return: true, why: 'status' }
+    : { return: false, untilMs: Math.min(untilMs, reportAtMs) };
 }
 
 /**
- * The moves of a plan that are made now. What spends is limited more: activities that carry out one wave at the same
- * time tell each other of it, should one of them have to plan again.
+ * Selects the moves to apply now. Disruptive moves have a lower limit because they are also passed to the wave's other
+ * activities, which must account for them if they plan again.
  */
 export function waveOf(moves: Move[]): Move[] {
-  let spending = 0;
-  const isIn = (move: Move) => !spends(move) || spending++ < WAVE_SIZE;
-  return moves.filter(isIn).slice(0, MAX_MOVES);
+  let disruptive = 0;
+  const fits = (move: Move) => !spends(move) || disruptive++ < WAVE_SIZE;
+  return moves.filter(fits).slice(0, MAX_MOVES);
 }
 
-/** More blockers than this do not travel in one observation. */
+/** The maximum number of blockers in an observation's payload. */
 export const MAX_BLOCKERS = 20;
-const MESSAGE_COMPARED = 200;
+const KEY_MESSAGE_LENGTH = 200;
 
 export interface Shown {
   generation: number;
   counts: Counts;
   blockers: Blocker[];
-  /** `hooksKey`; absent where no pod waits for its hook. */
+  /** A key for the state of the pods' lifecycle hooks. Absent if no pod is waiting for a hook. */
   hooks?: string;
 }
 
-/** What a status says of pods: two plans with the same key are shown alike. */
+/** Two plans with the same key produce the same status. */
 export function shownKey({ generation, counts: { perRevision: _, ...counts }, blockers, hooks }: Shown): string {
-  const why = blockers
+  const messages = blockers
     .slice(0, MAX_BLOCKERS)
-    .map(({ reason, message }) => `${reason}: ${message.slice(0, MESSAGE_COMPARED)}`);
-  return JSON.stringify([generation, counts, why, ...(hooks === undefined ? [] : [hooks])]);
+    .map(({ reason, message }) => `${reason}: ${message.slice(0, KEY_MESSAGE_LENGTH)}`);
+  return JSON.stringify([generation, counts, messages, ...(hooks === undefined ? [] : [hooks])]);
 }
 
-/** What a set of blockers says, without names and times: told again only when it changes. */
+/** Identifies blockers by their reasons only, so that a different pod name or timestamp causes no new notification. */
 export function blockedKey(blockers: Blocker[]): string {
   return [...new Set(blockers.map((blocker) => blocker.reason))].sort().join(',');
 }
 
-/** So many times say as much as all: a large workload is looked at again and again. */
-const SAMPLED = 200;
+/** Bounds the cost of the median, which is recomputed often for a large workload. */
+const MAX_SAMPLES = 200;
 
 /**
- * Median time from a pod's start (or its image change) to Ready, over pods of a revision that got there; 0 where none has.
- * Such times are whole seconds.
+ * Returns the median time from creation or image patch to Ready among the pods of a revision, or 0 if none is ready.
+ * The underlying timestamps have a resolution of one second.
  */
 export function usualTimeToReadyMs(pods: Pod[], revision: string): number {
   const times: number[] = [];
   for (const pod of pods) {
-    if (times.length === SAMPLED) break;
+    if (times.length === MAX_SAMPLES) break;
     const time = isActive(pod) && revisionOf(pod) === revision ? timeToReadyMs(pod) : Number.NaN;
     if (time >= 0) times.push(time);
   }
@@ -154,27 +169,30 @@ export function usualTimeToReadyMs(pods: Pod[], revision: string): number {
   return times[Math.floor(times.length / 2)] ?? 0;
 }
 
-/** NaN where it is not known. After an image change the containers count: how long the gate stayed closed is our own doing. */
+/**
+ * Returns NaN if unknown. After an image patch it uses ContainersReady, because Ready includes the controller's own
+ * delay in opening the readiness gate.
+ */
 function timeToReadyMs(pod: Pod): number {
   const state = pod.metadata.annotations?.[IN_PLACE_STATE_ANNOTATION];
   if (state === undefined) return (readySinceMs(pod) ?? Number.NaN) - momentOf(pod.metadata.creationTimestamp);
   const sinceMs = readySinceMs(pod, conditionOf(pod, 'ContainersReady') ?? conditionOf(pod, 'Ready'));
-  return sinceMs === undefined ? Number.NaN : sinceMs - changedAtMs(state, pod);
+  return sinceMs === undefined ? Number.NaN : sinceMs - imagePatchedAtMs(state, pod);
 }
 
 /**
- * Blockers that only wait for pods are told when nothing else moves; the others at once: they need a person, or say why pods go
- * that are not there any more afterwards.
+ * Whether an unreported blocker must be reported immediately. Such a blocker needs user action, or explains the
+ * deletion of a pod and disappears with that pod. Routine waits are reported only when nothing else moves.
  */
-export function hasNewVerdict(blockers: Blocker[], toldBlocked: string): boolean {
-  const verdicts = blockers.filter(({ reason }) => !PATIENT.has(reason));
-  const told = new Set(toldBlocked.split(','));
-  return verdicts.some(({ reason }) => !told.has(reason));
+export function hasNewVerdict(blockers: Blocker[], reportedBlockerKey: string): boolean {
+  const urgent = blockers.filter(({ reason }) => !ROUTINE_WAIT_REASONS.has(reason));
+  const reported = new Set(reportedBlockerKey.split(','));
+  return urgent.some(({ reason }) => !reported.has(reason));
 }
 
-export const needsPerson = ({ reason, isNotice }: Blocker): boolean => !PATIENT.has(reason) && !isNotice;
+export const needsPerson = ({ reason, isNotice }: Blocker): boolean => !ROUTINE_WAIT_REASONS.has(reason) && !isNotice;
 
-const PATIENT: ReadonlySet<Blocker['reason']> = new Set([
+const ROUTINE_WAIT_REASONS: ReadonlySet<Blocker['reason']> = new Set([
   'PodsNotReady',
   'GateWaiting',
   'WaitsForDeletion',
@@ -183,34 +201,35 @@ const PATIENT: ReadonlySet<Blocker['reason']> = new Set([
   'ClaimTerminating',
 ]);
 
-/** Where a quarter of the budget is fewer pods than this, slots do not wait: it would save few events. */
-const LEAST_OF_ROUND = 5;
+/** Below this target wave size, delaying restarts would save too few history events. */
+const MIN_SIZE_TO_DELAY_RESTARTS = 5;
 
 const isRestart = ({ act }: Move): boolean => act === 'close-gate' || act === 'patch-images';
 
 /**
- * Opening gates frees slots and closing them uses slots: a slow rollout does as much of either. Slots are free a moment
- * after the gates were opened: while other pods restart, their use waits for the next gates, so that a round is one wave.
+ * Returns the size to compare with the target. Opening readiness gates frees slots and closing them uses slots, so the
+ * two are counted separately. While other pods are restarting, new restarts count half. They then wait for the next
+ * readiness gates to open and share a wave with them.
  */
-function waveSize({ moves, counts }: Plan, least: number): number {
-  const openings = openingsOf(moves);
+function getWeightedWaveSize({ moves, counts }: Plan, targetSize: number): number {
+  const openings = countOpenings(moves);
   const others = moves.length - openings;
-  const areOthersRestarting = counts.updating > openings && least >= LEAST_OF_ROUND;
+  const areOthersRestarting = counts.updating > openings && targetSize >= MIN_SIZE_TO_DELAY_RESTARTS;
   const restarts = areOthersRestarting ? moves.filter(isRestart).length : 0;
   return Math.max(openings, others - Math.floor(restarts / 2));
 }
 
-/** Moves that make a wave: 200, all that remains, or a quarter of the update's budget (which may be all surge). */
-function worthwhile(plan: Plan): number {
+/** Returns the smallest of `WAVE_SIZE`, the remaining pods and a quarter of the budget, which may be all surge. */
+function getTargetWaveSize(plan: Plan): number {
   const { maxUnavailable, maxSurge } = plan.resolved;
   const quarter = Math.ceil(Math.max(maxUnavailable, maxSurge) / 4);
   return Math.max(1, Math.min(WAVE_SIZE, plan.remaining || WAVE_SIZE, quarter || WAVE_SIZE));
 }
 
 const lingerMs = (usualMs: number, maxMs: number): number =>
-  Math.min(maxMs, Math.max(LINGER_MIN_MS, usualMs * LINGER_SHARE));
+  Math.min(maxMs, Math.max(LINGER_MIN_MS, usualMs * LINGER_FRACTION));
 
-function changedAtMs(state: string, pod: Pod): number {
+function imagePatchedAtMs(state: string, pod: Pod): number {
   const [, updatedAt] = /"updateTimestamp":"([^"]+)"/.exec(state) ?? [];
   return momentOf(updatedAt ?? pod.metadata.creationTimestamp);
 }

@@ -1,4 +1,4 @@
-/** Pods that are missing: how many, at which revision, under which names (decisions 11 and 22). */
+/** Plans the creation of missing GameDeployment pods: their number, revisions and names. */
 import { isActive } from '../../../pods/predicates.ts';
 import { batchLimit } from '../create-batch.ts';
 import { type Extras, NOTHING_MORE, type Planned } from '../kind-planner.ts';
@@ -6,114 +6,124 @@ import { newPodNames } from '../pod-names.ts';
 import type { Situation } from '../snapshot.ts';
 import type { Move } from '../types.ts';
 import { dealIndexes, numberingOf } from './indexes.ts';
-import { type DeploymentSituation, replacedOf, usableSurge } from './snapshot.ts';
+import { replacedOf, usableSurge } from './snapshot.ts';
+import type { DeploymentSituation } from './types.ts';
 
 /**
- * A Failed pod keeps its place until it is deleted, so that its replacement backs off with it; one that is to be let go keeps
- * it until nobody can count it as ours (protocol §1: the ceiling counts what we own).
+ * Counts the pods that need no replacement yet. A Failed pod counts until it is deleted, so its backoff also delays its
+ * replacement. A pod to be released counts until the release, because the pod limit covers all owned pods.
  */
-function occupied({ active, terminal, input }: DeploymentSituation): number {
+function countOccupied({ active, terminal, input }: DeploymentSituation): number {
   return active.length + input.issued.length + terminal.length + (input.strays ?? []).filter(isActive).length;
 }
 
-/** Positive: pods to create. */
-export function shortage(situation: DeploymentSituation): number {
-  const { active, input, numbers } = situation;
-  const wanted = Math.min(numbers.replicas + usableSurge(situation), batchLimit(input, active));
-  return wanted - occupied(situation);
+/** Returns the number of pods to create, which is negative if there is a surplus. */
+export function shortage(snapshot: DeploymentSituation): number {
+  const { active, input, numbers: limits } = snapshot;
+  const wanted = Math.min(limits.replicas + usableSurge(snapshot), batchLimit(input, active));
+  return wanted - countOccupied(snapshot);
 }
 
-/** How many of the new pods belong to the stable revision: its partition has lost them, or nothing may be updated now. */
-function stableShare(situation: DeploymentSituation, wanted: number): number {
-  const { target, stable, numbers, input, isPaused, createsByShare } = situation;
+/** Counts the new pods that get the stable revision, either to refill the partition or because updates are paused. */
+function countStableCreates(snapshot: DeploymentSituation, wanted: number): number {
+  const { target, stable, numbers: limits, input, isPaused, createsByShare: isPercentPartition } = snapshot;
   if (target === stable) return 0;
-  if (isPaused && !createsByShare) return wanted;
-  const leaving = replacedOf(situation);
-  const old = situation.old.filter((view) => !leaving.has(view));
+  if (isPaused && !isPercentPartition) return wanted;
+  const leaving = replacedOf(snapshot);
+  const old = snapshot.old.filter((view) => !leaving.has(view));
   const issuedOld = input.issued.filter(({ revision }) => revision !== target).length;
-  const failedOld = situation.terminal.filter(({ revision }) => revision !== target).length;
-  return Math.min(wanted, Math.max(0, numbers.partition - old.length - issuedOld - failedOld));
+  const failedOld = snapshot.terminal.filter(({ revision }) => revision !== target).length;
+  return Math.min(wanted, Math.max(0, limits.partition - old.length - issuedOld - failedOld));
 }
 
-/** Names whose create is not answered. */
+/** Returns the pod names whose create was rejected or has an unknown outcome. */
 export const openCreates = ({ input }: Situation): Set<string> =>
   new Set(input.unresolved.filter(({ act }) => act === 'create').map(({ pod }) => pod));
 
-/** Names given before, whose pods were not seen: given again before new ones. */
-function reissued(situation: DeploymentSituation): Move[] {
-  const retired = new Set(retiredNames(situation));
-  return situation.input.issued.flatMap((name): Move[] => {
-    const open = situation.input.unresolved.find(({ act, pod }) => act === 'create' && pod === name.pod);
-    if (open === undefined || retired.has(name.pod)) return [];
-    const reason = `its create was ${open.outcome === 'refused' ? 'refused' : 'not answered'}`;
+/** Retries unresolved creates under the same name, so that a retry cannot produce a second pod. */
+function planCreateRetries(snapshot: DeploymentSituation): Move[] {
+  const retired = new Set(retiredNames(snapshot));
+  return snapshot.input.issued.flatMap((name): Move[] => {
+    const unresolved = snapshot.input.unresolved.find(({ act, pod }) => act === 'create' && pod === name.pod);
+    if (unresolved === undefined || retired.has(name.pod)) return [];
+    const reason = `its create ${unresolved.outcome === 'refused' ? 'was rejected' : 'got no response'}`;
     return [{ act: 'create', ...name, reason }];
   });
 }
 
-/** A name that the user wants gone is not given either: the list is theirs, and stays as it is. */
-function takenNames({ input }: DeploymentSituation): Set<string> {
+/** Includes `podsToDelete`: the controller never clears that list, so a new pod with such a name would be deleted. */
+function getTakenNames({ input }: DeploymentSituation): Set<string> {
   const { pods, issued, workload } = input;
   const listed = workload.spec.scaleStrategy?.podsToDelete ?? [];
   return new Set([...pods.map(({ metadata }) => metadata.name), ...issued.map(({ pod }) => pod), ...listed]);
 }
 
-const whyMissing = (missing: number): string => (missing === 1 ? '1 pod is missing' : `${missing} pods are missing`);
+const describeMissing = (missing: number): string =>
+  missing === 1 ? '1 pod is missing' : `${missing} pods are missing`;
 
-function freshCreates(situation: DeploymentSituation, missing: number): Move[] {
+function planNewCreates(snapshot: DeploymentSituation, missing: number): Move[] {
   if (missing === 0) return [];
-  const { input, target, stable } = situation;
-  const taken = takenNames(situation);
-  const atStable = stableShare(situation, missing);
-  const deal = dealIndexes(situation, missing);
-  const count = missing - (deal?.heldBack ?? 0);
-  return newPodNames(input.workload.metadata.name, count, taken, input.seed).map((pod, at) => {
-    const revision = at < atStable ? stable : target;
-    return { act: 'create', pod, revision, reason: whyMissing(missing), ...numberingOf(deal, at) };
+  const { input, target, stable } = snapshot;
+  const taken = getTakenNames(snapshot);
+  const atStable = countStableCreates(snapshot, missing);
+  const allocation = dealIndexes(snapshot, missing);
+  const count = missing - (allocation?.heldBack ?? 0);
+  return newPodNames(input.workload.metadata.name, count, taken, input.seed).map((pod, position) => {
+    const revision = position < atStable ? stable : target;
+    return { act: 'create', pod, revision, reason: describeMissing(missing), ...numberingOf(allocation, position) };
   });
 }
 
 const canCreate = ({ input, revisions }: Situation, revision: string): boolean =>
   revision !== input.invalidRevision && revisions.has(revision);
 
-/** Without those whose revision is refused by the API or gone: such a pod would only be refused again. */
-export function creatable(situation: Situation, wanted: Move[]): Planned {
-  const moves = wanted.filter((move) => move.act === 'create' && canCreate(situation, move.revision));
+/** Drops the creates whose revision is invalid or missing, because they would fail again. */
+export function creatable(snapshot: Situation, wanted: Move[]): Planned {
+  const moves = wanted.filter((move) => move.act === 'create' && canCreate(snapshot, move.revision));
   if (moves.length === wanted.length) return { moves, blockers: [] };
-  const message = `${wanted.length - moves.length} pods cannot be created: their revision is refused by the API or gone.`;
+  const message = `${wanted.length - moves.length} pods cannot be created: their revision is missing or was rejected by the API server.`;
   return { moves, blockers: [{ reason: 'RevisionMissing', message }] };
 }
 
-/** Nothing is created while the back-off of refused creates runs, or where nobody can say which indexes pods are to have. */
-export function planCreates(situation: DeploymentSituation): Planned {
-  const { indexing } = situation;
+/** Creates nothing if the index range is invalid, or during the backoff after a rejected create. */
+export function planCreates(snapshot: DeploymentSituation): Planned {
+  const { indexing } = snapshot;
   if (indexing.kind === 'refused') {
     return { moves: [], blockers: [{ reason: 'FailedScale', message: indexing.message }] };
   }
-  if (situation.input.backOff.untilMs > situation.input.nowMs) return { moves: [], blockers: [] };
-  const missing = Math.max(0, shortage(situation));
-  return creatable(situation, [...reissued(situation), ...freshCreates(situation, missing)]);
+  if (snapshot.input.backOff.untilMs > snapshot.input.nowMs) return { moves: [], blockers: [] };
+  const missing = Math.max(0, shortage(snapshot));
+  return creatable(snapshot, [...planCreateRetries(snapshot), ...planNewCreates(snapshot, missing)]);
 }
 
-/** New pods that wait until another one has given its index back. */
-export function waitForIndexes(situation: DeploymentSituation): Extras {
-  const deal = dealIndexes(situation, Math.max(0, shortage(situation)));
-  if (deal === null || deal.heldBack === 0) return NOTHING_MORE;
-  const pod = deal.leaving?.name ?? '';
-  const waiting = deal.heldBack === 1 ? '1 new pod waits' : `${deal.heldBack} new pods wait`;
+/** Reports the new pods that are waiting for a terminating pod to free its index. */
+export function waitForIndexes(snapshot: DeploymentSituation): Extras {
+  const allocation = dealIndexes(snapshot, Math.max(0, shortage(snapshot)));
+  if (allocation === null || allocation.heldBack === 0) return NOTHING_MORE;
+  const pod = allocation.leaving?.name ?? '';
+  const waiting = allocation.heldBack === 1 ? '1 new pod waits' : `${allocation.heldBack} new pods wait`;
   const message = `${waiting} for an index; pod ${pod} has one until it is gone.`;
   return { ...NOTHING_MORE, blockers: [{ reason: 'WaitsForIndex', message, pod }], isWaiting: true };
 }
 
-/** In a pause no pod is made at the target, also not under a name that was given before (decision 11). */
-function isWanted({ target, stable, isPaused, createsByShare }: DeploymentSituation, revision: string): boolean {
-  return revision === stable || (revision === target && (!isPaused || createsByShare));
+/** Pausing also stops retries of creates at the target revision, unless the partition is a percentage. */
+function isRevisionWanted(
+  { target, stable, isPaused, createsByShare: isPercentPartition }: DeploymentSituation,
+  revision: string,
+): boolean {
+  return revision === stable || (revision === target && (!isPaused || isPercentPartition));
 }
 
-/** Issued names that nobody needs any more (protocol §2, rule 9 is what is left of them). */
-export function retiredNames(situation: DeploymentSituation): string[] {
-  const open = openCreates(situation);
-  const stray = situation.input.issued.filter(({ pod, revision }) => open.has(pod) && !isWanted(situation, revision));
-  const surplus = Math.max(0, -shortage(situation) - stray.length);
-  const unneeded = situation.input.issued.filter((name) => open.has(name.pod) && !stray.includes(name));
-  return [...stray, ...unneeded.slice(0, surplus)].map(({ pod }) => pod);
+/**
+ * Returns the issued names that are no longer needed. If such a create is applied late, the pod is treated like any
+ * other surplus pod.
+ */
+export function retiredNames(snapshot: DeploymentSituation): string[] {
+  const unresolved = openCreates(snapshot);
+  const superseded = snapshot.input.issued.filter(
+    ({ pod, revision }) => unresolved.has(pod) && !isRevisionWanted(snapshot, revision),
+  );
+  const surplus = Math.max(0, -shortage(snapshot) - superseded.length);
+  const unneeded = snapshot.input.issued.filter((name) => unresolved.has(name.pod) && !superseded.includes(name));
+  return [...superseded, ...unneeded.slice(0, surplus)].map(({ pod }) => pod);
 }

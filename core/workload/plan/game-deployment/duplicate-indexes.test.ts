@@ -10,7 +10,7 @@ const drain = { metadata: { name: 'drain' }, spec: { metrics: [] } } as unknown 
 const BUDGET = { maxUnavailable: 1 };
 const SURGE = { maxUnavailable: 0, maxSurge: 1 };
 
-/** A pod that was made so many seconds ago. */
+/** A pod created `seconds` ago. */
 const aged = (index: number, seconds: number, name: string) =>
   numbered(index, 'r2', `lobby-${name}`).with(({ metadata }) => {
     metadata.creationTimestamp = iso(NOW - seconds * 1_000);
@@ -20,86 +20,86 @@ const older = aged(1, 400, 'older').build();
 const younger = aged(1, 300, 'younger').build();
 const two = aged(2, 10, 'two').build();
 
-const ask = (pods: Pod[], updateStrategy: object = BUDGET, more: Parameters<typeof indexed>[1] = {}) =>
-  indexed(rangeOf(0, 3), { ...more, pods, spec: { replicas: 3, updateStrategy, ...more.spec } });
+const planFor = (pods: Pod[], updateStrategy: object = BUDGET, overrides: Parameters<typeof indexed>[1] = {}) =>
+  indexed(rangeOf(0, 3), { ...overrides, pods, spec: { replicas: 3, updateStrategy, ...overrides.spec } });
 const movesOf = ({ moves }: ReturnType<typeof plan>) =>
   moves.map((move) => (move.act === 'create' ? `create #${move.index}` : `${move.act} ${move.pod.slice(6)}`));
 
-describe('two pods with one index, since a create landed after its name was given up', () => {
-  it('the younger one goes within the budget, and says why; the one that comes has an index of its own', () => {
-    const p = ask([zero, older, younger]);
-    const reason = 'it shares its index with pod lobby-older, and a pod with one of its own takes its place';
-    expect(p.moves).toMatchObject([{ act: 'delete', pod: 'lobby-younger', spends: true, reason }]);
-    expect(p.reached).toBe(false);
-    expect(movesOf(ask([zero, older]))).toEqual(['create #2']);
+describe('duplicate indexes after a late create', () => {
+  it('replaces the younger pod within the budget, using a free index', () => {
+    const result = planFor([zero, older, younger]);
+    const reason = 'it shares its index with pod lobby-older, so it is replaced';
+    expect(result.moves).toMatchObject([{ act: 'delete', pod: 'lobby-younger', spends: true, reason }]);
+    expect(result.reached).toBe(false);
+    expect(movesOf(planFor([zero, older]))).toEqual(['create #2']);
   });
 
-  it('of three two go, and the oldest stays, in whatever order they are seen', () => {
+  it('keeps the oldest of three pods, regardless of input order', () => {
     const third = aged(1, 200, 'third').build();
     for (const pods of [
       [zero, older, younger, third],
       [third, younger, zero, older],
     ]) {
-      const p = ask(pods, { maxUnavailable: 2 });
-      expect(movesOf(p).sort()).toEqual(['delete third', 'delete younger']);
-      for (const { reason } of p.moves) expect(reason).toContain('with pod lobby-older,');
+      const result = planFor(pods, { maxUnavailable: 2 });
+      expect(movesOf(result).sort()).toEqual(['delete third', 'delete younger']);
+      for (const { reason } of result.moves) expect(reason).toContain('with pod lobby-older,');
     }
   });
 
-  it('it waits where the budget has no room', () => {
+  it('waits if the budget is exhausted', () => {
     const unready = aged(2, 200, 'unready').notReady().build();
-    expect(movesOf(ask([zero, older, younger, unready], BUDGET, { spec: { replicas: 4 } }))).toEqual([]);
+    expect(movesOf(planFor([zero, older, younger, unready], BUDGET, { spec: { replicas: 4 } }))).toEqual([]);
   });
 
-  it('where no pod can be spared the pod of the surge comes first', () => {
-    expect(movesOf(ask([zero, older, younger], SURGE))).toEqual(['create #2']);
-    expect(movesOf(ask([zero, older, younger, two], SURGE))).toEqual(['delete younger']);
-    expect(ask([zero, older, two], SURGE)).toMatchObject({ moves: [], reached: true });
+  it('creates a surge pod first if maxUnavailable is 0', () => {
+    expect(movesOf(planFor([zero, older, younger], SURGE))).toEqual(['create #2']);
+    expect(movesOf(planFor([zero, older, younger, two], SURGE))).toEqual(['delete younger']);
+    expect(planFor([zero, older, two], SURGE)).toMatchObject({ moves: [], reached: true });
   });
 
-  it('one that does not serve goes, whichever is older, and needs no budget', () => {
+  it('deletes the pod that is not serving, regardless of age and budget', () => {
     const idle = aged(1, 400, 'idle').notReady().build();
-    expect(movesOf(ask([zero, idle, younger], SURGE))).toEqual(['delete idle', 'create #2']);
+    expect(movesOf(planFor([zero, idle, younger], SURGE))).toEqual(['delete idle', 'create #2']);
   });
 
-  it('one on a lost node may serve: the younger one goes when the budget allows it', () => {
+  it('treats a pod on an unreachable node as serving and deletes the younger pod within the budget', () => {
     const lost = aged(1, 400, 'lost').node('node-9').notReady().build();
-    expect(movesOf(ask([zero, lost, younger]))).toEqual([]);
-    expect(movesOf(ask([zero, lost, younger], { maxUnavailable: 2 }))).toEqual(['delete younger']);
+    expect(movesOf(planFor([zero, lost, younger]))).toEqual([]);
+    expect(movesOf(planFor([zero, lost, younger], { maxUnavailable: 2 }))).toEqual(['delete younger']);
   });
 
-  it('its gate is asked; the choice stands when the other one stops to serve', () => {
+  it('runs the pre-delete hook and keeps the choice if the other pod stops serving', () => {
     const spec = { preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } };
-    const gate = { spec, hookTemplates: { drain } };
-    const [mark] = acts(ask([zero, older, younger], BUDGET, gate), 'mark');
+    const withHook = { spec, hookTemplates: { drain } };
+    const [mark] = acts(planFor([zero, older, younger], BUDGET, withHook), 'mark');
     expect(mark).toMatchObject({ pod: 'lobby-younger', mark: { kind: 'scale-in' } });
     const marked = aged(1, 300, 'younger').annotated({
       [MOVE_ANNOTATION]: JSON.stringify('mark' in mark! && mark.mark),
     });
     const idle = aged(1, 400, 'older').notReady();
-    const then = ask([zero, idle.build(), marked.build()], BUDGET, gate);
+    const then = planFor([zero, idle.build(), marked.build()], BUDGET, withHook);
     expect(then.moves.filter(({ act, pod }) => act === 'unmark' || pod === 'lobby-older')).toEqual([]);
   });
 
   it.each([
-    ['in a pause', { allowance: { revision: 'r2', partition: 0, paused: true } }],
+    ['while paused', { allowance: { revision: 'r2', partition: 0, paused: true } }],
     ['under OnDelete', { spec: { updateStrategy: { type: 'OnDelete' as const, ...BUDGET } } }],
-    ['in a rollout', { updateRevision: 'r3', allowance: { revision: 'r3', partition: 2, paused: false } }],
-  ])('also %s: it is a fault that is mended, no update', (_when, more) => {
-    expect(movesOf(ask([zero, older, younger], BUDGET, more))).toEqual(['delete younger']);
+    ['during a rollout', { updateRevision: 'r3', allowance: { revision: 'r3', partition: 2, paused: false } }],
+  ])('also replaces the duplicate %s', (_when, overrides) => {
+    expect(movesOf(planFor([zero, older, younger], BUDGET, overrides))).toEqual(['delete younger']);
   });
 
-  it('a surplus of one takes it, not another pod', () => {
-    const p = ask([zero, older, younger, two]);
-    expect(movesOf(p)).toEqual(['delete younger']);
+  it('deletes the duplicate first on scale-in', () => {
+    const result = planFor([zero, older, younger, two]);
+    expect(movesOf(result)).toEqual(['delete younger']);
   });
 
-  it('one that is on its way out leaves the index to the other; one that the user names goes alone', () => {
-    const going = aged(1, 400, 'older').with(({ metadata }) => {
+  it('keeps the duplicate if the other pod is terminating or in podsToDelete', () => {
+    const terminating = aged(1, 400, 'older').with(({ metadata }) => {
       metadata.deletionTimestamp = iso(NOW);
     });
-    expect(movesOf(ask([zero, going.build(), younger, two]))).toEqual([]);
+    expect(movesOf(planFor([zero, terminating.build(), younger, two]))).toEqual([]);
     const named = { spec: { scaleStrategy: { podsToDelete: ['lobby-older'] } } };
-    expect(movesOf(ask([zero, older, younger], { maxUnavailable: 3 }, named))).toEqual(['delete older']);
+    expect(movesOf(planFor([zero, older, younger], { maxUnavailable: 3 }, named))).toEqual(['delete older']);
   });
 });

@@ -1,107 +1,116 @@
-/** Which new pod of a GameDeployment gets which index: the smallest that no pod has, terminating ones included. */
+/**
+ * Assigns pod indexes in a GameDeployment. A new pod gets the smallest index that no pod holds, even a terminating one.
+ */
 import { type IndexRange, indexOf, isUnnumbered } from '../../../pods/pod-index.ts';
 import { isOnLostNode, type PodView } from '../pod-view.ts';
 import type { Numbering } from '../types.ts';
-import type { DeploymentSituation } from './snapshot.ts';
+import type { DeploymentSituation } from './types.ts';
 
-type Numbered = Omit<DeploymentSituation, 'misnumbered'>;
-type Listed = Pick<DeploymentSituation, 'active' | 'indexing' | 'listed'>;
+type PartialSnapshot = Omit<DeploymentSituation, 'misnumbered'>;
+type IndexedPods = Pick<DeploymentSituation, 'active' | 'indexing' | 'listed'>;
 
-interface Deal {
-  /** Smallest first; fewer than pods where the range has no more. */
+interface IndexAllocation {
+  /** In ascending order. Shorter than requested if the range is exhausted. */
   indexes: number[];
-  /** How many of the new pods wait for an index that a pod on its way out still has. */
+  /** The number of new pods that must wait for the index of a terminating pod. */
   heldBack: number;
-  /** One of the pods that they wait for. */
+  /** One of those terminating pods, to name in the blocker. */
   leaving?: PodView;
 }
 
-function freeIndexes({ start, end }: IndexRange, used: ReadonlySet<number>, count: number): number[] {
+function findFreeIndexes({ start, end }: IndexRange, used: ReadonlySet<number>, count: number): number[] {
   const free: number[] = [];
   for (let index = start; index < end && free.length < count; index += 1) if (!used.has(index)) free.push(index);
   return free;
 }
 
-/** A name that was given out has its index, whether its pod was seen or not. */
-function usedIndexes({ input: { pods, issued } }: DeploymentSituation): Set<number> {
+/** An issued name holds its index even before its pod is observed. */
+function getUsedIndexes({ input: { pods, issued } }: DeploymentSituation): Set<number> {
   return new Set([...pods.map(indexOf), ...issued.map(({ index }) => index)].filter((index) => index !== undefined));
 }
 
-/** Indexes for `missing` new pods; null where none are asked for. */
-export function dealIndexes(situation: DeploymentSituation, missing: number): Deal | null {
-  const { indexing, views } = situation;
+/** Allocates indexes for `missing` new pods. Returns null if the workload has no valid index range. */
+export function dealIndexes(snapshot: DeploymentSituation, missing: number): IndexAllocation | null {
+  const { indexing, views } = snapshot;
   if (indexing.kind !== 'range') return null;
   const { range } = indexing;
-  const indexes = freeIndexes(range, usedIndexes(situation), missing);
+  const indexes = findFreeIndexes(range, getUsedIndexes(snapshot), missing);
   const isInRange = (index = -1) => index >= range.start && index < range.end;
   const leaving = views.filter((view) => view.isTerminating && isInRange(indexOf(view.pod)));
   return { indexes, heldBack: Math.min(missing - indexes.length, leaving.length), leaving: leaving[0] };
 }
 
-/** Of the new pod `at` this place. */
-export function numberingOf(deal: Deal | null, at: number): Numbering {
-  if (deal === null) return {};
-  const index = deal.indexes[at];
+export function numberingOf(allocation: IndexAllocation | null, position: number): Numbering {
+  if (allocation === null) return {};
+  const index = allocation.indexes[position];
   return index === undefined ? { isUnnumbered: true } : { index };
 }
 
-/** Active pods that go sooner or later, since they have no index of their own: no update needs a surge for them. */
-export function withoutPlace(situation: Listed): ReadonlySet<PodView> {
-  const { active, indexing } = situation;
+/**
+ * Finds the active pods that were created beyond the range or duplicate an index. They will be deleted anyway, so the
+ * update needs no surge for them.
+ */
+export function withoutPlace(snapshot: IndexedPods): ReadonlySet<PodView> {
+  const { active, indexing } = snapshot;
   if (indexing.kind !== 'range') return new Set();
-  return new Set([...active.filter(({ pod }) => isUnnumbered(pod)), ...twinsOf(situation).keys()]);
+  return new Set([...active.filter(({ pod }) => isUnnumbered(pod)), ...twinsOf(snapshot).keys()]);
 }
 
-/** Of these, those that pods with an index are to replace now. */
-export function misnumbered(situation: Numbered): ReadonlySet<PodView> {
-  if (situation.indexing.kind !== 'range') return new Set();
-  return new Set([...beyondRange(situation, situation.indexing.range), ...twinsOf(situation).keys()]);
+/** Finds the subset of `findPodsToRenumber` that can be replaced now. */
+export function misnumbered(snapshot: PartialSnapshot): ReadonlySet<PodView> {
+  if (snapshot.indexing.kind !== 'range') return new Set();
+  return new Set([...findReplaceableSurgePods(snapshot, snapshot.indexing.range), ...twinsOf(snapshot).keys()]);
 }
 
 /**
- * Pods that an update made beyond the range, and that it does not need any more: as many as there are indexes that no active
- * pod has, since that many pods can take their places, and as have been replaced already. A pod that lacks one for other
- * reasons stays: switching indexes on moves no pod.
+ * Finds the surge pods created beyond the index range that the update no longer needs. Returns one for each free index
+ * and one for each replacement that already exists. Other pods without an index stay, so enabling indexes does not
+ * replace any pod.
  */
-function beyondRange(situation: Numbered, range: IndexRange): PodView[] {
-  const { active, input, surge, isPaused, isByHand, listed, numbers } = situation;
+function findReplaceableSurgePods(snapshot: PartialSnapshot, range: IndexRange): PodView[] {
+  const { active, input, surge, isPaused, isByHand: isOnDelete, listed, numbers: limits } = snapshot;
   const unnumbered = active.filter((view) => isUnnumbered(view.pod) && !listed.has(view));
-  if (unnumbered.length === 0 || surge > 0 || isPaused || isByHand) return [];
+  if (unnumbered.length === 0 || surge > 0 || isPaused || isOnDelete) return [];
   const used = [...active.map(({ pod }) => indexOf(pod)), ...input.issued.map(({ index }) => index)];
-  const free = freeIndexes(range, new Set(used.filter((index) => index !== undefined)), unnumbered.length);
-  const surplus = Math.max(0, active.length - listed.size - numbers.replicas);
+  const free = findFreeIndexes(range, new Set(used.filter((index) => index !== undefined)), unnumbered.length);
+  const surplus = Math.max(0, active.length - listed.size - limits.replicas);
   return unnumbered.slice(0, free.length + surplus);
 }
 
 /**
- * Active pods that share an index, each with the one that keeps it. A create that lands after its name was given up (protocol
- * §2, rule 9) makes such a pod, and where others were lost meanwhile no scale-in would ever take it: it is replaced as a
- * lost pod is, also in a pause. While the other pod is on its way out it is left alone: soon it has the index for itself.
+ * Maps each active pod with a duplicate index to the pod that keeps the index.
+ *
+ * Duplicates arise when a create is applied after its name was retired. If another pod was lost in the meantime, there
+ * is no surplus and scale-in would never remove the duplicate. It is therefore replaced like a lost pod, even while
+ * paused. Sharing an index with a terminating pod resolves itself and is ignored.
  */
-export function twinsOf({ active, listed }: Pick<Listed, 'active' | 'listed'>): ReadonlyMap<PodView, PodView> {
+export function twinsOf({ active, listed }: Pick<IndexedPods, 'active' | 'listed'>): ReadonlyMap<PodView, PodView> {
   const keepers = new Map<number, PodView>();
-  const twins = new Map<PodView, number>();
+  const duplicates = new Map<PodView, number>();
   for (const view of active) {
     const index = listed.has(view) ? undefined : indexOf(view.pod);
     if (index === undefined) continue;
     const other = keepers.get(index);
-    const isKeeper = other === undefined || keepsBefore(view, other) < 0;
+    const isKeeper = other === undefined || compareIndexHolders(view, other) < 0;
     if (isKeeper) keepers.set(index, view);
-    if (other !== undefined) twins.set(isKeeper ? other : view, index);
+    if (other !== undefined) duplicates.set(isKeeper ? other : view, index);
   }
-  return new Map([...twins].map(([twin, index]) => [twin, keepers.get(index)!]));
+  return new Map([...duplicates].map(([duplicate, index]) => [duplicate, keepers.get(index)!]));
 }
 
-/** A choice stands, a pod in service goes before one that is none; of two such the older one keeps what both have. */
-function keepsBefore(a: PodView, b: PodView): number {
-  const isGivenUp = ({ mark }: PodView) => Number(mark?.kind === 'scale-in');
-  // What a pod does on a lost node nobody can say.
+/**
+ * Orders two pods by which keeps their shared index: the one not marked for scale-in, then the serving one, then the
+ * older one.
+ */
+function compareIndexHolders(a: PodView, b: PodView): number {
+  const isMarkedForScaleIn = ({ mark }: PodView) => Number(mark?.kind === 'scale-in');
+  // A pod on an unreachable node may still be serving.
   const isIdle = (view: PodView) => Number(!view.isServing && !isOnLostNode(view));
   const byAge = a.createdAtMs - b.createdAtMs || (a.uid < b.uid ? -1 : 1);
-  return isGivenUp(a) - isGivenUp(b) || isIdle(a) - isIdle(b) || byAge;
+  return isMarkedForScaleIn(a) - isMarkedForScaleIn(b) || isIdle(a) - isIdle(b) || byAge;
 }
 
-/** Active pods without an index of their own: given up before others. */
+/** Finds the active pods with a missing or duplicate index. Scale-in prefers to delete them. */
 export function lacksIndex({ indexing, active, listed }: DeploymentSituation): ReadonlySet<PodView> {
   if (indexing.kind === 'none') return new Set();
   const without = active.filter(({ pod }) => indexOf(pod) === undefined);

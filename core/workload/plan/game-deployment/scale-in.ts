@@ -1,94 +1,110 @@
-/** Which pods of a GameDeployment are given up: those the user names, and those that are too many (decisions 24 and 26). */
+/** Chooses the GameDeployment pods to delete on scale-in. */
 
 import { isDown, isStuck, type PodView } from '../pod-view.ts';
 import { inScaleInOrder } from '../scale-in-order.ts';
 import { isBrokenStray, whyStray } from '../superseded-pods.ts';
 import { lacksIndex, twinsOf } from './indexes.ts';
-import { type DeploymentSituation, replacedOf } from './snapshot.ts';
+import { replacedOf } from './snapshot.ts';
+import type { DeploymentSituation } from './types.ts';
 import { straysOf } from './update-candidates.ts';
 
-/** The pods that go only where they are too many. */
-interface Rest {
+/** The pods that are deleted only if there is a surplus. */
+interface Candidates {
   old: PodView[];
   updated: PodView[];
 }
 
-function restOf(situation: DeploymentSituation): Rest {
-  const { active, old, target } = situation;
-  const replaced = replacedOf(situation);
-  const isLeft = (view: PodView) => !replaced.has(view);
+function getCandidates(snapshot: DeploymentSituation): Candidates {
+  const { active, old, target } = snapshot;
+  const replaced = replacedOf(snapshot);
+  const isCandidate = (view: PodView) => !replaced.has(view);
   const updated = active.filter(({ revision }) => revision === target);
-  return replaced.size === 0 ? { old, updated } : { old: old.filter(isLeft), updated: updated.filter(isLeft) };
+  return replaced.size === 0
+    ? { old, updated }
+    : { old: old.filter(isCandidate), updated: updated.filter(isCandidate) };
 }
 
-/** While paused nothing uses a surge: a scale-in is a scale-in then, too (decision 8). */
-const surplusOf = ({ numbers, surge, isPaused }: DeploymentSituation, { old, updated }: Rest): number =>
-  Math.max(0, old.length + updated.length - numbers.replicas - (isPaused ? 0 : surge));
+/** A paused update gets no surge, so scale-in then goes all the way down to `replicas`. */
+const countSurplus = (
+  { numbers: limits, surge, isPaused }: DeploymentSituation,
+  { old, updated }: Candidates,
+): number => Math.max(0, old.length + updated.length - limits.replicas - (isPaused ? 0 : surge));
 
 /**
- * The surge of an update that is paused is given up first: by old pods in its place the update would go on, but for those that serve
- * nobody. Only a partition asks for a canary that stays.
+ * Counts the updated surge pods to delete while paused. Deleting old pods instead would advance the update, so only
+ * broken old pods go before them. One serving canary is kept if there is a partition.
  */
-function surgeGivenUp({ isPaused, numbers }: DeploymentSituation, { old, updated }: Rest, surplus: number): number {
-  const canary = Number(numbers.partition > 0 && updated.some(({ isServing }) => isServing));
-  const broken = Math.min(old.filter(isDown).length, Math.max(0, old.length - numbers.partition));
-  return isPaused ? Math.max(0, Math.min(surplus - broken, numbers.maxSurge, updated.length - canary)) : 0;
+function countPausedSurgeDeletes(
+  { isPaused, numbers: limits }: DeploymentSituation,
+  { old, updated }: Candidates,
+  surplus: number,
+): number {
+  const canary = Number(limits.partition > 0 && updated.some(({ isServing }) => isServing));
+  const broken = Math.min(old.filter(isDown).length, Math.max(0, old.length - limits.partition));
+  return isPaused ? Math.max(0, Math.min(surplus - broken, limits.maxSurge, updated.length - canary)) : 0;
 }
 
-/** Old pods that the budget keeps in service have no need to make room: new ones that are stuck serve nobody, and go instead. */
-function stuckInstead(situation: DeploymentSituation, { old, updated }: Rest, fromOld: number): number {
-  const { free } = situation.budget;
+/** Counts the stuck updated pods to delete in place of old pods that the budget keeps in service. */
+function countStuckDeletes(snapshot: DeploymentSituation, { old, updated }: Candidates, fromOld: number): number {
+  const { free } = snapshot.budget;
   const releasable = old.filter(({ isServing, mark }) => !isServing || mark !== undefined).length + Math.max(0, free);
   const kept = fromOld - releasable;
-  return kept <= 0 ? 0 : Math.min(kept, updated.filter((view) => isStuck(view, situation.input.nowMs)).length);
+  return kept <= 0 ? 0 : Math.min(kept, updated.filter((view) => isStuck(view, snapshot.input.nowMs)).length);
 }
 
-/** Old pods beyond the partition go first; while paused one canary is kept if it can be (decision 11). */
-function split(situation: DeploymentSituation, rest: Rest): { fromOld: number; fromNew: number } {
-  const { numbers, isPaused, target, stable } = situation;
-  const surplus = surplusOf(situation, rest);
-  const keepsCanary = isPaused && target !== stable && rest.updated.length > 0 && numbers.replicas > 1;
-  const partition = keepsCanary ? Math.min(numbers.partition, numbers.replicas - 1) : numbers.partition;
-  const fromSurge = surgeGivenUp(situation, rest, surplus);
-  const beyond = Math.min(surplus - fromSurge, Math.max(0, rest.old.length - partition));
-  const fromOld = beyond - stuckInstead(situation, rest, beyond);
+/**
+ * Splits the surplus by revision. Old pods beyond the partition go first. A paused rollout keeps one canary if
+ * possible.
+ */
+function splitSurplus(snapshot: DeploymentSituation, candidates: Candidates): { fromOld: number; fromNew: number } {
+  const { numbers: limits, isPaused, target, stable } = snapshot;
+  const surplus = countSurplus(snapshot, candidates);
+  const keepsCanary = isPaused && target !== stable && candidates.updated.length > 0 && limits.replicas > 1;
+  const partition = keepsCanary ? Math.min(limits.partition, limits.replicas - 1) : limits.partition;
+  const fromSurge = countPausedSurgeDeletes(snapshot, candidates, surplus);
+  const beyond = Math.min(surplus - fromSurge, Math.max(0, candidates.old.length - partition));
+  const fromOld = beyond - countStuckDeletes(snapshot, candidates, beyond);
   return { fromOld, fromNew: surplus - fromOld };
 }
 
-/** Marked pods first: the choice survives a restart, and a change of operators. Then those without a number of their own. */
-function choose(situation: DeploymentSituation, candidates: PodView[], count: number): PodView[] {
+/**
+ * Prefers pods that are already marked, then pods chosen by a BCS operator, so that the choice survives a restart or a
+ * migration. Pods without a unique index come next.
+ */
+function choose(snapshot: DeploymentSituation, candidates: PodView[], count: number): PodView[] {
   if (count === 0) return [];
-  const { workload, nodes } = situation.input;
-  const withoutNumber = lacksIndex(situation);
-  const chosen = ({ mark, isChosenBefore }: PodView) => (mark?.kind === 'scale-in' ? 4 : isChosenBefore ? 2 : 0);
-  const rank = (view: PodView) => chosen(view) + Number(withoutNumber.has(view));
+  const { workload, nodes } = snapshot.input;
+  const withoutIndex = lacksIndex(snapshot);
+  const earlierChoiceRank = ({ mark, isChosenBefore: isChosenByBcs }: PodView) =>
+    mark?.kind === 'scale-in' ? 4 : isChosenByBcs ? 2 : 0;
+  const rank = (view: PodView) => earlierChoiceRank(view) + Number(withoutIndex.has(view));
   const { annotations } = workload.metadata;
   return inScaleInOrder(candidates, rank, { annotations, nodes }).slice(0, count);
 }
 
-/** Pods that shall go: those the user names, of the others as many as are too many, and what a rollout left broken. */
-export function chooseVictims(situation: DeploymentSituation): PodView[] {
-  const replaced = replacedOf(situation);
-  const rest = restOf(situation);
-  const { fromOld, fromNew } = split(situation, rest);
-  const victims = [
-    ...choose(situation, [...replaced], replaced.size),
-    ...choose(situation, rest.old, fromOld),
-    ...choose(situation, rest.updated, fromNew),
+/** Chooses the pods in `podsToDelete`, misnumbered pods, surplus pods and broken pods of superseded revisions. */
+export function chooseVictims(snapshot: DeploymentSituation): PodView[] {
+  const replaced = replacedOf(snapshot);
+  const candidates = getCandidates(snapshot);
+  const { fromOld, fromNew } = splitSurplus(snapshot, candidates);
+  const toDelete = [
+    ...choose(snapshot, [...replaced], replaced.size),
+    ...choose(snapshot, candidates.old, fromOld),
+    ...choose(snapshot, candidates.updated, fromNew),
   ];
-  return [...victims, ...straysOf(situation, victims)];
+  return [...toDelete, ...straysOf(snapshot, toDelete)];
 }
 
-export function whyVictim(situation: DeploymentSituation, view: PodView): string {
-  const { listed, misnumbered, numbers, active } = situation;
-  if (listed.has(view)) return 'spec.scaleStrategy.podsToDelete names it';
-  if (misnumbered.has(view)) return whyMisnumbered(situation, view);
-  const isSurplus = active.length > numbers.replicas || !isBrokenStray(view, situation);
-  return isSurplus ? `more pods than replicas (${numbers.replicas})` : whyStray(view, situation);
+export function whyVictim(snapshot: DeploymentSituation, view: PodView): string {
+  const { listed, misnumbered, numbers: limits, active } = snapshot;
+  if (listed.has(view)) return 'it is listed in spec.scaleStrategy.podsToDelete';
+  if (misnumbered.has(view)) return describeMisnumbered(snapshot, view);
+  const isSurplus = active.length > limits.replicas || !isBrokenStray(view, snapshot);
+  return isSurplus ? `more pods than replicas (${limits.replicas})` : whyStray(view, snapshot);
 }
 
-function whyMisnumbered(situation: DeploymentSituation, view: PodView): string {
-  const keeper = twinsOf(situation).get(view);
-  if (keeper === undefined) return 'it has no index, and a pod with one takes its place';
-  return `it shares its index with pod ${keeper.name}, and a pod with one of its own takes its place`;
+function describeMisnumbered(snapshot: DeploymentSituation, view: PodView): string {
+  const keeper = twinsOf(snapshot).get(view);
+  if (keeper === undefined) return 'it has no index and is replaced by a pod with one';
+  return `it shares its index with pod ${keeper.name}, so it is replaced`;
 }

@@ -3,79 +3,82 @@ import type { Pod } from '../../../../crds/kubernetes.ts';
 import { acts, created, deletedRevisions, n, plan, r } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, NOW, pods } from '../../../../test/support/fixtures/pods.ts';
 
-describe('scale', () => {
+describe('GameDeployment scaling', () => {
   const at = (partition: number | string, paused = false) => ({ revision: 'r2', partition, paused });
-  it('row 17: one pod, one replica, nothing to do', () => {
+  it('does nothing if the pod count matches replicas', () => {
     expect(plan({ spec: { replicas: 1 }, pods: pods(1, 'r2') }).moves).toEqual([]);
   });
 
-  it('row 18: five pods, partition 1, three old: none too many, two may move', () => {
+  it('has two pods left to update with three old pods and partition 1', () => {
     const given = [...pods(3, 'r1'), ...pods(2, 'r2')];
-    const p = plan({ spec: { replicas: 5 }, allowance: at(1, true), pods: given });
-    expect([p.remaining, p.moves]).toEqual([2, []]);
+    const result = plan({ spec: { replicas: 5 }, allowance: at(1, true), pods: given });
+    expect([result.remaining, result.moves]).toEqual([2, []]);
   });
 
-  it('row 19: seven pods with surge 1: one old pod is too many', () => {
+  it('scales in one old pod with seven pods, five replicas and maxSurge 1', () => {
     const given = [...pods(3, 'r1'), ...pods(4, 'r2')];
-    const p = plan({
+    const result = plan({
       spec: { replicas: 5, updateStrategy: { maxSurge: 1, maxUnavailable: 0 } },
       allowance: at(1),
       pods: given,
     });
-    expect(deletedRevisions(p, given)).toEqual(['r1', 'r1']);
-    expect(acts(p, 'delete').map(({ reason }) => reason)).toEqual(['more pods than replicas (5)', 'r1 becomes r2']);
+    expect(deletedRevisions(result, given)).toEqual(['r1', 'r1']);
+    expect(acts(result, 'delete').map(({ reason }) => reason)).toEqual([
+      'more pods than replicas (5)',
+      'r1 becomes r2',
+    ]);
   });
 
   it.each([
-    { when: 'two updated pods of three are ready', last: r('r2'), isReached: true },
-    { when: 'one of them is not', last: n('r2'), isReached: false },
-  ])('row 56: under partition 1 a step is reached where $when: $isReached', ({ last, isReached }) => {
+    { when: 'both updated pods are ready', last: r('r2'), isReached: true },
+    { when: 'one updated pod is not ready', last: n('r2'), isReached: false },
+  ])('partition 1 of three is reached if $when: $isReached', ({ last, isReached }) => {
     const given = [...pods(1, 'r1'), r('r2'), last];
     expect(plan({ spec: { replicas: 3 }, allowance: at(1), pods: given }).reached).toBe(isReached);
   });
 
   it.each([
-    { row: '21 no surge', updateStrategy: {} },
-    { row: '22 surge 0', updateStrategy: { maxSurge: 0 } },
-    { row: '22 surge 1', updateStrategy: { maxSurge: 1 } },
-  ])('row $row: a lost old pod comes back at the stable revision', ({ updateStrategy }) => {
-    const p = plan({ spec: { replicas: 4, updateStrategy }, allowance: at(3), pods: [...pods(2, 'r1'), r('r2')] });
-    expect(created(p)).toEqual(['r1']);
+    { title: 'no maxSurge', updateStrategy: {} },
+    { title: 'maxSurge 0', updateStrategy: { maxSurge: 0 } },
+    { title: 'maxSurge 1', updateStrategy: { maxSurge: 1 } },
+  ])('replaces a lost old pod at the stable revision with $title', ({ updateStrategy }) => {
+    const result = plan({ spec: { replicas: 4, updateStrategy }, allowance: at(3), pods: [...pods(2, 'r1'), r('r2')] });
+    expect(created(result)).toEqual(['r1']);
   });
 
   it.each([
-    { row: '23', partition: 2, old: 2, fresh: 3, replicas: 3, expected: ['r2', 'r2'] },
-    { row: '24', partition: 2, old: 4, fresh: 1, replicas: 3, expected: ['r1', 'r1'] },
-    { row: '26', partition: 0, old: 1, fresh: 4, replicas: 2, expected: ['r1', 'r2', 'r2'] },
+    { partition: 2, old: 2, fresh: 3, replicas: 3, expected: ['r2', 'r2'] },
+    { partition: 2, old: 4, fresh: 1, replicas: 3, expected: ['r1', 'r1'] },
+    { partition: 0, old: 1, fresh: 4, replicas: 2, expected: ['r1', 'r2', 'r2'] },
   ])(
-    'row $row: scale-in takes old pods beyond the partition first',
+    'scales in old pods beyond the partition first: $old old, $fresh updated, partition $partition',
     ({ partition, old, fresh, replicas, expected }) => {
       const given = [...pods(old, 'r1'), ...pods(fresh, 'r2')];
-      const p = plan({
+      const result = plan({
         spec: { replicas, updateStrategy: { maxUnavailable: '100%' } },
         allowance: at(partition),
         pods: given,
       });
-      expect(deletedRevisions(p, given)).toEqual(expected);
+      expect(deletedRevisions(result, given)).toEqual(expected);
     },
   );
 
-  it('row 27: two of the old (one beyond the partition) and three new, three too many', () => {
+  it('deletes the old pod beyond the partition and takes the rest of the surplus from updated pods', () => {
     const given = [...pods(2, 'r1'), ...pods(3, 'r2')];
-    const p = plan({
+    const result = plan({
       spec: { replicas: 2, updateStrategy: { maxUnavailable: '100%' } },
       allowance: at(1),
       pods: given,
     });
-    expect(deletedRevisions(p, given)).toEqual(['r1', 'r2', 'r2']);
+    expect(deletedRevisions(result, given)).toEqual(['r1', 'r2', 'r2']);
   });
 
-  it('row 28: nothing beyond the partition: a new one goes', () => {
+  it('deletes an updated pod if no old pod is beyond the partition', () => {
     const given = [...pods(2, 'r1'), ...pods(2, 'r2')];
     expect(deletedRevisions(plan({ spec: { replicas: 3 }, allowance: at(2), pods: given }), given)).toEqual(['r2']);
   });
 
-  it('a pod that is to be let go keeps its place until nobody counts it as ours', () => {
+  it('replaces a pod that no longer matches the selector only after releasing it', () => {
     const leaving = r('r2');
     const failed = aPod('r2').phase('Failed').build();
     const given = { spec: { replicas: 2 }, pods: [r('r2')] };
@@ -85,89 +88,96 @@ describe('scale', () => {
     expect(created(plan({ ...given, strays: [failed] }))).toEqual(['r2']);
   });
 
-  it('row 36: three are missing, two of them at the stable revision', () => {
-    const p = plan({ spec: { replicas: 5 }, allowance: at(3), pods: [r('r1'), r('r2')] });
-    expect(created(p)).toEqual(['r1', 'r1', 'r2']);
+  it('refills the partition before it creates updated pods', () => {
+    const result = plan({ spec: { replicas: 5 }, allowance: at(3), pods: [r('r1'), r('r2')] });
+    expect(created(result)).toEqual(['r1', 'r1', 'r2']);
   });
 
-  it('row 52: an allowance of all replicas updates nothing', () => {
+  it('updates nothing if the partition covers all replicas', () => {
     expect(plan({ spec: { replicas: 2 }, allowance: at('100%'), pods: pods(2, 'r1') }).moves).toEqual([]);
   });
 
-  it('row 63: a partition above replicas is reached with nothing updated', () => {
-    const p = plan({ spec: { replicas: 3 }, allowance: at(5), pods: pods(3, 'r1') });
-    expect(p.moves).toEqual([]);
-    expect(p.reached).toBe(true);
+  it('reaches a partition above replicas without updating a pod', () => {
+    const result = plan({ spec: { replicas: 3 }, allowance: at(5), pods: pods(3, 'r1') });
+    expect(result.moves).toEqual([]);
+    expect(result.reached).toBe(true);
   });
 
-  it('a partition is reached when the pods of the surge have gone, not while they are too many', () => {
+  it('reaches a partition only after the surge pods are gone', () => {
     const spec = { replicas: 4, updateStrategy: { type: 'InplaceUpdate', maxSurge: 2, maxUnavailable: 1 } as const };
     const tooMany = plan({ spec, allowance: at(2), pods: [...pods(2, 'r1'), ...pods(4, 'r2')] });
     expect([tooMany.reached, acts(tooMany, 'delete').length]).toEqual([false, 2]);
     expect(plan({ spec, allowance: at(2), pods: [...pods(2, 'r1'), ...pods(2, 'r2')] }).reached).toBe(true);
   });
 
-  it('row 104: while paused pods lost or added come back at the stable revision (decision 11)', () => {
-    const p = plan({ spec: { replicas: 6 }, allowance: at(3, true), pods: [...pods(3, 'r1'), r('r2')] });
-    expect(created(p)).toEqual(['r1', 'r1']);
+  it('creates pods at the stable revision while paused', () => {
+    const result = plan({ spec: { replicas: 6 }, allowance: at(3, true), pods: [...pods(3, 'r1'), r('r2')] });
+    expect(created(result)).toEqual(['r1', 'r1']);
   });
 
-  it('while paused a percentage shares new pods (decision 11)', () => {
-    const p = plan({ spec: { replicas: 10 }, allowance: at('60%', true), pods: [...pods(3, 'r1'), ...pods(2, 'r2')] });
-    expect(created(p)).toEqual(['r1', 'r1', 'r1', 'r2', 'r2']);
+  it('splits new pods by a percentage partition while paused', () => {
+    const result = plan({
+      spec: { replicas: 10 },
+      allowance: at('60%', true),
+      pods: [...pods(3, 'r1'), ...pods(2, 'r2')],
+    });
+    expect(created(result)).toEqual(['r1', 'r1', 'r1', 'r2', 'r2']);
   });
 
-  it('while paused scale-in keeps one canary (decision 11)', () => {
+  it('keeps one canary on scale-in while paused', () => {
     const given = [...pods(3, 'r1'), ...pods(2, 'r2')];
-    const p = plan({
+    const result = plan({
       spec: { replicas: 3, updateStrategy: { maxUnavailable: '100%' } },
       allowance: at(3, true),
       pods: given,
     });
-    expect(deletedRevisions(p, given)).toEqual(['r1', 'r2']);
+    expect(deletedRevisions(result, given)).toEqual(['r1', 'r2']);
   });
 
   it.each([0, 1])(
-    'while paused a broken old pod goes before a new one that serves (maxUnavailable %i)',
+    'deletes a broken old pod before a serving updated pod while paused (maxUnavailable %i)',
     (maxUnavailable) => {
       const given = [...pods(2, 'r1'), n('r1'), ...pods(2, 'r2')];
       const spec = { replicas: 4, updateStrategy: { maxSurge: 1, maxUnavailable } };
-      const p = plan({ spec, allowance: at(0, true), pods: given });
-      expect(p.moves).toMatchObject([{ act: 'delete', pod: given[2]!.metadata.name }]);
+      const result = plan({ spec, allowance: at(0, true), pods: given });
+      expect(result.moves).toMatchObject([{ act: 'delete', pod: given[2]!.metadata.name }]);
     },
   );
 
-  it('decision 8: while paused a scale-in goes as far as replicas say, whatever maxSurge is', () => {
+  it('scales in to replicas while paused, regardless of maxSurge', () => {
     const updateStrategy = { maxSurge: 2, maxUnavailable: '100%' };
-    const ask = (given: Pod[], partition = 0) => {
-      const p = plan({ spec: { replicas: 3, updateStrategy }, allowance: at(partition, true), pods: given });
-      return acts(p, 'delete').map(({ pod }) => given.findIndex(({ metadata }) => metadata.name === pod));
+    const planFor = (given: Pod[], partition = 0) => {
+      const result = plan({ spec: { replicas: 3, updateStrategy }, allowance: at(partition, true), pods: given });
+      return acts(result, 'delete').map(({ pod }) => given.findIndex(({ metadata }) => metadata.name === pod));
     };
-    expect(ask(pods(5, 'r1'))).toHaveLength(2);
-    expect(ask([...pods(3, 'r1'), n('r2')])).toEqual([3]);
-    expect(ask([...pods(3, 'r1'), r('r2'), n('r2')])).toEqual([4, 3]);
-    expect(ask([...pods(3, 'r1'), r('r2'), n('r2')], 2)).toEqual([expect.toSatisfy((index: number) => index < 3), 4]);
+    expect(planFor(pods(5, 'r1'))).toHaveLength(2);
+    expect(planFor([...pods(3, 'r1'), n('r2')])).toEqual([3]);
+    expect(planFor([...pods(3, 'r1'), r('r2'), n('r2')])).toEqual([4, 3]);
+    expect(planFor([...pods(3, 'r1'), r('r2'), n('r2')], 2)).toEqual([
+      expect.toSatisfy((index: number) => index < 3),
+      4,
+    ]);
   });
 
-  it('surplus is scaled in only as the budget allows, except pods that are not available', () => {
+  it('scales in unavailable pods without budget', () => {
     const given = [r('r2'), n('r2'), n('r2'), r('r2')];
-    const p = plan({
+    const result = plan({
       spec: { replicas: 2, updateStrategy: { maxUnavailable: 0, maxSurge: 1 } },
       stableRevision: 'r2',
       pods: given,
     });
     expect(
-      acts(p, 'delete')
+      acts(result, 'delete')
         .map(({ pod }) => pod)
         .sort(),
     ).toEqual([given[1]!.metadata.name, given[2]!.metadata.name].sort());
   });
 
-  it('row 73, 74: failed pods are deleted without gates, and hold their place until then', () => {
+  it('deletes failed pods without hooks and replaces them only afterward', () => {
     const failed = aPod('r2').phase('Failed').build();
-    const p = plan({ spec: { replicas: 2 }, stableRevision: 'r2', pods: [failed, r('r2')] });
-    expect(acts(p, 'delete').map(({ pod }) => pod)).toEqual([failed.metadata.name]);
-    expect(acts(p, 'create')).toEqual([]);
+    const result = plan({ spec: { replicas: 2 }, stableRevision: 'r2', pods: [failed, r('r2')] });
+    expect(acts(result, 'delete').map(({ pod }) => pod)).toEqual([failed.metadata.name]);
+    expect(acts(result, 'create')).toEqual([]);
     const later = plan({
       spec: { replicas: 2 },
       stableRevision: 'r2',
@@ -178,16 +188,16 @@ describe('scale', () => {
     expect(later.lookAgainAtMs).toBe(NOW + 10_000);
   });
 
-  it('failed pods that wait for their back-off hold up no other create', () => {
+  it('creates other pods while a failed pod is in backoff', () => {
     const failed = aPod('r2').phase('Failed').build();
     const failures = { count: 1, untilMs: NOW + 10_000 };
-    const p = plan({ spec: { replicas: 5 }, stableRevision: 'r2', pods: [failed, r('r2')], failures });
-    expect([acts(p, 'delete').length, created(p)]).toEqual([0, ['r2', 'r2', 'r2']]);
+    const result = plan({ spec: { replicas: 5 }, stableRevision: 'r2', pods: [failed, r('r2')], failures });
+    expect([acts(result, 'delete').length, created(result)]).toEqual([0, ['r2', 'r2', 'r2']]);
   });
 
-  it('what the API refused is said while it waits', () => {
-    const message = 'Creating pod lobby-x was refused: exceeded quota.';
-    const p = plan({
+  it('reports a rejected create during its backoff', () => {
+    const message = 'Creating pod lobby-x was rejected: exceeded quota.';
+    const result = plan({
       spec: { replicas: 2 },
       stableRevision: 'r2',
       pods: [r('r2')],
@@ -195,7 +205,7 @@ describe('scale', () => {
       issued: [{ pod: 'lobby-x', revision: 'r2' }],
       backOff: { count: 1, untilMs: NOW + 10_000 },
     });
-    expect(p.moves).toEqual([]);
-    expect(p.blockers).toEqual([{ reason: 'PodCreateFailed', message, pod: 'lobby-x' }]);
+    expect(result.moves).toEqual([]);
+    expect(result.blockers).toEqual([{ reason: 'PodCreateFailed', message, pod: 'lobby-x' }]);
   });
 });

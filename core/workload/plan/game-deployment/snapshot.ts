@@ -1,6 +1,5 @@
-/** What a plan for a GameDeployment starts from: pods without places, counted. */
-import type { GameDeployment } from '../../../../crds/game-deployment.ts';
-import { type IndexRequest, indexRequestOf } from '../../../pods/pod-index.ts';
+/** Extends the plan snapshot with the state specific to a GameDeployment. */
+import { indexRequestOf } from '../../../pods/pod-index.ts';
 import { batchLimit } from '../create-batch.ts';
 import { partitionInForce, resolveNumbers } from '../limits.ts';
 import { isDown, isHalfWay, isOnLostNode, type PodView } from '../pod-view.ts';
@@ -8,62 +7,51 @@ import { assess, type Situation } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 import { toBeUpdated } from '../updates.ts';
 import { misnumbered, withoutPlace } from './indexes.ts';
+import type { DeploymentSituation } from './types.ts';
 
-export interface DeploymentSituation extends Situation {
-  input: PlanInput<GameDeployment>;
-  /** Active pods that the user wants gone, whatever `replicas` says (decision 26). */
-  listed: ReadonlySet<PodView>;
-  /** Active pods without an index of their own, which pods with one are to replace. */
-  misnumbered: ReadonlySet<PodView>;
-  /** Extra pods that the update may use now; pods that go for another reason are none of its business. */
-  surge: number;
-  /** The numbers that pods are given, where the user asks for them. */
-  indexing: IndexRequest;
-}
-
-/** They go whatever `replicas` says: those that the user names, and those that lack an index. */
+/** Returns the pods that are deleted regardless of `replicas`. */
 export const replacedOf = ({ listed, misnumbered }: DeploymentSituation): ReadonlySet<PodView> =>
   listed.size + misnumbered.size === 0 ? NO_PODS : new Set([...listed, ...misnumbered]);
 
 const NO_PODS: ReadonlySet<PodView> = new Set();
 
-/** Old pods that the partition gives up. */
-export const beyondPartition = ({ old, numbers }: Pick<Situation, 'old' | 'numbers'>): number =>
-  Math.max(0, old.length - numbers.partition);
+/** Counts the old pods that the partition allows to be updated. */
+export const beyondPartition = ({ old, numbers: limits }: Situation): number =>
+  Math.max(0, old.length - limits.partition);
 
-/** Extra pods that may be used now: for the update unless it is paused, and in place of pods that are to be replaced. */
-export const usableSurge = ({ isPaused, surge, listed, misnumbered, numbers }: DeploymentSituation): number =>
-  Math.min(numbers.maxSurge, (isPaused ? 0 : surge) + listed.size + misnumbered.size);
+/** Counts the surge pods allowed now: those for the update, unless it is paused, and one for each pod to replace. */
+export const usableSurge = ({ isPaused, surge, listed, misnumbered, numbers: limits }: DeploymentSituation): number =>
+  Math.min(limits.maxSurge, (isPaused ? 0 : surge) + listed.size + misnumbered.size);
 
-function listedPods({ active }: Situation, podsToDelete: readonly string[] = []): ReadonlySet<PodView> {
+function findListedPods({ active }: Situation, podsToDelete: readonly string[] = []): ReadonlySet<PodView> {
   const names = new Set(podsToDelete);
   return new Set(names.size === 0 ? [] : active.filter(({ name }) => names.has(name)));
 }
 
 /**
- * While the first pods come batch by batch, none stays old where all stable ones are broken or lost: the next batch would wait for
- * them for ever under a partition that keeps them (decision 12 gives a first creation no steps).
+ * Ignores the partition during a batched initial creation if all stable pods are broken or unreachable. Otherwise the
+ * partition would keep those pods, and the next batch would wait for them forever.
  */
-function keptOld({ input, active, old, numbers, isPaused, stable }: Situation): number {
+function getEffectivePartition({ input, active, old, numbers: limits, isPaused, stable }: Situation): number {
   const isInBatches = Number.isFinite(batchLimit(input, active));
-  if (isPaused || !isInBatches) return numbers.partition;
+  if (isPaused || !isInBatches) return limits.partition;
   const mayServe = (view: PodView) => view.revision === stable && !isDown(view) && !isOnLostNode(view);
-  return old.some(mayServe) ? numbers.partition : 0;
+  return old.some(mayServe) ? limits.partition : 0;
 }
 
 export function assessDeployment(input: PlanInput): DeploymentSituation {
   const { spec } = input.workload;
   const partition = partitionInForce(input);
-  const assessed = assess(input, { numbers: resolveNumbers(spec, partition), partition });
-  const numbers = { ...assessed.numbers, partition: keptOld(assessed) };
-  const situation = { ...assessed, numbers };
-  const listed = listedPods(situation, spec.scaleStrategy?.podsToDelete);
-  const indexing = indexRequestOf(input.workload, numbers.replicas);
-  const leaving = new Set([...listed, ...withoutPlace({ active: situation.active, indexing, listed })]);
-  const staying = leaving.size === 0 ? situation.old : situation.old.filter((view) => !leaving.has(view));
-  const beyond = Math.min(beyondPartition({ old: staying, numbers }), toBeUpdated(situation, staying).length);
-  const halfWay = situation.underWay.filter((view) => view.revision === situation.target && isHalfWay(view));
-  const surge = situation.isByHand ? 0 : Math.min(numbers.maxSurge, beyond + halfWay.length);
-  const numbered = { ...situation, input, listed, indexing, surge };
-  return { ...numbered, misnumbered: misnumbered(numbered) };
+  const base = assess(input, { numbers: resolveNumbers(spec, partition), partition });
+  const limits = { ...base.numbers, partition: getEffectivePartition(base) };
+  const snapshot: Situation = { ...base, numbers: limits };
+  const listed = findListedPods(snapshot, spec.scaleStrategy?.podsToDelete);
+  const indexing = indexRequestOf(input.workload, limits.replicas);
+  const leaving = new Set([...listed, ...withoutPlace({ active: snapshot.active, indexing, listed })]);
+  const staying = leaving.size === 0 ? snapshot.old : snapshot.old.filter((view) => !leaving.has(view));
+  const beyond = Math.min(beyondPartition({ ...snapshot, old: staying }), toBeUpdated(snapshot, staying).length);
+  const partlyUpdated = snapshot.underWay.filter((view) => view.revision === snapshot.target && isHalfWay(view));
+  const surge = snapshot.isByHand ? 0 : Math.min(limits.maxSurge, beyond + partlyUpdated.length);
+  const indexed = { ...snapshot, input, listed, indexing, surge };
+  return { ...indexed, misnumbered: misnumbered(indexed) };
 }

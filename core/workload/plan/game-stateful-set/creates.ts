@@ -1,4 +1,4 @@
-/** Pods that are missing: which slots are filled now, at which revision, with which claims (decisions 11 and 22). */
+/** Plans the creation of missing GameStatefulSet pods: their ordinals, revisions and volume claims. */
 import { claimNames } from '../../../pods/volume-claims.ts';
 import { batchLimit } from '../create-batch.ts';
 import { creatable, openCreates } from '../game-deployment/creates.ts';
@@ -7,103 +7,112 @@ import type { Blocker, Move } from '../types.ts';
 import { firstOpenSlot } from './ordered-ready.ts';
 import type { SetSituation, Slot } from './snapshot.ts';
 
-/** Names given out, and those of them whose create is not answered. */
-interface Given {
+/**
+ * `issued` holds the names of pods that were requested but not yet observed. `open` holds those whose create is
+ * unresolved.
+ */
+interface PendingWrites {
   issued: ReadonlySet<string>;
   open: ReadonlySet<string>;
-  /** What is done now with pods beyond replicas. */
+  /** The scale-in moves of this plan. */
   scaleIn: Move[];
 }
 
-const givenNames = (situation: SetSituation, scaleIn: Move[]): Given => ({
+const getPendingWrites = (snapshot: SetSituation, scaleIn: Move[]): PendingWrites => ({
   scaleIn,
-  issued: new Set(situation.input.issued.map(({ pod }) => pod)),
-  open: openCreates(situation),
+  issued: new Set(snapshot.input.issued.map(({ pod }) => pod)),
+  open: openCreates(snapshot),
 });
 
-/** No pod has the name, and no create of ours is answered and not yet seen. A terminating pod keeps its name until it is gone. */
-const isMissing = ({ view, name }: Slot, { issued, open }: Given): boolean =>
+/**
+ * Whether the slot has neither a pod nor a successful create that is yet to be observed. A terminating pod still fills
+ * its slot.
+ */
+const isMissing = ({ view, name }: Slot, { issued, open }: PendingWrites): boolean =>
   view === undefined && (!issued.has(name) || open.has(name));
 
 /**
- * Pods that have a place. Those beyond replicas have one only where one of them goes now, and room comes: whatever else holds them (a
- * hook, their order, the budget, a refusal) may take as long as their players stay, and no missing ordinal waits for that
- * (docs/adr/0022).
+ * Counts the pods that use up the pod limit. Condemned pods count only if this plan deletes one of them. Otherwise a
+ * hook, the deletion order, the budget or a rejected delete may hold them for as long as their players stay, and a
+ * missing ordinal must not wait for that (docs/adr/0022).
  */
-function placesTaken({ active, condemned, input }: SetSituation, scaleIn: Move[]): number {
-  const refused = new Set(input.unresolved.flatMap(({ outcome, pod }) => (outcome === 'refused' ? [pod] : [])));
-  const isRoomComing = scaleIn.some(({ act, pod }) => act === 'delete' && !refused.has(pod));
-  return active.length - (isRoomComing ? 0 : condemned.length);
+function countOccupied({ active, condemned, input }: SetSituation, scaleIn: Move[]): number {
+  const rejected = new Set(input.unresolved.flatMap(({ outcome, pod }) => (outcome === 'refused' ? [pod] : [])));
+  const isDeleting = scaleIn.some(({ act, pod }) => act === 'delete' && !rejected.has(pod));
+  return active.length - (isDeleting ? 0 : condemned.length);
 }
 
 /**
- * How many names may be given or given again; one whose create was answered has its place. A Failed pod has its place in the
- * batch of a first creation, and its name: the place of another pod it takes from none.
+ * Counts the creates that may be sent or retried. A successful create counts as a pod. A Failed pod counts toward the
+ * initial creation batch, but not toward `replicas + maxSurge`.
  */
-function placesLeft(situation: SetSituation, { issued, open, scaleIn }: Given): number {
-  const { active, terminal, input, numbers, isOrdered } = situation;
+function countAllowedCreates(snapshot: SetSituation, { issued, open, scaleIn }: PendingWrites): number {
+  const { active, terminal, input, numbers: limits, isOrdered } = snapshot;
   const batch = isOrdered ? Number.POSITIVE_INFINITY : batchLimit(input, active);
-  const answered = [...issued].filter((name) => !open.has(name)).length;
+  const succeeded = [...issued].filter((name) => !open.has(name)).length;
   const inBatch = batch - terminal.length;
   return Math.max(
     0,
-    Math.min(numbers.replicas + numbers.maxSurge, inBatch) - placesTaken(situation, scaleIn) - answered,
+    Math.min(limits.replicas + limits.maxSurge, inBatch) - countOccupied(snapshot, scaleIn) - succeeded,
   );
 }
 
-/** Unanswered names that keep their place, the lowest ordinals first. */
-function keptNames(situation: SetSituation, given: Given): string[] {
-  const { issued, open } = given;
+/** Returns the names of the unresolved creates that are still wanted and fit the pod limit, lowest ordinal first. */
+function getNamesToRetry(snapshot: SetSituation, pending: PendingWrites): string[] {
+  const { issued, open } = pending;
   if (open.size === 0) return [];
-  const wanted = [...situation.slots, ...situation.surgeSlots].map(({ name }) => name);
+  const wanted = [...snapshot.slots, ...snapshot.surgeSlots].map(({ name }) => name);
   const names = wanted.filter((name) => issued.has(name) && open.has(name));
-  return names.slice(0, placesLeft(situation, given));
+  return names.slice(0, countAllowedCreates(snapshot, pending));
 }
 
-/** The slots that may be filled: all of them, or under OrderedReady the one whose turn it is. */
-function slotsInTurn(situation: SetSituation): Slot[] {
-  if (!situation.isOrdered) return [...situation.slots, ...situation.surgeSlots];
-  const next = firstOpenSlot(situation);
+/** Returns all slots under Parallel, and only the next one under OrderedReady. */
+function getEligibleSlots(snapshot: SetSituation): Slot[] {
+  if (!snapshot.isOrdered) return [...snapshot.slots, ...snapshot.surgeSlots];
+  const next = firstOpenSlot(snapshot);
   return next === undefined ? [] : [next];
 }
 
-/** Names given before come first: they have their place. */
-function slotsToFill(situation: SetSituation, scaleIn: Move[]): Slot[] {
-  const given = givenNames(situation, scaleIn);
-  const kept = new Set(keptNames(situation, given));
-  const missing = slotsInTurn(situation).filter((slot) => isMissing(slot, given));
-  const again = missing.filter(({ name }) => kept.has(name));
-  const fresh = missing.filter(({ name }) => !given.issued.has(name));
-  return [...again, ...fresh.slice(0, placesLeft(situation, given) - kept.size)];
+/** Retries come first, because their creates may already have been applied. */
+function getSlotsToFill(snapshot: SetSituation, scaleIn: Move[]): Slot[] {
+  const pending = getPendingWrites(snapshot, scaleIn);
+  const kept = new Set(getNamesToRetry(snapshot, pending));
+  const missing = getEligibleSlots(snapshot).filter((slot) => isMissing(slot, pending));
+  const retries = missing.filter(({ name }) => kept.has(name));
+  const fresh = missing.filter(({ name }) => !pending.issued.has(name));
+  return [...retries, ...fresh.slice(0, countAllowedCreates(snapshot, pending) - kept.size)];
 }
 
 /**
- * How many slots beyond the partition are to be old: as many as there are new pods below it, as where a reserved ordinal
- * moved them there. `partition` old ones stay old, wherever they are (decision 22).
+ * Counts the missing pods beyond the partition that must get the stable revision. Reserving an ordinal can shift
+ * updated pods below the partition. Each is offset by an old pod beyond it, so that `partition` pods stay old.
  */
-function owedToStable(situation: SetSituation, missing: readonly Slot[]): number {
-  const { slots, target, input } = situation;
-  const given = new Map(input.issued.map(({ pod, revision }) => [pod, revision]));
+function countStableShortfall(snapshot: SetSituation, missing: readonly Slot[]): number {
+  const { slots, target, input } = snapshot;
+  const issuedRevisions = new Map(input.issued.map(({ pod, revision }) => [pod, revision]));
   const open = new Set(missing);
-  const held = (slot: Slot) =>
-    open.has(slot) ? undefined : slot.view?.isActive === true ? slot.view.revision : given.get(slot.name);
-  const below = slots.filter((slot) => !slot.isBeyondPartition && held(slot) === target);
-  const beyond = slots.filter((slot) => slot.isBeyondPartition && (held(slot) ?? target) !== target);
+  const revisionAt = (slot: Slot) =>
+    open.has(slot) ? undefined : slot.view?.isActive === true ? slot.view.revision : issuedRevisions.get(slot.name);
+  const below = slots.filter((slot) => !slot.isBeyondPartition && revisionAt(slot) === target);
+  const beyond = slots.filter((slot) => slot.isBeyondPartition && (revisionAt(slot) ?? target) !== target);
   return Math.max(0, below.length - beyond.length);
 }
 
-/** A slot has a revision of its own: stable below the partition, and while nothing may be updated (decision 11). */
-function slotsOfStable(situation: SetSituation, missing: readonly Slot[]): ReadonlySet<Slot> {
+/**
+ * Returns the missing slots that get the stable revision. While paused that is all of them, unless the partition is a
+ * percentage.
+ */
+function getStableSlots(snapshot: SetSituation, missing: readonly Slot[]): ReadonlySet<Slot> {
   if (missing.length === 0) return new Set();
-  const { isPaused, createsByShare, numbers, target, stable } = situation;
-  if (target === stable || (isPaused && !createsByShare)) return new Set(missing);
-  const beyond = missing.filter((slot) => slot.isBeyondPartition && slot.position < numbers.replicas);
-  const owed = beyond.sort((a, b) => a.position - b.position).slice(0, owedToStable(situation, missing));
-  return new Set([...missing.filter((slot) => !slot.isBeyondPartition), ...owed]);
+  const { isPaused, createsByShare: isPercentPartition, numbers: limits, target, stable } = snapshot;
+  if (target === stable || (isPaused && !isPercentPartition)) return new Set(missing);
+  const beyond = missing.filter((slot) => slot.isBeyondPartition && slot.position < limits.replicas);
+  const offsetting = beyond.sort((a, b) => a.position - b.position).slice(0, countStableShortfall(snapshot, missing));
+  return new Set([...missing.filter((slot) => !slot.isBeyondPartition), ...offsetting]);
 }
 
-function create(situation: SetSituation, slot: Slot, revision: string): Move {
-  const { claims = {}, workload } = situation.input;
+function buildCreateMove(snapshot: SetSituation, slot: Slot, revision: string): Move {
+  const { claims = {}, workload } = snapshot.input;
   const missing = claimNames(workload, slot.name).filter((name) => claims[name] === undefined);
   return {
     act: 'create',
@@ -114,50 +123,49 @@ function create(situation: SetSituation, slot: Slot, revision: string): Move {
   };
 }
 
-/** A claim that is being deleted is one from an earlier life: the pod would wait for it, and then find it gone. */
-function goingClaim({ input }: SetSituation, { name }: Slot): string | undefined {
+/** A terminating claim belongs to the ordinal's previous pod. A new pod would wait for it and then find it gone. */
+function findTerminatingClaim({ input }: SetSituation, { name }: Slot): string | undefined {
   return claimNames(input.workload, name).find((claim) => input.claims?.[claim]?.isTerminating);
 }
 
-function waitsForClaim(slot: Slot, claim: string): Blocker {
-  const message = `Pod ${slot.name} waits until PersistentVolumeClaim ${claim} is gone, which somebody deletes.`;
+function buildClaimBlocker(slot: Slot, claim: string): Blocker {
+  const message = `Pod ${slot.name} is waiting for PersistentVolumeClaim ${claim} to finish terminating.`;
   return { reason: 'ClaimTerminating', message, pod: slot.name };
 }
 
-/** As with every pod that is not the set's: it keeps the name for as long as it is there. */
-function nameTaken({ name, ordinal }: Slot): Blocker {
-  const message = `Ordinal ${ordinal} has no pod: a pod that is not the set's has the name ${name}; it has to be deleted first.`;
+function buildNameConflictBlocker({ name, ordinal }: Slot): Blocker {
+  const message = `Ordinal ${ordinal} has no pod: pod ${name} does not belong to this GameStatefulSet and must be deleted first.`;
   return { reason: 'PodCreateFailed', message, pod: name };
 }
 
-/** Names that the API has refused, while their back-off runs: each waits for itself. */
-function refusedNames({ input }: SetSituation): ReadonlySet<string> {
-  const refused = input.unresolved.filter(({ backOff }) => (backOff?.untilMs ?? 0) > input.nowMs);
-  return new Set(refused.map(({ pod }) => pod));
+/** Each name has its own backoff after a rejected create. */
+function getNamesInBackoff({ input }: SetSituation): ReadonlySet<string> {
+  const rejected = input.unresolved.filter(({ backOff }) => (backOff?.untilMs ?? 0) > input.nowMs);
+  return new Set(rejected.map(({ pod }) => pod));
 }
 
-export function planSetCreates(situation: SetSituation, scaleIn: Move[]): Planned {
-  const taken = new Set(situation.input.takenNames);
-  const refused = refusedNames(situation);
-  const toFill = slotsToFill(situation, scaleIn).filter(({ name }) => !refused.has(name));
+export function planSetCreates(snapshot: SetSituation, scaleIn: Move[]): Planned {
+  const taken = new Set(snapshot.input.takenNames);
+  const rejected = getNamesInBackoff(snapshot);
+  const toFill = getSlotsToFill(snapshot, scaleIn).filter(({ name }) => !rejected.has(name));
   const slots = toFill.filter(({ name }) => !taken.has(name));
-  const lost = toFill.filter(({ name }) => taken.has(name)).map(nameTaken);
+  const conflicts = toFill.filter(({ name }) => taken.has(name)).map(buildNameConflictBlocker);
   const waiting = slots.flatMap((slot): Blocker[] => {
-    const claim = goingClaim(situation, slot);
-    return claim === undefined ? [] : [waitsForClaim(slot, claim)];
+    const claim = findTerminatingClaim(snapshot, slot);
+    return claim === undefined ? [] : [buildClaimBlocker(slot, claim)];
   });
-  const free = slots.filter((slot) => goingClaim(situation, slot) === undefined);
-  const ofStable = slotsOfStable(situation, free);
+  const free = slots.filter((slot) => findTerminatingClaim(snapshot, slot) === undefined);
+  const stableSlots = getStableSlots(snapshot, free);
   const { moves, blockers } = creatable(
-    situation,
-    free.map((slot) => create(situation, slot, ofStable.has(slot) ? situation.stable : situation.target)),
+    snapshot,
+    free.map((slot) => buildCreateMove(snapshot, slot, stableSlots.has(slot) ? snapshot.stable : snapshot.target)),
   );
-  return { moves, blockers: [...blockers, ...waiting, ...lost] };
+  return { moves, blockers: [...blockers, ...waiting, ...conflicts] };
 }
 
-/** Names given out and not seen that nobody wants any more, or that have no place now. */
-export function retiredOrdinals(situation: SetSituation, scaleIn: Move[]): string[] {
-  const given = givenNames(situation, scaleIn);
-  const kept = new Set(keptNames(situation, given));
-  return [...given.issued].filter((name) => given.open.has(name) && !kept.has(name));
+/** Returns the names of the unresolved creates that are no longer wanted or no longer fit the pod limit. */
+export function retiredOrdinals(snapshot: SetSituation, scaleIn: Move[]): string[] {
+  const pending = getPendingWrites(snapshot, scaleIn);
+  const kept = new Set(getNamesToRetry(snapshot, pending));
+  return [...pending.issued].filter((name) => pending.open.has(name) && !kept.has(name));
 }

@@ -1,13 +1,13 @@
-/** The numbers of a GameStatefulSet resolved against its replicas (decisions 1, 19, 20). */
+/** Resolves a GameStatefulSet's update limits against its replica count. */
 import type { GameStatefulSetSpec } from '../../../../crds/game-stateful-set.ts';
 import type { IntOrString } from '../../../../crds/kubernetes.ts';
 import { resolveIntOrPercent } from '../../../util/int-or-percent.ts';
 import { type Numbers, resolvePartition } from '../limits.ts';
 
-/** Absent means OrderedReady (game-workloads §1.2). */
+/** The policy defaults to OrderedReady. */
 export const isOrdered = ({ podManagementPolicy }: GameStatefulSetSpec): boolean => podManagementPolicy !== 'Parallel';
 
-/** Both round up, also beside each other. Surge needs Parallel, and somebody who uses it: under OnDelete nobody does. */
+/** Both percentages always round up. maxSurge applies only under Parallel, and not with OnDelete. */
 export function resolveSetBudgets(spec: GameStatefulSetSpec): { maxUnavailable: number; maxSurge: number } {
   const { replicas = 1, updateStrategy = {} } = spec;
   const { rollingUpdate = {}, type } = updateStrategy;
@@ -17,7 +17,7 @@ export function resolveSetBudgets(spec: GameStatefulSetSpec): { maxUnavailable: 
   return { maxSurge, maxUnavailable: maxSurge === 0 && maxUnavailable === 0 ? 1 : maxUnavailable };
 }
 
-/** There is no minReadySeconds. */
+/** A GameStatefulSet has no minReadySeconds field. */
 export function resolveSetNumbers(spec: GameStatefulSetSpec, partition: IntOrString | undefined): Numbers {
   const { replicas = 1, updateStrategy = {} } = spec;
   return {

@@ -11,16 +11,16 @@ import {
 
 const at = (partition: number | string) => ({ revision: 'r2', partition, paused: false });
 
-describe('old pods under a partition, one of them broken', () => {
+describe('broken and superseded pods under a partition', () => {
   const spec = updating({ maxUnavailable: 1 });
 
-  it.each(['Parallel', 'OrderedReady'] as const)('the broken one is the one that is updated (%s)', (policy) => {
+  it.each(['Parallel', 'OrderedReady'] as const)('updates the broken pod first (%s)', (policy) => {
     const changes = { spec: { ...spec, podManagementPolicy: policy }, allowance: at(3) };
     expect(told(setPlan({ ...changes, pods: setPods('uooOo') }))).toBe('-3');
     expect(setPlan({ ...changes, pods: setPods('uoouo') }).reached).toBe(true);
   });
 
-  it('ordered creation waits for the one that the partition keeps, and for the one that is replaced', () => {
+  it('ordered creation waits for a broken pod, whether it is kept or replaced', () => {
     const status = { createdInFull: true };
     const replicas = { ...spec, replicas: 6 };
     expect(told(setPlan({ spec: replicas, status, allowance: at(3), pods: setPods('uooOo') }))).toBe('-3');
@@ -33,7 +33,7 @@ describe('old pods under a partition, one of them broken', () => {
   };
 
   it.each(['Parallel', 'OrderedReady'] as const)(
-    'game-workloads §5, 8: a broken pod of a superseded canary below the partition goes back to stable (%s)',
+    'reverts a broken superseded pod below the partition to the stable revision (%s)',
     (policy) => {
       const status = { createdInFull: true };
       const changes = { spec: { ...spec, podManagementPolicy: policy }, status, allowance: at(4) };
@@ -49,37 +49,37 @@ describe('old pods under a partition, one of them broken', () => {
     },
   );
 
-  it('so does one beyond it that stays old for a new one below (Parallel)', () => {
+  it('reverts a broken superseded pod beyond the partition that offsets an updated pod below it (Parallel)', () => {
     const pods = [...setPods('oouo'), aSetPod(4, 'r3').notReady().build()];
-    const p = setPlan({ spec: { ...spec, ...PARALLEL }, allowance: at(4), pods });
-    expect([told(p), p.moves[0]?.reason]).toEqual(['-4', 'it is broken, and goes back from r3 to r1']);
+    const result = setPlan({ spec: { ...spec, ...PARALLEL }, allowance: at(4), pods });
+    expect([told(result), result.moves[0]?.reason]).toEqual(['-4', 'it is broken and is reverted from r3 to r1']);
     expect(told(setPlan({ spec: { ...spec, ...PARALLEL }, allowance: at(4), pods: pods.slice(0, 4) }))).toBe('+4@r1');
   });
 
-  it('while those are away no more become new than leave as many old as the partition says', () => {
+  it('updates fewer pods while others are reverted, to preserve the partition', () => {
     const old = (ordinal: number) => aSetPod(ordinal, 'r3').notReady().build();
     const pods = [...setPods('uu'), old(2), old(3), old(4), aSetPod(5, 'r1').build()];
     const six = { ...spec, ...PARALLEL, replicas: 6 };
     expect(told(setPlan({ spec: six, allowance: at(2), pods }))).toBe('-2 -4');
   });
 
-  it('game-workloads §5, 8: under Parallel healthy ones are the first that may go, in order they wait for their turn', () => {
+  it('updates healthy superseded pods first under Parallel, and by ordinal under OrderedReady', () => {
     const pods = [...setPods('oo'), aSetPod(2, 'r3').build(), aSetPod(3, 'r1').build(), aSetPod(4, 'r1').build()];
-    const ask = (partition: number, more = {}) =>
-      told(setPlan({ spec: { ...spec, ...more }, allowance: at(partition), pods }));
-    expect([ask(2, PARALLEL), ask(3, PARALLEL), ask(2)]).toEqual(['-2', '-4', '-4']);
+    const planFor = (partition: number, overrides = {}) =>
+      told(setPlan({ spec: { ...spec, ...overrides }, allowance: at(partition), pods }));
+    expect([planFor(2, PARALLEL), planFor(3, PARALLEL), planFor(2)]).toEqual(['-2', '-4', '-4']);
   });
 
-  it('a healthy one serves on there, and nothing of it goes while paused or under OnDelete', () => {
+  it('keeps a healthy superseded pod, and reverts none while paused or under OnDelete', () => {
     const changes = { spec: { ...spec, ...PARALLEL }, allowance: at(4) };
     expect(told(setPlan({ ...changes, pods: superseded('ready') }))).toBe('-4');
     const pods = superseded('broken');
     expect(setPlan({ ...changes, allowance: { ...at(4), paused: true }, pods }).moves).toEqual([]);
-    const byHand = { ...PARALLEL, ...updating({}, 'OnDelete') };
-    expect(setPlan({ ...changes, spec: byHand, pods }).moves).toEqual([]);
+    const onDelete = { ...PARALLEL, ...updating({}, 'OnDelete') };
+    expect(setPlan({ ...changes, spec: onDelete, pods }).moves).toEqual([]);
   });
 
-  it('OrderedReady goes on below a pod that is kept because it cannot be updated in place (decision 27)', () => {
+  it('OrderedReady skips a pod that fallback Fail keeps', () => {
     const revisions = [revision('r1', 1), revision('r2', 2), revision('r3', 3)];
     Object.assign(revisions[0]!.template.spec, { hostNetwork: true });
     const updateStrategy = { type: 'InplaceUpdate', inPlaceUpdateStrategy: { fallback: 'Fail' } } as const;

@@ -1,4 +1,4 @@
-/** The planner of GameStatefulSets: pods with ordinals, one after the other or all at once (game-workloads §2.4). */
+/** The GameStatefulSet planner. Pods have ordinals and move one at a time (OrderedReady) or together (Parallel). */
 import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import { isReached } from '../counts.ts';
 import type { Kind } from '../kind-planner.ts';
@@ -9,21 +9,22 @@ import { candidatesInOrder, terminalInOrder, victimsOf, whyVictim } from './orde
 import { assessSet, type SetSituation, slotsToUpdate } from './snapshot.ts';
 import { extrasOf } from './stuck-pods.ts';
 
-const RULES: Kind<GameStatefulSet, SetSituation> = {
+const STATEFUL_SET_PLANNER: Kind<GameStatefulSet, SetSituation> = {
   assess: assessSet,
   victims: victimsOf,
   whyVictim,
   terminal: terminalInOrder,
-  candidates: (situation, _victims, diffOf) => candidatesInOrder(situation, diffOf),
-  beyondPartition: (situation) => slotsToUpdate(situation).flatMap(({ view }) => view ?? []),
+  candidates: (snapshot, _toDelete, diffOf) => candidatesInOrder(snapshot, diffOf),
+  beyondPartition: (snapshot) => slotsToUpdate(snapshot).flatMap(({ view }) => view ?? []),
   creates: planSetCreates,
   refusedUntilMs: ({ input }) => input.unresolved.flatMap(({ backOff }) => backOff?.untilMs ?? []),
   retired: retiredOrdinals,
-  isReached: (situation, moves) => {
-    const counted = situation.slots.flatMap(({ view }) => (view?.isActive === true ? [view] : []));
-    return isReached(situation, moves, { counted, hasSurplus: situation.condemned.length > 0 });
+  isReached: (snapshot, moves) => {
+    const counted = snapshot.slots.flatMap(({ view }) => (view?.isActive === true ? [view] : []));
+    return isReached(snapshot, moves, { counted, hasSurplus: snapshot.condemned.length > 0 });
   },
   extras: extrasOf,
 };
 
-export const planGameStatefulSet = (input: PlanInput<GameStatefulSet>): Plan => planWorkload(RULES, input);
+export const planGameStatefulSet = (input: PlanInput<GameStatefulSet>): Plan =>
+  planWorkload(STATEFUL_SET_PLANNER, input);

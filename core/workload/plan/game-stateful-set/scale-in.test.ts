@@ -18,17 +18,17 @@ const STABLE = { updateRevision: 'r2', stableRevision: 'r2' };
 describe('scale-in', () => {
   const pods = [...setPods('uuu'), terminating(aSetPod(3, 'r2').build())];
 
-  it('row 77: OrderedReady waits for the terminating pod, Parallel deletes 2, then 1', () => {
+  it('OrderedReady waits for a terminating pod and Parallel does not', () => {
     expect(told(setPlan({ ...STABLE, spec: { replicas: 1 }, pods }))).toBe('');
     expect(told(setPlan({ ...STABLE, spec: { replicas: 1, ...PARALLEL }, pods }))).toBe('-2 -1');
   });
 
-  it('OrderedReady goes one by one from the highest down, while those below are in service', () => {
+  it('OrderedReady deletes one pod at a time, highest ordinal first', () => {
     expect(told(setPlan({ ...STABLE, spec: { replicas: 1 }, pods: setPods('uuu') }))).toBe('-2');
     expect(told(setPlan({ ...STABLE, spec: { replicas: 1 }, pods: setPods('uuU') }))).toBe('-2');
   });
 
-  describe('under OrderedReady (kubernetes-controllers §3.1), of five to three', () => {
+  describe('from five to three replicas under OrderedReady', () => {
     const [zero, one, two, three, four] = setPods('uuuuu') as [Pod, Pod, Pod, Pod, Pod];
     const starting = (ordinal: number, ageMs: number) => {
       const pod = aSetPod(ordinal, 'r2').phase('Pending').notReady(ageMs).build();
@@ -37,50 +37,54 @@ describe('scale-in', () => {
     };
     const flapping = (ordinal: number, unreadyMs: number) => aSetPod(ordinal, 'r2').notReady(unreadyMs).build();
     const lost = aSetPod(1, 'r2').node('node-2').notReady().build();
-    const ask = (pods: Pod[], maxUnavailable = 2) =>
+    const planFor = (pods: Pod[], maxUnavailable = 2) =>
       setPlan({
         ...{ ...STABLE, pods, nodes: { 'node-1': { ready: true }, 'node-2': { ready: false } } },
         spec: { replicas: 3, ...updating({ maxUnavailable }) },
       });
 
-    it.each<[sentence: string, pods: Pod[], moves: string]>([
-      ['the highest goes while those below are in service', [zero, one, two, three, four], '-4'],
-      ['one below that starts is waited for', [zero, starting(1, 4_000), two, three, four], ''],
-      ['not for ever: after 10 s it is stuck', [zero, starting(1, 10_000), two, three, four], '-4'],
-      ['one below that is not ready is waited for', [zero, flapping(1, 4_000), two, three, four], ''],
-      ['nor is that', [zero, flapping(1, 10_000), two, three, four], '-4'],
-      ['one on a lost node is: nobody can say what it does', [zero, lost, two, three, four], ''],
-      ['one on its way out is', [zero, terminating(one), two, three, four], ''],
-      ['until it should be gone', [zero, terminating(one, NOW), two, three, four], '-4 '],
+    it.each<[title: string, pods: Pod[], moves: string]>([
+      ['deletes the highest pod if the lower pods are in service', [zero, one, two, three, four], '-4'],
+      ['waits for a lower pod that is starting', [zero, starting(1, 4_000), two, three, four], ''],
+      ['stops waiting for a starting pod after 10 s', [zero, starting(1, 10_000), two, three, four], '-4'],
+      ['waits for a lower pod that is not ready', [zero, flapping(1, 4_000), two, three, four], ''],
+      ['stops waiting for an unready pod after 10 s', [zero, flapping(1, 10_000), two, three, four], '-4'],
+      ['waits for a lower pod on an unreachable node', [zero, lost, two, three, four], ''],
+      ['waits for a lower pod that is terminating', [zero, terminating(one), two, three, four], ''],
       [
-        'a surplus pod that is not ready does not wait for a lower one',
+        'stops waiting for a terminating pod after its grace period',
+        [zero, terminating(one, NOW), two, three, four],
+        '-4 ',
+      ],
+      [
+        'does not wait for a lower surplus pod that is not ready',
         [zero, one, two, flapping(3, 60_000), starting(4, 0)],
         '-4',
       ],
-      ['a stuck one keeps no other from going', [zero, one, two, three, starting(4, 60_000)], '-4'],
+      ['deletes a stuck surplus pod', [zero, one, two, three, starting(4, 60_000)], '-4'],
       [
-        'one after the other: the highest must be gone, whatever holds it',
+        'waits for a terminating surplus pod even after its grace period',
         [zero, one, two, three, terminating(four, NOW - 60_000)],
         '',
       ],
-    ])('%s', (_sentence, pods, moves) => {
-      expect(told(ask(pods))).toBe(moves.trim());
+    ])('%s', (_title, pods, moves) => {
+      expect(told(planFor(pods))).toBe(moves.trim());
     });
 
-    it('the budget holds with stuck pods below', () => {
+    it('respects the budget if lower pods are stuck', () => {
       const pods = [zero, flapping(1, 60_000), flapping(2, 60_000), three];
-      expect(told(ask(pods, 1))).toBe('');
-      expect(told(ask(pods, 2))).toBe('-3');
+      expect(told(planFor(pods, 1))).toBe('');
+      expect(told(planFor(pods, 2))).toBe('-3');
     });
 
-    it('it is looked at again when a pod that is waited for has had its time', () => {
-      expect(ask([zero, flapping(1, 4_000), two, three, four]).lookAgainAtMs).toBe(NOW + 6_000);
-      expect(ask([zero, starting(1, 4_000), two, three, four]).lookAgainAtMs).toBe(NOW + 6_000);
-      expect(ask([zero, terminating(one), two, three, four]).lookAgainAtMs).toBe(NOW + 30_000);
+    it('plans again when the wait for a pod times out', () => {
+      expect(planFor([zero, flapping(1, 4_000), two, three, four]).lookAgainAtMs).toBe(NOW + 6_000);
+      expect(planFor([zero, starting(1, 4_000), two, three, four]).lookAgainAtMs).toBe(NOW + 6_000);
+      expect(planFor([zero, terminating(one), two, three, four]).lookAgainAtMs).toBe(NOW + 30_000);
     });
   });
 
-  describe('no missing ordinal waits for pods that are to go (docs/adr/0022)', () => {
+  describe('a missing ordinal (docs/adr/0022)', () => {
     const preDeleteUpdateStrategy = { hook: { templateName: 'drain' } };
     const marked = (kind: string) => {
       const mark = JSON.stringify({ kind, revision: 'r2', attempt: '9', hookRun: 'run' });
@@ -92,23 +96,43 @@ describe('scale-in', () => {
     const all: Partial<GameStatefulSetSpec> = { replicas: 3, ...PARALLEL };
 
     it.each<[why: string, spec: Partial<GameStatefulSetSpec>, pods: Pod[], moves: string]>([
-      ['whose hook is asked', { ...all, preDeleteUpdateStrategy }, [...setPods('-uu'), marked('scale-in')], '+0@r2'],
       [
-        'marked for an update before',
+        'is created while a surplus pod waits for its hook',
+        { ...all, preDeleteUpdateStrategy },
+        [...setPods('-uu'), marked('scale-in')],
+        '+0@r2',
+      ],
+      [
+        'is created while a surplus pod has an update mark',
         { ...all, preDeleteUpdateStrategy },
         [...setPods('-uu'), marked('update')],
         '+0@r2',
       ],
-      ['whose HookTemplate is missing', { ...all, preDeleteUpdateStrategy }, setPods('-uuuu'), '+0@r2'],
-      ['for which the budget has no room', all, setPods('U-uu'), '+1@r2'],
-      ['one after the other', { replicas: 3 }, [...setPods('-uu'), three, terminating(four)], '+0@r2'],
-      ['and have no turn', { replicas: 3 }, setPods('-u-Uu'), '+0@r2'],
-      ['but for those that go now', all, setPods('-uuuu'), '-4 -3'],
+      [
+        'is created while a missing HookTemplate blocks scale-in',
+        { ...all, preDeleteUpdateStrategy },
+        setPods('-uuuu'),
+        '+0@r2',
+      ],
+      ['is created while the budget blocks scale-in', all, setPods('U-uu'), '+1@r2'],
+      [
+        'is created while ordered scale-in waits for a terminating pod',
+        { replicas: 3 },
+        [...setPods('-uu'), three, terminating(four)],
+        '+0@r2',
+      ],
+      [
+        'is created while the next pod of an ordered scale-in cannot be deleted',
+        { replicas: 3 },
+        setPods('-u-Uu'),
+        '+0@r2',
+      ],
+      ['waits for surplus pods that this plan deletes', all, setPods('-uuuu'), '-4 -3'],
     ])('%s', (_why, spec, pods, moves) => {
       expect(told(setPlan({ ...STABLE, spec, pods }))).toBe(moves);
     });
 
-    it('whose deletion the API refuses', () => {
+    it('is created while the API server rejects the deletes', () => {
       const unresolved = [3, 4].map((ordinal) => ({
         ...{
           act: 'delete' as const,
@@ -122,13 +146,13 @@ describe('scale-in', () => {
     });
   });
 
-  it('a surplus pod in service goes only where the budget allows it', () => {
+  it('deletes a serving surplus pod only if the budget allows', () => {
     const spec = { replicas: 2, ...PARALLEL, ...updating({ maxUnavailable: 1 }) };
     expect(told(setPlan({ ...STABLE, spec, pods: setPods('UUu') }))).toBe('');
     expect(told(setPlan({ ...STABLE, spec, pods: setPods('uUu') }))).toBe('-2');
   });
 
-  it('a pod that is marked for scale-in and wanted again gets its mark taken off', () => {
+  it('unmarks a pod that is no longer surplus', () => {
     const mark = JSON.stringify({ kind: 'scale-in', attempt: '9', hookRun: 'run' });
     const marked = aSetPod(1, 'r2').annotated({ 'holdfast.dev/move': mark }).build();
     expect(told(setPlan({ ...STABLE, spec: { replicas: 2 }, pods: [aSetPod(0, 'r2').build(), marked] }))).toBe(

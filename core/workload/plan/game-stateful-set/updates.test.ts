@@ -17,51 +17,51 @@ const CLOSED = { type: READINESS_GATE, status: 'False', reason: 'StartInPlaceUpd
 const at = (partition: number | string) => ({ revision: 'r2', partition, paused: false });
 const PERMISSIVE = updating({ maxUnavailable: 5 });
 
-describe('which pods of a GameStatefulSet are updated (game-workloads §6.2)', () => {
-  const rows: { row: string; changes: SetChanges; moves: string }[] = [
+describe('choosing GameStatefulSet pods to update', () => {
+  const rows: { title: string; changes: SetChanges; moves: string }[] = [
     {
-      row: '64 partition 3, 25 % of 5, Parallel',
+      title: 'Parallel updates both pods beyond partition 3',
       changes: { spec: PARALLEL, allowance: at(3), pods: setPods('ooooo') },
       moves: '-4 -3',
     },
-    { row: '64 the same, OrderedReady: first 4', changes: { allowance: at(3), pods: setPods('ooooo') }, moves: '-4' },
-    { row: '64 the same, OrderedReady: then 3', changes: { allowance: at(3), pods: setPods('oooou') }, moves: '-3' },
+    { title: 'OrderedReady updates pod 4 first', changes: { allowance: at(3), pods: setPods('ooooo') }, moves: '-4' },
+    { title: 'OrderedReady updates pod 3 next', changes: { allowance: at(3), pods: setPods('oooou') }, moves: '-3' },
     {
-      row: '64 the same, OrderedReady: then no more',
+      title: 'OrderedReady stops at the partition',
       changes: { allowance: at(3), pods: setPods('ooouu') },
       moves: '',
     },
     {
-      row: '66 maxUnavailable 2, the two updated ones are not ready',
+      title: 'stops when unready updated pods use up maxUnavailable',
       changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 2 }) }, pods: setPods('oooUU') },
       moves: '',
     },
     {
-      row: '67 maxUnavailable 1, pod 0 is old and not ready: it goes first and needs no budget',
+      title: 'updates a broken old pod first, without budget',
       changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 1 }) }, pods: setPods('Ooooo') },
       moves: '-0',
     },
     {
-      row: '68 as protocol §6 promises it: below the partition a pod that is not ready counts as well',
+      title: 'counts an unready pod below the partition against the budget',
       changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 1 }) }, allowance: at(3), pods: setPods('Ooooo') },
       moves: '',
     },
     {
-      row: '68 and maxUnavailable 2 has room for one more',
+      title: 'uses the budget left by an unready pod below the partition',
       changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 2 }) }, allowance: at(3), pods: setPods('Ooooo') },
       moves: '-4',
     },
     {
-      row: '69 partition 50 % of 5 rounds down',
+      title: 'rounds a percentage partition down',
       changes: { spec: { ...PARALLEL, ...PERMISSIVE }, allowance: at('50%'), pods: setPods('ooooo') },
       moves: '-4 -3 -2',
     },
   ];
-  it.each(rows)('row $row', ({ changes, moves }) => {
+  it.each(rows)('$title', ({ changes, moves }) => {
     expect(told(setPlan(changes))).toBe(moves);
   });
 
-  it('the partition of the spec counts where the rollout has no steps; above the replicas it only stages', () => {
+  it('follows the partition in the spec if the rollout has no steps, clamped to replicas', () => {
     const spec = { ...PARALLEL, ...updating({ partition: 4, maxUnavailable: 5 }) };
     const allowance = { revision: 'r2', partition: 'spec', paused: false } as const;
     expect(told(setPlan({ spec, allowance, pods: setPods('ooooo') }))).toBe('-4');
@@ -69,17 +69,17 @@ describe('which pods of a GameStatefulSet are updated (game-workloads §6.2)', (
     expect([staged.moves, staged.reached, staged.resolved.partition]).toEqual([[], true, 5]);
   });
 
-  it('paused by the user moves nothing (game-workloads §5, 12)', () => {
+  it('updates nothing while paused in the spec', () => {
     const updateStrategy = { ...updating().updateStrategy, paused: true };
     expect(told(setPlan({ spec: { updateStrategy }, pods: setPods('ooooo') }))).toBe('');
   });
 
-  it('of a third revision in mid-canary every pod beyond the partition gets its turn, the highest first', () => {
+  it('updates superseded canary pods beyond the partition too, highest ordinal first', () => {
     const pods = [...setPods('ooo'), aSetPod(3, 'r3').build(), aSetPod(4, 'r3').build()];
     expect(told(setPlan({ spec: { ...PARALLEL, ...PERMISSIVE }, allowance: at(2), pods }))).toBe('-4 -3 -2');
   });
 
-  it('pods on lost nodes are not touched, and OrderedReady waits for them', () => {
+  it('skips pods on unreachable nodes, and waits for them under OrderedReady', () => {
     const lost = aSetPod(4, 'r1').node('node-2').notReady().build();
     const nodes = { 'node-1': { ready: true }, 'node-2': { ready: false } };
     const pods = [...setPods('oooo'), lost];
@@ -93,11 +93,11 @@ describe('which pods of a GameStatefulSet are updated (game-workloads §6.2)', (
   });
 });
 
-describe('maxUnavailable beside broken and terminating pods (kubernetes-controllers §6.7)', () => {
+describe('maxUnavailable with broken and terminating pods', () => {
   const withTerminating = (letters: string, ordinal: number): Pod[] =>
     setPods(letters).map((pod, index) => (index === ordinal ? terminating(pod) : pod));
   const rows: {
-    row: string;
+    title: string;
     replicas: number;
     max: number;
     pods: Pod[];
@@ -105,11 +105,11 @@ describe('maxUnavailable beside broken and terminating pods (kubernetes-controll
     moves: string;
     ordered?: string;
   }[] = [
-    { row: 'M3 the only pod is broken', replicas: 1, max: 1, pods: setPods('O'), moves: '-0' },
-    { row: 'M4 one of three is broken', replicas: 3, max: 1, pods: setPods('ooO'), moves: '-2' },
-    { row: 'M4 two of five are broken', replicas: 5, max: 2, pods: setPods('oooOO'), moves: '-4 -3' },
+    { title: 'the only pod is broken', replicas: 1, max: 1, pods: setPods('O'), moves: '-0' },
+    { title: 'one of three is broken', replicas: 3, max: 1, pods: setPods('ooO'), moves: '-2' },
+    { title: 'two of five are broken', replicas: 5, max: 2, pods: setPods('oooOO'), moves: '-4 -3' },
     {
-      row: 'M6, M7 4 terminating and 3 crashing',
+      title: '4 terminating and 3 crashing',
       replicas: 5,
       max: 3,
       pods: withTerminating('oooOo', 4),
@@ -117,18 +117,18 @@ describe('maxUnavailable beside broken and terminating pods (kubernetes-controll
       ordered: '-3',
     },
     {
-      row: 'M6, M7 3 terminating and 4 crashing',
+      title: '3 terminating and 4 crashing',
       replicas: 5,
       max: 3,
       pods: withTerminating('ooooO', 3),
       moves: '-4 -2',
       ordered: '-4',
     },
-    { row: 'M8 partition 2, 4 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('ooooO'), moves: '-4' },
-    { row: 'M8 partition 2, 2 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('ooOoo'), moves: '-2' },
-    { row: 'M8 partition 2, 1 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('oOooo'), moves: '' },
+    { title: 'partition 2, 4 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('ooooO'), moves: '-4' },
+    { title: 'partition 2, 2 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('ooOoo'), moves: '-2' },
+    { title: 'partition 2, 1 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('oOooo'), moves: '' },
     {
-      row: 'M9 partition 3, 3 and 4 are broken',
+      title: 'partition 3, 3 and 4 are broken',
       replicas: 5,
       max: 2,
       partition: 3,
@@ -136,7 +136,7 @@ describe('maxUnavailable beside broken and terminating pods (kubernetes-controll
       moves: '-4 -3',
     },
     {
-      row: 'M9 partition 3, 1 and 4 are broken',
+      title: 'partition 3, 1 and 4 are broken',
       replicas: 5,
       max: 2,
       partition: 3,
@@ -144,7 +144,7 @@ describe('maxUnavailable beside broken and terminating pods (kubernetes-controll
       moves: '-4',
     },
   ];
-  it.each(rows)('row $row', ({ replicas, max, pods, partition = 0, moves, ordered = moves }) => {
+  it.each(rows)('$title', ({ replicas, max, pods, partition = 0, moves, ordered = moves }) => {
     const spec = { replicas, ...updating({ maxUnavailable: max }) };
     const allowance = at(partition);
     expect(told(setPlan({ spec: { ...spec, ...PARALLEL }, allowance, pods }))).toBe(moves);
@@ -152,7 +152,7 @@ describe('maxUnavailable beside broken and terminating pods (kubernetes-controll
   });
 });
 
-describe('the budgets of a GameStatefulSet (decisions 19 and 20)', () => {
+describe('GameStatefulSet budgets', () => {
   it.each([
     { given: {}, replicas: 10, budgets: [3, 0] },
     { given: { maxUnavailable: '25%', maxSurge: '10%' }, replicas: 10, budgets: [3, 1] },
@@ -164,7 +164,7 @@ describe('the budgets of a GameStatefulSet (decisions 19 and 20)', () => {
     expect([maxUnavailable, maxSurge]).toEqual(budgets);
   });
 
-  it('OrderedReady and OnDelete have no surge, and so maxUnavailable 0 counts as one', () => {
+  it('OrderedReady and OnDelete have no surge, so maxUnavailable 0 becomes 1', () => {
     const budget = { maxUnavailable: 0, maxSurge: 2 };
     for (const spec of [updating(budget), { ...PARALLEL, ...updating(budget, 'OnDelete') }]) {
       expect(setPlan({ spec }).resolved).toMatchObject({ maxUnavailable: 1, maxSurge: 0 });
@@ -172,20 +172,20 @@ describe('the budgets of a GameStatefulSet (decisions 19 and 20)', () => {
   });
 });
 
-describe('OrderedReady updates one pod after the other', () => {
+describe('OrderedReady updates', () => {
   const spec = updating({ maxUnavailable: 5 });
 
   it.each([
-    { sentence: 'the next one waits for the one before', pods: 'ooooU', moves: '' },
-    { sentence: 'and for every other pod of the target that is not in service', pods: 'uUoou', moves: '' },
-    { sentence: 'and for a slot that is empty', pods: 'o-ooo', moves: '+1@r2' },
-    { sentence: 'broken old pods are replaced outside the order (kubernetes 67250)', pods: 'OoOou', moves: '-2 -0' },
+    { title: 'waits for the previously updated pod', pods: 'ooooU', moves: '' },
+    { title: 'waits for any updated pod that is not in service', pods: 'uUoou', moves: '' },
+    { title: 'waits for a missing pod', pods: 'o-ooo', moves: '+1@r2' },
+    { title: 'replaces broken old pods out of order (kubernetes/kubernetes#67250)', pods: 'OoOou', moves: '-2 -0' },
     {
-      sentence: 'a fix of a template that broke all of them replaces all (in-place-peers 47)',
+      title: 'replaces all pods at once if all are broken',
       pods: 'OOOOO',
       moves: '-4 -3 -2 -1 -0',
     },
-  ])('$sentence', ({ pods, moves }) => {
+  ])('$title', ({ pods, moves }) => {
     expect(told(setPlan({ spec, pods: setPods(pods) }))).toBe(moves);
   });
 
@@ -195,7 +195,7 @@ describe('OrderedReady updates one pod after the other', () => {
     .notReady(3_000)
     .build();
 
-  it('in place one gate closes, and nothing more while its pod is on its way', () => {
+  it('updates one pod in place at a time', () => {
     expect(told(setPlan({ spec: { replicas: 3, ...inPlace }, pods: setPods('ooo') }))).toBe('close-gate 2');
     const grace = { ...inPlace.updateStrategy, inPlaceUpdateStrategy: { gracePeriodSeconds: 10 } };
     const during = setPlan({ spec: { replicas: 3, updateStrategy: grace }, pods: [...setPods('oo'), inGrace] });
@@ -204,27 +204,31 @@ describe('OrderedReady updates one pod after the other', () => {
     expect(told(after)).toBe('patch-images 2');
   });
 
-  it('in place and Parallel as many as the budget allows, the highest first', () => {
+  it('Parallel instead updates as many pods in place as the budget allows, highest ordinal first', () => {
     const spec = { replicas: 3, ...PARALLEL, ...updating({ maxUnavailable: 2 }, 'InplaceUpdate') };
     expect(told(setPlan({ spec, pods: setPods('ooo') }))).toBe('close-gate 2 close-gate 1');
   });
 
-  it('a pod that waits for its hook keeps its mark while the order holds it up', () => {
+  it('keeps the mark of a pod that is waiting for its turn', () => {
     const mark = JSON.stringify({ kind: 'update', attempt: '99', hookRun: 'run', revision: 'r2' });
     const marked = aSetPod(2, 'r1').annotated({ 'holdfast.dev/move': mark }).build();
-    const p = setPlan({
+    const result = setPlan({
       spec: { replicas: 3, ...spec },
       pods: [aSetPod(0, 'r2').notReady().build(), aSetPod(1, 'r1').build(), marked],
     });
-    expect(p.moves).toEqual([]);
+    expect(result.moves).toEqual([]);
   });
 });
 
-describe('other types', () => {
-  it('OnDelete updates nothing and says who is waited for (in-place-peers 38)', () => {
-    const p = setPlan({ spec: { ...PARALLEL, ...updating({}, 'OnDelete') }, allowance: at(3), pods: setPods('ooooo') });
-    expect(p.moves).toEqual([]);
-    expect(p.blockers).toMatchObject([
+describe('other update strategies', () => {
+  it('OnDelete updates nothing and reports the pods to delete', () => {
+    const result = setPlan({
+      spec: { ...PARALLEL, ...updating({}, 'OnDelete') },
+      allowance: at(3),
+      pods: setPods('ooooo'),
+    });
+    expect(result.moves).toEqual([]);
+    expect(result.blockers).toMatchObject([
       {
         reason: 'WaitsForDeletion',
         message: expect.stringContaining('2 pods do not run r2 yet, such as lobby-3;'),
@@ -233,7 +237,7 @@ describe('other types', () => {
     ]);
   });
 
-  it('HotPatchUpdate writes images without gate, paced by the budget (decision 29)', () => {
+  it('HotPatchUpdate patches images within the budget, without closing the readiness gate', () => {
     const spec = { replicas: 3, ...PARALLEL, ...updating({ maxUnavailable: 2 }, 'HotPatchUpdate') };
     expect(setPlan({ spec, pods: setPods('ooo') }).moves).toMatchObject([
       { act: 'patch-images', pod: 'lobby-2', isHot: true },

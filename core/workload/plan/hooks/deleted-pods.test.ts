@@ -17,7 +17,7 @@ const spec: Partial<GameDeploymentSpec> = {
 };
 const FAILED_AT = NOW - 1_000;
 
-const owing = () =>
+const awaitingHook = () =>
   aPod('r2')
     .annotated({ [UPDATED_ANNOTATION]: JSON.stringify({ kind: 'updated', attempt: '90', hookRun: 'run' }) })
     .build();
@@ -37,45 +37,45 @@ const run = (phase = 'Failed', { uid = 'gone', revision = 'r2' } = {}) =>
     spec: { metrics: [] },
     status: { phase, finishedAt: iso(FAILED_AT) },
   }) as unknown as HookRun;
-const ask = (given: Pod[], hookRuns: HookRun[], more: Parameters<typeof plan>[0] = {}) =>
-  plan({ spec, hookTemplates: { join }, pods: given, hookRuns, ...more });
-const isHeld = ({ moves, blockers }: ReturnType<typeof plan>) =>
+const planFor = (given: Pod[], hookRuns: HookRun[], overrides: Parameters<typeof plan>[0] = {}) =>
+  plan({ spec, hookTemplates: { join }, pods: given, hookRuns, ...overrides });
+const isBlocked = ({ moves, blockers }: ReturnType<typeof plan>) =>
   !moves.some(({ act }) => act === 'close-gate') && blockers.some(({ reason }) => reason === 'PostInplaceHookFailed');
 
-describe('decision 37: the hook after an update failed, and its pod goes away', () => {
+describe('a failed post-update hook whose pod goes away', () => {
   const old = [r('r1'), r('r1'), r('r1')];
 
   it.each<[string, string, (pod: Pod) => Pod[]]>([
     ['has failed', 'delete', (pod) => [{ ...pod, status: { ...pod.status, phase: 'Failed' } }]],
-    ['is on its way out', 'create', (pod) => [{ ...pod, metadata: { ...pod.metadata, deletionTimestamp: iso(NOW) } }]],
+    ['is terminating', 'create', (pod) => [{ ...pod, metadata: { ...pod.metadata, deletionTimestamp: iso(NOW) } }]],
     ['is gone', 'create', () => []],
-  ])('updates stay held where the pod %s; it is replaced', (_sentence, heals, left) => {
-    const pod = owing();
-    const p = ask([...left(pod), ...old], [run('Failed', { uid: pod.metadata.uid! })]);
-    expect([isHeld(p), p.moves.map(({ act }) => act)]).toEqual([true, [heals]]);
+  ])('blocks updates but replaces the pod if it %s', (_title, expectedAct, remainingPods) => {
+    const pod = awaitingHook();
+    const result = planFor([...remainingPods(pod), ...old], [run('Failed', { uid: pod.metadata.uid! })]);
+    expect([isBlocked(result), result.moves.map(({ act }) => act)]).toEqual([true, [expectedAct]]);
   });
 
-  it('updates stay held while it crashes and comes up again', () => {
+  it('blocks updates while the pod is crash-looping', () => {
     const state = {
       ...{ revision: 'r2', updateTimestamp: iso(NOW - 60_000), podGeneration: 1 },
       lastContainerStatuses: { game: { imageID: 'sha256:r1', containerID: 'containerd://before', restartCount: 0 } },
     };
-    const pod = owing();
+    const pod = awaitingHook();
     pod.metadata.annotations!['inplace-update-state'] = JSON.stringify(state);
-    const ofIt = run('Failed', { uid: pod.metadata.uid! });
-    expect(isHeld(ask([pod, ...old], [ofIt]))).toBe(true);
+    const failedRun = run('Failed', { uid: pod.metadata.uid! });
+    expect(isBlocked(planFor([pod, ...old], [failedRun]))).toBe(true);
     const crashing = structuredClone(pod);
     const [status] = crashing.status!.containerStatuses!;
     Object.assign(status!, { ready: false, state: { waiting: { reason: 'CrashLoopBackOff' } } });
-    const p = ask([crashing, ...old], [ofIt]);
-    expect(p.blockers.map(({ message }) => message)).toContainEqual(
+    const result = planFor([crashing, ...old], [failedRun]);
+    expect(result.blockers.map(({ message }) => message)).toContainEqual(
       expect.stringMatching(`^HookRun run of pod ${pod.metadata.name} ended Failed; send retry or skip, as with `),
     );
-    expect(isHeld(p)).toBe(true);
+    expect(isBlocked(result)).toBe(true);
   });
 
-  it('names the pod, and what ends it', () => {
-    const [first] = ask([r('r2'), ...old], [run()]).blockers;
+  it('reports the pod and the remedies', () => {
+    const [first] = planFor([r('r2'), ...old], [run()]).blockers;
     expect(first?.pod).toMatch(/-x7k2p$/);
     const retry = `holdfast retry gamedeployment/lobby -n default --pod ${first?.pod}`;
     expect(first?.message).toBe(
@@ -83,60 +83,62 @@ describe('decision 37: the hook after an update failed, and its pod goes away', 
     );
   });
 
-  it('the allowance is not reached, though no pod is left to owe a hook', () => {
+  it('keeps the allowance from being reached even if no pod awaits a hook', () => {
     const all = [r('r2'), r('r2'), r('r2'), r('r2')];
-    expect([ask(all, [run()]).reached, ask(all, []).reached]).toEqual([false, true]);
+    expect([planFor(all, [run()]).reached, planFor(all, []).reached]).toEqual([false, true]);
   });
 
   it.each<[string, GateDecisions, boolean]>([
     ['retry', { retriedAtMs: FAILED_AT }, false],
     ['skip', { skippedAtMs: FAILED_AT }, false],
-    ['retry: true of this hook', { hooks: { postinplace: { retriedAtMs: FAILED_AT } } }, false],
-    ['retry: true of another hook', { hooks: { predelete: { retriedAtMs: FAILED_AT } } }, true],
-    ['an abort, or another template, since', { target: { revision: 'r2', sinceMs: FAILED_AT } }, false],
-    ['a way there that began before', { target: { revision: 'r2', sinceMs: FAILED_AT - 1 } }, true],
-    ['a word of before', { skippedAtMs: FAILED_AT - 1, retriedAtMs: FAILED_AT - 1 }, true],
-  ])('%s', (_word, gates, held) => {
-    expect(isHeld(ask([r('r2'), ...old], [run()], { gates }))).toBe(held);
+    ['retry: true on this hook', { hooks: { postinplace: { retriedAtMs: FAILED_AT } } }, false],
+    ['retry: true on another hook', { hooks: { predelete: { retriedAtMs: FAILED_AT } } }, true],
+    ['a later abort or template change', { target: { revision: 'r2', sinceMs: FAILED_AT } }, false],
+    ['an attempt that started before the failure', { target: { revision: 'r2', sinceMs: FAILED_AT - 1 } }, true],
+    ['a command issued before the failure', { skippedAtMs: FAILED_AT - 1, retriedAtMs: FAILED_AT - 1 }, true],
+  ])('is cleared only by a later command that applies to it: %s', (_title, gates, blocked) => {
+    expect(isBlocked(planFor([r('r2'), ...old], [run()], { gates }))).toBe(blocked);
   });
 
-  it('a word about the pod counts, by the name it had', () => {
-    const pod = ask([r('r2'), ...old], [run()]).blockers[0]!.pod!;
+  it('is cleared by a command that names the deleted pod', () => {
+    const pod = planFor([r('r2'), ...old], [run()]).blockers[0]!.pod!;
     const skipped = (name: string) => ({ gates: { pods: { [name]: { skippedAtMs: NOW } } } });
-    expect(isHeld(ask([r('r2'), ...old], [run()], skipped(pod)))).toBe(false);
-    expect(isHeld(ask([r('r2'), ...old], [run()], skipped('another')))).toBe(true);
+    expect(isBlocked(planFor([r('r2'), ...old], [run()], skipped(pod)))).toBe(false);
+    expect(isBlocked(planFor([r('r2'), ...old], [run()], skipped('another')))).toBe(true);
   });
 
   it.each<[string, HookRun]>([
     ['of another revision', run('Failed', { revision: 'r0' })],
     ['that succeeded', run('Successful')],
-    ['that we ended, for nobody waits for it', run('Terminated')],
+    ['that the controller terminated', run('Terminated')],
     ['that is being deleted', { ...run(), metadata: { ...run().metadata, deletionTimestamp: iso(NOW) } }],
-  ])('a run %s holds nothing', (_sentence, other) => {
-    const p = ask([r('r2'), ...old], [other]);
-    expect([isHeld(p), acts(p, 'close-gate').length]).toEqual([false, 2]);
+  ])('a run %s does not block updates', (_title, other) => {
+    const result = planFor([r('r2'), ...old], [other]);
+    expect([isBlocked(result), acts(result, 'close-gate').length]).toEqual([false, 2]);
   });
 
-  it('one that a person ended holds', () => {
-    expect(isHeld(ask([r('r2'), ...old], [run('Terminated')], { gates: { abortedAtMs: NOW - 2_000 } }))).toBe(true);
+  it('a run that the user aborted blocks updates', () => {
+    expect(isBlocked(planFor([r('r2'), ...old], [run('Terminated')], { gates: { abortedAtMs: NOW - 2_000 } }))).toBe(
+      true,
+    );
   });
 
-  it('a pod that is there speaks for itself: its retry has succeeded', () => {
+  it('is ignored if the pod exists and its retry has succeeded', () => {
     const pod = r('r2');
-    expect(isHeld(ask([pod, ...old], [run('Failed', { uid: pod.metadata.uid! })]))).toBe(false);
+    expect(isBlocked(planFor([pod, ...old], [run('Failed', { uid: pod.metadata.uid! })]))).toBe(false);
   });
 
-  it('nothing is held where the spec has no hook any more, nor on the way back', () => {
+  it('does not block a rollback, or updates after the hook is removed from the spec', () => {
     const without = { spec: { ...spec, postInplaceUpdateStrategy: {} } };
-    expect(isHeld(ask([r('r2'), ...old], [run()], without))).toBe(false);
+    expect(isBlocked(planFor([r('r2'), ...old], [run()], without))).toBe(false);
     const back = { allowance: { revision: 'r1', partition: 0, paused: false } };
-    const p = ask([r('r2'), ...old], [run(), run('Failed', { revision: 'r1' })], back);
-    expect(acts(p, 'close-gate')).toHaveLength(1);
+    const result = planFor([r('r2'), ...old], [run(), run('Failed', { revision: 'r1' })], back);
+    expect(acts(result, 'close-gate')).toHaveLength(1);
   });
 });
 
-describe('words about single pods', () => {
-  it('are of no use where neither the pod nor a HookRun of it is there', () => {
+describe('hook commands for single pods', () => {
+  it('become obsolete once the pod and its HookRuns are gone', () => {
     const pod = r('r2');
     const named = ['lobby-x7k2p', pod.metadata.name, 'lobby-gone'];
     const gates = { pods: Object.fromEntries(named.map((name) => [name, { skippedAtMs: NOW }])) };

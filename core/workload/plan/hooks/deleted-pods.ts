@@ -1,6 +1,7 @@
 /**
- * Hooks after updates in place that failed, and whose pods are gone since (decision 37): losing the pod mends nothing. The
- * HookRun is what is left of it; its pod's replacement owes no hook. A person's word, or the removal of the run, ends it.
+ * Tracks failed post-update hooks whose pod has since been deleted. Losing the pod does not fix the failure, and its
+ * replacement runs no hook, so the HookRun keeps blocking updates. A user command or deleting the HookRun unblocks
+ * them.
  */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
@@ -17,65 +18,70 @@ import type { Blocker, PlanInput } from '../types.ts';
 import { describeEnd, gateOfRun, wordsFor, wordsOf } from './lifecycle-hooks.ts';
 import { hookOf } from './pod-hooks.ts';
 
-function isOfGonePod(target: string, living: ReadonlySet<string>, { metadata }: HookRun): boolean {
+function belongsToDeletedPod(target: string, activeUids: ReadonlySet<string>, { metadata }: HookRun): boolean {
   const {
     [POD_UID_LABEL]: uid,
     [HOOK_RUN_TYPE_LABEL]: type,
     [WORKLOAD_REVISION_LABEL]: revision,
   } = metadata.labels ?? {};
-  const isOfTarget = type === GATE_RUN_TYPES.postinplace && revision === target && uid !== undefined;
-  return isOfTarget && metadata.deletionTimestamp === undefined && !living.has(uid);
+  const isForTarget = type === GATE_RUN_TYPES.postinplace && revision === target && uid !== undefined;
+  return isForTarget && metadata.deletionTimestamp === undefined && !activeUids.has(uid);
 }
 
-/** Runs that nobody waits for any more are ended by us: only one that a person ended has failed. */
-function isEndedByUs({ input }: Situation, pod: string, { metadata, status }: HookRun): boolean {
+/**
+ * The controller terminates runs that it no longer needs. A terminated run is a failure only if the user aborted it.
+ */
+function isTerminatedByController({ input }: Situation, pod: string, { metadata, status }: HookRun): boolean {
   return status?.phase === 'Terminated' && momentOf(metadata.creationTimestamp) > wordsOf(input.gates, pod).abortedAtMs;
 }
 
-/** An abort, or another template, came after it: pods move to this target anew. */
-function isOfEarlierAttempt({ input, target }: Situation, { metadata, status }: HookRun): boolean {
-  const known = input.gates.target;
+/** Whether the run failed before an abort or a template change, in an earlier attempt at the same target revision. */
+function isFromEarlierAttempt({ input, target }: Situation, { metadata, status }: HookRun): boolean {
+  const attempt = input.gates.target;
   const failedMs = momentOf(status?.finishedAt ?? metadata.creationTimestamp) || 0;
-  return known?.revision === target && failedMs <= known.sinceMs;
+  return attempt?.revision === target && failedMs <= attempt.sinceMs;
 }
 
-/** Of the pod that it was about, which may be gone. */
+/** Derives the name from the run's labels, because the pod may be gone. */
 const podNameOf = ({ workload }: Pick<PlanInput<GameWorkload>, 'workload'>, { metadata }: HookRun): string =>
   `${workload.metadata.name}-${metadata.labels?.[INSTANCE_LABEL]}`;
 
-/** Pods that people spoke of and of which nothing is left: no pod of the name, and no HookRun that the word may be about. */
+/** Finds the pod names in hook commands that no longer match a pod or a HookRun. */
 export function namesWithoutUse(
   input: Pick<PlanInput<GameWorkload>, 'gates' | 'pods' | 'hookRuns' | 'workload'>,
 ): string[] {
   const named = Object.keys(input.gates.pods ?? {});
   if (named.length === 0) return [];
-  const left = new Set([
+  const existing = new Set([
     ...input.pods.map(({ metadata }) => metadata.name),
     ...input.hookRuns.map((run) => podNameOf(input, run)),
   ]);
-  return named.filter((name) => !left.has(name));
+  return named.filter((name) => !existing.has(name));
 }
 
-function blockerOf(situation: Situation, run: HookRun): Blocker[] {
+function getFailureBlockers(snapshot: Situation, run: HookRun): Blocker[] {
   const { name } = run.metadata;
-  const pod = podNameOf(situation.input, run);
-  const gate = gateOfRun(situation, pod, run);
-  if (gate.state !== 'failed' || isEndedByUs(situation, pod, run) || isOfEarlierAttempt(situation, run)) return [];
-  const waysOut = `${wordsFor(situation, pod)}, abort the rollout, or delete the HookRun`;
+  const pod = podNameOf(snapshot.input, run);
+  const status = gateOfRun(snapshot, pod, run);
+  if (status.state !== 'failed' || isTerminatedByController(snapshot, pod, run) || isFromEarlierAttempt(snapshot, run))
+    return [];
+  const remedies = `${wordsFor(snapshot, pod)}, abort the rollout, or delete the HookRun`;
   return [
     {
       reason: 'PostInplaceHookFailed',
-      message: `${describeEnd(pod, name, gate)}, and the pod is gone; ${waysOut}.`,
+      message: `${describeEnd(pod, name, status)}, and the pod is gone; ${remedies}.`,
       pod,
-      sinceMs: gate.sinceMs,
+      sinceMs: status.sinceMs,
     },
   ];
 }
 
-/** They hold up updates to the target of their pods, and nothing on the way back to stable. */
-export function failuresOfGonePods(situation: Situation): Blocker[] {
-  const { input, target, stable, active } = situation;
+/** These failures block updates to the pod's revision. They never block a rollback to the stable revision. */
+export function failuresOfGonePods(snapshot: Situation): Blocker[] {
+  const { input, target, stable, active } = snapshot;
   if (target === stable || hookOf(input.workload, 'postinplace') === undefined) return [];
-  const living = new Set(active.map(({ uid }) => uid));
-  return input.hookRuns.filter((run) => isOfGonePod(target, living, run)).flatMap((run) => blockerOf(situation, run));
+  const activeUids = new Set(active.map(({ uid }) => uid));
+  return input.hookRuns
+    .filter((run) => belongsToDeletedPod(target, activeUids, run))
+    .flatMap((run) => getFailureBlockers(snapshot, run));
 }

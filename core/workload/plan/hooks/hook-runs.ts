@@ -1,4 +1,4 @@
-/** The HookRun that a mark on a pod names, as it is created. Pure. */
+/** Builds the HookRun that a pod's mark refers to. */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
@@ -7,17 +7,20 @@ import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
 import type { Mark, Revision } from '../types.ts';
 import { builtInsOf, gateOfMark, hookOf } from './pod-hooks.ts';
 
-interface GateRunSources {
+interface HookRunSources {
   workload: GameWorkload;
   template: HookTemplate;
   revisions: readonly Revision[];
 }
 
-/** Undefined where the workload has no such hook. A mark that is repeated keeps the name it was given, whatever the spec says by now. */
-export function gateRunOf(pod: Pod, mark: Mark, sources: GateRunSources): BuiltHookRun | undefined {
+/**
+ * Returns undefined if the workload has no such hook. The run takes its name from the mark, even if the spec has
+ * changed since.
+ */
+export function gateRunOf(pod: Pod, mark: Mark, sources: HookRunSources): BuiltHookRun | undefined {
   const { workload, template, revisions } = sources;
-  const gate = gateOfMark(mark);
-  const step = hookOf(workload, gate);
+  const hookType = gateOfMark(mark);
+  const step = hookOf(workload, hookType);
   if (step === undefined) return undefined;
   const built = buildHookRun({
     template,
@@ -25,7 +28,7 @@ export function gateRunOf(pod: Pod, mark: Mark, sources: GateRunSources): BuiltH
     owner: workload,
     purpose: {
       type: 'gate',
-      gate,
+      gate: hookType,
       podRevision: revisionOf(pod),
       instanceId: instanceIdOf(pod),
       podUid: pod.metadata.uid ?? '',

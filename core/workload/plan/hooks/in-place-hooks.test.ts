@@ -38,12 +38,12 @@ const run = (pod: Pod, phase: string, attempt = '90') =>
     spec: { metrics: [] },
     status: { phase, finishedAt: iso(NOW - 500) },
   }) as never;
-const ask = (given: Pod[], hookRuns: never[] = [], more: Parameters<typeof plan>[0] = {}) =>
-  plan({ spec, hookTemplates, pods: given, hookRuns, ...more });
+const planFor = (given: Pod[], hookRuns: never[] = [], overrides: Parameters<typeof plan>[0] = {}) =>
+  plan({ spec, hookTemplates, pods: given, hookRuns, ...overrides });
 
-describe('the hook before an update in place', () => {
-  it('is preInplace where there is one, and the mark says so', () => {
-    expect(ask(pods(2, 'r1')).moves).toMatchObject([
+describe('the pre-update hook', () => {
+  it('uses preInplace if configured, and records that in the mark', () => {
+    expect(planFor(pods(2, 'r1')).moves).toMatchObject([
       {
         act: 'mark',
         template: 'leave',
@@ -52,67 +52,67 @@ describe('the hook before an update in place', () => {
     ]);
   });
 
-  it('decision 38: is preDelete where there is none', () => {
-    const { moves } = ask(pods(2, 'r1'), [], { spec: { ...spec, preInplaceUpdateStrategy: {} } });
+  it('falls back to preDelete', () => {
+    const { moves } = planFor(pods(2, 'r1'), [], { spec: { ...spec, preInplaceUpdateStrategy: {} } });
     expect(moves).toMatchObject([{ act: 'mark', template: 'drain', mark: { kind: 'update' } }]);
     expect(moves[0]).not.toHaveProperty('mark.gate');
   });
 
-  it('is preDelete where the pod cannot be updated in place and is deleted', () => {
+  it('uses preDelete if the update recreates the pod', () => {
     const recreated = { ...spec, updateStrategy: { type: 'RollingUpdate' as const, maxUnavailable: 1 } };
-    expect(ask(pods(2, 'r1'), [], { spec: recreated }).moves).toMatchObject([{ act: 'mark', template: 'drain' }]);
+    expect(planFor(pods(2, 'r1'), [], { spec: recreated }).moves).toMatchObject([{ act: 'mark', template: 'drain' }]);
   });
 
-  it('its success opens the gate; that of preDelete does not: the right hook is asked, the place in the budget stays', () => {
+  it('requires a preInplace success, and re-marks a pod that passed only preDelete', () => {
     const right = marked({ gate: 'preinplace', revision: 'r2' });
-    expect(ask([right, r('r1')], [run(right, 'Successful')]).moves).toMatchObject([
+    expect(planFor([right, r('r1')], [run(right, 'Successful')]).moves).toMatchObject([
       { act: 'close-gate', pod: right.metadata.name },
     ]);
     const wrong = marked({ revision: 'r2' });
-    expect(ask([wrong, r('r1')], [run(wrong, 'Successful')]).moves).toMatchObject([
+    expect(planFor([wrong, r('r1')], [run(wrong, 'Successful')]).moves).toMatchObject([
       { act: 'mark', pod: wrong.metadata.name, mark: { gate: 'preinplace' } },
     ]);
   });
 
-  it('does not open the gate of a scale-in', () => {
+  it('does not approve a scale-in', () => {
     const pod = marked({ gate: 'preinplace', revision: 'r2' });
     const fewer = { spec: { ...spec, replicas: 1 }, allowance: { revision: 'r2', partition: 1, paused: true } };
-    const { moves } = ask([pod, aPod('r1').readyFor(9_999_999).build()], [run(pod, 'Successful')], fewer);
+    const { moves } = planFor([pod, aPod('r1').readyFor(9_999_999).build()], [run(pod, 'Successful')], fewer);
     expect(acts(plan({ spec, hookTemplates, pods: [pod] }), 'delete')).toEqual([]);
     expect(moves.filter(({ act }) => act === 'delete')).toEqual([]);
   });
 
   it.each([
-    ['is told which containers change', { name: 'ModifiedContainer[0]' }, 'mark'],
-    ['cannot be asked for one more than change', { name: 'ModifiedContainer[1]' }, undefined],
-  ])('%s', (_sentence, argument, act) => {
+    ['receives the modified containers as arguments', { name: 'ModifiedContainer[0]' }, 'mark'],
+    ['reports a ModifiedContainer index that is out of range', { name: 'ModifiedContainer[1]' }, undefined],
+  ])('%s', (_title, argument, act) => {
     const templates = { ...hookTemplates, leave: template('leave', [argument]) };
-    const p = ask(pods(2, 'r1'), [], { hookTemplates: templates });
-    expect(p.moves[0]?.act).toBe(act);
-    expect(p.blockers.map(({ reason }) => reason)).toEqual(act ? [] : ['HookArgumentUnresolved']);
+    const result = planFor(pods(2, 'r1'), [], { hookTemplates: templates });
+    expect(result.moves[0]?.act).toBe(act);
+    expect(result.blockers.map(({ reason }) => reason)).toEqual(act ? [] : ['HookArgumentUnresolved']);
   });
 
-  it('row 44: a pod that does not run is updated at once, the other one asks', () => {
+  it('runs only for running pods', () => {
     const pending = aPod('r1').phase('Pending').notReady().build();
-    const p = ask([r('r1'), pending], [], {
+    const result = planFor([r('r1'), pending], [], {
       spec: { ...spec, updateStrategy: { ...spec.updateStrategy, maxUnavailable: 2 } },
     });
-    expect(acts(p, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
-    expect(acts(p, 'mark')).toHaveLength(1);
+    expect(acts(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
+    expect(acts(result, 'mark')).toHaveLength(1);
   });
 
-  it('a template that goes while its run is still to be made is said, not tried again and again', () => {
+  it('reports a HookTemplate that is deleted before the run is created, without retrying', () => {
     const pod = marked({ gate: 'preinplace', revision: 'r2' });
-    const p = ask([pod, r('r1')], [], { hookTemplates: {} });
-    expect([p.moves, p.blockers[0]?.reason]).toEqual([[], 'HookTemplateMissing']);
-    expect(p.blockers[0]?.message).toContain('spec.preInplaceUpdateStrategy.hook.templateName');
+    const result = planFor([pod, r('r1')], [], { hookTemplates: {} });
+    expect([result.moves, result.blockers[0]?.reason]).toEqual([[], 'HookTemplateMissing']);
+    expect(result.blockers[0]?.message).toContain('spec.preInplaceUpdateStrategy.hook.templateName');
   });
 });
 
-describe('the hook after an update in place (decision 37)', () => {
-  it('is asked once the update is completed, not before', () => {
+describe('the post-update hook', () => {
+  it('starts only after the update completes', () => {
     const pod = updated();
-    expect(ask([pod, r('r2')]).moves).toMatchObject([
+    expect(planFor([pod, r('r2')]).moves).toMatchObject([
       { act: 'mark', pod: pod.metadata.name, template: 'join', mark: { kind: 'updated', hookRun: 'run' } },
     ]);
     const restarting = updated();
@@ -121,55 +121,55 @@ describe('the hook after an update in place (decision 37)', () => {
       updateTimestamp: iso(NOW),
       lastContainerStatuses: { game: { containerID: restarting.status!.containerStatuses![0]!.containerID } },
     });
-    expect(acts(ask([restarting, r('r2')]), 'mark')).toEqual([]);
+    expect(acts(planFor([restarting, r('r2')]), 'mark')).toEqual([]);
   });
 
-  it('while it runs others are updated, and the allowance is not reached', () => {
+  it('lets other updates proceed while it runs, but keeps the allowance from being reached', () => {
     const pod = updated();
-    const p = ask([pod, r('r1')], [run(pod, 'Running')]);
-    expect(p.moves).toMatchObject([{ act: 'mark', template: 'leave' }]);
-    const last = ask([pod, r('r2')], [run(pod, 'Running')]);
+    const result = planFor([pod, r('r1')], [run(pod, 'Running')]);
+    expect(result.moves).toMatchObject([{ act: 'mark', template: 'leave' }]);
+    const last = planFor([pod, r('r2')], [run(pod, 'Running')]);
     expect([last.moves, last.reached, last.blockers[0]?.reason]).toEqual([[], false, 'GateWaiting']);
-    expect(ask([r('r2'), r('r2')]).reached).toBe(true);
+    expect(planFor([r('r2'), r('r2')]).reached).toBe(true);
   });
 
-  it('a success takes the mark off', () => {
+  it('removes the mark on success', () => {
     const pod = updated();
-    expect(ask([pod, r('r2')], [run(pod, 'Successful')]).moves).toMatchObject([
+    expect(planFor([pod, r('r2')], [run(pod, 'Successful')]).moves).toMatchObject([
       { act: 'unmark', kind: 'updated', pod: pod.metadata.name, hookRun: 'run' },
     ]);
   });
 
-  it('another attempt counts for nothing', () => {
+  it('ignores the result of another attempt', () => {
     const pod = updated();
-    expect(ask([pod, r('r2')], [run(pod, 'Successful', '80')]).moves).toMatchObject([{ act: 'mark' }]);
+    expect(planFor([pod, r('r2')], [run(pod, 'Successful', '80')]).moves).toMatchObject([{ act: 'mark' }]);
   });
 
-  it('a failure stops further updates and says so; scaling and healing go on', () => {
+  it('blocks updates on failure, but not scaling or pod replacement', () => {
     const pod = updated();
-    const p = ask([pod, r('r1')], [run(pod, 'Failed')]);
-    expect(p.moves).toEqual([]);
-    expect(p.blockers[0]).toMatchObject({ reason: 'PostInplaceHookFailed', pod: pod.metadata.name });
-    expect(p.blockers[0]?.message).toMatch(
+    const result = planFor([pod, r('r1')], [run(pod, 'Failed')]);
+    expect(result.moves).toEqual([]);
+    expect(result.blockers[0]).toMatchObject({ reason: 'PostInplaceHookFailed', pod: pod.metadata.name });
+    expect(result.blockers[0]?.message).toMatch(
       /ended Failed; send retry or skip, as with `holdfast retry gamedeployment\/lobby -n \S+ --pod \S+`\.$/,
     );
-    const more = ask([pod, r('r1')], [run(pod, 'Failed')], { spec: { ...spec, replicas: 3 } });
-    expect(more.moves).toMatchObject([{ act: 'create' }]);
-    const broken = ask([pod, aPod('r1').phase('Failed').build()], [run(pod, 'Failed')]);
+    const overrides = planFor([pod, r('r1')], [run(pod, 'Failed')], { spec: { ...spec, replicas: 3 } });
+    expect(overrides.moves).toMatchObject([{ act: 'create' }]);
+    const broken = planFor([pod, aPod('r1').phase('Failed').build()], [run(pod, 'Failed')]);
     expect(broken.moves.map(({ act }) => act)).toEqual(['delete']);
   });
 
-  it('the command that goes on finds a workflow outside the default Temporal namespace', () => {
+  it('includes a non-default Temporal namespace in the suggested command', () => {
     const pod = updated();
-    const [blocker] = ask([pod, r('r1')], [run(pod, 'Failed')], { temporalNamespace: 'staging' }).blockers;
+    const [blocker] = planFor([pod, r('r1')], [run(pod, 'Failed')], { temporalNamespace: 'staging' }).blockers;
     const [command] = /`holdfast retry [^`]+`/.exec(blocker!.message) ?? [];
     expect(command).toContain(' --temporal-namespace staging ');
   });
 
-  it('what is under way is finished, and what was chosen stays chosen', () => {
+  it('finishes updates in progress and keeps marks on failure', () => {
     const pod = updated();
     const chosen = marked({ gate: 'preinplace', revision: 'r2' });
-    expect(ask([pod, chosen], [run(pod, 'Failed')]).moves).toEqual([]);
+    expect(planFor([pod, chosen], [run(pod, 'Failed')]).moves).toEqual([]);
     const closed = aPod('r1')
       .condition({
         type: 'InPlaceUpdateReady',
@@ -180,81 +180,83 @@ describe('the hook after an update in place (decision 37)', () => {
       })
       .notReady()
       .build();
-    expect(ask([pod, closed], [run(pod, 'Failed')]).moves).toMatchObject([{ act: 'patch-images' }]);
+    expect(planFor([pod, closed], [run(pod, 'Failed')]).moves).toMatchObject([{ act: 'patch-images' }]);
   });
 
   it.each([
-    ['retry asks anew', { retriedAtMs: NOW }, { act: 'mark', mark: { kind: 'updated', attempt: '100' } }],
-    ['skip lets it be', { skippedAtMs: NOW }, { act: 'unmark', kind: 'updated' }],
-  ])('%s', (_sentence, gates, move) => {
+    ['retry starts a new run', { retriedAtMs: NOW }, { act: 'mark', mark: { kind: 'updated', attempt: '100' } }],
+    ['skip removes the mark', { skippedAtMs: NOW }, { act: 'unmark', kind: 'updated' }],
+  ])('%s', (_title, gates, move) => {
     const pod = updated();
-    expect(ask([pod, r('r2')], [run(pod, 'Error')], { gates }).moves).toMatchObject([move]);
+    expect(planFor([pod, r('r2')], [run(pod, 'Error')], { gates }).moves).toMatchObject([move]);
   });
 
-  it('a retry lets others go on when it has succeeded', () => {
+  it('blocks updates until a retry succeeds', () => {
     const retried = updated();
     const mark = { kind: 'updated', attempt: '90', hookRun: 'run', isRetry: true };
     retried.metadata.annotations![UPDATED_ANNOTATION] = JSON.stringify(mark);
-    expect(ask([retried, r('r1')], [run(retried, 'Running')]).moves).toEqual([]);
-    const again = ask([retried, r('r1')], [run(retried, 'Failed')], { gates: { retriedAtMs: NOW } });
+    expect(planFor([retried, r('r1')], [run(retried, 'Running')]).moves).toEqual([]);
+    const again = planFor([retried, r('r1')], [run(retried, 'Failed')], { gates: { retriedAtMs: NOW } });
     expect(again.moves).toMatchObject([{ act: 'mark', mark: { isRetry: true, attempt: '100' } }]);
-    expect(acts(ask([retried, r('r1')], [run(retried, 'Successful')]), 'mark')).toMatchObject([{ template: 'leave' }]);
+    expect(acts(planFor([retried, r('r1')], [run(retried, 'Successful')]), 'mark')).toMatchObject([
+      { template: 'leave' },
+    ]);
   });
 
-  it('another target, and a way back, are not held by it', () => {
+  it('does not block another target revision or a rollback', () => {
     const pod = updated();
     const back = { allowance: { revision: 'r1', partition: 0, paused: false } };
-    const p = ask([pod, r('r1')], [run(pod, 'Failed')], back);
-    expect(p.moves).toMatchObject([{ act: 'mark', pod: pod.metadata.name, mark: { revision: 'r1' } }]);
-    expect(p.blockers.map(({ reason }) => reason)).not.toContain('PostInplaceHookFailed');
+    const result = planFor([pod, r('r1')], [run(pod, 'Failed')], back);
+    expect(result.moves).toMatchObject([{ act: 'mark', pod: pod.metadata.name, mark: { revision: 'r1' } }]);
+    expect(result.blockers.map(({ reason }) => reason)).not.toContain('PostInplaceHookFailed');
     const stable = updated('r1');
-    expect(ask([stable, r('r2')], [run(stable, 'Failed')], back).moves).toMatchObject([{ act: 'mark' }]);
+    expect(planFor([stable, r('r2')], [run(stable, 'Failed')], back).moves).toMatchObject([{ act: 'mark' }]);
   });
 
-  it('a missing template holds updates as a failure does', () => {
+  it('blocks updates if its HookTemplate is missing', () => {
     const { drain, leave } = hookTemplates;
-    const p = ask([updated(), r('r1')], [], { hookTemplates: { drain, leave } });
-    expect([p.moves, p.blockers[0]?.reason]).toEqual([[], 'HookTemplateMissing']);
-    expect(p.blockers[0]?.message).toMatch(
-      /^spec\.postInplaceUpdateStrategy\.hook\.templateName: .* skip does not pass it: /,
+    const result = planFor([updated(), r('r1')], [], { hookTemplates: { drain, leave } });
+    expect([result.moves, result.blockers[0]?.reason]).toEqual([[], 'HookTemplateMissing']);
+    expect(result.blockers[0]?.message).toMatch(
+      /^spec\.postInplaceUpdateStrategy\.hook\.templateName: .* this cannot be skipped: /,
     );
   });
 
-  it('a mark without a hook in the spec is taken off', () => {
-    expect(ask([updated(), r('r2')], [], { spec: { ...spec, postInplaceUpdateStrategy: {} } }).moves).toMatchObject([
-      { act: 'unmark', kind: 'updated' },
-    ]);
+  it('removes the mark if the hook is removed from the spec', () => {
+    expect(planFor([updated(), r('r2')], [], { spec: { ...spec, postInplaceUpdateStrategy: {} } }).moves).toMatchObject(
+      [{ act: 'unmark', kind: 'updated' }],
+    );
   });
 });
 
-describe("people's words about one pod", () => {
-  it.each([['retriedAtMs'], ['skippedAtMs']] as const)('%s counts for the pod that is named', (word) => {
+describe('hook commands for a single pod', () => {
+  it.each([['retriedAtMs'], ['skippedAtMs']] as const)('%s applies only to the named pod', (command) => {
     const pod = marked({ gate: 'preinplace', revision: 'r2' });
-    const gates = (name: string) => ({ gates: { pods: { [name]: { [word]: NOW } } } });
+    const gates = (name: string) => ({ gates: { pods: { [name]: { [command]: NOW } } } });
     const failed = [run(pod, 'Failed')];
-    expect(ask([pod, r('r1')], failed, gates('another')).blockers[0]?.reason).toBe('GateFailed');
-    expect(ask([pod, r('r1')], failed, gates(pod.metadata.name)).moves).toHaveLength(1);
+    expect(planFor([pod, r('r1')], failed, gates('another')).blockers[0]?.reason).toBe('GateFailed');
+    expect(planFor([pod, r('r1')], failed, gates(pod.metadata.name)).moves).toHaveLength(1);
   });
 
   it.each([
     ['before an update', () => marked({ gate: 'preinplace', revision: 'r2' })],
-    ['after it', () => updated()],
-  ])('abort ends a hook that runs %s; it is then one that failed', (_sentence, podOf) => {
+    ['after an update', () => updated()],
+  ])('abort terminates a hook that runs %s, which then counts as failed', (_title, podOf) => {
     const pod = podOf();
     const gates = { gates: { pods: { [pod.metadata.name]: { abortedAtMs: NOW - 900 } } } };
-    expect(ask([pod, r('r2')], [run(pod, 'Running')], gates).moves).toMatchObject([
+    expect(planFor([pod, r('r2')], [run(pod, 'Running')], gates).moves).toMatchObject([
       { act: 'end-hook', hookRun: 'run' },
     ]);
-    const told = { ...(run(pod, 'Running') as object), spec: { metrics: [], terminate: true } } as never;
-    expect(ask([pod, r('r2')], [told], gates).moves).toEqual([]);
-    const ended = ask([pod, r('r2')], [run(pod, 'Terminated')], gates);
+    const terminating = { ...(run(pod, 'Running') as object), spec: { metrics: [], terminate: true } } as never;
+    expect(planFor([pod, r('r2')], [terminating], gates).moves).toEqual([]);
+    const ended = planFor([pod, r('r2')], [run(pod, 'Terminated')], gates);
     expect(ended.moves).toEqual([]);
     expect(ended.blockers[0]?.reason).toMatch(/Failed$/);
   });
 
-  it('a hook that was asked after an abort runs on', () => {
+  it('abort does not affect a hook that starts later', () => {
     const pod = updated();
     const gates = { gates: { abortedAtMs: NOW - 1_001 } };
-    expect(ask([pod, r('r2')], [run(pod, 'Running')], gates).moves).toEqual([]);
+    expect(planFor([pod, r('r2')], [run(pod, 'Running')], gates).moves).toEqual([]);
   });
 });

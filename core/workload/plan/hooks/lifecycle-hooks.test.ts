@@ -7,9 +7,9 @@ import { aPod, iso, NOW, pods } from '../../../../test/support/fixtures/pods.ts'
 import { GATE_RUN_TYPES } from '../../../hooks/new-hook-run.ts';
 import { ATTEMPT_LABEL, HOOK_RUN_TYPE_LABEL, MOVE_ANNOTATION, POD_UID_LABEL } from '../../../well-known-keys.ts';
 
-describe('gates', () => {
+describe('lifecycle hooks', () => {
   const template = { metadata: { name: 'drain' }, spec: { metrics: [] } } as unknown as HookTemplate;
-  const gated = {
+  const withHook = {
     replicas: 2,
     preDeleteUpdateStrategy: { hook: { templateName: 'drain' } },
     updateStrategy: { type: 'InplaceUpdate' as const, maxUnavailable: 1 },
@@ -29,33 +29,33 @@ describe('gates', () => {
       spec: { metrics: [] },
       status: { phase },
     }) as never;
-  const input = (pod: Pod, hookRuns: never[] = [], more = {}) =>
-    plan({ spec: gated, hookTemplates: { drain: template }, pods: [pod, r('r1')], hookRuns, ...more });
+  const input = (pod: Pod, hookRuns: never[] = [], overrides = {}) =>
+    plan({ spec: withHook, hookTemplates: { drain: template }, pods: [pod, r('r1')], hookRuns, ...overrides });
 
-  it('a running pod is marked and its hook asked; nothing is changed', () => {
-    const p = plan({ spec: gated, hookTemplates: { drain: template }, pods: pods(2, 'r1') });
-    expect(p.moves).toMatchObject([{ act: 'mark', template: 'drain', mark: { kind: 'update', revision: 'r2' } }]);
+  it('marks a running pod and starts its hook before updating it', () => {
+    const result = plan({ spec: withHook, hookTemplates: { drain: template }, pods: pods(2, 'r1') });
+    expect(result.moves).toMatchObject([{ act: 'mark', template: 'drain', mark: { kind: 'update', revision: 'r2' } }]);
   });
-  it('row 44: a pod that does not run needs no hook', () => {
+  it('skips the hook for a pod that is not running', () => {
     const pending = aPod('r1').phase('Pending').notReady().build();
-    const p = plan({ spec: gated, hookTemplates: { drain: template }, pods: [r('r1'), pending] });
-    expect(acts(p, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
+    const result = plan({ spec: withHook, hookTemplates: { drain: template }, pods: [r('r1'), pending] });
+    expect(acts(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
   });
-  it('a running hook holds the budget', () => {
+  it('reserves a budget slot while the hook runs', () => {
     const pod = marked();
-    const p = input(pod, [run(pod, 'Running')]);
-    expect(p.moves).toEqual([]);
-    expect(p.blockers[0]).toMatchObject({ reason: 'GateWaiting', pod: pod.metadata.name, sinceMs: NOW - 1000 });
+    const result = input(pod, [run(pod, 'Running')]);
+    expect(result.moves).toEqual([]);
+    expect(result.blockers[0]).toMatchObject({ reason: 'GateWaiting', pod: pod.metadata.name, sinceMs: NOW - 1000 });
   });
-  it('a success opens the gate', () => {
+  it('starts the update when the hook succeeds', () => {
     const pod = marked();
     expect(input(pod, [run(pod, 'Successful')]).moves).toMatchObject([{ act: 'close-gate', pod: pod.metadata.name }]);
   });
-  it("another attempt's success counts for nothing: the missing run is created", () => {
+  it('ignores the success of another attempt and creates the missing run', () => {
     const pod = marked();
     expect(input(pod, [run(pod, 'Successful', '80')]).moves).toMatchObject([{ act: 'mark', mark }]);
   });
-  it('row 115: a failed hook waits for retry or skip', () => {
+  it('waits for retry or skip after a failure', () => {
     const pod = marked();
     const failed = input(pod, [run(pod, 'Failed')]);
     expect(failed.moves).toEqual([]);
@@ -71,44 +71,46 @@ describe('gates', () => {
     ['predelete', [{ act: 'mark', mark: { attempt: '100' } }]],
     ['preinplace', []],
     ['postinplace', []],
-  ] as const)('row 115: retry: true beside a hook is about runs of that hook: %s', (gate, moves) => {
+  ] as const)('applies retry: true only to runs of the same hook: %s', (hookType, moves) => {
     const pod = marked();
     const failed = run(pod, 'Failed') as HookRun;
     Object.assign(failed.metadata.labels!, { [HOOK_RUN_TYPE_LABEL]: GATE_RUN_TYPES.predelete });
-    const gates = { hooks: { [gate]: { retriedAtMs: NOW } } };
+    const gates = { hooks: { [hookType]: { retriedAtMs: NOW } } };
     expect(input(pod, [failed as never], { gates }).moves).toMatchObject(moves);
   });
-  it("a run that fails after a person's word waits for another one, although it began before", () => {
+  it('does not apply a command to a run that fails after it', () => {
     const pod = marked();
     const late = run(pod, 'Failed') as { status: object };
     late.status = { ...late.status, finishedAt: iso(NOW) };
     for (const gates of [{ skippedAtMs: NOW - 500 }, { retriedAtMs: NOW - 500 }]) {
-      const p = input(pod, [late as never], { gates });
-      expect([p.moves, p.blockers[0]?.reason]).toEqual([[], 'GateFailed']);
+      const result = input(pod, [late as never], { gates });
+      expect([result.moves, result.blockers[0]?.reason]).toEqual([[], 'GateFailed']);
     }
   });
-  it('a workload that lost its state keeps the marks of a rollout that is about to speak', () => {
+  it('keeps marks after a loss of state until the rollout resends the allowance', () => {
     const pod = marked();
     const lost = { allowance: null };
     expect(input(pod, [run(pod, 'Running')], lost).moves).toEqual([]);
     const none = { ...lost, updateRevision: 'r1', stableRevision: 'r1' };
     expect(input(pod, [run(pod, 'Running')], none).moves).toMatchObject([{ act: 'unmark' }]);
   });
-  it('row 39: a missing template deletes and marks nothing, and says so; scaling goes on', () => {
-    const p = plan({ spec: { ...gated, replicas: 3 }, pods: pods(2, 'r1') });
-    expect(p.blockers.map(({ reason }) => reason)).toContain('HookTemplateMissing');
-    expect(p.moves.map(({ act }) => act)).toEqual(['create']);
+  it('reports a missing HookTemplate and blocks updates, but not scale-out', () => {
+    const result = plan({ spec: { ...withHook, replicas: 3 }, pods: pods(2, 'r1') });
+    expect(result.blockers.map(({ reason }) => reason)).toContain('HookTemplateMissing');
+    expect(result.moves.map(({ act }) => act)).toEqual(['create']);
   });
-  it('row 113: an argument without a value is said with its path', () => {
-    const open = {
+  it('reports an unresolved argument with its field path', () => {
+    const needsUrl = {
       metadata: { name: 'drain' },
       spec: { metrics: [], args: [{ name: 'url' }] },
     } as unknown as HookTemplate;
-    const p = plan({ spec: gated, hookTemplates: { drain: open }, pods: pods(2, 'r1') });
-    expect(p.blockers.find(({ reason }) => reason === 'HookArgumentUnresolved')?.message).toContain('spec.args url');
+    const result = plan({ spec: withHook, hookTemplates: { drain: needsUrl }, pods: pods(2, 'r1') });
+    expect(result.blockers.find(({ reason }) => reason === 'HookArgumentUnresolved')?.message).toContain(
+      'spec.args url',
+    );
   });
-  it('scale-in asks the hook, and scale-out takes the mark off again', () => {
-    const spec = { ...gated, replicas: 1 };
+  it('runs the hook on scale-in and removes the mark on scale-out', () => {
+    const spec = { ...withHook, replicas: 1 };
     const pod = aPod('r1')
       .annotated({ [MOVE_ANNOTATION]: JSON.stringify({ ...mark, kind: 'scale-in' }) })
       .build();
@@ -123,11 +125,11 @@ describe('gates', () => {
       { act: 'mark', mark: { kind: 'scale-in' } },
     ]);
     expect(plan({ ...base, pods: [pod, r('r1')] }).moves).toEqual([]);
-    expect(plan({ ...base, spec: gated, pods: [pod, r('r1')] }).moves).toMatchObject([
+    expect(plan({ ...base, spec: withHook, pods: [pod, r('r1')] }).moves).toMatchObject([
       { act: 'unmark', pod: pod.metadata.name },
     ]);
   });
-  it('a mark for a superseded target is taken off (decision 36)', () => {
+  it('removes a mark for a superseded target revision', () => {
     const pod = aPod('r1')
       .annotated({ [MOVE_ANNOTATION]: JSON.stringify({ ...mark, revision: 'r9' }) })
       .build();

@@ -1,6 +1,6 @@
 /**
- * The gate of one pod: the hook that must succeed before the pod is deleted or changed, and how any hook of a pod stands
- * (game-workloads §2.8, decisions 36 and 38). A result counts only for the pod's uid and the attempt of its mark.
+ * Evaluates a pod's lifecycle hooks (pre-delete, pre-update and post-update) and builds the moves that run them. A
+ * HookRun's result counts only if it matches the pod's UID and the attempt in the pod's mark.
  */
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { HookStep } from '../../../../crds/hook-step.ts';
@@ -19,38 +19,37 @@ import type { Blocker, GateDecisions, GateWord, Mark, Move } from '../types.ts';
 import { builtInsOf, gateOfMark, hookOf, hookPath } from './pod-hooks.ts';
 
 export type Gate =
-  /** No hook is configured, or the pod does not run. */
+  /** No hook is configured, or the pod is not running. */
   | { state: 'exempt' }
   | { state: 'passed' }
-  /** The hook has to be asked, for the first time or once more. */
+  /** The hook needs a new run, either its first or a retry. */
   | { state: 'unmarked' }
-  /** `isUnwanted`: a person wants the run to be ended. */
+  /** `isAborted`: the user aborted the hook, so the run must be terminated. */
   | { state: 'waiting'; runMissing: boolean; isUnwanted?: boolean; sinceMs?: number }
   | { state: 'failed'; phase: string; message: string; sinceMs?: number }
   /** The hook cannot be run at all. */
   | { state: 'blocked'; blocker: Blocker };
 
-/** What is done with one pod: a move, or nothing yet. `blocker` says what it waits for. */
+/** The outcome for one pod: a move, a blocker, both or neither. */
 export interface Step {
   move?: Move;
   blocker?: Blocker;
 }
 
-/** All that the steps come to, in their order. */
-export function gather(steps: readonly Step[]): { moves: Move[]; blockers: Blocker[] } {
+export function gather(decisions: readonly Step[]): { moves: Move[]; blockers: Blocker[] } {
   const moves: Move[] = [];
   const blockers: Blocker[] = [];
-  for (const { move, blocker } of steps) {
+  for (const { move, blocker } of decisions) {
     if (move !== undefined) moves.push(move);
     if (blocker !== undefined) blockers.push(blocker);
   }
   return { moves, blockers };
 }
 
-/** What a pod is marked for. */
+/** The part of a mark that records why the pod was chosen. */
 export type Purpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry'>;
 
-const runOf = ({ input }: Situation, { uid }: PodView, mark: Mark): HookRun | undefined =>
+const findHookRun = ({ input }: Situation, { uid }: PodView, mark: Mark): HookRun | undefined =>
   input.hookRuns.find(
     ({ metadata }) =>
       metadata.name === mark.hookRun &&
@@ -58,12 +57,17 @@ const runOf = ({ input }: Situation, { uid }: PodView, mark: Mark): HookRun | un
       metadata.labels?.[ATTEMPT_LABEL] === mark.attempt,
   );
 
-/** The hook of its mark has said that the pod may move; a person's skip is another matter. */
-export const hasConsent = (situation: Situation, view: PodView): boolean =>
-  view.mark !== undefined && runOf(situation, view, view.mark)?.status?.phase === 'Successful';
+/** Whether the HookRun of the pod's mark succeeded. A skipped hook does not count. */
+export const hasConsent = (snapshot: Situation, view: PodView): boolean =>
+  view.mark !== undefined && findHookRun(snapshot, view, view.mark)?.status?.phase === 'Successful';
 
-/** Why the hook cannot be run for this pod, in one sentence with the field's path. */
-function problemOf({ input }: Situation, view: PodView, purpose: Purpose, hook: HookStep): Blocker | undefined {
+/** Returns a blocker that names the spec field at fault if the hook cannot run for this pod. */
+function findConfigurationError(
+  { input }: Situation,
+  view: PodView,
+  purpose: Purpose,
+  hook: HookStep,
+): Blocker | undefined {
   const path = hookPath(gateOfMark(purpose));
   const template = input.hookTemplates[hook.templateName];
   if (template === undefined) {
@@ -81,115 +85,115 @@ function problemOf({ input }: Situation, view: PodView, purpose: Purpose, hook: 
   return { reason: 'HookArgumentUnresolved', message, pod: view.name };
 }
 
-/** When people spoke last of this pod's hooks, of this hook of all pods, or of all; 0 where nobody did. */
-export function wordsOf(gates: GateDecisions, pod: string, gate?: GateType): Required<GateWord> {
-  const own = gates.pods?.[pod] ?? {};
-  const hook = gate === undefined ? undefined : gates.hooks?.[gate];
+/** Returns the latest time of each command that applies to this pod and hook type, or 0 if there was none. */
+export function wordsOf(commands: GateDecisions, pod: string, hookType?: GateType): Required<GateWord> {
+  const own = commands.pods?.[pod] ?? {};
+  const hook = hookType === undefined ? undefined : commands.hooks?.[hookType];
   return {
-    retriedAtMs: Math.max(gates.retriedAtMs ?? 0, own.retriedAtMs ?? 0, hook?.retriedAtMs ?? 0),
-    skippedAtMs: Math.max(gates.skippedAtMs ?? 0, own.skippedAtMs ?? 0),
-    abortedAtMs: Math.max(gates.abortedAtMs ?? 0, own.abortedAtMs ?? 0),
+    retriedAtMs: Math.max(commands.retriedAtMs ?? 0, own.retriedAtMs ?? 0, hook?.retriedAtMs ?? 0),
+    skippedAtMs: Math.max(commands.skippedAtMs ?? 0, own.skippedAtMs ?? 0),
+    abortedAtMs: Math.max(commands.abortedAtMs ?? 0, own.abortedAtMs ?? 0),
   };
 }
 
-/** What the run says, and people said about it since; `pod` is the name that they call its pod by. */
-export function gateOfRun(situation: Situation, pod: string, run: HookRun | undefined): Gate {
+/** Combines the run's phase with the user's retry, skip and abort commands for the named pod. */
+export function gateOfRun(snapshot: Situation, pod: string, run: HookRun | undefined): Gate {
   const phase = run?.status?.phase;
   if (run === undefined) return { state: 'waiting', runMissing: true };
   if (phase === 'Successful') return { state: 'passed' };
-  const { retriedAtMs, skippedAtMs, abortedAtMs } = wordsOf(situation.input.gates, pod, gateTypeOf(run));
+  const { retriedAtMs, skippedAtMs, abortedAtMs } = wordsOf(snapshot.input.gates, pod, gateTypeOf(run));
   if (phase === undefined || !isTerminal(phase)) {
     const sinceMs = momentOf(run.metadata.creationTimestamp) || 0;
-    const isUnwanted = sinceMs > 0 && sinceMs <= abortedAtMs && run.spec.terminate !== true;
-    return { state: 'waiting', runMissing: false, isUnwanted, sinceMs };
+    const isAborted = sinceMs > 0 && sinceMs <= abortedAtMs && run.spec.terminate !== true;
+    return { state: 'waiting', runMissing: false, isUnwanted: isAborted, sinceMs };
   }
-  // A person's word is about what had failed by then: a run that fails later is none of it (activities/hooks/server-clock.ts).
+  // A command applies only to runs that had failed by the time it was issued (activities/hooks/server-clock.ts).
   const failedMs = Date.parse(run.status?.finishedAt ?? run.metadata.creationTimestamp ?? '') || 0;
   if (failedMs <= skippedAtMs) return { state: 'passed' };
   if (failedMs <= retriedAtMs) return { state: 'unmarked' };
   return { state: 'failed', phase, message: run.status?.message ?? '', sinceMs: failedMs };
 }
 
-/** There is no run that could be passed: what is wrong has to be mended. */
-const withWayOut = ({ message }: Blocker): string =>
-  `${message.replace(/\.$/, '')}; skip does not pass it: correct that, or take the hook out of the spec.`;
+/** A misconfigured hook has no run to skip, so the user must fix the configuration. */
+const appendRemedy = ({ message }: Blocker): string =>
+  `${message.replace(/\.$/, '')}; this cannot be skipped: fix it, or remove the hook from the spec.`;
 
-/** How the run of the mark stands; without a mark it is yet to be asked for. What cannot be asked is told with its reason. */
-export function judgeMark(situation: Situation, view: PodView, mark: Mark | undefined, purpose: Purpose): Gate {
-  const hook = hookOf(situation.input.workload, gateOfMark(purpose));
+/** Returns the status of the mark's HookRun. If a run has yet to be created, also checks that the hook can run. */
+export function judgeMark(snapshot: Situation, view: PodView, mark: Mark | undefined, purpose: Purpose): Gate {
+  const hook = hookOf(snapshot.input.workload, gateOfMark(purpose));
   if (hook === undefined) return { state: 'exempt' };
-  const gate: Gate =
-    mark === undefined ? { state: 'unmarked' } : gateOfRun(situation, view.name, runOf(situation, view, mark));
-  const isToBeAsked = gate.state === 'unmarked' || (gate.state === 'waiting' && gate.runMissing);
-  const blocker = isToBeAsked ? problemOf(situation, view, purpose, hook) : undefined;
-  return blocker === undefined ? gate : { state: 'blocked', blocker: { ...blocker, message: withWayOut(blocker) } };
+  const status: Gate =
+    mark === undefined ? { state: 'unmarked' } : gateOfRun(snapshot, view.name, findHookRun(snapshot, view, mark));
+  const needsRun = status.state === 'unmarked' || (status.state === 'waiting' && status.runMissing);
+  const blocker = needsRun ? findConfigurationError(snapshot, view, purpose, hook) : undefined;
+  return blocker === undefined ? status : { state: 'blocked', blocker: { ...blocker, message: appendRemedy(blocker) } };
 }
 
-/** What passes the gate: `isInPlace`, an update that keeps the pod. */
+/** The operation that a hook guards. `isInPlace` is true for an update that keeps the pod. */
 export interface Passing {
   purpose: Purpose;
   isInPlace: boolean;
 }
 
 /**
- * The question of the mark is the one that is asked now (decision 36). Whether a pod may be deleted is one question for the scale-in
- * and for the update to the present target; a mark that does not say what for was made by a release of before.
+ * Whether the mark's hook result is valid for the operation. Approval to delete a pod covers both a scale-in and a
+ * recreation at the current target revision. A mark without a revision comes from an earlier release and is accepted.
  */
-function servesFor({ target }: Situation, mark: Mark, { purpose, isInPlace }: Passing): boolean {
+function isMarkValidFor({ target }: Situation, mark: Mark, { purpose, isInPlace }: Passing): boolean {
   if (gateOfMark(mark) !== gateOfMark(purpose)) return false;
   if (mark.kind === 'scale-in') return !isInPlace;
   return mark.revision === undefined || mark.revision === (purpose.revision ?? target);
 }
 
-/** Where the pod stands before its gate. A mark for something else is none. */
-export function gateOfPod(situation: Situation, view: PodView, passing: Passing): Gate {
+/** Returns the status of the hook that guards the operation. A mark made for a different operation is ignored. */
+export function gateOfPod(snapshot: Situation, view: PodView, operation: Passing): Gate {
   if (view.pod.status?.phase !== 'Running') return { state: 'exempt' };
   const { mark } = view;
-  const isForThis = mark !== undefined && servesFor(situation, mark, passing);
-  return judgeMark(situation, view, isForThis ? mark : undefined, passing.purpose);
+  const isValid = mark !== undefined && isMarkValidFor(snapshot, mark, operation);
+  return judgeMark(snapshot, view, isValid ? mark : undefined, operation.purpose);
 }
 
-/** Name of the run that is asked for with the version of the pod that the mark is written on. */
-const runNameOf = (view: PodView, gate: GateType, template: string): string =>
+/** The name depends on the resourceVersion at which the pod is marked, so each attempt gets its own run. */
+const buildRunName = (view: PodView, hookType: GateType, template: string): string =>
   gateRunName({
-    gate,
+    gate: hookType,
     podRevision: view.revision,
     instanceId: instanceIdOf(view.pod),
     templateName: template,
     attempt: view.resourceVersion,
   });
 
-/** The move that chooses a pod and asks its hook anew. */
-export function markMove(situation: Situation, view: PodView, purpose: Purpose, reason: string): Move {
-  const gate = gateOfMark(purpose);
-  const template = hookOf(situation.input.workload, gate)?.templateName ?? '';
-  const mark: Mark = { ...purpose, attempt: view.resourceVersion, hookRun: runNameOf(view, gate, template) };
+/** Builds the move that marks the pod and starts a new HookRun. */
+export function markMove(snapshot: Situation, view: PodView, purpose: Purpose, reason: string): Move {
+  const hookType = gateOfMark(purpose);
+  const template = hookOf(snapshot.input.workload, hookType)?.templateName ?? '';
+  const mark: Mark = { ...purpose, attempt: view.resourceVersion, hookRun: buildRunName(view, hookType, template) };
   return { act: 'mark', ...itemOf(view, reason), template, mark };
 }
 
-/** Repeats an existing mark: only its HookRun is created. */
-function remarkMove(situation: Situation, view: PodView, mark: Mark): Move {
-  const template = hookOf(situation.input.workload, gateOfMark(mark))?.templateName ?? '';
+/** Repeats an existing mark, which only creates its missing HookRun. */
+function buildRepeatMarkMove(snapshot: Situation, view: PodView, mark: Mark): Move {
+  const template = hookOf(snapshot.input.workload, gateOfMark(mark))?.templateName ?? '';
   const isUpdated = mark.kind === 'updated';
-  const reason = isUpdated ? `asks its hook after ${view.revision}` : `HookRun ${mark.hookRun} is missing`;
+  const reason = isUpdated ? `run its hook after the update to ${view.revision}` : `HookRun ${mark.hookRun} is missing`;
   return { act: 'mark', ...itemOf(view, reason), template, mark };
 }
 
-/** What is done while the verdict is missing, or whom the pod waits for. */
+/** Handles a hook without a result: creates a missing run, terminates an aborted run, or reports the wait. */
 export function awaitRun(
-  situation: Situation,
+  snapshot: Situation,
   view: PodView,
   mark: Mark,
-  { runMissing, isUnwanted, sinceMs }: WaitingGate,
+  { runMissing, isUnwanted: isAborted, sinceMs }: WaitingHook,
 ): Step {
-  if (runMissing) return { move: remarkMove(situation, view, mark) };
+  if (runMissing) return { move: buildRepeatMarkMove(snapshot, view, mark) };
   const { hookRun } = mark;
-  if (isUnwanted) return { move: { act: 'end-hook', ...itemOf(view, 'a person has aborted its hook'), hookRun } };
+  if (isAborted) return { move: { act: 'end-hook', ...itemOf(view, 'the user aborted its hook'), hookRun } };
   const message = `Pod ${view.name} waits for HookRun ${hookRun}.`;
   return { blocker: { reason: 'GateWaiting', message, pod: view.name, sinceMs } };
 }
 
-type WaitingGate = Extract<Gate, { state: 'waiting' }>;
+type WaitingHook = Extract<Gate, { state: 'waiting' }>;
 
 export const itemOf = ({ name, uid, resourceVersion }: PodView, reason: string) => ({
   pod: name,
@@ -198,28 +202,27 @@ export const itemOf = ({ name, uid, resourceVersion }: PodView, reason: string) 
   reason,
 });
 
-/** How a hook of the pod ended; the beginning of a sentence. */
-export function describeEnd(pod: string, hookRun: string, { phase, message }: FailedGate): string {
+/** Returns the first part of a hook failure message. */
+export function describeEnd(pod: string, hookRun: string, { phase, message }: FailedHook): string {
   const detail = message === '' ? '' : `: ${message.replace(/\.$/, '')}`;
   return `HookRun ${hookRun} of pod ${pod} ended ${phase}${detail}`;
 }
 
-/** What a person may say of a hook that failed, with a command that says it. */
+/** Lists the user's options after a hook failure, with an example command. */
 export function wordsFor({ input }: Situation, pod: string): string {
-  const place = inTemporalNamespace(input.temporalNamespace);
-  return `send retry or skip, as with \`${holdfastCommand('retry', input.workload, ...place, `--pod ${pod}`)}\``;
+  const namespaceFlags = inTemporalNamespace(input.temporalNamespace);
+  return `send retry or skip, as with \`${holdfastCommand('retry', input.workload, ...namespaceFlags, `--pod ${pod}`)}\``;
 }
 
-/** A hook of the pod failed: one sentence that says what ends that, and since when. */
 export const failureOf = (
-  situation: Situation,
+  snapshot: Situation,
   view: PodView,
   mark: Mark | undefined,
-  gate: FailedGate,
+  status: FailedHook,
 ): Omit<Blocker, 'reason'> => ({
-  message: `${describeEnd(view.name, mark?.hookRun ?? '', gate)}; ${wordsFor(situation, view.name)}.`,
+  message: `${describeEnd(view.name, mark?.hookRun ?? '', status)}; ${wordsFor(snapshot, view.name)}.`,
   pod: view.name,
-  sinceMs: gate.sinceMs,
+  sinceMs: status.sinceMs,
 });
 
-type FailedGate = Extract<Gate, { state: 'failed' }>;
+type FailedHook = Extract<Gate, { state: 'failed' }>;

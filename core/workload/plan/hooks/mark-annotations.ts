@@ -1,15 +1,17 @@
-/** How marks are written on pods and taken off again. Pure. */
+/** The annotation patches that add and remove marks. A mark records on a pod which move it was chosen for. */
 import { MOVE_ANNOTATION, POD_DELETING_ANNOTATION, UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
 import type { Mark } from '../types.ts';
 
-/** Autoscalers leave a pod alone that is chosen to go; one that was updated stays. */
+/**
+ * `POD_DELETING_ANNOTATION` makes autoscalers ignore a chosen pod. A post-update mark omits it, because the pod stays.
+ */
 export const markAnnotations = (mark: Mark): Record<string, string> =>
   mark.kind === 'updated'
     ? { [UPDATED_ANNOTATION]: JSON.stringify(mark) }
     : { [MOVE_ANNOTATION]: JSON.stringify(mark), [POD_DELETING_ANNOTATION]: 'true' };
 
-/** The pod is not chosen any more. */
+/** Removes a scale-in or update mark. */
 export const UNCHOSEN: Readonly<Record<string, null>> = { [MOVE_ANNOTATION]: null, [POD_DELETING_ANNOTATION]: null };
 
-/** Nothing on the pod tells of us. */
+/** Also removes the post-update mark. */
 export const WITHOUT_MARKS: Readonly<Record<string, null>> = { ...UNCHOSEN, [UPDATED_ANNOTATION]: null };

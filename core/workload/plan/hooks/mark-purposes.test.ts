@@ -26,7 +26,7 @@ const success = ({ metadata }: Pod) =>
 
 type Type = NonNullable<GameDeploymentSpec['updateStrategy']>['type'];
 
-/** What becomes of a pod whose preDelete hook has said yes to what the mark is for. */
+/** Returns the moves for a marked pod whose pre-delete hook has succeeded. */
 function movesOf(mark: Partial<Mark>, type: Type, replicas: number) {
   const pod = marked(mark);
   const spec: Partial<GameDeploymentSpec> = {
@@ -39,8 +39,8 @@ function movesOf(mark: Partial<Mark>, type: Type, replicas: number) {
   return moves.filter((move) => move.pod === pod.metadata.name);
 }
 
-describe('decision 36: a mark serves what it was made for', () => {
-  it('a yes to a scale-in is none to an update in place: the hook is asked anew', () => {
+describe('the scope of a successful hook', () => {
+  it('a success for scale-in does not approve an in-place update', () => {
     expect(movesOf({ kind: 'scale-in' }, 'InplaceUpdate', 3)).toMatchObject([
       { act: 'mark', mark: { kind: 'update', revision: 'r2', attempt: '100' } },
     ]);
@@ -48,20 +48,20 @@ describe('decision 36: a mark serves what it was made for', () => {
 
   it.each([
     ['a scale-in', 'InplaceUpdate', 0, { kind: 'scale-in' }],
-    ['an update in place', 'InplaceUpdate', 3, { kind: 'update', revision: 'r2' }],
+    ['an in-place update', 'InplaceUpdate', 3, { kind: 'update', revision: 'r2' }],
     ['a recreation', 'RollingUpdate', 3, { kind: 'update', revision: 'r2' }],
-  ] as const)('a yes to a superseded update is none to %s', (_sentence, type, replicas, mark) => {
+  ] as const)('a success for a superseded update does not approve %s', (_title, type, replicas, mark) => {
     expect(movesOf({ kind: 'update', revision: 'r0' }, type, replicas)).toMatchObject([{ act: 'mark', mark }]);
   });
 
   it.each<[string, Type, number, Partial<Mark>, string]>([
-    ['update in place that it was made for', 'InplaceUpdate', 3, { kind: 'update', revision: 'r2' }, 'close-gate'],
-    ['scale-in that it was made for', 'InplaceUpdate', 0, { kind: 'scale-in' }, 'delete'],
+    ['in-place update that it ran for', 'InplaceUpdate', 3, { kind: 'update', revision: 'r2' }, 'close-gate'],
+    ['scale-in that it ran for', 'InplaceUpdate', 0, { kind: 'scale-in' }, 'delete'],
     ['recreation that became a scale-in', 'RollingUpdate', 0, { kind: 'update', revision: 'r2' }, 'delete'],
     ['scale-in that became a recreation', 'RollingUpdate', 3, { kind: 'scale-in' }, 'delete'],
-    ['update, where the mark names no target', 'InplaceUpdate', 3, { kind: 'update' }, 'close-gate'],
-    ['scale-in, where the mark says not what for', 'InplaceUpdate', 0, {}, 'delete'],
-  ])('a yes opens the gate of the %s', (_sentence, type, replicas, mark, act) => {
+    ['update if the mark has no revision', 'InplaceUpdate', 3, { kind: 'update' }, 'close-gate'],
+    ['scale-in if the mark has no kind', 'InplaceUpdate', 0, {}, 'delete'],
+  ])('a success approves the %s', (_title, type, replicas, mark, act) => {
     expect(movesOf(mark, type, replicas).map((move) => move.act)).toEqual([act]);
   });
 });

@@ -1,4 +1,4 @@
-/** Which hook of a workload's spec stands behind a mark, where the spec has it, and which facts of the pod it is told. Pure. */
+/** Maps marks to the lifecycle hooks in a workload's spec, and computes the hooks' built-in arguments. */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookStep } from '../../../../crds/hook-step.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
@@ -14,25 +14,24 @@ const STRATEGIES = {
   postinplace: 'postInplaceUpdateStrategy',
 } as const satisfies Record<GateType, keyof GameWorkload['spec']>;
 
-/** The hook that a field of the spec is about. */
 export const gateOfField = (field: string): GateType | undefined =>
-  (Object.keys(STRATEGIES) as GateType[]).find((gate) => STRATEGIES[gate] === field);
+  (Object.keys(STRATEGIES) as GateType[]).find((hookType) => STRATEGIES[hookType] === field);
 
-export const hookOf = ({ spec }: Pick<GameWorkload, 'spec'>, gate: GateType): HookStep | undefined =>
-  spec[STRATEGIES[gate]]?.hook;
+export const hookOf = ({ spec }: Pick<GameWorkload, 'spec'>, hookType: GateType): HookStep | undefined =>
+  spec[STRATEGIES[hookType]]?.hook;
 
-/** For messages. */
-export const hookPath = (gate: GateType): string => `spec.${STRATEGIES[gate]}.hook`;
+/** Returns the hook's field path, for use in messages. */
+export const hookPath = (hookType: GateType): string => `spec.${STRATEGIES[hookType]}.hook`;
 
 export const gateOfMark = ({ kind, gate }: Pick<Mark, 'kind' | 'gate'>): GateType =>
   kind === 'updated' ? 'postinplace' : (gate ?? 'predelete');
 
-/** preDelete guards updates in place where there is no hook of their own (decision 38). */
+/** The pre-delete hook also guards in-place updates if there is no pre-update hook. */
 export const gateBeforeUpdate = (workload: Pick<GameWorkload, 'spec'>): GateType =>
   hookOf(workload, 'preinplace') === undefined ? 'predelete' : 'preinplace';
 
-/** Containers whose images the update changes, in the order of the template. */
-function containersToModify(pod: Pod, target: string | undefined, revisions: readonly Revision[]): string[] {
+/** Returns the containers whose image the update will change, in template order. */
+function getContainersToModify(pod: Pod, target: string | undefined, revisions: readonly Revision[]): string[] {
   const templateOf = (name: string | undefined) => revisions.find((revision) => revision.name === name)?.template;
   const [from, to] = [templateOf(revisionOf(pod)), templateOf(target)];
   const diff = from === undefined || to === undefined ? undefined : diffRevisions(from, to);
@@ -40,13 +39,12 @@ function containersToModify(pod: Pod, target: string | undefined, revisions: rea
   return to?.spec.containers.map(({ name }) => name).filter((name) => name in images) ?? [];
 }
 
-/** Containers that the update has changed. */
-function containersModified(pod: Pod): string[] {
+function getModifiedContainers(pod: Pod): string[] {
   const changed = imagePatchOf(pod)?.lastContainerStatuses ?? {};
   return pod.spec.containers.map(({ name }) => name).filter((name) => name in changed);
 }
 
-/** The built-in arguments of the run that a mark asks for; `revision` is the target of an update. */
+/** Returns the built-in arguments for the mark's HookRun. */
 export function builtInsOf(
   pod: Pod,
   mark: Pick<Mark, 'kind' | 'gate' | 'revision'>,
@@ -56,8 +54,8 @@ export function builtInsOf(
     case 'predelete':
       return podArguments(pod);
     case 'preinplace':
-      return podArguments(pod, containersToModify(pod, mark.revision, revisions));
+      return podArguments(pod, getContainersToModify(pod, mark.revision, revisions));
     case 'postinplace':
-      return podArguments(pod, containersModified(pod));
+      return podArguments(pod, getModifiedContainers(pod));
   }
 }

@@ -1,7 +1,9 @@
 /**
- * Hooks after updates in place (decision 37, docs/adr/0016). The write that gives a pod its new images leaves a mark on it; once
- * the update is completed its hook is asked, and once that has succeeded the mark is taken off. One that fails stops further
- * updates until somebody sends retry, skip or abort; what is under way, scaling and healing go on.
+ * Plans the hooks that follow in-place updates (docs/adr/0016).
+ *
+ * The image patch also writes a mark on the pod. The hook runs once the update completes, and its success removes the
+ * mark. A failure blocks further updates until the user sends retry, skip or abort. Updates in progress, scaling and
+ * pod replacement continue.
  */
 
 import type { Planned } from '../kind-planner.ts';
@@ -11,25 +13,25 @@ import type { Move } from '../types.ts';
 import { failuresOfGonePods } from './deleted-pods.ts';
 import { awaitRun, failureOf, type Gate, gather, itemOf, judgeMark, markMove, type Step } from './lifecycle-hooks.ts';
 
-type Owing = Situation['owing'][number];
+type UpdatedPod = Situation['owing'][number];
 
 /**
- * Its new containers are proven to run and the pod is back in service: only now may the hook look at it. One that crashes later is
- * so no more; what its hook has said stays said.
+ * The hook may start only when the new containers are running and the pod is back in service. A later crash makes this
+ * false again, but does not discard the hook's result.
  */
-const isCompleted = ({ stage }: Owing): boolean => stage.stage === 'none';
+const isCompleted = ({ stage }: UpdatedPod): boolean => stage.stage === 'none';
 
-const hookAfter = (situation: Situation, view: Owing): Gate =>
-  judgeMark(situation, view, view.owes, { kind: 'updated' });
+const evaluateHook = (snapshot: Situation, view: UpdatedPod): Gate =>
+  judgeMark(snapshot, view, view.owes, { kind: 'updated' });
 
-/** What became of an earlier target is none of this rollout's business. */
+/** Hooks for an earlier target revision do not affect the current rollout. */
 const isAtTarget = ({ revision }: PodView, { target }: Situation): boolean => revision === target;
 
-const AGAIN = { kind: 'updated', isRetry: true } as const;
+const RETRY = { kind: 'updated', isRetry: true } as const;
 
-/** It has failed and not yet succeeded, or cannot be asked. */
-function holdsOthers(situation: Situation, view: Owing): boolean {
-  const { state } = hookAfter(situation, view);
+/** Whether the hook cannot run, or has failed and no retry has succeeded yet. */
+function blocksUpdates(snapshot: Situation, view: UpdatedPod): boolean {
+  const { state } = evaluateHook(snapshot, view);
   switch (state) {
     case 'exempt':
     case 'passed':
@@ -45,49 +47,48 @@ function holdsOthers(situation: Situation, view: Owing): boolean {
 }
 
 /**
- * A hook of a pod at the target holds others up, also when the pod is gone. On the way back to stable nothing is held: an abort
- * ends what failed.
+ * Whether the hook of a pod at the target revision blocks updates, even if that pod is gone. A rollback to the stable
+ * revision is never blocked, so an abort always gets past a failed hook.
  */
-export const isHeldByHook = (situation: Situation): boolean =>
-  situation.target !== situation.stable &&
-  (situation.owing.some((view) => isAtTarget(view, situation) && holdsOthers(situation, view)) ||
-    failuresOfGonePods(situation).length > 0);
+export const isHeldByHook = (snapshot: Situation): boolean =>
+  snapshot.target !== snapshot.stable &&
+  (snapshot.owing.some((view) => isAtTarget(view, snapshot) && blocksUpdates(snapshot, view)) ||
+    failuresOfGonePods(snapshot).length > 0);
 
-/** A pod that stays as it is until its hook has succeeded. */
-export const isAwaited = (view: PodView, situation: Situation): boolean =>
-  view.owes !== undefined && isAtTarget(view, situation);
+export const isAwaited = (view: PodView, snapshot: Situation): boolean =>
+  view.owes !== undefined && isAtTarget(view, snapshot);
 
-const takeOff = (view: Owing, reason: string): Move => ({
+const buildUnmarkMove = (view: UpdatedPod, reason: string): Move => ({
   act: 'unmark',
   ...itemOf(view, reason),
   hookRun: view.owes.hookRun,
   kind: 'updated',
 });
 
-function stepOf(situation: Situation, view: Owing): Step {
-  const gate = hookAfter(situation, view);
-  const { owes } = view;
-  if (!isCompleted(view) && gate.state !== 'failed') return {};
-  switch (gate.state) {
+function planHook(snapshot: Situation, view: UpdatedPod): Step {
+  const status = evaluateHook(snapshot, view);
+  const { owes: postUpdateMark } = view;
+  if (!isCompleted(view) && status.state !== 'failed') return {};
+  switch (status.state) {
     case 'exempt':
-      return { move: takeOff(view, 'no hook is to follow its update any more') };
+      return { move: buildUnmarkMove(view, 'the post-update hook was removed from the spec') };
     case 'passed':
-      return { move: takeOff(view, 'the hook after its update is passed') };
+      return { move: buildUnmarkMove(view, 'its post-update hook passed') };
     case 'unmarked':
-      return { move: markMove(situation, view, AGAIN, `asks its hook after ${view.revision} once more`) };
+      return { move: markMove(snapshot, view, RETRY, `retry its hook after the update to ${view.revision}`) };
     case 'waiting':
-      return awaitRun(situation, view, owes, gate);
+      return awaitRun(snapshot, view, postUpdateMark, status);
     case 'failed':
-      if (!isAtTarget(view, situation)) return {};
-      return { blocker: { reason: 'PostInplaceHookFailed', ...failureOf(situation, view, owes, gate) } };
+      if (!isAtTarget(view, snapshot)) return {};
+      return { blocker: { reason: 'PostInplaceHookFailed', ...failureOf(snapshot, view, postUpdateMark, status) } };
     case 'blocked':
-      return isAtTarget(view, situation) ? { blocker: gate.blocker } : {};
+      return isAtTarget(view, snapshot) ? { blocker: status.blocker } : {};
   }
 }
 
-/** `moving`: uids of pods that another move of this plan writes to; their turn comes after that. */
-export function planAfterUpdates(situation: Situation, moving: ReadonlySet<string>): Planned {
-  const steps = situation.owing.filter(({ uid }) => !moving.has(uid)).map((view) => stepOf(situation, view));
-  const { moves, blockers } = gather(steps);
-  return { moves, blockers: [...blockers, ...failuresOfGonePods(situation)] };
+/** Skips the pods whose UID is in `moving`, because another move of this plan writes to them. */
+export function planAfterUpdates(snapshot: Situation, moving: ReadonlySet<string>): Planned {
+  const decisions = snapshot.owing.filter(({ uid }) => !moving.has(uid)).map((view) => planHook(snapshot, view));
+  const { moves, blockers } = gather(decisions);
+  return { moves, blockers: [...blockers, ...failuresOfGonePods(snapshot)] };
 }

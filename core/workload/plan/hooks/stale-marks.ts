@@ -1,4 +1,4 @@
-/** Marks that nobody needs any more, and writes of ours that may still land (protocol §2, rule 4; decision 36). */
+/** Removes marks that are no longer needed, and fences unresolved writes (docs/architecture.md#write-protocol). */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { Choice } from '../kind-planner.ts';
 import { isHalfWay, isOnLostNode, isStuck, type PodView } from '../pod-view.ts';
@@ -7,96 +7,106 @@ import type { Move, PlanInput } from '../types.ts';
 import { isStandingStill, type UpdatePlan } from '../updates.ts';
 import { hasConsent, itemOf } from './lifecycle-hooks.ts';
 
-/** A workload that lost its state, and whose rollout is about to speak, does not know yet which pods are chosen. */
-const isUnspoken = ({ allowance, updateRevision, stableRevision }: PlanInput<GameWorkload>): boolean =>
+/** After a workflow loses its state, it cannot tell which marks are valid until the rollout resends the allowance. */
+const isAwaitingAllowance = ({ allowance, updateRevision, stableRevision }: PlanInput<GameWorkload>): boolean =>
   allowance === null && updateRevision !== stableRevision;
 
-/** What the plan does with pods otherwise. */
-interface Chosen {
-  victims: Choice;
+/** The results of the earlier planning stages. */
+interface PlanSoFar {
+  toDelete: Choice;
   update: UpdatePlan;
-  /** Other moves write to them. */
+  /** The UIDs of the pods that other moves write to. */
   moving: Set<string>;
-  /** How many of the victims wait for the budget alone. */
-  short: number;
+  /** The number of deletes that are waiting only for budget. */
+  waitingForBudget: number;
 }
 
-/** Their next container waits for the budget alone. */
-function countHalfWay({ underWay, revisions }: Situation, { victims, moving }: Chosen): number {
+/** Counts the partly updated pods whose next container is waiting only for budget. */
+function countWaitingContainers({ underWay: updating, revisions }: Situation, { toDelete, moving }: PlanSoFar): number {
   const isWaiting = (view: PodView) => isHalfWay(view) && revisions.has(view.revision) && !moving.has(view.uid);
-  return underWay.filter((view) => isWaiting(view) && !victims.now.includes(view)).length;
+  return updating.filter((view) => isWaiting(view) && !toDelete.now.includes(view)).length;
 }
 
-/** Nothing is begun with it in this plan. */
-const isIdle = ({ victims, update }: Chosen, view: PodView): boolean =>
-  update.idle.has(view.uid) || (victims.chosen.includes(view) && !victims.now.includes(view));
+/** Whether the pod is chosen, but may not start in this plan. */
+const isIdle = ({ toDelete, update }: PlanSoFar, view: PodView): boolean =>
+  update.idle.has(view.uid) || (toDelete.chosen.includes(view) && !toDelete.now.includes(view));
 
 /**
- * Marked pods that are not moved now, and that hold what a pod too many waits for, or one that is half way: under
- * OrderedReady each waits for the other for ever, while paused for a person; but scaling goes on (decisions 8 and 37), and what was
- * begun is finished. Their hooks are asked again in their turn.
+ * Finds the idle marked pods that must release their budget slot to a surplus or partly updated pod. Otherwise the two
+ * would deadlock under OrderedReady, and a pause would block scaling and updates in progress. Their hooks run again
+ * later.
  */
-function yielding(situation: Situation, plan: Chosen): PodView[] {
-  const { budget } = situation;
-  const marked = situation.marked.filter((view) => view.isAvailable && isIdle(plan, view));
+function findPodsYieldingBudget(snapshot: Situation, plan: PlanSoFar): PodView[] {
+  const { budget } = snapshot;
+  const marked = snapshot.marked.filter((view) => view.isAvailable && isIdle(plan, view));
   if (marked.length === 0 || marked.length + budget.free < 1) return [];
-  const short = plan.short + countHalfWay(situation, plan);
-  return short === 0 ? [] : marked.slice(0, Math.max(0, short - budget.free));
+  const waitingForBudget = plan.waitingForBudget + countWaitingContainers(snapshot, plan);
+  return waitingForBudget === 0 ? [] : marked.slice(0, Math.max(0, waitingForBudget - budget.free));
 }
 
-/** Their hooks let them go. Where nothing is begun with them now, players may be back when it is: then the hooks are asked again. */
-const consenting = (situation: Situation, views = situation.marked) =>
-  views.filter((view) => hasConsent(situation, view));
+/** A hook's success goes stale if the pod is not moved soon, because players may return. */
+const filterHookSucceeded = (snapshot: Situation, views = snapshot.marked) =>
+  views.filter((view) => hasConsent(snapshot, view));
 
-/** They may be updated and are not to be now, for hours or days perhaps: in a pause, or while another pod is lost or broken. */
-function consentsInVain(situation: Situation, { update, victims }: Chosen): PodView[] {
-  const isInTheWay = (view: PodView) => isOnLostNode(view) || isStuck(view, situation.input.nowMs);
-  if (!isStandingStill(situation) && !situation.active.some(isInTheWay)) return [];
-  const idle = situation.marked.filter(({ uid, mark }) => mark.kind === 'update' && update.idle.has(uid));
-  return consenting(situation, idle).filter((view) => !victims.chosen.includes(view));
+/**
+ * Finds the pods whose hook succeeded but whose update may be delayed for hours or days: updates are halted, or a pod
+ * is stuck or unreachable.
+ */
+function findStaleHookResults(snapshot: Situation, { update, toDelete }: PlanSoFar): PodView[] {
+  const isBlocking = (view: PodView) => isOnLostNode(view) || isStuck(view, snapshot.input.nowMs);
+  if (!isStandingStill(snapshot) && !snapshot.active.some(isBlocking)) return [];
+  const idle = snapshot.marked.filter(({ uid, mark }) => mark.kind === 'update' && update.idle.has(uid));
+  return filterHookSucceeded(snapshot, idle).filter((view) => !toDelete.chosen.includes(view));
 }
 
-/** Why marks go though their pods are chosen. */
-const giveWay = (situation: Situation, plan: Chosen): ReadonlyMap<PodView, string> =>
+/** Returns the pods that lose their mark although they are still chosen, each with the reason. */
+const findRevokedMarks = (snapshot: Situation, plan: PlanSoFar): ReadonlyMap<PodView, string> =>
   new Map([
-    ...consentsInVain(situation, plan).map((view) => [view, 'its answer would be old when updates go on'] as const),
-    ...yielding(situation, plan).map((view) => [view, 'it waits for its turn, and others go first'] as const),
+    ...findStaleHookResults(snapshot, plan).map(
+      (view) => [view, 'its hook result would be stale when updates resume'] as const,
+    ),
+    ...findPodsYieldingBudget(snapshot, plan).map((view) => [view, 'another pod needs its budget slot first'] as const),
   ]);
 
 /**
- * A marked pod that is neither given up nor updated gets its mark taken off; while updates are paused or held those whose hooks have
- * yet to let them go keep theirs.
+ * Unmarks the pods that are no longer chosen for deletion or update. While updates are halted, a pod keeps its mark
+ * until its hook succeeds.
  */
-export function planUnmarks(situation: Situation, plan: Chosen): Move[] {
-  const { victims, update, moving } = plan;
-  const given = new Set(victims.chosen);
-  const givingWay = giveWay(situation, plan);
-  const left = situation.marked.filter(({ uid }) => !moving.has(uid));
-  return left.flatMap((view): Move[] => {
+export function planUnmarks(snapshot: Situation, plan: PlanSoFar): Move[] {
+  const { toDelete, update, moving } = plan;
+  const deleting = new Set(toDelete.chosen);
+  const revoked = findRevokedMarks(snapshot, plan);
+  const untouched = snapshot.marked.filter(({ uid }) => !moving.has(uid));
+  return untouched.flatMap((view): Move[] => {
     const { mark } = view;
-    if (mark.kind === 'update' && isUnspoken(situation.input)) return [];
-    const isStale = mark.kind === 'update' && mark.revision !== situation.target;
-    const isChosen = given.has(view) || update.chosen.has(view.uid);
-    if (isChosen && !isStale && !givingWay.has(view)) return [];
-    return [unmark(view, givingWay.get(view) ?? 'it is not chosen any more')];
+    if (mark.kind === 'update' && isAwaitingAllowance(snapshot.input)) return [];
+    const isStale = mark.kind === 'update' && mark.revision !== snapshot.target;
+    const isChosen = deleting.has(view) || update.chosen.has(view.uid);
+    if (isChosen && !isStale && !revoked.has(view)) return [];
+    return [unmark(view, revoked.get(view) ?? 'it is no longer chosen')];
   });
 }
 
-/** While every move is frozen, scale-ins too. What is on its way out with its workload is nobody's to hold. */
-export function planFrozenUnmarks(situation: Situation): Move[] {
-  if (situation.input.workload.metadata.deletionTimestamp !== undefined) return [];
-  return consenting(situation).map((view) => unmark(view, 'its answer would be old when pods are moved again'));
+/**
+ * Discards successful hook results, including those for scale-in, while the workload is suspended. Does nothing if the
+ * workload is being deleted.
+ */
+export function planFrozenUnmarks(snapshot: Situation): Move[] {
+  if (snapshot.input.workload.metadata.deletionTimestamp !== undefined) return [];
+  return filterHookSucceeded(snapshot).map((view) =>
+    unmark(view, 'its hook result would be stale when the suspension ends'),
+  );
 }
 
-const unmark = (view: Situation['marked'][number], why: string): Move => ({
+const unmark = (view: Situation['marked'][number], reason: string): Move => ({
   act: 'unmark',
-  ...itemOf(view, why),
+  ...itemOf(view, reason),
   hookRun: view.mark.hookRun,
 });
 
-/** An open write on a pod that no move of this plan touches is fenced off. */
-export function planFences(situation: Situation, moving: Set<string>): Move[] {
-  return situation.unanswered
+/** Fences each unresolved write, unless another move of this plan changes the pod's resourceVersion anyway. */
+export function planFences(snapshot: Situation, moving: Set<string>): Move[] {
+  return snapshot.unanswered
     .filter(({ uid }) => !moving.has(uid))
-    .map((view) => ({ act: 'fence', ...itemOf(view, `an earlier ${view.unresolved.act} was not answered`) }));
+    .map((view) => ({ act: 'fence', ...itemOf(view, `an earlier ${view.unresolved.act} got no response`) }));
 }

@@ -14,7 +14,7 @@ function aRun(name: string, labels: Record<string, string>, phase: HookPhase, ag
   return { metadata: { name, labels, ...times }, spec: { metrics: [] }, status } as unknown as HookRun;
 }
 
-const ofPod = (name: string, uid: string, phase: HookPhase, ageMs?: number) =>
+const podRun = (name: string, uid: string, phase: HookPhase, ageMs?: number) =>
   aRun(name, { [HOOK_RUN_TYPE_LABEL]: 'pre-delete-step', [POD_UID_LABEL]: uid }, phase, ageMs);
 const waiting = (annotation: string, hookRun: string): Pod =>
   aPod('r1', 'lobby-a')
@@ -24,11 +24,11 @@ const waiting = (annotation: string, hookRun: string): Pod =>
 const names = (changes: Parameters<typeof planInput>[0]) =>
   strayRuns(planInput(changes)).map(({ metadata }) => metadata.name);
 
-describe('HookRuns that nobody waits for', () => {
+describe('unused HookRuns', () => {
   it.each(['Running', 'Successful', 'Failed'] as const)(
-    'row 116: a run that is %s is kept while its pod waits for it, before an update and after it',
+    'keeps a %s run that a pre-update or post-update mark refers to',
     (phase) => {
-      const hookRuns = [ofPod('run', 'uid-lobby-a', phase)];
+      const hookRuns = [podRun('run', 'uid-lobby-a', phase)];
       expect(names({ hookRuns, pods: [waiting(MOVE_ANNOTATION, 'run')] })).toEqual([]);
       expect(names({ hookRuns, pods: [waiting(UPDATED_ANNOTATION, 'run')] })).toEqual([]);
     },
@@ -37,7 +37,7 @@ describe('HookRuns that nobody waits for', () => {
   it.each([
     ['whose pod is gone', []],
     [
-      'whose pod goes',
+      'whose pod is terminating',
       [
         {
           ...waiting(MOVE_ANNOTATION, 'run'),
@@ -47,42 +47,42 @@ describe('HookRuns that nobody waits for', () => {
     ],
     ['of another attempt', [waiting(MOVE_ANNOTATION, 'run-2')]],
     [
-      'of a namesake of before',
+      'of an earlier pod with the same name',
       [{ ...waiting(MOVE_ANNOTATION, 'run'), metadata: { ...waiting(MOVE_ANNOTATION, 'run').metadata, uid: 'other' } }],
     ],
-  ])('row 116: a run %s is removed', (_sentence, pods) => {
+  ])('removes a run %s', (_title, pods) => {
     for (const phase of ['Running', 'Successful'] as const)
-      expect(names({ hookRuns: [ofPod('run', 'uid-lobby-a', phase)], pods })).toEqual(['run']);
+      expect(names({ hookRuns: [podRun('run', 'uid-lobby-a', phase)], pods })).toEqual(['run']);
   });
 
-  it('a young run is left: its mark may not have been seen yet', () => {
-    expect(names({ hookRuns: [ofPod('run', 'gone', 'Successful', 59_000)] })).toEqual([]);
+  it('keeps a recent run, whose mark may not be in the cache yet', () => {
+    expect(names({ hookRuns: [podRun('run', 'gone', 'Successful', 59_000)] })).toEqual([]);
   });
 
-  it('the last twenty that failed are kept for people', () => {
-    const hookRuns = Array.from({ length: 23 }, (_, at) => ofPod(`run-${at}`, 'gone', 'Error', (at + 2) * MINUTE));
+  it('keeps the last twenty failed runs', () => {
+    const hookRuns = Array.from({ length: 23 }, (_, at) => podRun(`run-${at}`, 'gone', 'Error', (at + 2) * MINUTE));
     expect(names({ hookRuns })).toEqual(['run-20', 'run-21', 'run-22']);
   });
 
-  it('of each hook: many that failed before a move push out none that failed after an update', () => {
-    const before = Array.from({ length: 23 }, (_, at) => ofPod(`run-${at}`, 'gone', 'Failed', (at + 2) * MINUTE));
+  it('limits failed runs separately for each hook type', () => {
+    const before = Array.from({ length: 23 }, (_, at) => podRun(`run-${at}`, 'gone', 'Failed', (at + 2) * MINUTE));
     const labels = { [HOOK_RUN_TYPE_LABEL]: 'post-inplace-step', [POD_UID_LABEL]: 'gone' };
     const after = aRun('after', labels, 'Failed', 60 * MINUTE);
     expect(names({ hookRuns: [...before, after] })).toEqual(['run-20', 'run-21', 'run-22']);
   });
 
-  it('runs of canary steps go with their revision', () => {
-    const ofStep = (name: string, revision: string, phase: HookPhase = 'Failed') =>
+  it('removes finished canary step runs with their revision', () => {
+    const stepRun = (name: string, revision: string, phase: HookPhase = 'Failed') =>
       aRun(
         name,
         { [HOOK_RUN_TYPE_LABEL]: 'canary-step', 'workload-revision': revision, 'holdfast.dev/attempt': '1' },
         phase,
       );
-    const hookRuns = [ofStep('of-r2', 'r2'), ofStep('of-r0', 'r0'), ofStep('runs', 'r0', 'Running')];
+    const hookRuns = [stepRun('of-r2', 'r2'), stepRun('of-r0', 'r0'), stepRun('runs', 'r0', 'Running')];
     expect(names({ hookRuns })).toEqual(['of-r0']);
   });
 
-  it('runs of existing operators are theirs', () => {
+  it('keeps runs created by BCS operators', () => {
     const labels = [{ [HOOK_RUN_TYPE_LABEL]: 'pre-delete-step' }, { [HOOK_RUN_TYPE_LABEL]: 'canary-step' }];
     expect(names({ hookRuns: labels.map((each, at) => aRun(`run-${at}`, each, 'Successful')) })).toEqual([]);
   });

@@ -1,6 +1,6 @@
 /**
- * HookRuns that nobody waits for (docs/adr/0016). Whoever uses or discards a run removes it; what a kill leaves behind is found
- * here, by what stands on pods and revisions. Pure.
+ * Finds HookRuns to garbage-collect (docs/adr/0016). A run is normally deleted when its result is used or discarded.
+ * Runs left behind by a crash are found by comparing them with the pods and revisions.
  */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
@@ -16,44 +16,44 @@ import {
 import { runsNamedBy } from '../pod-view.ts';
 import type { PlanInput } from '../types.ts';
 
-type Seen = Pick<PlanInput<GameWorkload>, 'pods' | 'hookRuns' | 'revisions' | 'nowMs'>;
+type CleanupInput = Pick<PlanInput<GameWorkload>, 'pods' | 'hookRuns' | 'revisions' | 'nowMs'>;
 
-/** A run is made after its mark, and the watch of pods may be behind that of runs. */
-const YOUNG_MS = 60_000;
+/** Newer runs are kept: the pod cache may lag behind the HookRun cache and not show their mark yet. */
+const MIN_AGE_MS = 60_000;
 /**
- * Of each hook of one workload's pods: what a person may want to look at. One that failed after an update may hold up others when
- * its pod is gone: those before other moves, however many fail, do not take its place.
+ * The number of failed runs kept for debugging, per workload and hook type. A failed post-update run can block updates
+ * after its pod is gone, so failures of other hook types must not evict it.
  */
-const FAILED_KEPT = 20;
+const MAX_FAILED_RUNS = 20;
 
-const isOver = ({ status }: HookRun): boolean => isTerminal(status?.phase);
-/** It ended, and not well: it is kept for people. */
-export const hasFailed = (run: HookRun): boolean => isOver(run) && run.status?.phase !== 'Successful';
+const isFinished = ({ status }: HookRun): boolean => isTerminal(status?.phase);
+/** Whether the run finished in any phase other than Successful. */
+export const hasFailed = (run: HookRun): boolean => isFinished(run) && run.status?.phase !== 'Successful';
 
 const finishedMs = ({ metadata, status }: HookRun): number =>
   momentOf(status?.finishedAt ?? metadata.creationTimestamp) || 0;
 
-/** A name means a run only together with the uid of the pod. */
-function isAwaited({ metadata: { name, labels } }: HookRun, { pods }: Seen): boolean {
+/** Matches the pod by UID, because a recreated pod can have the same name. */
+function isInUse({ metadata: { name, labels } }: HookRun, { pods }: CleanupInput): boolean {
   const pod = pods.find(({ metadata }) => metadata.uid === labels?.[POD_UID_LABEL]);
   return pod !== undefined && !isTerminating(pod) && runsNamedBy(pod).includes(name);
 }
 
-function strayRunsOfPods(seen: Seen): HookRun[] {
-  const isOfPod = ({ metadata: { labels } }: HookRun) => labels?.[POD_UID_LABEL] !== undefined;
-  const isYoung = ({ metadata }: HookRun) => momentOf(metadata.creationTimestamp) + YOUNG_MS > seen.nowMs;
-  const strays = seen.hookRuns.filter((run) => isOfPod(run) && !isYoung(run) && !isAwaited(run, seen));
-  const failed = strays.filter(hasFailed).sort((a, b) => finishedMs(b) - finishedMs(a));
+function findUnusedPodRuns(input: CleanupInput): HookRun[] {
+  const isPodRun = ({ metadata: { labels } }: HookRun) => labels?.[POD_UID_LABEL] !== undefined;
+  const isRecent = ({ metadata }: HookRun) => momentOf(metadata.creationTimestamp) + MIN_AGE_MS > input.nowMs;
+  const unused = input.hookRuns.filter((run) => isPodRun(run) && !isRecent(run) && !isInUse(run, input));
+  const failed = unused.filter(hasFailed).sort((a, b) => finishedMs(b) - finishedMs(a));
   const kept = new Set(
-    Object.values(Object.groupBy(failed, typeOf)).flatMap((runs = []) => runs.slice(0, FAILED_KEPT)),
+    Object.values(Object.groupBy(failed, typeOf)).flatMap((runs = []) => runs.slice(0, MAX_FAILED_RUNS)),
   );
-  return strays.filter((run) => !kept.has(run));
+  return unused.filter((run) => !kept.has(run));
 }
 
 const typeOf = ({ metadata: { labels } }: HookRun): string => labels?.[HOOK_RUN_TYPE_LABEL] ?? '';
 
-/** Runs of canary steps go with their revision: the history of revisions bounds theirs. */
-function strayRunsOfSteps({ hookRuns, revisions }: Seen): HookRun[] {
+/** Canary step runs are deleted with their revision, so the revision history limit also bounds them. */
+function findUnusedStepRuns({ hookRuns, revisions }: CleanupInput): HookRun[] {
   const known = new Set(revisions.map(({ name }) => name));
   return hookRuns.filter((run) => {
     const {
@@ -61,9 +61,12 @@ function strayRunsOfSteps({ hookRuns, revisions }: Seen): HookRun[] {
       [WORKLOAD_REVISION_LABEL]: revision = '',
       ...labels
     } = run.metadata.labels ?? {};
-    return type === 'canary-step' && ATTEMPT_LABEL in labels && isOver(run) && !known.has(revision);
+    return type === 'canary-step' && ATTEMPT_LABEL in labels && isFinished(run) && !known.has(revision);
   });
 }
 
-/** None that an existing operator made. */
-export const strayRuns = (seen: Seen): HookRun[] => [...strayRunsOfPods(seen), ...strayRunsOfSteps(seen)];
+/** Never returns runs created by BCS operators. */
+export const strayRuns = (input: CleanupInput): HookRun[] => [
+  ...findUnusedPodRuns(input),
+  ...findUnusedStepRuns(input),
+];

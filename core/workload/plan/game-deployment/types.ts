@@ -1,0 +1,18 @@
+import type { GameDeployment } from '../../../../crds/game-deployment.ts';
+import type { IndexRequest } from '../../../pods/pod-index.ts';
+import type { PodView } from '../pod-view.ts';
+import type { Situation } from '../snapshot.ts';
+import type { PlanInput } from '../types.ts';
+
+/** The plan snapshot of a GameDeployment, built by `buildDeploymentSnapshot`. */
+export interface DeploymentSituation extends Situation {
+  input: PlanInput<GameDeployment>;
+  /** Active pods listed in `spec.scaleStrategy.podsToDelete`. */
+  listed: ReadonlySet<PodView>;
+  /** Active pods to replace now because they have no unique index. */
+  misnumbered: ReadonlySet<PodView>;
+  /** The number of surge pods that the update may use now. Pods that are deleted for another reason add none. */
+  surge: number;
+  /** The pod index settings from the workload's annotations. */
+  indexing: IndexRequest;
+}
