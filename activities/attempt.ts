@@ -1,46 +1,46 @@
 /**
- * The edge to Temporal: what an activity needs to know of the attempt it runs in. Everything below it is testable
- * without Temporal; nothing else of the activities imports `@temporalio/activity`.
+ * Wraps the Temporal activity context. No other activity module imports `@temporalio/activity`, so all of them can be
+ * tested without Temporal.
  */
 import { Context } from '@temporalio/activity';
 
 /** One attempt of an activity. */
 export interface Attempt {
-  /** 1 at first. */
+  /** Starts at 1. */
   number: number;
-  /** Aborted when the attempt is cancelled, timed out or given to somebody else. */
+  /** Aborted when the attempt is canceled, times out or is rescheduled on another worker. */
   signal: AbortSignal;
-  /** It runs beside its workflow, in one of its tasks (docs/adr/0018). */
+  /** True for a local activity, which runs inside a workflow task (docs/adr/0018). */
   isBeside?: boolean;
-  /** Tells the server that the attempt is alive; a cancellation comes back by it. */
+  /** Reports liveness to the server. Cancellation is delivered in the heartbeat response. */
   heartbeat(): void;
 }
 
-/** The attempt of the activity that is running. @throws Error outside of an activity. */
+/** Returns the attempt of the running activity. @throws Error outside an activity. */
 export function currentAttempt(): Attempt {
   const context = Context.current();
   return {
     number: context.info.attempt,
     signal: context.cancellationSignal,
     isBeside: context.info.isLocal,
-    // Nobody takes the beat of one that runs beside its workflow; the SDK would warn of each.
+    // Local activities cannot heartbeat, and the SDK logs a warning for every call.
     heartbeat: () => {
       if (!context.info.isLocal) context.heartbeat();
     },
   };
 }
 
-/** One that is cancelled learns it by a beat, as soon as a person notices. */
-const BEAT_MS = 2_000;
-/** Of an attempt that only looks: whoever cancels it does not wait for it. */
+/** Cancellation arrives with a heartbeat, so this interval is the delay that a user notices. */
+const HEARTBEAT_MS = 2_000;
+/** Observations heartbeat less often, because the workflow does not wait for their cancellation. */
 export const LOOK_BEAT_MS = 4_000;
 
 /**
- * Runs `work` while the attempt heartbeats. Each beat is a write of Temporal: the first one is due when most attempts are
- * over, since the server knew of this one when it gave it out.
+ * Runs `work` while heartbeating. Every heartbeat costs Temporal a write, so the first one is sent only after a full
+ * interval. Most attempts have finished by then.
  */
-export async function whileBeating<T>(attempt: Attempt, work: () => Promise<T>, everyMs = BEAT_MS): Promise<T> {
-  const timer = setInterval(() => attempt.heartbeat(), everyMs);
+export async function whileBeating<T>(attempt: Attempt, work: () => Promise<T>, intervalMs = HEARTBEAT_MS): Promise<T> {
+  const timer = setInterval(() => attempt.heartbeat(), intervalMs);
   try {
     return await work();
   } finally {

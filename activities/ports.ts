@@ -1,6 +1,6 @@
 /**
- * What activities are given: the only way they reach the cluster, the clock or the log. Constructed by workers/ and by
- * tests; nothing here is constructed by activities.
+ * Dependencies injected into activities, which have no other access to the cluster, the clock or the log. workers/ and
+ * tests construct them.
  */
 import { hasController } from '../core/util/ownership.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
@@ -9,6 +9,7 @@ import type { HookRun } from '../crds/hook-run.ts';
 import type { HookTemplate } from '../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Node, Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
+import type { EventRecorder } from '../kubernetes/event-recorder.ts';
 import { hookRuns, hookTemplates, type ResourceType } from '../kubernetes/resource-types.ts';
 import type { StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
@@ -16,28 +17,28 @@ import type { Lanes } from './pods/write-limiter.ts';
 import type { Outcome } from './pods/write-outcome.ts';
 import type { WorkloadKey } from './workload/types.ts';
 
-/** Index of pods, revisions and HookRuns: the uid of their controller. */
+/** Indexes pods, ControllerRevisions and HookRuns by the UID of their controller. */
 export const CONTROLLER_INDEX = 'controller';
-/** Index of pods that nobody controls: their namespace. */
+/** Indexes pods without a controller by namespace. */
 export const ORPHAN_INDEX = 'orphan';
-/** Index of HookTemplates and PersistentVolumeClaims. */
+/** Indexes HookTemplates and PersistentVolumeClaims by namespace. */
 export const NAMESPACE_INDEX = 'namespace';
 
 type Indexes = NonNullable<StoreOptions<KubernetesObject>['indexes']>;
 
-/** To be given to the stores of ControllerRevisions and HookRuns. */
+/** For the ControllerRevision and HookRun stores. */
 export const controllerIndex: Indexes = {
   [CONTROLLER_INDEX]: ({ metadata }) =>
     (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true).map(({ uid }) => uid),
 };
 
-/** To be given to the store of pods. Nearly all pods have a controller: the second index costs nothing. */
+/** For the pod store. The orphan index is cheap, because nearly all pods have a controller. */
 export const podIndexes: Indexes = {
   ...controllerIndex,
   [ORPHAN_INDEX]: (pod) => (hasController(pod) ? [] : [pod.metadata.namespace ?? '']),
 };
 
-/** To be given to the stores of HookTemplates and PersistentVolumeClaims. */
+/** For the HookTemplate and PersistentVolumeClaim stores. */
 export const namespaceIndex: Indexes = {
   [NAMESPACE_INDEX]: ({ metadata }) => [metadata.namespace ?? ''],
 };
@@ -50,7 +51,7 @@ export interface Stores {
   controllerRevisions: StoreReader<ControllerRevision>;
   hookRuns: StoreReader<HookRun>;
   hookTemplates: StoreReader<HookTemplate>;
-  /** Names and whether they are being deleted. */
+  /** Only names and deletion timestamps are used. */
   persistentVolumeClaims: StoreReader<KubernetesObject>;
   nodes: StoreReader<Node>;
 }
@@ -60,30 +61,35 @@ export interface Logger {
   warn(fields: object, message: string): void;
 }
 
-/** What is counted about moves; every label value is one of a few words. */
+/** Metrics for moves and planning. All labels have low cardinality. */
 export interface MoveMetrics {
   moveEnded(act: string, result: Outcome['result']): void;
-  /** One look at one workload; `isDone` is false where planning failed, which is a fault. */
-  planMade(workload: WorkloadKey, durationMs: number, isDone: boolean): void;
+  /** Records one planner run. `succeeded` is false if the planner threw, which indicates a bug. */
+  planMade(workload: WorkloadKey, durationMs: number, succeeded: boolean): void;
 }
 
 export interface Ports {
   client: KubernetesClient;
   stores: Stores;
-  /** Where the workflows run: printed commands name it. Absent: `default`. */
+  /** Used in the commands that messages suggest. Defaults to `default`. */
   temporalNamespace?: string;
   /** Epoch milliseconds. */
   nowMs: () => number;
-  /** Never jumps; the same clock as `performance.now()`. */
+  /** The same monotonic clock as `performance.now()`. */
   monotonicMs: () => number;
-  /** A text that was never given before; new pod names derive from it. */
+  /** Returns a unique string, from which new pod names are derived. */
   newSeed: () => string;
   /** Shared by all activities of the process. */
   lanes: Lanes;
-  /** Uids of the new pods whose gates a move attempt of this process opens, or will: shared with its gate opener. */
+  /** UIDs of new pods whose readiness gates a move attempt in this process will open. The gate opener skips them. */
   gatesInHand: Set<string>;
   log: Logger;
   metrics: MoveMetrics;
+}
+
+/** Ports of the activities that also record Kubernetes events. */
+export interface RecorderPorts extends Ports {
+  recorder: Pick<EventRecorder, 'record'>;
 }
 
 export const hookRunType = hookRuns as ResourceType<HookRun>;

@@ -1,24 +1,25 @@
-/** The activity `tell`: a word of one workflow to another, sent beside it (docs/adr/0018). */
+/** Implements `tell`, the local activity with which one workflow signals another (docs/adr/0018). */
 import { currentAttempt } from './attempt.ts';
 
 export interface TellRequest {
   workflowId: string;
   signal: string;
-  /** Its one argument. */
+  /** The signal's only argument. */
   message: unknown;
 }
 
-/** What telling needs of Temporal. */
+/** The Temporal client operation that `tell` needs. */
 export interface Messenger {
   /**
-   * Signals the run of the id that is there. Nothing is sent any more once `signal` has aborted: somebody else tells it then.
-   * @throws Error where there is none, or Temporal does not answer.
+   * Signals the current run of the workflow ID. Sends nothing after `signal` aborts, because the calling workflow then
+   * sends the signal itself.
+   * @throws Error if there is no such run or Temporal does not respond.
    */
   signal(request: TellRequest, signal: AbortSignal): Promise<void>;
 }
 
 export interface MessageActivities {
-  /** @throws as `Messenger.signal` does. */
+  /** Signals a workflow. @throws like `WorkflowSignaler.signal`. */
   tell(request: TellRequest): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** The activities that observe and move pods, as Temporal calls them: each takes its attempt from the running context. */
+/** Temporal entry points of the activities that observe and write pods. */
 import { currentAttempt } from '../attempt.ts';
 import { lookNow, observe } from '../workload/observe.ts';
 import type { WorkloadActivities } from '../workload/types.ts';
@@ -7,8 +7,9 @@ import { type ReleasePorts, releasePods } from './release.ts';
 import type { MoveRequest, PodActivities } from './types.ts';
 
 /**
- * Timeouts they are made for: observe start-to-close 10 min, moves 60 s, releasePods 2 min; all heartbeat every second
- * with a timeout of 10 s. The five moves differ by name only, so that a history can be read.
+ * The implementations assume a heartbeat timeout of 10 s and these start-to-close timeouts: 10 min for `observe`, 60 s
+ * for moves, 2 min for `releasePods`. The five move activities share one implementation. Their names only make workflow
+ * histories easier to read.
  */
 export function createPodActivities(
   ports: ReleasePorts,

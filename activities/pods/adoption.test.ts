@@ -1,4 +1,4 @@
-/** Pods that nobody controls and that a workload takes as its own, and pods that it lets go (kubernetes-controllers §2.1). */
+/** Adopting orphaned pods, and releasing pods that no longer match the selector. */
 import { describe, expect, it } from 'vitest';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { OwnerReference, Pod } from '../../crds/kubernetes.ts';
@@ -11,64 +11,64 @@ import { runMoves } from './moves.ts';
 
 const HELM: OwnerReference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'helm', uid: 'uid-helm' };
 
-const told = (moves: Move[]): string[] => moves.map(({ act, pod }) => `${act} ${pod}`);
+const formatMoves = (moves: Move[]): string[] => moves.map(({ act, pod }) => `${act} ${pod}`);
 
-/** As an orphan delete leaves it. */
-const leave = (scene: PodScene, pod: Pod): Pod => scene.cluster.put('pods', pod);
+/** Stores the pod without adding an owner, as after `kubectl delete --cascade=orphan`. */
+const putOrphan = (fixture: PodScene, pod: Pod): Pod => fixture.cluster.put('pods', pod);
 
-async function movesOf(scene: PodScene, quorum = false): Promise<string[]> {
-  const { moves } = await observe(scene.ports, scene.observeRequest({ quorum }), anAttempt());
-  return told(moves);
+async function planMoves(fixture: PodScene, quorum = false): Promise<string[]> {
+  const { moves } = await observe(fixture.ports, fixture.observeRequest({ quorum }), anAttempt());
+  return formatMoves(moves);
 }
 
-/** What the set plans, which has the name and the labels of the GameDeployment. */
-async function setMovesOf(scene: SetScene): Promise<string[]> {
-  const request = { ...scene.observeRequest(), key: SET_KEY, uid: SET_UID, context: scene.setContext() };
-  return told((await observe(scene.ports, request, anAttempt())).moves);
+/** Plans for the GameStatefulSet, which has the same name and labels as the GameDeployment. */
+async function planStatefulSetMoves(fixture: SetScene): Promise<string[]> {
+  const request = { ...fixture.observeRequest(), key: SET_KEY, uid: SET_UID, context: fixture.setContext() };
+  return formatMoves((await observe(fixture.ports, request, anAttempt())).moves);
 }
 
-/** Observes, and carries out what was seen. */
-async function moveOnce(scene: PodScene, attempt = anAttempt()) {
-  const { moves, fence, asOfMs } = await observe(scene.ports, scene.observeRequest(), anAttempt());
-  return summaryOf(await runMoves(scene.ports, scene.moveRequest(moves, { fence, asOfMs }), attempt));
+/** Observes once and runs the planned moves. */
+async function moveOnce(fixture: PodScene, attempt = anAttempt()) {
+  const { moves, fence, asOfMs } = await observe(fixture.ports, fixture.observeRequest(), anAttempt());
+  return summaryOf(await runMoves(fixture.ports, fixture.moveRequest(moves, { fence, asOfMs }), attempt));
 }
 
-const ownersOf = (scene: PodScene, name: string) => scene.cluster.pod(name)?.metadata.ownerReferences;
+const ownersOf = (fixture: PodScene, name: string) => fixture.cluster.pod(name)?.metadata.ownerReferences;
 
-describe('what is adopted', () => {
-  it.each([false, true])('comes before anything is created, and counts at once; quorum %s', async (quorum) => {
-    const scene = new PodScene({ replicas: 3 });
-    leave(scene, aPod('r2', 'lobby-a').build());
-    leave(scene, aPod('r1', 'lobby-b').build());
-    const seen = await observe(scene.ports, scene.observeRequest({ quorum }), anAttempt());
-    expect(told(seen.moves)).toEqual(['adopt lobby-a', 'adopt lobby-b']);
-    expect(seen).toMatchObject({ firstCreation: false, reached: false });
-    expect(seen.counts).toMatchObject({ replicas: 2, updated: 1, perRevision: { r1: 1, r2: 1 } });
+describe('adoption', () => {
+  it.each([false, true])('precedes creation and counts orphans immediately (consistent read: %s)', async (quorum) => {
+    const fixture = new PodScene({ replicas: 3 });
+    putOrphan(fixture, aPod('r2', 'lobby-a').build());
+    putOrphan(fixture, aPod('r1', 'lobby-b').build());
+    const observation = await observe(fixture.ports, fixture.observeRequest({ quorum }), anAttempt());
+    expect(formatMoves(observation.moves)).toEqual(['adopt lobby-a', 'adopt lobby-b']);
+    expect(observation).toMatchObject({ firstCreation: false, reached: false });
+    expect(observation.counts).toMatchObject({ replicas: 2, updated: 1, perRevision: { r1: 1, r2: 1 } });
   });
 
-  it('has the workload as controller, beside other owners, and is changed in nothing else', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    const before = leave(
-      scene,
+  it('adds the controller reference, keeps other owners and changes nothing else', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    const before = putOrphan(
+      fixture,
       aPod('r2', 'lobby-a')
         .with((pod) => Object.assign(pod.metadata, { ownerReferences: [HELM] }))
         .build(),
     );
-    expect(await moveOnce(scene)).toEqual({ done: 1, moved: 0, unresolved: [] });
-    const { resourceVersion } = scene.cluster.pod('lobby-a')!.metadata;
-    const ownerReferences = [HELM, scene.owner];
-    expect(scene.cluster.pod('lobby-a')).toEqual({
+    expect(await moveOnce(fixture)).toEqual({ done: 1, moved: 0, unresolved: [] });
+    const { resourceVersion } = fixture.cluster.pod('lobby-a')!.metadata;
+    const ownerReferences = [HELM, fixture.owner];
+    expect(fixture.cluster.pod('lobby-a')).toEqual({
       ...before,
       metadata: { ...before.metadata, ownerReferences, resourceVersion },
     });
-    expect(await movesOf(scene)).toEqual([]);
+    expect(await planMoves(fixture)).toEqual([]);
   });
 
-  it('is whatever the stable revision was: a pod that is lost tells it', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    leave(scene, aPod('r1', 'lobby-a').build());
-    const context = { ...scene.context(), stableRevision: undefined, allowance: null };
-    const { stableRevision } = await observe(scene.ports, scene.observeRequest({ context }), anAttempt());
+  it('recovers the stable revision from an orphaned pod', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    putOrphan(fixture, aPod('r1', 'lobby-a').build());
+    const context = { ...fixture.context(), stableRevision: undefined, allowance: null };
+    const { stableRevision } = await observe(fixture.ports, fixture.observeRequest({ context }), anAttempt());
     expect(stableRevision).toBe('r1');
   });
 
@@ -76,120 +76,120 @@ describe('what is adopted', () => {
     pod.metadata.ownerReferences = [{ ...HELM, controller: true }];
   };
   const others: [string, Pod][] = [
-    ['one that somebody else controls', aPod('r2', 'lobby-x').with(controlled).build()],
+    ['a pod with another controller', aPod('r2', 'lobby-x').with(controlled).build()],
     [
-      'one that is being deleted',
+      'a terminating pod',
       aPod('r2', 'lobby-x')
         .with((pod) => Object.assign(pod.metadata, { deletionTimestamp: '2026-01-01T00:00:00Z' }))
         .build(),
     ],
     [
-      'one that the selector does not match',
+      'a pod that does not match the selector',
       aPod('r2', 'lobby-x')
         .with((pod) => Object.assign(pod.metadata.labels!, { app: 'arena' }))
         .build(),
     ],
     [
-      'one of a revision that nobody recorded, whose name is none that this workload gives',
+      'a pod with an unrecorded revision and a name that this workload would not generate',
       aPod('r9', 'lobby-x')
         .with((pod) => Object.assign(pod.metadata, { name: 'arena-x' }))
         .build(),
     ],
     [
-      'one of another namespace',
+      'a pod in another namespace',
       aPod('r2', 'lobby-x')
         .with((pod) => Object.assign(pod.metadata, { namespace: 'games' }))
         .build(),
     ],
     [
-      'one with an ordinal',
+      'a pod with an ordinal',
       aPod('r2', 'lobby-0')
         .with((pod) => Object.assign(pod.metadata.labels!, { 'gamestatefulset.kubernetes.io/pod-ordinal': '0' }))
         .build(),
     ],
   ];
-  it.each(others)('is not %s', async (_sentence, pod) => {
+  it.each(others)('skips %s', async (_title, pod) => {
     for (const quorum of [false, true]) {
-      const scene = new PodScene({ replicas: 1 });
-      leave(scene, structuredClone(pod));
-      expect((await movesOf(scene, quorum)).map((move) => move.split(' ')[0])).toEqual(['create']);
+      const fixture = new PodScene({ replicas: 1 });
+      putOrphan(fixture, structuredClone(pod));
+      expect((await planMoves(fixture, quorum)).map((move) => move.split(' ')[0])).toEqual(['create']);
     }
   });
 
-  it('is nothing while the annotation freezes every move', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.cluster.put('gamedeployments', {
-      ...scene.workload,
-      metadata: { ...scene.workload.metadata, annotations: { 'holdfast.dev/suspend': 'true' } },
+  it('adopts nothing while the workload is suspended', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.cluster.put('gamedeployments', {
+      ...fixture.workload,
+      metadata: { ...fixture.workload.metadata, annotations: { 'holdfast.dev/suspend': 'true' } },
     });
-    leave(scene, aPod('r2', 'lobby-a').build());
-    expect(await movesOf(scene)).toEqual([]);
+    putOrphan(fixture, aPod('r2', 'lobby-a').build());
+    expect(await planMoves(fixture)).toEqual([]);
   });
 });
 
-describe('of both kinds under one name', () => {
+describe('a GameDeployment and a GameStatefulSet with the same name', () => {
   it('each adopts the pods of its own revisions', async () => {
-    const scene = new SetScene();
-    leave(scene, aPod('r2', 'lobby-a').build());
-    leave(scene, aPod('set-r2', 'lobby-1').build());
-    expect(await setMovesOf(scene)).toEqual(['adopt lobby-1']);
-    expect(await movesOf(scene)).toEqual(['adopt lobby-a']);
+    const fixture = new SetScene();
+    putOrphan(fixture, aPod('r2', 'lobby-a').build());
+    putOrphan(fixture, aPod('set-r2', 'lobby-1').build());
+    expect(await planStatefulSetMoves(fixture)).toEqual(['adopt lobby-1']);
+    expect(await planMoves(fixture)).toEqual(['adopt lobby-a']);
   });
 
-  it('a set lets go of a pod, and says that it keeps the name that the next one needs', async () => {
-    const scene = new SetScene();
-    const owner = { ...scene.owner, kind: 'GameStatefulSet', uid: SET_UID };
+  it('the GameStatefulSet releases a pod and reports that its name blocks the replacement', async () => {
+    const fixture = new SetScene();
+    const owner = { ...fixture.owner, kind: 'GameStatefulSet', uid: SET_UID };
     const quarantined = aPod('set-r2', 'lobby-0').with((pod) => Object.assign(pod.metadata.labels!, { app: 'other' }));
-    const pod = leave(
-      scene,
+    const pod = putOrphan(
+      fixture,
       quarantined.with(({ metadata }) => Object.assign(metadata, { ownerReferences: [owner] })).build(),
     );
-    const request = { ...scene.observeRequest(), key: SET_KEY, uid: SET_UID, context: scene.setContext() };
-    const look = (quorum: boolean) => observe(scene.ports, { ...request, quorum }, anAttempt());
-    expect(told((await look(false)).moves)).toEqual(['release lobby-0']);
-    scene.cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [] } });
+    const request = { ...fixture.observeRequest(), key: SET_KEY, uid: SET_UID, context: fixture.setContext() };
+    const runObserve = (quorum: boolean) => observe(fixture.ports, { ...request, quorum }, anAttempt());
+    expect(formatMoves((await runObserve(false)).moves)).toEqual(['release lobby-0']);
+    fixture.cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [] } });
     for (const quorum of [false, true]) {
-      const { moves, blockers } = await look(quorum);
+      const { moves, blockers } = await runObserve(quorum);
       expect(moves).toEqual([]);
       expect(blockers).toContainEqual({
         reason: 'PodCreateFailed',
-        message: "Ordinal 0 has no pod: a pod that is not the set's has the name lobby-0; it has to be deleted first.",
+        message: 'Ordinal 0 has no pod: pod lobby-0 does not belong to this GameStatefulSet and must be deleted first.',
         pod: 'lobby-0',
       });
     }
-    scene.cluster.remove('pods', 'lobby-0');
-    expect(told((await look(false)).moves)).toEqual(['create lobby-0']);
+    fixture.cluster.remove('pods', 'lobby-0');
+    expect(formatMoves((await runObserve(false)).moves)).toEqual(['create lobby-0']);
   });
 
-  it('a set adopts no pod whose name no set gives', async () => {
-    const scene = new SetScene();
-    leave(scene, aPod('set-r2', 'lobby-01').build());
-    expect(await setMovesOf(scene)).toEqual(['create lobby-0']);
+  it('the GameStatefulSet does not adopt a pod whose name has no valid ordinal', async () => {
+    const fixture = new SetScene();
+    putOrphan(fixture, aPod('set-r2', 'lobby-01').build());
+    expect(await planStatefulSetMoves(fixture)).toEqual(['create lobby-0']);
   });
 });
 
-describe('the adopting write', () => {
-  /** Adopts a pod that was seen, after something happened to its workload; answers whether the pod was written to. */
-  async function adoptAfter(happen: (scene: PodScene) => void) {
-    const scene = new PodScene({ replicas: 1 });
-    const pod = leave(scene, aPod('r2', 'lobby-a').build());
-    scene.cluster.isHeldBack = true;
-    happen(scene);
+describe('the adoption patch', () => {
+  /** Runs a planned adoption after a change that the stores have not received. */
+  async function adoptAfter(arrange: (fixture: PodScene) => void) {
+    const fixture = new PodScene({ replicas: 1 });
+    const pod = putOrphan(fixture, aPod('r2', 'lobby-a').build());
+    fixture.cluster.isHeldBack = true;
+    arrange(fixture);
     const items: Move[] = [{ act: 'adopt', ...itemOf(pod) }];
-    const summary = summaryOf(await runMoves(scene.ports, scene.moveRequest(items), anAttempt()));
-    return { summary, owners: ownersOf(scene, 'lobby-a'), requests: scene.cluster.requests };
+    const summary = summaryOf(await runMoves(fixture.ports, fixture.moveRequest(items), anAttempt()));
+    return { summary, owners: ownersOf(fixture, 'lobby-a'), requests: fixture.cluster.requests };
   }
 
-  it('asks the apiserver for the workload first, once for all pods', async () => {
-    const scene = new PodScene({ replicas: 2 });
-    const pods = ['lobby-a', 'lobby-b'].map((name) => leave(scene, aPod('r2', name).build()));
+  it('follows a single consistent read of the workload for all pods', async () => {
+    const fixture = new PodScene({ replicas: 2 });
+    const pods = ['lobby-a', 'lobby-b'].map((name) => putOrphan(fixture, aPod('r2', name).build()));
     const items = pods.map((pod): Move => ({ act: 'adopt', ...itemOf(pod) }));
-    await runMoves(scene.ports, scene.moveRequest(items), anAttempt());
-    expect(scene.cluster.requests).toEqual(['get gamedeployments lobby', 'patch pods lobby-a', 'patch pods lobby-b']);
+    await runMoves(fixture.ports, fixture.moveRequest(items), anAttempt());
+    expect(fixture.cluster.requests).toEqual(['get gamedeployments lobby', 'patch pods lobby-a', 'patch pods lobby-b']);
   });
 
-  it.each<[string, (scene: PodScene) => void]>([
-    ['is gone', (scene) => scene.cluster.remove('gamedeployments', KEY.name)],
+  it.each<[string, (fixture: PodScene) => void]>([
+    ['is gone', (fixture) => fixture.cluster.remove('gamedeployments', KEY.name)],
     [
       'is being deleted',
       ({ cluster, workload }) =>
@@ -199,23 +199,23 @@ describe('the adopting write', () => {
         }),
     ],
     [
-      'is another one under the name',
+      'was recreated with another UID',
       ({ cluster, workload }) =>
         cluster.put('gamedeployments', { ...workload, metadata: { ...workload.metadata, uid: 'uid-other' } }),
     ],
-  ])('is not sent for a workload that %s', async (_sentence, happen) => {
-    const { summary, owners } = await adoptAfter(happen);
+  ])('is not sent for a workload that %s', async (_title, arrange) => {
+    const { summary, owners } = await adoptAfter(arrange);
     expect(summary).toEqual({ done: 0, moved: 1, unresolved: [] });
     expect(owners).toBeUndefined();
   });
 
-  it('is for the pod as it was seen: one that changed meanwhile is looked at again', async () => {
+  it('is skipped if the pod changed after it was observed', async () => {
     const { summary, owners } = await adoptAfter(({ cluster }) => cluster.touch('lobby-a'));
     expect(summary).toEqual({ done: 0, moved: 1, unresolved: [] });
     expect(owners).toBeUndefined();
   });
 
-  it('that was made and not answered is done', async () => {
+  it('counts as done if it was committed but the response was lost', async () => {
     const { summary } = await adoptAfter(({ cluster }) =>
       cluster.fail({ verb: 'patch', plural: 'pods', commits: true, error: apiError('timeout') }),
     );
@@ -223,67 +223,67 @@ describe('the adopting write', () => {
   });
 });
 
-describe('what is let go', () => {
+describe('releasing pods', () => {
   const withLabel = (app: string) => (pod: Pod) => {
     pod.metadata.labels!.app = app;
   };
 
-  it('is a pod whose label was changed: it loses its controller and our marks, and another one takes its place', async () => {
-    const scene = new PodScene({
+  it('removes the controller reference and marks from a relabeled pod, and replaces it', async () => {
+    const fixture = new PodScene({
       replicas: 2,
       updateStrategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 2 } },
     } as never);
-    scene.adopt(aPod('r2', 'lobby-a').build());
-    scene.adopt(
+    fixture.adopt(aPod('r2', 'lobby-a').build());
+    fixture.adopt(
       aPod('r2', 'lobby-b')
         .annotated({ 'holdfast.dev/move': '{}', 'io.tencent.bcs.dev/game-pod-deleting': 'true' })
         .build(),
     );
-    scene.cluster.touch('lobby-b', (pod) => {
+    fixture.cluster.touch('lobby-b', (pod) => {
       withLabel('quarantine')(pod);
       pod.metadata.ownerReferences!.push(HELM);
     });
-    expect(await movesOf(scene)).toEqual(['release lobby-b']);
-    await moveOnce(scene);
-    expect(ownersOf(scene, 'lobby-b')).toEqual([HELM]);
-    expect(scene.cluster.pod('lobby-b')?.metadata.annotations).not.toHaveProperty('holdfast.dev/move');
-    expect(await movesOf(scene)).toEqual([expect.stringMatching(/^create /)]);
-    await moveOnce(scene);
-    expect(await movesOf(scene)).toEqual([]);
+    expect(await planMoves(fixture)).toEqual(['release lobby-b']);
+    await moveOnce(fixture);
+    expect(ownersOf(fixture, 'lobby-b')).toEqual([HELM]);
+    expect(fixture.cluster.pod('lobby-b')?.metadata.annotations).not.toHaveProperty('holdfast.dev/move');
+    expect(await planMoves(fixture)).toEqual([expect.stringMatching(/^create /)]);
+    await moveOnce(fixture);
+    expect(await planMoves(fixture)).toEqual([]);
   });
 
-  it('is adopted again when its label is back', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').with(withLabel('quarantine')).build());
-    await moveOnce(scene);
-    scene.cluster.touch('lobby-a', withLabel('lobby'));
-    expect(await movesOf(scene)).toEqual(['adopt lobby-a']);
+  it('adopts the pod again when its label is restored', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').with(withLabel('quarantine')).build());
+    await moveOnce(fixture);
+    fixture.cluster.touch('lobby-a', withLabel('lobby'));
+    expect(await planMoves(fixture)).toEqual(['adopt lobby-a']);
   });
 
-  it('is not a pod on its way out, which keeps its name until it is gone', async () => {
-    const scene = new PodScene({ replicas: 0 });
+  it('skips a terminating pod, which holds its name until it is gone', async () => {
+    const fixture = new PodScene({ replicas: 0 });
     const deletionTimestamp = '2026-01-01T00:00:00Z';
-    scene.adopt(
+    fixture.adopt(
       aPod('r2', 'lobby-a')
         .with(withLabel('quarantine'))
         .with((pod) => Object.assign(pod.metadata, { deletionTimestamp }))
         .build(),
     );
-    expect(await movesOf(scene)).toEqual([]);
+    expect(await planMoves(fixture)).toEqual([]);
   });
 
-  it('is nothing where the selector does not match the template itself', async () => {
+  it('releases nothing if the selector does not match the template itself', async () => {
     const matchExpressions = [{ key: 'tier', operator: 'Exists' as const }];
-    const scene = new PodScene({ replicas: 1, selector: { matchLabels: { app: 'lobby' }, matchExpressions } });
-    scene.adopt(aPod('r2', 'lobby-a').build());
-    expect(await movesOf(scene)).toEqual([]);
+    const fixture = new PodScene({ replicas: 1, selector: { matchLabels: { app: 'lobby' }, matchExpressions } });
+    fixture.adopt(aPod('r2', 'lobby-a').build());
+    expect(await planMoves(fixture)).toEqual([]);
   });
 
-  it('does not hold up what waits until its write is seen', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    const pod = scene.adopt(aPod('r2', 'lobby-a').with(withLabel('quarantine')).build());
+  it('drops a released pod from the pods that the fence expects to be gone', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    const pod = fixture.adopt(aPod('r2', 'lobby-a').with(withLabel('quarantine')).build());
     const fence = { written: {}, gone: [pod.metadata.uid!] };
-    const seen = await observe(scene.ports, scene.observeRequest({ quorum: true, fence }), anAttempt());
-    expect(seen.fence.gone).toEqual([]);
+    const observation = await observe(fixture.ports, fixture.observeRequest({ quorum: true, fence }), anAttempt());
+    expect(observation.fence.gone).toEqual([]);
   });
 });

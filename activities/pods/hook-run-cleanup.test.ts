@@ -13,8 +13,8 @@ import { removeStrayRuns } from './unused-hook-runs.ts';
 
 const hook = (templateName: string) => ({ hook: { templateName } });
 
-function aScene(): PodScene {
-  const scene = new PodScene({
+function createFixture(): PodScene {
+  const fixture = new PodScene({
     updateStrategy: { type: 'InplaceUpdate' },
     preInplaceUpdateStrategy: hook('drain'),
     postInplaceUpdateStrategy: hook('drain'),
@@ -25,39 +25,39 @@ function aScene(): PodScene {
     metadata: { name: 'drain', namespace: 'default' },
     spec: { metrics: [{ name: 'idle', provider: { web: { url: 'http://127.0.0.1/', jsonPath: '{$.n}' } } }] },
   };
-  scene.cluster.put('hooktemplates', template);
-  return scene;
+  fixture.cluster.put('hooktemplates', template);
+  return fixture;
 }
 
-/** A pod that waits for a run in this phase. */
-function aWaitingPod(scene: PodScene, phase: HookPhase, mark: Partial<Mark> = {}): Pod {
+/** Adds a marked pod and its HookRun in the given phase. */
+function aWaitingPod(fixture: PodScene, phase: HookPhase, mark: Partial<Mark> = {}): Pod {
   const annotation = JSON.stringify({ kind: 'update', gate: 'preinplace', attempt: '1', hookRun: 'run', ...mark });
-  const pod = scene.adopt(aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': annotation }).build());
-  putRun(scene, 'run', phase, pod.metadata.uid);
+  const pod = fixture.adopt(aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': annotation }).build());
+  putRun(fixture, 'run', phase, pod.metadata.uid);
   return pod;
 }
 
-function putRun(scene: PodScene, name: string, phase: HookPhase, podUid?: string): void {
+function putRun(fixture: PodScene, name: string, phase: HookPhase, podUid?: string): void {
   const labels = {
     'hookrun-type': 'pre-inplace-step',
     'holdfast.dev/pod-uid': podUid ?? 'gone',
     'holdfast.dev/attempt': '1',
   };
-  scene.cluster.put('hookruns', {
+  fixture.cluster.put('hookruns', {
     ...{ apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'HookRun', spec: { metrics: [] }, status: { phase } },
     metadata: {
       name,
       namespace: 'default',
       labels,
-      ownerReferences: [scene.owner],
+      ownerReferences: [fixture.owner],
       creationTimestamp: iso(NOW - 300_000),
     },
   });
 }
 
-const run = (scene: PodScene, item: Move) => runMoves(scene.ports, scene.moveRequest([item]), anAttempt());
-const runsIn = (scene: PodScene) =>
-  scene.cluster
+const run = (fixture: PodScene, item: Move) => runMoves(fixture.ports, fixture.moveRequest([item]), anAttempt());
+const hookRunNames = (fixture: PodScene) =>
+  fixture.cluster
     .all<HookRun>('hookruns')
     .map(({ metadata }) => metadata.name)
     .sort();
@@ -71,132 +71,132 @@ const restart = (pod: Pod): Move => ({
   spends: false,
 });
 
-describe('the run of a hook, once its verdict is used', () => {
+describe('HookRun cleanup after a move', () => {
   it.each([
     ['its pod is deleted', deletion],
     ['its pod gets new images', restart],
-  ])('goes when %s', async (_sentence, moveOf) => {
-    const scene = aScene();
-    expect((await run(scene, moveOf(aWaitingPod(scene, 'Successful')))).done).toBe(1);
-    expect(runsIn(scene)).toEqual([]);
-    expect(scene.cluster.requests.at(-1)).toBe('delete hookruns run');
+  ])('deletes the HookRun when %s', async (_title, moveOf) => {
+    const fixture = createFixture();
+    expect((await run(fixture, moveOf(aWaitingPod(fixture, 'Successful')))).done).toBe(1);
+    expect(hookRunNames(fixture)).toEqual([]);
+    expect(fixture.cluster.requests.at(-1)).toBe('delete hookruns run');
   });
 
-  it('is there as long as its pod may still need it: a delete that was not done removes nothing', async () => {
-    const scene = aScene();
-    const pod = aWaitingPod(scene, 'Successful');
-    scene.cluster.fail({ verb: 'delete', plural: 'pods', error: apiError('network') });
-    await run(scene, deletion(pod));
-    expect(runsIn(scene)).toEqual(['run']);
+  it('keeps the HookRun if the pod delete did not succeed', async () => {
+    const fixture = createFixture();
+    const pod = aWaitingPod(fixture, 'Successful');
+    fixture.cluster.fail({ verb: 'delete', plural: 'pods', error: apiError('network') });
+    await run(fixture, deletion(pod));
+    expect(hookRunNames(fixture)).toEqual(['run']);
   });
 
-  it('one that failed and was skipped is kept for people', async () => {
-    const scene = aScene();
-    expect((await run(scene, deletion(aWaitingPod(scene, 'Failed')))).done).toBe(1);
-    expect(runsIn(scene)).toEqual(['run']);
+  it('keeps a failed, skipped HookRun for inspection', async () => {
+    const fixture = createFixture();
+    expect((await run(fixture, deletion(aWaitingPod(fixture, 'Failed')))).done).toBe(1);
+    expect(hookRunNames(fixture)).toEqual(['run']);
   });
 
-  it('one that failed since it was seen is kept: it may hold others up when its pod is gone', async () => {
-    const scene = aScene();
-    const pod = aWaitingPod(scene, 'Running');
-    scene.cluster.isHeldBack = true;
-    putRun(scene, 'run', 'Failed', pod.metadata.uid);
-    expect((await run(scene, deletion(pod))).done).toBe(1);
-    expect(runsIn(scene)).toEqual(['run']);
+  it('keeps a HookRun that failed after it was observed, because it may still block other pods', async () => {
+    const fixture = createFixture();
+    const pod = aWaitingPod(fixture, 'Running');
+    fixture.cluster.isHeldBack = true;
+    putRun(fixture, 'run', 'Failed', pod.metadata.uid);
+    expect((await run(fixture, deletion(pod))).done).toBe(1);
+    expect(hookRunNames(fixture)).toEqual(['run']);
   });
 
   it.each([
-    ['that runs is ended and goes', 'Running' as const, []],
-    ['that failed is kept', 'Error' as const, ['run']],
-  ])('a new mark takes the place of one whose run %s', async (_sentence, phase, left) => {
-    const scene = aScene();
-    const pod = aWaitingPod(scene, phase);
+    ['terminates and deletes its running HookRun', 'Running' as const, []],
+    ['keeps its failed HookRun', 'Error' as const, ['run']],
+  ])('replacing a mark %s', async (_title, phase, left) => {
+    const fixture = createFixture();
+    const pod = aWaitingPod(fixture, phase);
     const mark: Mark = { kind: 'update', gate: 'preinplace', revision: 'r2', attempt: '2', hookRun: 'run-2' };
-    expect((await run(scene, { act: 'mark', ...itemOf(pod), mark, template: 'drain' })).done).toBe(1);
-    expect(runsIn(scene)).toEqual([...left, 'run-2']);
+    expect((await run(fixture, { act: 'mark', ...itemOf(pod), mark, template: 'drain' })).done).toBe(1);
+    expect(hookRunNames(fixture)).toEqual([...left, 'run-2']);
   });
 
-  it('a mark that names the run of another pod ends and removes nothing', async () => {
-    const scene = aScene();
-    const pod = aWaitingPod(scene, 'Successful', { hookRun: 'foreign' });
-    putRun(scene, 'foreign', 'Running', 'another pod');
-    expect((await run(scene, deletion(pod))).done).toBe(1);
-    expect(runsIn(scene)).toContain('foreign');
-    expect(scene.cluster.all<HookRun>('hookruns').map(({ spec }) => spec.terminate)).not.toContain(true);
+  it('ignores a mark that names the HookRun of another pod', async () => {
+    const fixture = createFixture();
+    const pod = aWaitingPod(fixture, 'Successful', { hookRun: 'foreign' });
+    putRun(fixture, 'foreign', 'Running', 'another pod');
+    expect((await run(fixture, deletion(pod))).done).toBe(1);
+    expect(hookRunNames(fixture)).toContain('foreign');
+    expect(fixture.cluster.all<HookRun>('hookruns').map(({ spec }) => spec.terminate)).not.toContain(true);
   });
 
-  it('another run that has taken its name since it was seen is left alone', async () => {
-    const scene = aScene();
-    const pod = aWaitingPod(scene, 'Successful');
-    scene.cluster.isHeldBack = true;
-    scene.cluster.remove('hookruns', 'run');
-    putRun(scene, 'run', 'Running', 'another pod');
-    expect((await run(scene, deletion(pod))).done).toBe(1);
-    expect(scene.cluster.all<HookRun>('hookruns')).toMatchObject([
+  it('leaves a different HookRun that has since taken the name', async () => {
+    const fixture = createFixture();
+    const pod = aWaitingPod(fixture, 'Successful');
+    fixture.cluster.isHeldBack = true;
+    fixture.cluster.remove('hookruns', 'run');
+    putRun(fixture, 'run', 'Running', 'another pod');
+    expect((await run(fixture, deletion(pod))).done).toBe(1);
+    expect(fixture.cluster.all<HookRun>('hookruns')).toMatchObject([
       { metadata: { name: 'run' }, spec: { metrics: [] } },
     ]);
   });
 
-  it('one that cannot be removed is found by the next report', async () => {
-    const scene = aScene();
-    scene.cluster.fail({ verb: 'delete', plural: 'hookruns', error: apiError('network') });
-    await run(scene, deletion(aWaitingPod(scene, 'Successful')));
-    expect(runsIn(scene)).toEqual(['run']);
-    const { cluster, ports } = scene;
+  it('retries a failed HookRun delete in the next report', async () => {
+    const fixture = createFixture();
+    fixture.cluster.fail({ verb: 'delete', plural: 'hookruns', error: apiError('network') });
+    await run(fixture, deletion(aWaitingPod(fixture, 'Successful')));
+    expect(hookRunNames(fixture)).toEqual(['run']);
+    const { cluster, ports } = fixture;
     const hookRuns = cluster.all<HookRun>('hookruns');
     const input = { hookRuns, pods: cluster.all<Pod>('pods'), revisions: [], hookTemplates: {}, nowMs: NOW };
-    await removeStrayRuns(ports, { ...input, workload: scene.workload } as never, new AbortController().signal);
-    expect(runsIn(scene)).toEqual([]);
+    await removeStrayRuns(ports, { ...input, workload: fixture.workload } as never, new AbortController().signal);
+    expect(hookRunNames(fixture)).toEqual([]);
   });
 });
 
-describe('the hook after an update in place', () => {
-  it('is marked with the images; its run carries uid and attempt, and the pod is not written again', async () => {
-    const scene = aScene();
-    await run(scene, restart(scene.adopt(aPod('r1', 'lobby-a').build())));
-    const pod = scene.cluster.pod('lobby-a')!;
+describe('the post-update hook', () => {
+  it('is marked by the image patch, and gets a HookRun with UID and attempt without another pod write', async () => {
+    const fixture = createFixture();
+    await run(fixture, restart(fixture.adopt(aPod('r1', 'lobby-a').build())));
+    const pod = fixture.cluster.pod('lobby-a')!;
     const mark = owedMarkOf(pod)!;
-    scene.cluster.requests.length = 0;
-    expect((await run(scene, { act: 'mark', ...itemOf(pod), mark, template: 'drain' })).done).toBe(1);
-    expect(scene.cluster.requests).toEqual([`create hookruns ${mark.hookRun}`]);
-    const labels = scene.cluster.all<HookRun>('hookruns')[0]!.metadata.labels;
+    fixture.cluster.requests.length = 0;
+    expect((await run(fixture, { act: 'mark', ...itemOf(pod), mark, template: 'drain' })).done).toBe(1);
+    expect(fixture.cluster.requests).toEqual([`create hookruns ${mark.hookRun}`]);
+    const labels = fixture.cluster.all<HookRun>('hookruns')[0]!.metadata.labels;
     expect(labels).toMatchObject({ 'hookrun-type': 'post-inplace-step', 'holdfast.dev/attempt': mark.attempt });
     expect(labels?.['holdfast.dev/pod-uid']).toBe(pod.metadata.uid);
     expect(pod.metadata.annotations?.['io.tencent.bcs.dev/game-pod-deleting']).toBeUndefined();
   });
 
-  it('a success takes the mark off and the run away', async () => {
-    const scene = aScene();
-    await run(scene, restart(scene.adopt(aPod('r1', 'lobby-a').build())));
-    const pod = scene.cluster.pod('lobby-a')!;
+  it('has its mark and HookRun removed after it succeeds', async () => {
+    const fixture = createFixture();
+    await run(fixture, restart(fixture.adopt(aPod('r1', 'lobby-a').build())));
+    const pod = fixture.cluster.pod('lobby-a')!;
     const { hookRun } = owedMarkOf(pod)!;
-    putRun(scene, hookRun, 'Successful', pod.metadata.uid);
-    expect((await run(scene, { act: 'unmark', ...itemOf(pod), hookRun, kind: 'updated' })).done).toBe(1);
-    expect([owedMarkOf(scene.cluster.pod('lobby-a')!), runsIn(scene)]).toEqual([undefined, []]);
+    putRun(fixture, hookRun, 'Successful', pod.metadata.uid);
+    expect((await run(fixture, { act: 'unmark', ...itemOf(pod), hookRun, kind: 'updated' })).done).toBe(1);
+    expect([owedMarkOf(fixture.cluster.pod('lobby-a')!), hookRunNames(fixture)]).toEqual([undefined, []]);
   });
 });
 
 describe('end-hook', () => {
-  it('tells the run to end, and writes no pod', async () => {
-    const scene = aScene();
-    const pod = aWaitingPod(scene, 'Running');
-    const result = await run(scene, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' });
-    expect(scene.cluster.all<HookRun>('hookruns')[0]!.spec.terminate).toBe(true);
-    expect([result.done, scene.cluster.requests]).toEqual([1, ['patch hookruns run']]);
+  it('terminates the HookRun without writing to the pod', async () => {
+    const fixture = createFixture();
+    const pod = aWaitingPod(fixture, 'Running');
+    const result = await run(fixture, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' });
+    expect(fixture.cluster.all<HookRun>('hookruns')[0]!.spec.terminate).toBe(true);
+    expect([result.done, fixture.cluster.requests]).toEqual([1, ['patch hookruns run']]);
     expect(result.written.hookruns).toBeDefined();
   });
 
-  it('a run of another pod is none', async () => {
-    const scene = aScene();
-    const pod = scene.adopt(aPod('r1', 'lobby-a').build());
-    putRun(scene, 'run', 'Running', 'another pod');
-    const result = await run(scene, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' });
-    expect([result.moved, scene.cluster.requests]).toEqual([1, []]);
+  it('ignores the HookRun of another pod', async () => {
+    const fixture = createFixture();
+    const pod = fixture.adopt(aPod('r1', 'lobby-a').build());
+    putRun(fixture, 'run', 'Running', 'another pod');
+    const result = await run(fixture, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' });
+    expect([result.moved, fixture.cluster.requests]).toEqual([1, []]);
   });
 
-  it('a run that is gone is nothing to end', async () => {
-    const scene = aScene();
-    const pod = scene.adopt(aPod('r1', 'lobby-a').build());
-    expect((await run(scene, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' })).moved).toBe(1);
+  it('does nothing if the HookRun is gone', async () => {
+    const fixture = createFixture();
+    const pod = fixture.adopt(aPod('r1', 'lobby-a').build());
+    expect((await run(fixture, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' })).moved).toBe(1);
   });
 });

@@ -9,37 +9,42 @@ import { anAttempt, itemOf, PodScene, summaryOf } from '../../test/support/fixtu
 import { aPod, iso, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 
-const run = (scene: PodScene, items: Move[], attempt = anAttempt()) =>
-  runMoves(scene.ports, scene.moveRequest(items), attempt);
+const run = (fixture: PodScene, items: Move[], attempt = anAttempt()) =>
+  runMoves(fixture.ports, fixture.moveRequest(items), attempt);
 
-const closing = (scene: PodScene, thenPatch: boolean): Move => ({
+const closeGateMove = (fixture: PodScene, thenPatch: boolean): Move => ({
   act: 'close-gate',
-  ...itemOf(scene.adopt(aPod('r1', 'lobby-a').build())),
+  ...itemOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
   revision: 'r2',
   thenPatch,
   spends: true,
 });
 
 /** Types of the conditions that a patch writes. */
-const typesIn = (patch: object) =>
+const conditionTypes = (patch: object) =>
   (patch as { status: { conditions: { type: string }[] } }).status.conditions.map(({ type }) => type);
 
-/** A revision of `game:r1` whose template has more metadata. */
-function recordMetadata(scene: PodScene, name: string, revision: number, metadata: PodTemplateSpec['metadata']): void {
+/** Records a revision of `game:r1` with extra template metadata. */
+function recordMetadata(
+  fixture: PodScene,
+  name: string,
+  revision: number,
+  metadata: PodTemplateSpec['metadata'],
+): void {
   const template = templateOf('game:r1');
   const labels = { ...template.metadata?.labels, ...metadata?.labels };
-  scene.cluster.put('controllerrevisions', {
-    metadata: { name, namespace: 'default', labels: { app: 'lobby' }, ownerReferences: [scene.owner] },
+  fixture.cluster.put('controllerrevisions', {
+    metadata: { name, namespace: 'default', labels: { app: 'lobby' }, ownerReferences: [fixture.owner] },
     revision,
     data: { spec: { template: { ...template, metadata: { ...metadata, labels } } } },
   } as never);
 }
 
-describe('closing a gate', () => {
-  it('closes the gate with the target as its message (report 7)', async () => {
-    const scene = new PodScene();
-    await run(scene, [closing(scene, false)]);
-    const pod = scene.cluster.pod('lobby-a')!;
+describe('the readiness-gate-off patch', () => {
+  it('sets the readiness gate False with the target revision as its message', async () => {
+    const fixture = new PodScene();
+    await run(fixture, [closeGateMove(fixture, false)]);
+    const pod = fixture.cluster.pod('lobby-a')!;
     expect(conditionOf(pod, 'InPlaceUpdateReady')).toEqual({
       type: 'InPlaceUpdateReady',
       status: 'False',
@@ -50,71 +55,71 @@ describe('closing a gate', () => {
     expect(pod.spec.containers[0]!.image).toBe('game:r1');
   });
 
-  it('writes the gate alone, Ready and the other conditions are those of the kubelet: closing and opening (game-workloads §5, 36)', async () => {
-    const scene = new PodScene();
-    const readyOf = () => conditionOf(scene.cluster.pod('lobby-a')!, 'Ready');
-    const item = closing(scene, false);
+  it('writes only the readiness gate condition, as does the readiness-gate-on patch', async () => {
+    const fixture = new PodScene();
+    const readyOf = () => conditionOf(fixture.cluster.pod('lobby-a')!, 'Ready');
+    const item = closeGateMove(fixture, false);
     const ready = readyOf();
-    const closed = closeGatePatch(scene.cluster.pod('lobby-a')!, 'r2', NOW);
-    const opened = openGatePatch(scene.cluster.pod('lobby-a')!, NOW);
-    for (const patch of [closed, opened]) expect(typesIn(patch)).toEqual(['InPlaceUpdateReady']);
-    await run(scene, [item]);
-    expect([gateOf(scene.cluster.pod('lobby-a')!), readyOf()]).toEqual(['closed', ready]);
-    scene.cluster.touch('lobby-a', ({ status }) => {
+    const closed = closeGatePatch(fixture.cluster.pod('lobby-a')!, 'r2', NOW);
+    const opened = openGatePatch(fixture.cluster.pod('lobby-a')!, NOW);
+    for (const patch of [closed, opened]) expect(conditionTypes(patch)).toEqual(['InPlaceUpdateReady']);
+    await run(fixture, [item]);
+    expect([gateOf(fixture.cluster.pod('lobby-a')!), readyOf()]).toEqual(['closed', ready]);
+    fixture.cluster.touch('lobby-a', ({ status }) => {
       status!.conditions = [{ type: 'Ready', status: 'False', reason: 'ReadinessGatesNotReady' }];
     });
-    await run(scene, [{ act: 'open-gate', ...itemOf(scene.cluster.pod('lobby-a')!) }]);
-    expect(gateOf(scene.cluster.pod('lobby-a')!)).toBe('open');
+    await run(fixture, [{ act: 'open-gate', ...itemOf(fixture.cluster.pod('lobby-a')!) }]);
+    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('open');
     expect(readyOf()).toEqual({ type: 'Ready', status: 'False', reason: 'ReadinessGatesNotReady' });
   });
 
-  it('goes on to the images where there is no grace', async () => {
-    const scene = new PodScene();
-    const result = await run(scene, [closing(scene, true)]);
-    const pod = scene.cluster.pod('lobby-a')!;
+  it('is followed by the image patch if there is no grace period', async () => {
+    const fixture = new PodScene();
+    const result = await run(fixture, [closeGateMove(fixture, true)]);
+    const pod = fixture.cluster.pod('lobby-a')!;
     expect([gateOf(pod), revisionOf(pod), pod.spec.containers[0]!.image]).toEqual(['closed', 'r2', 'game:r2']);
     expect(result.written.pods).toBe(pod.metadata.resourceVersion);
   });
 
-  it('the image patch survives a change of the pod in between (report 11)', async () => {
-    const scene = new PodScene();
-    const item = closing(scene, true);
-    scene.cluster.fail({ verb: 'patch', error: apiError('network'), commits: true });
-    const before = () => scene.cluster.touch('lobby-a', (pod) => Object.assign(pod.status!, { podIP: '10.0.0.1' }));
-    scene.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
-    expect(summaryOf(await run(scene, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
-    expect(revisionOf(scene.cluster.pod('lobby-a')!)).toBe('r2');
+  it('is followed by the image patch even if the pod changes in between', async () => {
+    const fixture = new PodScene();
+    const item = closeGateMove(fixture, true);
+    fixture.cluster.fail({ verb: 'patch', error: apiError('network'), commits: true });
+    const before = () => fixture.cluster.touch('lobby-a', (pod) => Object.assign(pod.status!, { podIP: '10.0.0.1' }));
+    fixture.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
+    expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
+    expect(revisionOf(fixture.cluster.pod('lobby-a')!)).toBe('r2');
   });
 
-  it('an image patch without an answer is open as itself', async () => {
-    const scene = new PodScene();
-    const item = closing(scene, true);
-    // Only the second patch of the pod fails: the first one changes it.
+  it('reports a following image patch without a response as an unresolved patch-images', async () => {
+    const fixture = new PodScene();
+    const item = closeGateMove(fixture, true);
+    // Arm the fault once the first patch has changed the pod, so that only the second patch fails.
     const fault: Fault = { verb: 'patch', error: apiError('network'), times: 0 };
-    scene.cluster.fail(fault);
-    scene.cluster.stores.pods.onChange(() => {
+    fixture.cluster.fail(fault);
+    fixture.cluster.stores.pods.onChange(() => {
       fault.times = 1;
     });
-    const result = await run(scene, [item]);
+    const result = await run(fixture, [item]);
     expect(summaryOf(result)).toEqual({ done: 0, moved: 0, unresolved: ['patch-images lobby-a unknown'] });
-    expect(result.unresolved[0]!.resourceVersion).toBe(scene.cluster.pod('lobby-a')!.metadata.resourceVersion);
+    expect(result.unresolved[0]!.resourceVersion).toBe(fixture.cluster.pod('lobby-a')!.metadata.resourceVersion);
   });
 
-  it('a spending write never takes a newer version', async () => {
-    const scene = new PodScene();
-    const item = closing(scene, false);
-    const before = () => scene.cluster.touch('lobby-a');
-    scene.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
-    const result = await run(scene, [item]);
+  it('is never retried on a newer resourceVersion if it is disruptive', async () => {
+    const fixture = new PodScene();
+    const item = closeGateMove(fixture, false);
+    const before = () => fixture.cluster.touch('lobby-a');
+    fixture.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
+    const result = await run(fixture, [item]);
     expect(summaryOf(result)).toEqual({ done: 0, moved: 1, unresolved: [] });
-    expect(gateOf(scene.cluster.pod('lobby-a')!)).toBe('open');
-    expect(result.written.pods).toBe(scene.cluster.pod('lobby-a')!.metadata.resourceVersion);
+    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('open');
+    expect(result.written.pods).toBe(fixture.cluster.pod('lobby-a')!.metadata.resourceVersion);
   });
 });
 
-describe('containers in order', () => {
-  /** Its first container runs the image of r2; the second has yet to get its own. */
-  const halfWay = (scene: PodScene): Move => {
+describe('ordered container updates', () => {
+  /** Adds a pod that is partway through an ordered update to r2, and returns the move for its pending container. */
+  const nextContainerMove = (fixture: PodScene): Move => {
     const state = { revision: 'r2', lastContainerStatuses: {}, pending: ['game'], policy: 'OrderedReady' };
     const gate = { type: 'InPlaceUpdateReady', status: 'False' as const, reason: 'StartInPlaceUpdate', message: 'r2' };
     const pod = aPod('r2', 'lobby-a')
@@ -123,92 +128,99 @@ describe('containers in order', () => {
       .with(({ spec }) => {
         spec.containers[0]!.image = 'game:r1';
       });
-    return { act: 'patch-images', ...itemOf(scene.adopt(pod.build())), revision: 'r2', spends: false };
+    return { act: 'patch-images', ...itemOf(fixture.adopt(pod.build())), revision: 'r2', spends: false };
   };
 
-  it('writes the next one, on a newer version of the pod, too', async () => {
-    const scene = new PodScene();
-    const item = halfWay(scene);
-    scene.cluster.touch('lobby-a');
-    expect(summaryOf(await run(scene, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
-    const pod = scene.cluster.pod('lobby-a')!;
+  it('patches the next container even on a newer resourceVersion', async () => {
+    const fixture = new PodScene();
+    const item = nextContainerMove(fixture);
+    fixture.cluster.touch('lobby-a');
+    expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
+    const pod = fixture.cluster.pod('lobby-a')!;
     expect([pod.spec.containers[0]!.image, gateOf(pod)]).toEqual(['game:r2', 'closed']);
     expect(imagePatchOf(pod)?.pending).toBeUndefined();
   });
 
-  it('does not write it once the gate is open', async () => {
-    const scene = new PodScene();
-    const item = halfWay(scene);
-    scene.cluster.touch('lobby-a', ({ status }) => {
+  it('does not patch the next container once the readiness gate is True', async () => {
+    const fixture = new PodScene();
+    const item = nextContainerMove(fixture);
+    fixture.cluster.touch('lobby-a', ({ status }) => {
       status!.conditions = [{ type: 'InPlaceUpdateReady', status: 'True' }];
     });
-    expect(summaryOf(await run(scene, [item]))).toEqual({ done: 0, moved: 1, unresolved: [] });
+    expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 0, moved: 1, unresolved: [] });
   });
 
-  it('begins with the first container where the spec asks for an order', async () => {
+  it('starts with the first container under the OrderedReady policy', async () => {
     const updateStrategy = {
       type: 'InplaceUpdate' as const,
       inPlaceUpdateStrategy: { policy: 'OrderedReady' as const },
     };
-    const scene = new PodScene({ updateStrategy });
+    const fixture = new PodScene({ updateStrategy });
     const containersOf = (name: string) => ['game', 'side'].map((each) => ({ name: each, image: `${each}:${name}` }));
     for (const [revision, name] of ['two1', 'two2'].entries()) {
-      const metadata = { name, namespace: 'default', labels: { app: 'lobby' }, ownerReferences: [scene.owner] };
+      const metadata = { name, namespace: 'default', labels: { app: 'lobby' }, ownerReferences: [fixture.owner] };
       const data = { spec: { template: { spec: { containers: containersOf(name) } } } };
-      scene.cluster.put('controllerrevisions', { metadata, revision: revision + 3, data } as never);
+      fixture.cluster.put('controllerrevisions', { metadata, revision: revision + 3, data } as never);
     }
     const pod = aPod('two1', 'lobby-a').with(({ spec }) => Object.assign(spec, { containers: containersOf('two1') }));
-    const item = itemOf(scene.adopt(pod.build()));
-    await run(scene, [{ act: 'close-gate', ...item, revision: 'two2', thenPatch: true, spends: true }]);
-    const images = scene.cluster.pod('lobby-a')!.spec.containers.map(({ image }) => image);
+    const item = itemOf(fixture.adopt(pod.build()));
+    await run(fixture, [{ act: 'close-gate', ...item, revision: 'two2', thenPatch: true, spends: true }]);
+    const images = fixture.cluster.pod('lobby-a')!.spec.containers.map(({ image }) => image);
     expect(images).toEqual(['game:two2', 'side:two1']);
   });
 });
 
-describe('moves that spend nothing', () => {
-  it('opens the gate of a new pod on a newer version, too', async () => {
-    const scene = new PodScene();
+describe('non-disruptive moves', () => {
+  it('opens the readiness gate of a new pod even on a newer resourceVersion', async () => {
+    const fixture = new PodScene();
     const pod = aPod('r2', 'lobby-a').with(({ status }) => {
       status!.conditions = [];
     });
-    const item: Move = { act: 'open-gate', ...itemOf(scene.adopt(pod.build())) };
-    scene.cluster.touch('lobby-a');
-    expect(summaryOf(await run(scene, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
-    expect(gateOf(scene.cluster.pod('lobby-a')!)).toBe('open');
+    const item: Move = { act: 'open-gate', ...itemOf(fixture.adopt(pod.build())) };
+    fixture.cluster.touch('lobby-a');
+    expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
+    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('open');
   });
 
-  it('does not open a gate that was closed meanwhile', async () => {
-    const scene = new PodScene();
+  it('does not open a readiness gate that was set False in the meantime', async () => {
+    const fixture = new PodScene();
     const pod = aPod('r1', 'lobby-a').with(({ status }) => {
       status!.conditions = [];
     });
-    const item: Move = { act: 'open-gate', ...itemOf(scene.adopt(pod.build())) };
-    scene.cluster.touch('lobby-a', ({ status }) => {
+    const item: Move = { act: 'open-gate', ...itemOf(fixture.adopt(pod.build())) };
+    fixture.cluster.touch('lobby-a', ({ status }) => {
       status!.conditions = [
         { type: 'InPlaceUpdateReady', status: 'False', reason: 'StartInPlaceUpdate', message: 'r2' },
       ];
     });
-    expect(summaryOf(await run(scene, [item]))).toEqual({ done: 0, moved: 1, unresolved: [] });
+    expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 0, moved: 1, unresolved: [] });
   });
 
-  it('changes metadata and label only, without a restart', async () => {
-    const scene = new PodScene();
-    const item: Move = { act: 'patch-metadata', ...itemOf(scene.adopt(aPod('r1', 'lobby-a').build())), revision: 'r2' };
-    await run(scene, [item]);
-    const pod = scene.cluster.pod('lobby-a')!;
+  it('changes only the metadata and the revision label, without a restart', async () => {
+    const fixture = new PodScene();
+    const item: Move = {
+      act: 'patch-metadata',
+      ...itemOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
+      revision: 'r2',
+    };
+    await run(fixture, [item]);
+    const pod = fixture.cluster.pod('lobby-a')!;
     expect([revisionOf(pod), pod.spec.containers[0]!.image]).toEqual(['r2', 'game:r1']);
   });
 
-  it('only keys of the templates are its own: what others put on the pod stays, what the template has no more goes (game-workloads §5, 39)', async () => {
-    const scene = new PodScene();
-    recordMetadata(scene, 'old', 3, { labels: { tier: 'gold', beta: 'yes' }, annotations: { motd: 'hi', gone: '1' } });
-    recordMetadata(scene, 'new', 4, { labels: { tier: 'iron' }, annotations: { motd: 'hello', fresh: '1' } });
+  it('removes keys that left the template and keeps keys added by other controllers', async () => {
+    const fixture = new PodScene();
+    recordMetadata(fixture, 'old', 3, {
+      labels: { tier: 'gold', beta: 'yes' },
+      annotations: { motd: 'hi', gone: '1' },
+    });
+    recordMetadata(fixture, 'new', 4, { labels: { tier: 'iron' }, annotations: { motd: 'hello', fresh: '1' } });
     const pod = aPod('old', 'lobby-a').annotated({ motd: 'hi', gone: '1', 'example.com/seen': 'by the mesh' });
     Object.assign(pod.build().metadata.labels!, { tier: 'gold', beta: 'yes', 'example.com/shard': '7' });
-    const item: Move = { act: 'patch-metadata', ...itemOf(scene.adopt(pod.build())), revision: 'new' };
-    const { labels: before } = scene.cluster.pod('lobby-a')!.metadata;
-    expect(summaryOf(await run(scene, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
-    const { labels, annotations } = scene.cluster.pod('lobby-a')!.metadata;
+    const item: Move = { act: 'patch-metadata', ...itemOf(fixture.adopt(pod.build())), revision: 'new' };
+    const { labels: before } = fixture.cluster.pod('lobby-a')!.metadata;
+    expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
+    const { labels, annotations } = fixture.cluster.pod('lobby-a')!.metadata;
     const { beta: _, ...kept } = before!;
     expect(labels).toEqual({ ...kept, tier: 'iron', 'controller-revision-hash': 'new' });
     expect(labels).toMatchObject({ 'example.com/shard': '7' });
@@ -216,10 +228,14 @@ describe('moves that spend nothing', () => {
     expect(annotations).not.toHaveProperty('gone');
   });
 
-  it('a revision that is gone is a refusal, in one sentence', async () => {
-    const scene = new PodScene();
-    const item: Move = { act: 'patch-metadata', ...itemOf(scene.adopt(aPod('r1', 'lobby-a').build())), revision: 'r9' };
-    const result = await run(scene, [item]);
-    expect(result.refusal).toBe('Changing the metadata of pod lobby-a was refused: Revision r9 is not recorded.');
+  it('rejects a move to a missing revision', async () => {
+    const fixture = new PodScene();
+    const item: Move = {
+      act: 'patch-metadata',
+      ...itemOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
+      revision: 'r9',
+    };
+    const result = await run(fixture, [item]);
+    expect(result.refusal).toBe('Changing the metadata of pod lobby-a was rejected: Revision r9 is not recorded.');
   });
 });

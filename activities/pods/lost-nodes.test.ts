@@ -9,10 +9,10 @@ import { aSetPod } from '../../test/support/fixtures/stateful-sets.ts';
 import { readFacts } from '../workload/plan-input.ts';
 import { runMoves } from './moves.ts';
 
-const ANYTHING = { written: {}, gone: [] };
+const EMPTY_FENCE = { written: {}, gone: [] };
 
-/** A set whose pod lobby-0 should be gone since a minute, on a node that the stores show as not Ready. */
-class LostScene extends SetScene {
+/** A GameStatefulSet whose pod lobby-0 is a minute past its deletionTimestamp, on a node that is cached as NotReady. */
+class UnreachableNodeFixture extends SetScene {
   readonly pod = this.adopt(
     aSetPod(0, 'set-r2')
       .node('node-2')
@@ -38,62 +38,62 @@ class LostScene extends SetScene {
 
   async force(ageMs = 0) {
     const item: Move = { act: 'delete', ...itemOf(this.pod), spends: false, force: true };
-    const where = { key: SET_KEY, uid: SET_UID, context: this.setContext(), asOfMs: this.nowMs - ageMs };
-    const result = await runMoves(this.ports, this.moveRequest([item], where), anAttempt());
+    const overrides = { key: SET_KEY, uid: SET_UID, context: this.setContext(), asOfMs: this.nowMs - ageMs };
+    const result = await runMoves(this.ports, this.moveRequest([item], overrides), anAttempt());
     return { ...summaryOf(result), sent: this.cluster.requests.filter((request) => request.startsWith('delete')) };
   }
 }
 
 const SENT = { done: 1, moved: 0, unresolved: [], sent: ['delete pods lobby-0'] };
-const LEFT = { done: 0, moved: 1, unresolved: [], sent: [] };
+const SKIPPED = { done: 0, moved: 1, unresolved: [], sent: [] };
 
-describe('a delete by force', () => {
-  it.each<[string, (scene: LostScene) => void, typeof SENT | typeof LEFT]>([
-    ['goes out where the apiserver says that the node is not Ready', () => undefined, SENT],
-    ['goes out where there is no such node', ({ cluster }) => cluster.remove('nodes', 'node-2'), SENT],
+describe('a force delete', () => {
+  it.each<[string, (fixture: UnreachableNodeFixture) => void, typeof SENT | typeof SKIPPED]>([
+    ['is sent if the API server reports the node as NotReady', () => undefined, SENT],
+    ['is sent if the node does not exist', ({ cluster }) => cluster.remove('nodes', 'node-2'), SENT],
     [
-      'is left where the node is back and the store has not heard of it',
-      (scene) => {
-        scene.cluster.isHeldBack = true;
-        scene.setNode('True');
+      'is skipped if the node has recovered but the store is behind',
+      (fixture) => {
+        fixture.cluster.isHeldBack = true;
+        fixture.setNode('True');
       },
-      LEFT,
+      SKIPPED,
     ],
     [
-      'is left where the node cannot be read',
+      'is skipped if the node cannot be read',
       ({ cluster }) => cluster.fail({ verb: 'get', plural: 'nodes', error: apiError('timeout') }),
-      LEFT,
+      SKIPPED,
     ],
-    ['is left while the pod watch is not fresh', (scene) => scene.losePodWatch(), LEFT],
-  ])('%s', async (_sentence, happen, want) => {
-    const scene = new LostScene();
-    happen(scene);
-    expect(await scene.force()).toEqual(want);
+    ['is skipped while the pod watch is stale', (fixture) => fixture.losePodWatch(), SKIPPED],
+  ])('%s', async (_title, arrange, want) => {
+    const fixture = new UnreachableNodeFixture();
+    arrange(fixture);
+    expect(await fixture.force()).toEqual(want);
   });
 
-  it('is planned again where its plan has grown old', async () => {
-    expect(await new LostScene().force(4_600)).toEqual(SENT);
+  it('is replanned and sent if its plan is stale', async () => {
+    expect(await new UnreachableNodeFixture().force(4_600)).toEqual(SENT);
   });
 
-  it('is not sent on a plan that has grown old where the new one does not want it', async () => {
-    const scene = new LostScene();
-    scene.setNode('True');
-    scene.cluster.requests.length = 0;
-    expect(await scene.force(4_600)).toEqual(LEFT);
-    expect(scene.cluster.requests).toEqual([]);
+  it('is dropped if its plan is stale and the new plan omits it', async () => {
+    const fixture = new UnreachableNodeFixture();
+    fixture.setNode('True');
+    fixture.cluster.requests.length = 0;
+    expect(await fixture.force(4_600)).toEqual(SKIPPED);
+    expect(fixture.cluster.requests).toEqual([]);
   });
 });
 
-describe('facts of a plan', () => {
-  it('say whether anybody has heard of the nodes lately', async () => {
-    const scene = new LostScene();
-    const request = { key: SET_KEY, uid: SET_UID, context: scene.setContext(), fence: ANYTHING, quorum: false };
-    const seen = async () => {
-      const sighting = await readFacts(scene.ports, request, anAttempt().signal);
-      return sighting.state === 'live' && sighting.facts.input.areNodesStale;
+describe('the plan input', () => {
+  it('reports whether the node store is stale', async () => {
+    const fixture = new UnreachableNodeFixture();
+    const request = { key: SET_KEY, uid: SET_UID, context: fixture.setContext(), fence: EMPTY_FENCE, quorum: false };
+    const areNodesStale = async () => {
+      const stateResult = await readFacts(fixture.ports, request, anAttempt().signal);
+      return stateResult.state === 'live' && stateResult.facts.input.areNodesStale;
     };
-    expect(await seen()).toBeUndefined();
-    scene.cluster.stores.nodes.health.disconnected();
-    expect(await seen()).toBe(true);
+    expect(await areNodesStale()).toBeUndefined();
+    fixture.cluster.stores.nodes.health.disconnected();
+    expect(await areNodesStale()).toBe(true);
   });
 });

@@ -1,4 +1,6 @@
-/** Asks the apiserver whether a node is lost: nobody but its kubelet knows that the containers of a pod have stopped. */
+/**
+ * Confirms that a node is unreachable before a force delete. Only the kubelet can confirm that containers have stopped.
+ */
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -6,8 +8,8 @@ import { nodes } from '../../kubernetes/resource-types.ts';
 import { isNodeReady } from '../workload/sources.ts';
 
 /**
- * Its Node is not Ready, or there is none (game-workloads §5, 29). Not where the Node cannot be read: in doubt the pod lives.
- * A quorum read; never throws.
+ * Returns true if a consistent read shows that the pod's Node is NotReady or does not exist. Never throws: if the read
+ * fails, the pod is assumed to be running.
  */
 export async function isOnLostNode(client: KubernetesClient, { spec }: Pod): Promise<boolean> {
   if (!spec.nodeName) return false;

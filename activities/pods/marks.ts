@@ -1,6 +1,6 @@
 /**
- * Choosing a pod for a move that has a gate: the mark on the pod first, then the HookRun that must succeed; and taking the
- * choice back (protocol §3, "Gate hooks and scale-in").
+ * Starts and cleans up lifecycle hooks. A mark is a pod annotation that records the move chosen for the pod and names
+ * the HookRun that must succeed. The mark is always written before its HookRun is created.
  */
 import { runsAskedBefore } from '../../core/hooks/inherited-runs.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
@@ -21,7 +21,7 @@ import { type PodPatch, patchPod, type WriteTools } from './writes.ts';
 
 type MarkMove = Extract<Move, { act: 'mark' }>;
 
-interface MarkScene {
+interface MarkContext {
   ports: Pick<Ports, 'log'>;
   tools: WriteTools;
   pod: Pod;
@@ -31,42 +31,48 @@ interface MarkScene {
   ledger: MoveLedger;
 }
 
-/** Marks the pod, or finds it marked, and creates the HookRun that the mark names. */
-export async function markPod(scene: MarkScene): Promise<Outcome> {
-  const { tools, pod, item, patch, facts, ledger } = scene;
-  const built = runToAsk(pod, item, facts);
+/** Marks the pod unless it is already marked, then creates the HookRun that the mark names. */
+export async function markPod(context: MarkContext): Promise<Outcome> {
+  const { tools, pod, item, patch, facts: observed, ledger: results } = context;
+  const built = buildRunForMark(pod, item, observed);
   if ('message' in built) return { result: 'refused', message: built.message };
   const marked: Outcome = patch.isDone(pod) ? { result: 'done', pod } : await patchPod(tools, pod, patch);
   if (marked.result !== 'done') return marked;
-  const created = await createHookRun(tools, built.hookRun, ledger);
-  // Without its HookRun the mark is repeated by the next plan; nothing is spent meanwhile.
+  const created = await createHookRun(tools, built.hookRun, results);
+  // If the HookRun is missing, the next plan repeats the move. The pod is not disrupted in the meantime.
   if (created !== undefined) return created;
-  await dropRunsAskedBefore(scene);
+  await deleteInheritedRuns(context);
   return marked;
 }
 
-/** The question is asked anew for this very pod (decision 36): an existing operator's would be asked beside it, maybe for ever. */
-async function dropRunsAskedBefore({ ports, tools, pod, facts }: MarkScene): Promise<void> {
-  for (const { metadata } of runsAskedBefore(pod, facts.input.hookRuns)) {
+/**
+ * Deletes HookRuns that a BCS operator created for this pod. They would run alongside the new one, possibly forever.
+ */
+async function deleteInheritedRuns({ ports, tools, pod, facts: observed }: MarkContext): Promise<void> {
+  for (const { metadata } of runsAskedBefore(pod, observed.input.hookRuns)) {
     const { name, namespace = '', uid = '' } = metadata;
     await dropHookRun(tools, { namespace, name, uid }, (err) =>
-      ports.log.warn({ err, hookRun: name }, 'a HookRun was not removed'),
+      ports.log.warn({ err, hookRun: name }, 'failed to delete HookRun'),
     );
   }
 }
 
-/** Either the HookRun to create, or why there can be none. */
-function runToAsk(pod: Pod, item: MarkMove, { workload, input }: Facts): { hookRun: HookRun } | { message: string } {
+/** Returns the HookRun to create, or the reason why it cannot be built. */
+function buildRunForMark(
+  pod: Pod,
+  item: MarkMove,
+  { workload, input }: Facts,
+): { hookRun: HookRun } | { message: string } {
   const template = input.hookTemplates[item.template];
   const built = template && gateRunOf(pod, item.mark, { workload, template, revisions: input.revisions });
-  return built ?? { message: `HookTemplate ${item.template} is not there.` };
+  return built ?? { message: `HookTemplate ${item.template} does not exist.` };
 }
 
-/** Undefined where the HookRun exists now. */
-async function createHookRun(tools: WriteTools, hookRun: HookRun, ledger: MoveLedger): Promise<Outcome | undefined> {
+/** Returns undefined if the HookRun now exists, and otherwise the outcome of the move. */
+async function createHookRun(tools: WriteTools, hookRun: HookRun, results: MoveLedger): Promise<Outcome | undefined> {
   if (!tools.fence.isOpen(false)) return { result: 'moved' };
   try {
-    ledger.saw(
+    results.saw(
       'hookruns',
       await tools.client.create(hookRunType, hookRun, { notAfter: tools.fence.notAfter?.(false) }),
     );
@@ -75,26 +81,32 @@ async function createHookRun(tools: WriteTools, hookRun: HookRun, ledger: MoveLe
     const failure = failureOf(error);
     if (failure.kind === 'refused' || failure.kind === 'invalid')
       return { result: 'refused', message: failure.message };
-    return findHookRun(tools, hookRun, ledger);
+    return verifyHookRunExists(tools, hookRun, results);
   }
 }
 
-async function findHookRun(tools: WriteTools, wanted: HookRun, ledger: MoveLedger): Promise<Outcome | undefined> {
+async function verifyHookRunExists(
+  tools: WriteTools,
+  wanted: HookRun,
+  results: MoveLedger,
+): Promise<Outcome | undefined> {
   try {
     const found = await tools.client.get(hookRunType, wanted.metadata);
-    ledger.saw('hookruns', found);
-    const isOurs = [POD_UID_LABEL, ATTEMPT_LABEL].every(
+    results.saw('hookruns', found);
+    const isSameAttempt = [POD_UID_LABEL, ATTEMPT_LABEL].every(
       (label) => found.metadata.labels?.[label] === wanted.metadata.labels?.[label],
     );
-    return isOurs ? undefined : { result: 'refused', message: `HookRun ${wanted.metadata.name} is somebody else's.` };
+    return isSameAttempt
+      ? undefined
+      : { result: 'refused', message: `HookRun ${wanted.metadata.name} belongs to another pod or attempt.` };
   } catch {
     return { result: 'moved' };
   }
 }
 
 /**
- * The run of this name that was made for the pod, as the store knows it. Whoever may write pods may write any name into a mark: it
- * counts for a run of the workload that carries the uid of the pod, and for no other.
+ * Finds the named HookRun among the workload's HookRuns, provided that it is labeled with the pod's UID. Anyone who can
+ * write pods can put any name in a mark, so the name alone is not trusted.
  */
 export const runOfPod = (
   name: string,
@@ -105,11 +117,14 @@ export const runOfPod = (
     ? undefined
     : hookRuns.find(({ metadata }) => metadata.name === name && metadata.labels?.[POD_UID_LABEL] === podUid);
 
-/** Tells a run to end; its verdict says that it did. */
-export async function endHookRun(tools: WriteTools, { metadata }: HookRun, ledger: MoveLedger): Promise<Outcome> {
+/** Sets `spec.terminate`. The HookRun's status later shows that it has stopped. */
+export async function endHookRun(tools: WriteTools, { metadata }: HookRun, results: MoveLedger): Promise<Outcome> {
   const notAfter = tools.fence.notAfter?.(false);
   try {
-    ledger.saw('hookruns', await tools.client.patch(hookRunType, metadata, terminatePatch(metadata.uid), { notAfter }));
+    results.saw(
+      'hookruns',
+      await tools.client.patch(hookRunType, metadata, terminatePatch(metadata.uid), { notAfter }),
+    );
     return { result: 'done' };
   } catch (error) {
     const failure = failureOf(error);
@@ -119,53 +134,54 @@ export async function endHookRun(tools: WriteTools, { metadata }: HookRun, ledge
 
 const terminatePatch = (uid: string | undefined) => mergePatch({ uid }, { spec: { terminate: true } });
 
-/** Where a HookRun is removed from, and what is known of runs. */
-interface DropScene {
+interface CleanupContext {
   ports: Pick<Ports, 'log'>;
   tools: WriteTools;
   namespace: string;
   facts: Pick<Facts, 'input'>;
 }
 
-/** The pod was written, or is on its way out: runs that it waited for before are used up or discarded. One that failed is kept. */
-export async function dropUsedRuns(scene: DropScene, before: Pod | undefined, after?: Pod): Promise<void> {
-  const { ports, tools, namespace, facts } = scene;
+/** After a pod was patched or deleted, deletes the HookRuns that its marks no longer name. Keeps failed HookRuns. */
+export async function dropUsedRuns(context: CleanupContext, before: Pod | undefined, after?: Pod): Promise<void> {
+  const { ports, tools, namespace, facts: observed } = context;
   if (before === undefined) return;
   const awaited = after === undefined ? [] : runsNamedBy(after);
   for (const name of runsNamedBy(before).filter((each) => !awaited.includes(each))) {
-    const known = runOfPod(name, before.metadata.uid, facts.input.hookRuns);
-    // One that the store has not seen yet is found by the next report, by then nobody waits for it.
-    if (known === undefined || hasFailed(known)) continue;
-    const { uid = '' } = known.metadata;
-    const ref = { namespace, name, uid, isOver: isTerminal(known.status?.phase), keepsFailed: true };
-    await dropHookRun(tools, ref, (err) => ports.log.warn({ err, hookRun: name }, 'a HookRun was not removed'));
+    const cached = runOfPod(name, before.metadata.uid, observed.input.hookRuns);
+    // If the HookRun is not in the store yet, the next `report` finds it unused and deletes it.
+    if (cached === undefined || hasFailed(cached)) continue;
+    const { uid = '' } = cached.metadata;
+    const ref = { namespace, name, uid, isOver: isTerminal(cached.status?.phase), keepsFailed: true };
+    await dropHookRun(tools, ref, (err) => ports.log.warn({ err, hookRun: name }, 'failed to delete HookRun'));
   }
 }
 
-interface DropRef {
+interface HookRunDeletion {
   namespace: string;
   name: string;
-  /** Another run under the name is left alone. */
+  /** Precondition that protects a different HookRun with the same name. */
   uid: string;
-  /** It has its verdict: nobody has to be told to stop. */
+  /** The HookRun is in a terminal phase and need not be terminated first. */
   isOver?: boolean;
-  /** One that has failed meanwhile stays: what is known of it may be seconds old. */
+  /** Keep the HookRun if it has failed in the meantime. The cached copy may be seconds old. */
   keepsFailed?: boolean;
 }
 
-/** Ends and removes a HookRun that no pod waits for. One that cannot be removed now does no harm: no mark names it. */
+/** Terminates and deletes an unused HookRun. A failure is harmless, because no mark names the HookRun. */
 export async function dropHookRun(
   tools: WriteTools,
-  { isOver = false, keepsFailed = false, uid, ...ref }: DropRef,
-  onProblem: (error: unknown) => void,
+  { isOver: isFinished = false, keepsFailed = false, uid, ...ref }: HookRunDeletion,
+  onError: (error: unknown) => void,
 ): Promise<void> {
   if (!tools.fence.isOpen(false)) return;
   const notAfter = tools.fence.notAfter?.(false);
   try {
-    const ended = isOver ? undefined : await tools.client.patch(hookRunType, ref, terminatePatch(uid), { notAfter });
+    const ended = isFinished
+      ? undefined
+      : await tools.client.patch(hookRunType, ref, terminatePatch(uid), { notAfter });
     if (keepsFailed && ended !== undefined && hasFailed(ended)) return;
     await tools.client.delete(hookRunType, ref, { uid, propagationPolicy: 'Background', notAfter });
   } catch (error) {
-    if (!isApiError(error, 'notFound')) onProblem(error);
+    if (!isApiError(error, 'notFound')) onError(error);
   }
 }

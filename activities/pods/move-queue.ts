@@ -1,6 +1,6 @@
 /**
- * What a move attempt still has to do (protocol §2, rules 3 and 7): its items as they were planned while the plan is
- * fresh, else what a new plan on newer facts has in common with them.
+ * Selects the moves that an attempt sends. While the plan is fresh, these are the requested moves. Otherwise they are
+ * the requested moves that a new plan also contains (docs/adr/0005).
  */
 import { spends } from '../../core/workload/plan/disruption.ts';
 import type { Move, Unresolved } from '../../core/workload/plan/types.ts';
@@ -13,63 +13,73 @@ import { type Facts, factsInStores, readFacts } from '../workload/plan-input.ts'
 import type { PlanContext } from '../workload/types.ts';
 import type { MoveRequest } from './types.ts';
 
-/** A plan older than this is made again before anything is written; so is one of a clock that differs by as much. */
-const PLAN_FRESH_MS = 5_000;
+/** An older plan is recomputed before any write. Clock skew of this size between workers has the same effect. */
+const MAX_PLAN_AGE_MS = 5_000;
 
 export interface Agenda {
   items: Move[];
-  /** Items of the request that this attempt does not want any more, and that cannot land either. */
+  /** Requested moves that are no longer planned and can no longer be committed. */
   dropped: Move[];
-  /** Items that an earlier attempt may have sent and that may still land: they are not wanted now, but open. */
+  /** Moves that are no longer planned, but that an earlier attempt may have sent and that may still be committed. */
   open: Move[];
-  /** Absent where there is nothing to do: the workload is gone, being deleted, or another one. */
+  /** Absent if the workload is gone, terminating or recreated with another UID. */
   facts?: Facts;
-  /** When the facts behind the items were observed, epoch milliseconds. */
+  /** When the state behind `items` was observed, in epoch milliseconds. */
   asOfMs: number;
 }
 
 /**
- * `isLater`: the plan grew old while the items before were sent; the rest is planned again on stores that have seen them.
- * @throws ApiError when a new plan is needed and neither stores nor apiserver can be read.
+ * `isLaterRound` means that the plan went stale while earlier moves were being sent. The remaining moves are then
+ * replanned from stores that include those writes.
+ * @throws ApiError if a new plan is needed and neither the stores nor the API server can be read.
  */
 export async function agendaOf(
   ports: Ports,
   request: MoveRequest,
   attempt: Attempt,
-  isLater: boolean,
+  isLaterRound: boolean,
 ): Promise<Agenda> {
-  const isFirst = attempt.number === 1 && !isLater;
-  const isFresh = isFirst && Math.abs(ports.nowMs() - request.asOfMs) <= PLAN_FRESH_MS;
-  const facts = isFresh ? factsInStores(ports, { ...request, context: contextOf(request, false) }) : undefined;
-  if (facts !== undefined) return { items: request.items, dropped: [], open: [], facts, asOfMs: request.asOfMs };
-  return planAgain(ports, request, attempt, isLater);
+  const isFirst = attempt.number === 1 && !isLaterRound;
+  const isFresh = isFirst && Math.abs(ports.nowMs() - request.asOfMs) <= MAX_PLAN_AGE_MS;
+  const observed = isFresh
+    ? factsInStores(ports, { ...request, context: buildReplanContext(request, false) })
+    : undefined;
+  if (observed !== undefined)
+    return { items: request.items, dropped: [], open: [], facts: observed, asOfMs: request.asOfMs };
+  return replan(ports, request, attempt, isLaterRound);
 }
 
-async function planAgain(ports: Ports, request: MoveRequest, attempt: Attempt, isLater: boolean): Promise<Agenda> {
+async function replan(ports: Ports, request: MoveRequest, attempt: Attempt, isLaterRound: boolean): Promise<Agenda> {
   const isRetry = attempt.number > 1;
-  const context = contextOf(request, isRetry);
+  const context = buildReplanContext(request, isRetry);
   const unresolved = [...context.unresolved, ...(request.siblings ?? [])];
-  const facing = {
+  const stateRequest = {
     ...request,
     context: { ...context, unresolved },
-    quorum: isRetry && !isLater,
+    quorum: isRetry && !isLaterRound,
     isWithinWave: true,
   };
-  const sighting = await readFacts(ports, facing, attempt.signal);
-  if (sighting.state !== 'live') return { items: [], dropped: request.items, open: [], asOfMs: request.asOfMs };
-  const { facts } = sighting;
-  const planned = new Map(planWorkloadOf(facts.input).moves.map((move) => [identityOf(move), move]));
-  const again = request.items.map((item) => ({ item, move: stillPlanned(item, planned.get(identityOf(item))) }));
-  const items = again.flatMap(({ move }) => move ?? []);
-  const rest = again.flatMap(({ item, move }) => (move === undefined ? [item] : []));
+  const result = await readFacts(ports, stateRequest, attempt.signal);
+  if (result.state !== 'live') return { items: [], dropped: request.items, open: [], asOfMs: request.asOfMs };
+  const { facts: observed } = result;
+  const planned = new Map(planWorkloadOf(observed.input).moves.map((move) => [moveKey(move), move]));
+  const matches = request.items.map((item) => ({ item, move: stillPlanned(item, planned.get(moveKey(item))) }));
+  const items = matches.flatMap(({ move }) => move ?? []);
+  const rest = matches.flatMap(({ item, move }) => (move === undefined ? [item] : []));
   const wasSent = maySentBefore(request, attempt);
-  const open = rest.filter((item) => wasSent(item) && mayLand(item, facts.input.pods));
-  return { items, dropped: rest.filter((item) => !open.includes(item)), open, facts, asOfMs: facts.asOfMs };
+  const inFlight = rest.filter((item) => wasSent(item) && mayStillCommit(item, observed.input.pods));
+  return {
+    items,
+    dropped: rest.filter((item) => !inFlight.includes(item)),
+    open: inFlight,
+    facts: observed,
+    asOfMs: observed.asOfMs,
+  };
 }
 
 /**
- * What spends is only ever sent for the version that the wave planned it on: whoever counts it as open, because nobody could
- * answer, knows no other (protocol §2, rules 1 and 4).
+ * A disruptive move is only sent for the resourceVersion in the original request. If the activity never returns, that
+ * is the only version the workflow can track as unresolved.
  */
 function stillPlanned(item: Move, move: Move | undefined): Move | undefined {
   if (move === undefined || !spends(move)) return move;
@@ -79,13 +89,13 @@ function stillPlanned(item: Move, move: Move | undefined): Move | undefined {
 const versionOf = (move: Move): string | undefined => ('uid' in move ? move.resourceVersion : undefined);
 
 /**
- * The new plan must choose the same pods and names again: names are given already, and what an earlier attempt may have
- * sent counts as spent.
+ * Builds a context in which the planner picks the same pods and names again. Names of requested creates count as
+ * issued, and moves that an earlier attempt may have sent count as unresolved.
  */
-function contextOf({ context, items, stableRevision }: MoveRequest, isRetry: boolean): PlanContext {
+function buildReplanContext({ context, items, stableRevision }: MoveRequest, isRetry: boolean): PlanContext {
   const creates = items.filter((item) => item.act === 'create');
-  const given = new Set(creates.map(({ pod }) => pod));
-  const issued = context.issued.filter(({ pod }) => !given.has(pod));
+  const createNames = new Set(creates.map(({ pod }) => pod));
+  const issued = context.issued.filter(({ pod }) => !createNames.has(pod));
   const sent = isRetry ? items : creates;
   return {
     ...context,
@@ -100,18 +110,20 @@ function withoutPods(unresolved: Unresolved[], items: Move[]): Unresolved[] {
   return unresolved.filter(({ pod }) => !pods.has(pod));
 }
 
-/** Items that an attempt before this one, or an earlier wave, may have sent without an answer. */
+/** Returns a predicate for moves that an earlier attempt or wave may have sent without getting a response. */
 export function maySentBefore({ context }: MoveRequest, attempt: Attempt): (item: Move) => boolean {
   if (attempt.number > 1) return () => true;
-  const open = new Set(context.unresolved.map(({ act, pod }) => `${act}/${pod}`));
-  return ({ act, pod }) => open.has(`${act}/${pod}`);
+  const unresolvedKeys = new Set(context.unresolved.map(({ act, pod }) => `${act}/${pod}`));
+  return ({ act, pod }) => unresolvedKeys.has(`${act}/${pod}`);
 }
 
-/** The same move on the same pod; the resourceVersion is the newer plan's. */
-const identityOf = (move: Move): string => `${move.act}/${move.pod}/${'uid' in move ? move.uid : ''}`;
+/** Matches moves across plans. Omits the resourceVersion, which may be newer in the new plan. */
+const moveKey = (move: Move): string => `${move.act}/${move.pod}/${'uid' in move ? move.uid : ''}`;
 
-/** A late duplicate is bound to one version of its pod; a create to a name that nobody has. */
-function mayLand(item: Move, pods: Pod[]): boolean {
+/**
+ * A delayed write can only be committed on its original resourceVersion, and a delayed create only if the name is free.
+ */
+function mayStillCommit(item: Move, pods: Pod[]): boolean {
   const pod = pods.find(({ metadata }) => metadata.name === item.pod);
   if (item.act === 'create') return pod === undefined;
   return pod?.metadata.uid === item.uid && pod.metadata.resourceVersion === item.resourceVersion;

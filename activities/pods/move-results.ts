@@ -1,4 +1,4 @@
-/** Adds up the outcomes of one move attempt into the one result that crosses to the workflow. */
+/** Collects the outcomes of one move attempt into the `MoveResult` that the workflow receives. */
 import type { Act, Move, Unresolved } from '../../core/workload/plan/types.ts';
 import { unresolvedItem } from '../../core/workload/plan/unresolved-writes.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -6,8 +6,8 @@ import { laterVersion } from '../workload/store-fence.ts';
 import type { MoveResult } from './types.ts';
 import type { Outcome } from './write-outcome.ts';
 
-/** A refusal travels in a condition and an event: one sentence. */
-const MAX_REFUSAL = 600;
+/** Rejection messages appear in conditions and events, so they are kept short. */
+const MAX_REJECTION_LENGTH = 600;
 
 export class MoveLedger {
   readonly #written: Record<string, string> = {};
@@ -15,28 +15,28 @@ export class MoveLedger {
   readonly #unresolved: Unresolved[] = [];
   #done = 0;
   #moved = 0;
-  #refusal: string | undefined;
-  readonly #maySentBefore: (item: Move) => boolean;
-  #needsQuorum: boolean;
+  #rejection: string | undefined;
+  readonly #wasPossiblySent: (item: Move) => boolean;
+  #needsConsistentRead: boolean;
 
-  /** A retried attempt does not know what the ones before it wrote; `maySentBefore` tells which items were sent already. */
-  constructor(isRetry: boolean, maySentBefore: (item: Move) => boolean) {
-    this.#maySentBefore = maySentBefore;
-    this.#needsQuorum = isRetry;
+  /** A retry does not know what earlier attempts wrote, so it always forces a consistent read afterward. */
+  constructor(isRetry: boolean, wasPossiblySent: (item: Move) => boolean) {
+    this.#wasPossiblySent = wasPossiblySent;
+    this.#needsConsistentRead = isRetry;
   }
 
-  /** A version that the stores must have reached before the next plan. */
+  /** Records a resourceVersion that the stores must reach before the next plan. */
   saw(plural: string, object: KubernetesObject | undefined): void {
     const version = object?.metadata.resourceVersion;
     if (version !== undefined) this.#written[plural] = laterVersion(this.#written[plural], version);
   }
 
-  /** Items that are not wanted any more, and that nobody's earlier write can bring about. */
+  /** Counts moves that are no longer planned and that no earlier write can still commit. */
   drop(items: Move[]): void {
     this.#moved += items.length;
   }
 
-  /** The end of one item. An image patch that follows a closed gate ends as itself, not as the item it belongs to. */
+  /** Records the outcome of one move. An image patch chained to a `close-gate` move is recorded as `patch-images`. */
   add(item: Move, outcome: Outcome): void {
     switch (outcome.result) {
       case 'done':
@@ -50,25 +50,28 @@ export class MoveLedger {
         else this.#moved += 1;
         return;
       case 'moved':
-        // Not sent by this attempt, but perhaps by one before it: it may still land.
-        if (this.#maySentBefore(item) && outcome.pod === undefined) {
+        // This attempt did not send the write, but an earlier one may have, and it may still be committed.
+        if (this.#wasPossiblySent(item) && outcome.pod === undefined) {
           this.add(item, { result: 'unknown' });
           return;
         }
         this.#moved += 1;
         this.saw('pods', outcome.pod);
-        if (item.act === 'create') this.#needsQuorum = true;
+        if (item.act === 'create') this.#needsConsistentRead = true;
         return;
       case 'taken':
         this.#moved += 1;
-        this.#needsQuorum = true;
+        this.#needsConsistentRead = true;
         return;
       case 'refused':
-        this.#refusal ??= describeRefusal(item, outcome.message);
-        this.#unresolved.push({ ...unresolvedItem(item, 'refused'), message: describeRefusal(item, outcome.message) });
+        this.#rejection ??= describeRejection(item, outcome.message);
+        this.#unresolved.push({
+          ...unresolvedItem(item, 'refused'),
+          message: describeRejection(item, outcome.message),
+        });
         return;
       case 'unknown':
-        this.#needsQuorum = true;
+        this.#needsConsistentRead = true;
         this.#unresolved.push(unresolvedItem(item, 'unknown'));
         return;
     }
@@ -81,28 +84,28 @@ export class MoveLedger {
       unresolved: this.#unresolved,
       written: this.#written,
       gone: [...this.#gone],
-      quorum: this.#needsQuorum,
-      refusal: this.#refusal,
+      quorum: this.#needsConsistentRead,
+      refusal: this.#rejection,
     };
   }
 }
 
-const WHAT: Readonly<Record<Act, string>> = {
+const ACTION_PHRASES: Readonly<Record<Act, string>> = {
   create: 'Creating',
   delete: 'Deleting',
-  'close-gate': 'Closing the gate of',
+  'close-gate': 'Closing the readiness gate of',
   'patch-images': 'Changing the images of',
   'patch-metadata': 'Changing the metadata of',
-  'open-gate': 'Opening the gate of',
+  'open-gate': 'Opening the readiness gate of',
   mark: 'Marking',
   unmark: 'Unmarking',
   fence: 'Fencing',
-  'end-hook': 'Ending the hook of',
+  'end-hook': 'Terminating the hook of',
   adopt: 'Adopting',
-  release: 'Letting go of',
+  release: 'Releasing',
 };
 
-function describeRefusal(item: Move, message: string): string {
-  const text = `${WHAT[item.act]} pod ${item.pod} was refused: ${message}`;
-  return text.length > MAX_REFUSAL ? `${text.slice(0, MAX_REFUSAL - 1)}…` : text;
+function describeRejection(item: Move, message: string): string {
+  const text = `${ACTION_PHRASES[item.act]} pod ${item.pod} was rejected: ${message}`;
+  return text.length > MAX_REJECTION_LENGTH ? `${text.slice(0, MAX_REJECTION_LENGTH - 1)}…` : text;
 }

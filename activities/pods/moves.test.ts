@@ -8,107 +8,119 @@ import { anAttempt, itemOf, PodScene, summaryOf } from '../../test/support/fixtu
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 
-const run = (scene: PodScene, items: Move[], attempt = anAttempt()) =>
-  runMoves(scene.ports, scene.moveRequest(items), attempt);
+const run = (fixture: PodScene, items: Move[], attempt = anAttempt()) =>
+  runMoves(fixture.ports, fixture.moveRequest(items), attempt);
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r2', reason: 'test' };
 
 describe('createPods', () => {
-  it('posts the pod and opens its gate, in two writes', async () => {
-    const scene = new PodScene();
-    const result = await run(scene, [create]);
+  it('creates the pod and opens its readiness gate in two writes', async () => {
+    const fixture = new PodScene();
+    const result = await run(fixture, [create]);
     expect(summaryOf(result)).toEqual({ done: 1, moved: 0, unresolved: [] });
-    const pod = scene.cluster.pod('lobby-new')!;
+    const pod = fixture.cluster.pod('lobby-new')!;
     expect([revisionOf(pod), gateOf(pod)]).toEqual(['r2', 'open']);
     expect(result.written.pods).toBe(pod.metadata.resourceVersion);
-    expect(scene.cluster.requests).toEqual(['create pods lobby-new', 'patch pods lobby-new']);
+    expect(fixture.cluster.requests).toEqual(['create pods lobby-new', 'patch pods lobby-new']);
   });
 
-  it('a pod that changed before its gate was opened is read again', async () => {
-    const scene = new PodScene();
-    const before = () => scene.cluster.touch('lobby-new', (pod) => Object.assign(pod.spec, { nodeName: 'node-1' }));
-    scene.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
-    await run(scene, [create]);
-    const pod = scene.cluster.pod('lobby-new')!;
+  it('rereads a pod that changed before its readiness gate was opened', async () => {
+    const fixture = new PodScene();
+    const before = () => fixture.cluster.touch('lobby-new', (pod) => Object.assign(pod.spec, { nodeName: 'node-1' }));
+    fixture.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
+    await run(fixture, [create]);
+    const pod = fixture.cluster.pod('lobby-new')!;
     expect([pod.spec.nodeName, gateOf(pod)]).toEqual(['node-1', 'open']);
   });
 
-  it('no pod waits for the gates of those before it', async () => {
-    const scene = new PodScene();
-    scene.cluster.hasKubelet = false;
+  it('does not delay creates for the readiness gates of earlier pods', async () => {
+    const fixture = new PodScene();
+    fixture.cluster.hasKubelet = false;
     const attempt = anAttempt();
-    const items = Array.from({ length: 45 }, (_, at): Move => ({ ...create, pod: `lobby-${at}` }));
-    const running = run(scene, items, attempt);
-    await eventually('all are created', () => scene.cluster.all('pods').length === 45);
+    const items = Array.from({ length: 45 }, (_, index): Move => ({ ...create, pod: `lobby-${index}` }));
+    const running = run(fixture, items, attempt);
+    await eventually('all pods are created', () => fixture.cluster.all('pods').length === 45);
     attempt.cancel();
     expect(summaryOf(await running)).toEqual({ done: 45, moved: 0, unresolved: [] });
-    expect(scene.cluster.requests.filter((request) => request.startsWith('patch'))).toEqual([]);
+    expect(fixture.cluster.requests.filter((request) => request.startsWith('patch'))).toEqual([]);
   });
 
-  it('a pod that the attempt before has made gets its gate opened', async () => {
-    const scene = new PodScene();
-    const without = (pod: Pod) => Object.assign(pod.status!, { conditions: [] });
-    scene.adopt(aPod('r2', 'lobby-new').with(without).build());
-    expect(summaryOf(await run(scene, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
-    expect(gateOf(scene.cluster.pod('lobby-new')!)).toBe('open');
+  it('opens the readiness gate of a pod that an earlier attempt created', async () => {
+    const fixture = new PodScene();
+    const clearConditions = (pod: Pod) => Object.assign(pod.status!, { conditions: [] });
+    fixture.adopt(aPod('r2', 'lobby-new').with(clearConditions).build());
+    expect(summaryOf(await run(fixture, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
+    expect(gateOf(fixture.cluster.pod('lobby-new')!)).toBe('open');
   });
 
-  it('a gate that cannot be opened is no failure of the create', async () => {
-    const scene = new PodScene();
-    scene.cluster.fail({ verb: 'patch', error: apiError('forbidden') });
-    expect(summaryOf(await run(scene, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
+  it('counts the create as done even if the readiness gate patch fails', async () => {
+    const fixture = new PodScene();
+    fixture.cluster.fail({ verb: 'patch', error: apiError('forbidden') });
+    expect(summaryOf(await run(fixture, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
   });
 
   it.each<[string, Fault, ReturnType<typeof summaryOf>]>([
     [
-      'a quota refuses: the item stays open, with the sentence',
+      'leaves a create that a quota rejects unresolved',
       { verb: 'create', error: apiError('forbidden', 'exceeded quota') },
       { done: 0, moved: 0, unresolved: ['create lobby-new refused'] },
     ],
     [
-      'the answer is lost and the pod was made: done',
+      'reports done if the pod was created but the response was lost',
       { verb: 'create', error: apiError('network'), commits: true },
       { done: 1, moved: 0, unresolved: [] },
     ],
     [
-      'the request is lost: unknown',
+      'reports an unknown outcome if the request was lost',
       { verb: 'create', error: apiError('network') },
       { done: 0, moved: 0, unresolved: ['create lobby-new unknown'] },
     ],
     [
-      'it was never sent: nothing is open',
+      'leaves nothing unresolved if the request was never sent',
       { verb: 'create', error: apiError('network', 'refused', false) },
       { done: 0, moved: 1, unresolved: [] },
     ],
-  ])('%s', async (_sentence, fault, want) => {
-    const scene = new PodScene();
-    scene.cluster.fail(fault);
-    expect(summaryOf(await run(scene, [create]))).toEqual(want);
+  ])('%s', async (_title, fault, want) => {
+    const fixture = new PodScene();
+    fixture.cluster.fail(fault);
+    expect(summaryOf(await run(fixture, [create]))).toEqual(want);
   });
 
-  it('says in one sentence what was refused', async () => {
-    const scene = new PodScene();
-    scene.cluster.fail({ verb: 'create', error: apiError('forbidden', 'exceeded quota: pods') });
-    expect((await run(scene, [create])).refusal).toBe('Creating pod lobby-new was refused: exceeded quota: pods');
+  it('describes the rejection', async () => {
+    const fixture = new PodScene();
+    fixture.cluster.fail({ verb: 'create', error: apiError('forbidden', 'exceeded quota: pods') });
+    expect((await run(fixture, [create])).refusal).toBe('Creating pod lobby-new was rejected: exceeded quota: pods');
   });
 
   it.each([
-    ['AlreadyExists of our own pod is done', true, 'r2', { done: 1, moved: 0, unresolved: [] }, false],
-    ['AlreadyExists of another revision gives the name up', true, 'r1', { done: 0, moved: 1, unresolved: [] }, true],
     [
-      "AlreadyExists of somebody else's pod gives the name up",
+      'treats AlreadyExists as done if controller and revision match',
+      true,
+      'r2',
+      { done: 1, moved: 0, unresolved: [] },
+      false,
+    ],
+    [
+      'abandons the name if the existing pod has another revision',
+      true,
+      'r1',
+      { done: 0, moved: 1, unresolved: [] },
+      true,
+    ],
+    [
+      'abandons the name if the workload does not control the existing pod',
       false,
       'r2',
       { done: 0, moved: 1, unresolved: [] },
       true,
     ],
-  ])('%s', async (_sentence, isOwned, revision, want, quorum) => {
-    const scene = new PodScene();
-    scene.cluster.isHeldBack = true;
+  ])('%s', async (_title, isOwned, revision, want, quorum) => {
+    const fixture = new PodScene();
+    fixture.cluster.isHeldBack = true;
     const pod = aPod(revision, 'lobby-new').build();
-    if (isOwned) scene.adopt(pod);
-    else scene.cluster.put('pods', pod);
-    const result = await run(scene, [create]);
+    if (isOwned) fixture.adopt(pod);
+    else fixture.cluster.put('pods', pod);
+    const result = await run(fixture, [create]);
     expect(summaryOf(result)).toEqual(want);
     expect(result.quorum).toBe(quorum);
   });
@@ -116,104 +128,104 @@ describe('createPods', () => {
 
 describe('deletePods', () => {
   const deletion = (
-    scene: PodScene,
+    fixture: PodScene,
     changes: Partial<Extract<Move, { act: 'delete' }>> = {},
     name = 'lobby-a',
   ): Move => ({
     act: 'delete',
-    ...itemOf(scene.adopt(aPod('r1', name).build())),
+    ...itemOf(fixture.adopt(aPod('r1', name).build())),
     spends: true,
     ...changes,
   });
 
-  it('deletes exactly the version that was planned on', async () => {
-    const scene = new PodScene();
-    const result = await run(scene, [deletion(scene)]);
+  it('deletes exactly the planned resourceVersion', async () => {
+    const fixture = new PodScene();
+    const result = await run(fixture, [deletion(fixture)]);
     expect(summaryOf(result)).toEqual({ done: 1, moved: 0, unresolved: [] });
     expect(result.gone).toEqual(['uid-lobby-a']);
-    expect(result.written.pods).toBe(scene.cluster.pod('lobby-a')!.metadata.resourceVersion);
+    expect(result.written.pods).toBe(fixture.cluster.pod('lobby-a')!.metadata.resourceVersion);
   });
 
-  it('leaves a pod alone that somebody changed', async () => {
-    const scene = new PodScene();
-    const item = deletion(scene);
-    scene.cluster.touch('lobby-a');
-    expect(summaryOf(await run(scene, [item]))).toEqual({ done: 0, moved: 1, unresolved: [] });
-    expect(scene.cluster.pod('lobby-a')!.metadata.deletionTimestamp).toBeUndefined();
+  it('does not delete a pod that changed after it was observed', async () => {
+    const fixture = new PodScene();
+    const item = deletion(fixture);
+    fixture.cluster.touch('lobby-a');
+    expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 0, moved: 1, unresolved: [] });
+    expect(fixture.cluster.pod('lobby-a')!.metadata.deletionTimestamp).toBeUndefined();
   });
 
-  it('leaves the successor of a pod alone', async () => {
-    const scene = new PodScene();
-    const item = deletion(scene, { uid: 'uid-before' });
-    const result = await run(scene, [item]);
+  it('does not delete a newer pod with the same name', async () => {
+    const fixture = new PodScene();
+    const item = deletion(fixture, { uid: 'uid-before' });
+    const result = await run(fixture, [item]);
     expect(summaryOf(result)).toEqual({ done: 1, moved: 0, unresolved: [] });
     expect(result.gone).toEqual(['uid-before']);
-    expect(scene.cluster.pod('lobby-a')!.metadata.deletionTimestamp).toBeUndefined();
+    expect(fixture.cluster.pod('lobby-a')!.metadata.deletionTimestamp).toBeUndefined();
   });
 
   it.each<[string, Fault, ReturnType<typeof summaryOf>]>([
     [
-      'a lost answer is looked up',
+      'reads the pod back after a lost response',
       { verb: 'delete', error: apiError('timeout'), commits: true },
       { done: 1, moved: 0, unresolved: [] },
     ],
     [
-      'a lost request may land later',
+      'leaves a lost request unresolved, because it may still be committed',
       { verb: 'delete', error: apiError('timeout') },
       { done: 0, moved: 0, unresolved: ['delete lobby-a unknown'] },
     ],
     [
-      'a refusal stays open',
+      'leaves a rejected delete unresolved',
       { verb: 'delete', error: apiError('forbidden') },
       { done: 0, moved: 0, unresolved: ['delete lobby-a refused'] },
     ],
-  ])('%s', async (_sentence, fault, want) => {
-    const scene = new PodScene();
-    const item = deletion(scene);
-    scene.cluster.fail(fault);
-    expect(summaryOf(await run(scene, [item]))).toEqual(want);
+  ])('%s', async (_title, fault, want) => {
+    const fixture = new PodScene();
+    const item = deletion(fixture);
+    fixture.cluster.fail(fault);
+    expect(summaryOf(await run(fixture, [item]))).toEqual(want);
   });
 
   it.each([
-    ['nothing that spends is sent while the pod watch is not fresh', true, 1],
-    ['what spends nothing is sent all the same', false, 0],
-  ])('%s', async (_sentence, spends, moved) => {
-    const scene = new PodScene();
-    const item = deletion(scene, { spends });
-    scene.losePodWatch();
-    expect((await run(scene, [item])).moved).toBe(moved);
+    ['sends no disruptive move while the pod watch is stale', true, 1],
+    ['sends non-disruptive moves while the pod watch is stale', false, 0],
+  ])('%s', async (_title, spends, moved) => {
+    const fixture = new PodScene();
+    const item = deletion(fixture, { spends });
+    fixture.losePodWatch();
+    expect((await run(fixture, [item])).moved).toBe(moved);
   });
 
-  it('what spends nothing goes before what waits for the pod watch', async () => {
-    const scene = new PodScene();
-    const spending = Array.from({ length: 30 }, (_, at) => deletion(scene, { spends: true }, `lobby-${at}`));
-    const item = deletion(scene, { spends: false }, 'lobby-free');
-    const { health } = scene.cluster.stores.pods;
+  it('sends non-disruptive moves before those that wait for the pod watch', async () => {
+    const fixture = new PodScene();
+    const disruptive = Array.from({ length: 30 }, (_, index) => deletion(fixture, { spends: true }, `lobby-${index}`));
+    const item = deletion(fixture, { spends: false }, 'lobby-free');
+    const { health } = fixture.cluster.stores.pods;
     health.disconnected();
-    const running = run(scene, [...spending, item]);
-    await eventually('it has gone', () => scene.cluster.requests.length > 0);
-    expect(scene.cluster.requests).toEqual(['delete pods lobby-free']);
+    const running = run(fixture, [...disruptive, item]);
+    await eventually('the first delete is sent', () => fixture.cluster.requests.length > 0);
+    expect(fixture.cluster.requests).toEqual(['delete pods lobby-free']);
     health.connected();
     expect((await running).done).toBe(31);
   });
 
-  it('a wave waits for the pod watch, and is sent when that is fresh again', async () => {
-    const scene = new PodScene();
-    const { health } = scene.cluster.stores.pods;
+  it('waits for a stale pod watch to recover, then sends the wave', async () => {
+    const fixture = new PodScene();
+    const { health } = fixture.cluster.stores.pods;
     health.disconnected();
-    const isFresh = vi.spyOn(scene.cluster.stores.pods, 'isFresh');
-    const running = run(scene, [deletion(scene, { spends: true })]);
-    await eventually('it waits', () => isFresh.mock.calls.length > 1);
+    const isFresh = vi.spyOn(fixture.cluster.stores.pods, 'isFresh');
+    const running = run(fixture, [deletion(fixture, { spends: true })]);
+    await eventually('the attempt is waiting', () => isFresh.mock.calls.length > 1);
     health.connected();
     expect(summaryOf(await running)).toEqual({ done: 1, moved: 0, unresolved: [] });
   });
 
-  it('a cancelled attempt sends nothing and says so', async () => {
-    const scene = new PodScene();
-    const item = deletion(scene);
+  it('sends nothing after cancellation and reports the move as skipped', async () => {
+    const fixture = new PodScene();
+    const item = deletion(fixture);
     const attempt = anAttempt();
     attempt.cancel();
-    expect(summaryOf(await run(scene, [item], attempt))).toEqual({ done: 0, moved: 1, unresolved: [] });
-    expect(scene.cluster.requests).toEqual([]);
+    expect(summaryOf(await run(fixture, [item], attempt))).toEqual({ done: 0, moved: 1, unresolved: [] });
+    expect(fixture.cluster.requests).toEqual([]);
   });
 });

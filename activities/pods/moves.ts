@@ -1,6 +1,6 @@
 /**
- * The move activities: carry out at most 200 planned moves, concurrently, each with an outcome of its own under the write
- * protocol (protocol §2). What is moved was decided by the planner; here it is only done, or found not to be wanted.
+ * Implements the move activities. Each runs up to 200 planned moves concurrently and records an outcome for every move
+ * (docs/architecture.md#write-protocol). This module may drop a planned move, but never chooses one.
  */
 import { newPod } from '../../core/pods/new-pod.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
@@ -27,12 +27,13 @@ import { WriteFence } from './write-fence.ts';
 import type { Outcome } from './write-outcome.ts';
 import { createPod, deletePod, type PodPatch, patchPod, type WriteTools } from './writes.ts';
 
-/** Items of one attempt that are under way, or wait for a lane: fewer than there are lanes, so that others have some. */
+/** Running or queued moves per attempt. Lower than the process-wide limit, to leave slots for other attempts. */
 const CONCURRENCY = 12;
 
 /**
- * One attempt. Never throws for what happens to an item; a cancelled attempt returns what became of those it had begun.
- * @throws ApiError when the plan is too old and cannot be made again.
+ * Runs one attempt. A failed move never makes it throw. A canceled attempt returns the outcomes of the moves it
+ * started.
+ * @throws ApiError if the plan is stale and replanning fails.
  */
 export async function runMoves(ports: Ports, request: MoveRequest, attempt: Attempt): Promise<MoveResult> {
   let plannedAtMs = request.asOfMs;
@@ -43,253 +44,270 @@ export async function runMoves(ports: Ports, request: MoveRequest, attempt: Atte
     planAgeMs: () => Math.abs(ports.nowMs() - plannedAtMs),
   });
   try {
-    const planned = (asOfMs: number) => {
+    const onPlanned = (asOfMs: number) => {
       plannedAtMs = asOfMs;
     };
-    return await whileBeating(attempt, () => carryOutAll(ports, request, { attempt, fence, planned }));
+    return await whileBeating(attempt, () => runAttempt(ports, request, { attempt, fence, planned: onPlanned }));
   } finally {
     fence.close();
   }
 }
 
-interface Scene {
+interface MoveContext {
   ports: Ports;
   tools: WriteTools;
   namespace: string;
   facts: Facts;
   ledger: MoveLedger;
-  /** Of pods that were created; no item waits for them, the attempt does. */
+  /** Opens the readiness gates of created pods. The attempt waits for them at its end, so they do not delay moves. */
   gates: NewGates;
   isPlanOld: () => boolean;
-  /** Waits for the pod watch, not for ever. */
+  /** Waits a bounded time for the pod watch to become fresh. */
   untilFresh: () => Promise<void>;
-  /** The apiserver has the workload, and nobody deletes it; asked once an attempt. */
+  /** Whether the workload exists and is not terminating. Makes at most one consistent read per attempt. */
   isAlive: () => Promise<boolean>;
 }
 
-/** The same for all rounds of an attempt. */
-type Stage = Omit<Scene, 'facts'>;
+/** The part of the context that all rounds of an attempt share. */
+type AttemptContext = Omit<MoveContext, 'facts'>;
 
-interface Work {
+interface AttemptControl {
   attempt: Attempt;
   fence: WriteFence;
-  /** Tells the fence how old the facts of the present plan are. */
+  /** Passes the observation time of the current plan to the fence. */
   planned: (asOfMs: number) => void;
 }
 
-async function carryOutAll(ports: Ports, request: MoveRequest, work: Work): Promise<MoveResult> {
-  const { attempt, fence } = work;
-  const ledger = new MoveLedger(attempt.number > 1, maySentBefore(request, attempt));
+async function runAttempt(ports: Ports, request: MoveRequest, control: AttemptControl): Promise<MoveResult> {
+  const { attempt, fence } = control;
+  const results = new MoveLedger(attempt.number > 1, maySentBefore(request, attempt));
   const tools: WriteTools = { client: ports.client, fence, nowMs: ports.nowMs };
-  const opened = (pod: Pod) => ledger.saw('pods', pod);
-  const gates = new NewGates({ ports, tools, signal: attempt.signal, owner: request.uid, opened });
+  const onOpened = (pod: Pod) => results.saw('pods', pod);
+  const gates = new NewGates({ ports, tools, signal: attempt.signal, owner: request.uid, opened: onOpened });
   let alive: Promise<boolean> | undefined;
-  const isAlive = () => (alive ??= isStillThere(ports, request));
+  const canAdopt = () => (alive ??= isWorkloadLive(ports, request));
   const { namespace } = request.key;
   try {
-    const untilFresh = patienceWithPods(ports, () => !fence.isOpen(false));
-    const stage = { ports, tools, namespace, ledger, gates, isPlanOld: () => fence.isPlanOld(), untilFresh, isAlive };
-    await carryOutRounds(stage, request, work);
+    const waitForPodWatch = patienceWithPods(ports, () => !fence.isOpen(false));
+    const shared: AttemptContext = {
+      ports,
+      tools,
+      namespace,
+      ledger: results,
+      gates,
+      isPlanOld: () => fence.isPlanOld(),
+      untilFresh: waitForPodWatch,
+      isAlive: canAdopt,
+    };
+    await runRounds(shared, request, control);
     await gates.settled();
   } finally {
     await gates.close();
   }
-  const result = ledger.result();
+  const result = results.result();
   const { done, moved, unresolved, refusal } = result;
-  ports.log.info({ workload: request.key, done, moved, unresolved: unresolved.length, refusal }, 'moves made');
+  ports.log.info({ workload: request.key, done, moved, unresolved: unresolved.length, refusal }, 'moves finished');
   return result;
 }
 
-/** What is left when the plan has grown too old to spend on is planned again on newer facts. */
-async function carryOutRounds(stage: Stage, request: MoveRequest, work: Work): Promise<void> {
-  const { ports, ledger } = stage;
-  const isOver = () => !work.fence.isOpen(false);
+/** Runs moves in rounds. When the plan becomes too old for disruptive writes, the next round replans the rest. */
+async function runRounds(shared: AttemptContext, request: MoveRequest, control: AttemptControl): Promise<void> {
+  const { ports, ledger: results } = shared;
+  const shouldStop = () => !control.fence.isOpen(false);
   let round = request;
-  for (let isLater = false; round.items.length > 0; isLater = true) {
-    const begun = await ports.lanes.enter(isOver, () => beginRound(stage, round, work, isLater));
-    if (begun === undefined) break;
-    round = nextRound(request, begun.agenda, await begun.left, ledger.result());
-    if (isOver()) break;
+  for (let isLaterRound = false; round.items.length > 0; isLaterRound = true) {
+    const started = await ports.lanes.enter(shouldStop, () => beginRound(shared, round, control, isLaterRound));
+    if (started === undefined) break;
+    round = nextRound(request, started.agenda, await started.left, results.result());
+    if (shouldStop()) break;
   }
-  for (const item of round.items) ledger.add(item, { result: 'moved' });
+  for (const item of round.items) results.add(item, { result: 'moved' });
 }
 
-/** Undefined where the attempt has ended. `left` resolves when the items have been tried, see `carryOutItems`. */
-async function beginRound(stage: Stage, round: MoveRequest, { attempt, fence, planned }: Work, isLater: boolean) {
-  const { ports, ledger } = stage;
+/** Returns undefined if the attempt has ended. `deferred` is the pending result of `runQueue`. */
+async function beginRound(
+  shared: AttemptContext,
+  round: MoveRequest,
+  { attempt, fence, planned: onPlanned }: AttemptControl,
+  isLaterRound: boolean,
+) {
+  const { ports, ledger: results } = shared;
   if (!fence.isOpen(false)) return undefined;
-  const agenda = await agendaUnlessEnded(ports, round, attempt, isLater);
-  if (agenda === undefined) return undefined;
-  planned(agenda.asOfMs);
-  ledger.drop(agenda.dropped);
-  for (const item of agenda.open) ledger.add(item, { result: 'unknown' });
-  return { agenda, left: carryOutItems(agenda, stage) };
+  const queue = await buildQueueUnlessCanceled(ports, round, attempt, isLaterRound);
+  if (queue === undefined) return undefined;
+  onPlanned(queue.asOfMs);
+  results.drop(queue.dropped);
+  for (const item of queue.open) results.add(item, { result: 'unknown' });
+  return { agenda: queue, left: runQueue(queue, shared) };
 }
 
-/** Undefined where the attempt was ended meanwhile: it answers what it knows, or all that it did would be in doubt. */
-async function agendaUnlessEnded(ports: Ports, round: MoveRequest, attempt: Attempt, isLater: boolean) {
+/** Returns undefined on cancellation. Throwing would discard the results so far and make every outcome unknown. */
+async function buildQueueUnlessCanceled(ports: Ports, round: MoveRequest, attempt: Attempt, isLaterRound: boolean) {
   try {
-    return await agendaOf(ports, round, attempt, isLater);
+    return await agendaOf(ports, round, attempt, isLaterRound);
   } catch (error) {
     if (!attempt.signal.aborted) throw error;
     return undefined;
   }
 }
 
-/** What this attempt sent without an answer counts as spent in its own next plan, too. */
-function nextRound(request: MoveRequest, { facts }: Agenda, items: Move[], sent: MoveResult): MoveRequest {
+/** Carries this attempt's unresolved writes into its next plan, so that they count against the disruption budget. */
+function nextRound(request: MoveRequest, { facts: observed }: Agenda, items: Move[], sent: MoveResult): MoveRequest {
   const unresolved = [...request.context.unresolved, ...sent.unresolved];
-  const fence = joinFences(facts?.fence ?? request.fence, sent);
+  const fence = joinFences(observed?.fence ?? request.fence, sent);
   return { ...request, items, fence, context: { ...request.context, unresolved } };
 }
 
-/** Answers the items that were not tried because the plan is too old for them. */
-async function carryOutItems({ items, facts }: Agenda, stage: Stage): Promise<Move[]> {
-  if (facts === undefined) return [];
-  const scene: Scene = { ...stage, facts };
-  const left: Move[] = [];
-  const attend = async (planned: Move) => {
-    if (mayHarm(planned) && scene.isPlanOld()) left.push(planned);
-    else await carryOutItem(planned, scene);
+/** Returns the moves that were deferred because the plan is too old for them. */
+async function runQueue({ items, facts: observed }: Agenda, shared: AttemptContext): Promise<Move[]> {
+  if (observed === undefined) return [];
+  const context: MoveContext = { ...shared, facts: observed };
+  const deferred: Move[] = [];
+  const runOrDefer = async (planned: Move) => {
+    if (mayHarm(planned) && context.isPlanOld()) deferred.push(planned);
+    else await runAndRecord(planned, context);
   };
-  // One iterator for all: each worker takes the next item that nobody has taken. What may do harm may have to wait for the watch.
+  // All workers share one iterator. Moves that need fresh state go last, because they may have to wait for the watch.
   const queue = [...items.filter((item) => !mayHarm(item)), ...items.filter(mayHarm)].values();
-  const work = async () => {
+  const worker = async () => {
     for (const planned of queue) {
-      if (mayHarm(planned)) await scene.untilFresh();
-      // What is over has nothing to wait for, nor has what must be planned again.
-      const isOver = () => !scene.tools.fence.isOpen(false) || (mayHarm(planned) && scene.isPlanOld());
-      if (isOver()) await attend(planned);
-      else await scene.ports.lanes.moves(scene.namespace, isOver, () => attend(planned));
+      if (mayHarm(planned)) await context.untilFresh();
+      // A move that will not be sent, because the attempt ended or the plan is stale, needs no limiter slot.
+      const shouldStop = () => !context.tools.fence.isOpen(false) || (mayHarm(planned) && context.isPlanOld());
+      if (shouldStop()) await runOrDefer(planned);
+      else await context.ports.lanes.moves(context.namespace, shouldStop, () => runOrDefer(planned));
     }
   };
-  await Promise.all(Array.from({ length: Math.min(CONCURRENCY, items.length) }, work));
-  return left;
+  await Promise.all(Array.from({ length: Math.min(CONCURRENCY, items.length) }, worker));
+  return deferred;
 }
 
-async function carryOutItem(planned: Move, scene: Scene): Promise<void> {
-  const { item, outcome } = await carryOut(planned, scene);
-  scene.ledger.add(item, outcome);
-  scene.ports.metrics.moveEnded(item.act, outcome.result);
+async function runAndRecord(planned: Move, context: MoveContext): Promise<void> {
+  const { item, outcome } = await tryPerform(planned, context);
+  context.ledger.add(item, outcome);
+  context.ports.metrics.moveEnded(item.act, outcome.result);
 }
 
-/** How an item ended; `item` is the image patch where the gate was closed and the patch after it was not answered. */
-interface End {
+/** If a `close-gate` move went on to its image patch, `item` is that patch and not the original move. */
+interface MoveOutcome {
   item: Move;
   outcome: Outcome;
 }
 
-/** A failure that nobody thought of leaves the item unknown: it stays spent until it is settled. */
-async function carryOut(item: Move, scene: Scene): Promise<End> {
+/** An unexpected error gives an unknown outcome, so the move counts against the budget until it is resolved. */
+async function tryPerform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   try {
-    return await perform(item, scene);
+    return await perform(item, context);
   } catch (error) {
     if (error instanceof RevisionMissing) return { item, outcome: { result: 'refused', message: error.message } };
-    scene.ports.log.warn({ err: error, act: item.act, pod: item.pod }, 'a move failed unexpectedly');
+    context.ports.log.warn({ err: error, act: item.act, pod: item.pod }, 'move failed unexpectedly');
     return { item, outcome: { result: 'unknown' } };
   }
 }
 
-async function perform(item: Move, scene: Scene): Promise<End> {
-  if (item.act === 'create') return { item, outcome: await performCreate(item, scene) };
-  if (item.act === 'delete') return { item, outcome: await performDelete(item, scene) };
-  if (!scene.tools.fence.isOpen(false)) return { item, outcome: { result: 'moved' } };
+async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
+  if (item.act === 'create') return { item, outcome: await performCreate(item, context) };
+  if (item.act === 'delete') return { item, outcome: await performDelete(item, context) };
+  if (!context.tools.fence.isOpen(false)) return { item, outcome: { result: 'moved' } };
   if (item.act === 'end-hook') {
-    const hookRun = runOfPod(item.hookRun, item.uid, scene.facts.input.hookRuns);
+    const hookRun = runOfPod(item.hookRun, item.uid, context.facts.input.hookRuns);
     if (hookRun === undefined) return { item, outcome: { result: 'moved' } };
-    return { item, outcome: await endHookRun(scene.tools, hookRun, scene.ledger) };
+    return { item, outcome: await endHookRun(context.tools, hookRun, context.ledger) };
   }
-  if (item.act === 'adopt' && !(await scene.isAlive())) return { item, outcome: { result: 'moved' } };
-  const patch = patchFor(item, patchContext(scene));
-  const met = await meetPod(item, patch, scene);
-  if ('result' in met) return { item, outcome: met };
-  if (item.act === 'close-gate') return closeGate(item, { ...scene, patch, pod: met.pod });
-  return { item, outcome: await performPatch(item, { ...scene, patch, pod: met.pod }) };
+  if (item.act === 'adopt' && !(await context.isAlive())) return { item, outcome: { result: 'moved' } };
+  const patch = patchFor(item, patchContext(context));
+  const target = await getPodForPatch(item, patch, context);
+  if ('result' in target) return { item, outcome: target };
+  if (item.act === 'close-gate') return closeGate(item, { ...context, patch, pod: target.pod });
+  return { item, outcome: await performPatch(item, { ...context, patch, pod: target.pod }) };
 }
 
-/** A dead object must not take the pods of the one that comes after it (kubernetes-controllers §2.1). */
-async function isStillThere(ports: Ports, { key, uid }: MoveRequest): Promise<boolean> {
+/** Checked before adoption, so that a deleted workload cannot take pods from its successor. */
+async function isWorkloadLive(ports: Ports, { key, uid }: MoveRequest): Promise<boolean> {
   const workload = await readWorkload(ports, key);
   return workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;
 }
 
-async function performCreate(item: Extract<Move, { act: 'create' }>, scene: Scene): Promise<Outcome> {
-  const { workload, input } = scene.facts;
+async function performCreate(item: Extract<Move, { act: 'create' }>, context: MoveContext): Promise<Outcome> {
+  const { workload, input } = context.facts;
   const revision = input.revisions.find(({ name }) => name === item.revision);
   if (revision === undefined) throw new RevisionMissing(`Revision ${item.revision} is not recorded.`);
-  const hindrance =
-    item.claims === undefined ? undefined : await createClaims(item.claims, item.pod, { ...scene, workload });
-  const outcome = hindrance ?? (await createPod(scene.tools, withIndex(newPod(workload, revision, item.pod), item)));
-  if (outcome.result === 'done' && outcome.pod !== undefined) scene.gates.add(outcome.pod);
+  const claimFailure =
+    item.claims === undefined ? undefined : await createClaims(item.claims, item.pod, { ...context, workload });
+  const outcome =
+    claimFailure ?? (await createPod(context.tools, withIndex(newPod(workload, revision, item.pod), item)));
+  if (outcome.result === 'done' && outcome.pod !== undefined) context.gates.add(outcome.pod);
   return outcome.result === 'taken' ? judgeTaken(workload, outcome.pod) : outcome;
 }
 
-/** By force only where the apiserver says right before it that the pod's node is lost: the stores may not know yet that it is back. */
-async function performDelete(item: Extract<Move, { act: 'delete' }>, scene: Scene): Promise<Outcome> {
-  const { tools, namespace, ports } = scene;
+/**
+ * Checks the node with a consistent read right before a force delete, because the store may have missed its recovery.
+ */
+async function performDelete(item: Extract<Move, { act: 'delete' }>, context: MoveContext): Promise<Outcome> {
+  const { tools, namespace, ports } = context;
   if (item.force === true) {
     const pod = ports.stores.pods.getByUid(item.uid);
     if (pod === undefined || !(await isOnLostNode(ports.client, pod))) return { result: 'moved' };
   }
   const before = ports.stores.pods.getByUid(item.uid);
   const outcome = await deletePod(tools, { ...item, namespace });
-  if (outcome.result === 'done') await dropUsedRuns(scene, before);
+  if (outcome.result === 'done') await dropUsedRuns(context, before);
   return outcome;
 }
 
-interface PatchScene extends Scene {
+interface PodPatchContext extends MoveContext {
   patch: PodPatch;
-  /** In the version that the patch is sent for. */
+  /** The version of the pod that the patch applies to. */
   pod: Pod;
 }
 
-async function performPatch(item: PatchMove, scene: PatchScene): Promise<Outcome> {
-  const { tools, pod, patch } = scene;
-  const outcome = item.act === 'mark' ? await markPod({ ...scene, item }) : await patchPod(tools, pod, patch);
-  if (outcome.result === 'done') await dropUsedRuns(scene, pod, outcome.pod);
+async function performPatch(item: PatchMove, context: PodPatchContext): Promise<Outcome> {
+  const { tools, pod, patch } = context;
+  const outcome = item.act === 'mark' ? await markPod({ ...context, item }) : await patchPod(tools, pod, patch);
+  if (outcome.result === 'done') await dropUsedRuns(context, pod, outcome.pod);
   return outcome;
 }
 
-/** W1; with `thenPatch` W2 follows on the version that W1 made (protocol §3). */
-async function closeGate(item: Extract<Move, { act: 'close-gate' }>, scene: PatchScene): Promise<End> {
-  const { tools, pod, patch, ledger } = scene;
+/** Sends the readiness-gate-off patch. With `thenPatch`, the image patch follows on the resulting resourceVersion. */
+async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: PodPatchContext): Promise<MoveOutcome> {
+  const { tools, pod, patch, ledger: results } = context;
   const closed = await patchPod(tools, pod, patch);
   if (!item.thenPatch || closed.result !== 'done' || closed.pod === undefined) return { item, outcome: closed };
-  ledger.saw('pods', closed.pod);
+  results.saw('pods', closed.pod);
   const { uid, revision, reason } = item;
   const resourceVersion = closed.pod.metadata.resourceVersion ?? '';
   const next: Move = { act: 'patch-images', pod: item.pod, uid, resourceVersion, reason, revision, spends: false };
   return {
     item: next,
-    outcome: await performPatch(next, { ...scene, pod: closed.pod, patch: patchFor(next, patchContext(scene)) }),
+    outcome: await performPatch(next, { ...context, pod: closed.pod, patch: patchFor(next, patchContext(context)) }),
   };
 }
 
-const patchContext = ({ facts, tools, ports }: Scene): PatchContext => ({
-  workload: facts.workload,
-  revisions: facts.input.revisions,
-  policy: facts.workload.spec.updateStrategy?.inPlaceUpdateStrategy?.policy,
+const patchContext = ({ facts: observed, tools, ports }: MoveContext): PatchContext => ({
+  workload: observed.workload,
+  revisions: observed.input.revisions,
+  policy: observed.workload.spec.updateStrategy?.inPlaceUpdateStrategy?.policy,
   nowMs: tools.nowMs,
   newSeed: ports.newSeed,
 });
 
 /**
- * The pod in the version that was planned on: from the store, else from the apiserver. A newer version will do where the
- * move spends nothing and is still wanted.
+ * Gets the pod at the planned resourceVersion from the store, or else from the API server. Accepts a newer version only
+ * if the move is non-disruptive and still needed.
  */
-async function meetPod(item: PatchMove, patch: PodPatch, scene: Scene): Promise<Outcome | { pod: Pod }> {
-  const stored = scene.ports.stores.pods.getByUid(item.uid);
+async function getPodForPatch(item: PatchMove, patch: PodPatch, context: MoveContext): Promise<Outcome | { pod: Pod }> {
+  const stored = context.ports.stores.pods.getByUid(item.uid);
   if (stored?.metadata.resourceVersion === item.resourceVersion) return { pod: stored };
-  const pod = await readPod(item, scene);
+  const pod = await readPod(item, context);
   if (pod === 'unreadable') return { result: 'moved' };
   if (pod === undefined || pod.metadata.uid !== item.uid) return { result: 'gone' };
   if (pod.metadata.resourceVersion === item.resourceVersion) return { pod };
-  // A mark that is there already may still lack its HookRun.
+  // A pod that is already marked may still lack its HookRun.
   if (patch.isDone(pod)) return item.act === 'mark' ? { pod } : { result: 'done', pod };
   return !patch.spends && patch.isStillWanted(pod) ? { pod } : { result: 'moved', pod };
 }
 
-async function readPod(item: PatchMove, { ports, namespace }: Scene): Promise<Pod | undefined | 'unreadable'> {
+async function readPod(item: PatchMove, { ports, namespace }: MoveContext): Promise<Pod | undefined | 'unreadable'> {
   try {
     return await ports.client.get(podType, { namespace, name: item.pod });
   } catch (error) {

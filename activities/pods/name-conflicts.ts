@@ -1,4 +1,4 @@
-/** What becomes of a create whose name another pod has: a GameDeployment takes a new name, an ordinal has no other one. */
+/** Handles a create whose name is taken. A GameDeployment can pick another name, but a GameStatefulSet cannot. */
 
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
@@ -9,20 +9,21 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { Outcome } from './write-outcome.ts';
 
 /**
- * A name that is given up (protocol §2, rule 5); for a set a refusal that says who has it, and is tried again less and less often.
- * A pod of ours that the stores show is no refusal: the next plan sees it.
+ * A GameDeployment abandons the name. A GameStatefulSet gets a rejection that names the pod's controller, and retries
+ * with backoff. A pod that the workload owns and that the stores will show is not rejected, because the next plan
+ * includes it.
  */
 export function judgeTaken(workload: GameWorkload, pod: Pod): Outcome {
   const isOwn = isControlledBy(pod, workload.metadata.uid);
-  const isLabelled = pod.metadata.labels?.[REVISION_LABEL] !== undefined;
-  if (!isGameStatefulSet(workload) || (isOwn && isLabelled)) return { result: 'taken', pod };
-  const going = isTerminating(pod) ? ', is being deleted' : '';
-  const lacks = isOwn ? `, but lacks the label ${REVISION_LABEL}` : '';
-  const message = `Pod ${pod.metadata.name} exists${going} and is controlled by ${controllerText(pod)}${lacks}`;
+  const isLabeled = pod.metadata.labels?.[REVISION_LABEL] !== undefined;
+  if (!isGameStatefulSet(workload) || (isOwn && isLabeled)) return { result: 'taken', pod };
+  const terminating = isTerminating(pod) ? ', is being deleted' : '';
+  const missingLabel = isOwn ? `, but lacks the label ${REVISION_LABEL}` : '';
+  const message = `Pod ${pod.metadata.name} exists${terminating} and ${describeController(pod)}${missingLabel}`;
   return { result: 'refused', message };
 }
 
-function controllerText(pod: Pod): string {
+function describeController(pod: Pod): string {
   const owner = controllerOf(pod);
-  return owner === undefined ? 'nobody' : `${owner.kind} ${owner.name}`;
+  return owner === undefined ? 'has no controller' : `is controlled by ${owner.kind} ${owner.name}`;
 }

@@ -15,31 +15,31 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** An attempt that has created pods: nothing happens to them unless a test says so. */
-class Stage {
+/** An attempt that has created pods. The pods change only when a test changes them. */
+class GateFixture {
   readonly scene = new PodScene();
   readonly attempt = anAttempt();
-  /** Pods that were told of, as `lobby-a 103`. */
+  /** Pods passed to `onOpened`, formatted as `lobby-a 103`. */
   readonly opened: string[] = [];
   readonly gates: NewGates;
   isFenceOpen = true;
   subscriptions = 0;
 
   constructor() {
-    const { scene, attempt } = this;
+    const { scene: base, attempt } = this;
     countSubscriptions(this);
     const fence = { isOpen: () => this.isFenceOpen && !attempt.signal.aborted };
-    const tools = { client: scene.cluster, fence, nowMs: () => scene.nowMs };
-    const opened = (pod: Pod) => this.opened.push(nameAndVersion(pod));
-    const { ports, owner } = scene;
-    this.gates = new NewGates({ ports, tools, signal: attempt.signal, owner: owner.uid, opened });
+    const tools = { client: base.cluster, fence, nowMs: () => base.nowMs };
+    const onOpened = (pod: Pod) => this.opened.push(nameAndVersion(pod));
+    const { ports, owner } = base;
+    this.gates = new NewGates({ ports, tools, signal: attempt.signal, owner: owner.uid, opened: onOpened });
   }
 
   get cluster(): FakeCluster {
     return this.scene.cluster;
   }
 
-  /** A pod as the answer to its POST shows it. */
+  /** Returns the pod as in the response to its POST. */
   create(name = 'lobby-a'): Pod {
     const created = this.scene.adopt(aNewPod(name));
     this.gates.add(created);
@@ -59,107 +59,107 @@ class Stage {
   }
 }
 
-const aNewPod = (name: string, its: Partial<Pod['metadata']> = {}): Pod => {
+const aNewPod = (name: string, overrides: Partial<Pod['metadata']> = {}): Pod => {
   const pod = aPod('r2', name).build();
-  return { ...pod, metadata: { ...pod.metadata, ...its }, status: { phase: 'Pending' } };
+  return { ...pod, metadata: { ...pod.metadata, ...overrides }, status: { phase: 'Pending' } };
 };
 
 const nameAndVersion = ({ metadata }: Pod) => `${metadata.name} ${metadata.resourceVersion}`;
-const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
+const advanceTime = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 
-function countSubscriptions(stage: Stage): void {
-  const { pods } = stage.cluster.stores;
+function countSubscriptions(fixture: GateFixture): void {
+  const { pods } = fixture.cluster.stores;
   const subscribe = pods.subscribe.bind(pods);
   pods.subscribe = (...args) => {
     const unsubscribe = subscribe(...args);
-    stage.subscriptions += 1;
+    fixture.subscriptions += 1;
     return () => {
-      stage.subscriptions -= 1;
+      fixture.subscriptions -= 1;
       unsubscribe();
     };
   };
 }
 
-describe('the gate of a new pod', () => {
-  it('is opened when its containers have started, on that version and in one write', async () => {
-    const stage = new Stage();
-    stage.create();
-    stage.cluster.touch('lobby-a', (pod) => Object.assign(pod.spec, { nodeName: 'node-1' }));
-    await pass(1_000);
-    expect(stage.cluster.requests).toEqual([]);
-    stage.start();
-    await stage.gates.settled();
-    expect([stage.cluster.requests, stage.isGateOpen()]).toEqual([['patch pods lobby-a'], true]);
-    expect(stage.opened).toEqual([nameAndVersion(stage.cluster.pod('lobby-a')!)]);
+describe('the readiness gate of a new pod', () => {
+  it('is opened in one write once the containers have started', async () => {
+    const fixture = new GateFixture();
+    fixture.create();
+    fixture.cluster.touch('lobby-a', (pod) => Object.assign(pod.spec, { nodeName: 'node-1' }));
+    await advanceTime(1_000);
+    expect(fixture.cluster.requests).toEqual([]);
+    fixture.start();
+    await fixture.gates.settled();
+    expect([fixture.cluster.requests, fixture.isGateOpen()]).toEqual([['patch pods lobby-a'], true]);
+    expect(fixture.opened).toEqual([nameAndVersion(fixture.cluster.pod('lobby-a')!)]);
   });
 
   it.each<[string, (pod: Pod) => void]>([
-    ['its kubelet has admitted it', (pod) => Object.assign(pod.status!, { containerStatuses: [] })],
+    ['the kubelet has admitted the pod', (pod) => Object.assign(pod.status!, { containerStatuses: [] })],
     [
-      'no node has room for it',
+      'the pod is unschedulable',
       (pod) => {
         delete pod.spec.nodeName;
         pod.status!.conditions = [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }];
       },
     ],
-  ])('is opened all the same 1.5 s after the last change when %s', async (_sentence, change) => {
-    const stage = new Stage();
-    stage.create();
-    await pass(2_000);
-    stage.cluster.touch('lobby-a', change);
-    await pass(1_400);
-    expect(stage.cluster.requests).toEqual([]);
-    await pass(200);
-    expect([stage.cluster.requests, stage.isGateOpen()]).toEqual([['patch pods lobby-a'], true]);
+  ])('is opened 1.5 s after the last change if %s', async (_title, change) => {
+    const fixture = new GateFixture();
+    fixture.create();
+    await advanceTime(2_000);
+    fixture.cluster.touch('lobby-a', change);
+    await advanceTime(1_400);
+    expect(fixture.cluster.requests).toEqual([]);
+    await advanceTime(200);
+    expect([fixture.cluster.requests, fixture.isGateOpen()]).toEqual([['patch pods lobby-a'], true]);
   });
 
   it.each<[string, (pod: Pod) => void]>([
-    ['its node does not take it on', () => undefined],
-    ['it is not placed', (pod) => delete pod.spec.nodeName],
-    ['it changes all the time', (pod) => Object.assign(pod.status!, { containerStatuses: [] })],
-  ])('is opened after 5 s though %s', async (_sentence, change) => {
-    const stage = new Stage();
-    stage.create();
+    ['the kubelet does not admit the pod', () => undefined],
+    ['the pod is not scheduled', (pod) => delete pod.spec.nodeName],
+    ['the pod keeps changing', (pod) => Object.assign(pod.status!, { containerStatuses: [] })],
+  ])('is opened after 5 s even if %s', async (_title, change) => {
+    const fixture = new GateFixture();
+    fixture.create();
     for (let ms = 0; ms < 4_500; ms += 500) {
-      expect(stage.isGateOpen()).toBe(false);
-      stage.cluster.touch('lobby-a', change);
-      await pass(500);
+      expect(fixture.isGateOpen()).toBe(false);
+      fixture.cluster.touch('lobby-a', change);
+      await advanceTime(500);
     }
-    await pass(600);
-    expect(stage.isGateOpen()).toBe(true);
+    await advanceTime(600);
+    expect(fixture.isGateOpen()).toBe(true);
   });
 
-  it('is opened on the version of the POST where the watch is behind, and found to be newer', async () => {
-    const stage = new Stage();
-    stage.cluster.isHeldBack = true;
-    stage.create();
-    stage.start();
-    await pass(5_100);
-    expect(stage.cluster.requests).toEqual(['patch pods lobby-a', 'get pods lobby-a', 'patch pods lobby-a']);
-    expect(stage.isGateOpen()).toBe(true);
+  it('is patched on the created version if the watch is behind, then retried after the conflict', async () => {
+    const fixture = new GateFixture();
+    fixture.cluster.isHeldBack = true;
+    fixture.create();
+    fixture.start();
+    await advanceTime(5_100);
+    expect(fixture.cluster.requests).toEqual(['patch pods lobby-a', 'get pods lobby-a', 'patch pods lobby-a']);
+    expect(fixture.isGateOpen()).toBe(true);
   });
 
-  it('is opened at once where the pod started before it was answered', async () => {
-    const stage = new Stage();
-    const created = stage.scene.adopt(aNewPod('lobby-a'));
-    stage.start();
-    stage.gates.add(created);
-    await stage.gates.settled();
-    expect(stage.cluster.requests).toEqual(['patch pods lobby-a']);
+  it('is opened immediately if the pod started before the create response arrived', async () => {
+    const fixture = new GateFixture();
+    const created = fixture.scene.adopt(aNewPod('lobby-a'));
+    fixture.start();
+    fixture.gates.add(created);
+    await fixture.gates.settled();
+    expect(fixture.cluster.requests).toEqual(['patch pods lobby-a']);
   });
 
-  it.each<[string, (stage: Stage) => void]>([
+  it.each<[string, (fixture: GateFixture) => void]>([
     ['the pod is gone', ({ cluster }) => cluster.remove('pods', 'lobby-a')],
     [
-      'the pod terminates',
+      'the pod is terminating',
       ({ cluster }) => cluster.touch('lobby-a', ({ metadata }) => Object.assign(metadata, { deletionTimestamp: 'x' })),
     ],
     [
-      'its kubelet refused it',
+      'the kubelet rejected the pod',
       ({ cluster }) => cluster.touch('lobby-a', (pod) => Object.assign(pod.status!, { phase: 'Failed' })),
     ],
     [
-      'an update has closed it',
+      'an update has set it False',
       ({ cluster }) => {
         const conditions = [
           { type: 'InPlaceUpdateReady', status: 'False', reason: 'StartInPlaceUpdate', message: 'r3' },
@@ -167,134 +167,135 @@ describe('the gate of a new pod', () => {
         cluster.touch('lobby-a', (pod) => Object.assign(pod.status!, { phase: 'Running', conditions }));
       },
     ],
-  ])('stays as it is when %s, and nobody waits for it', async (_sentence, change) => {
-    const stage = new Stage();
-    stage.create();
-    change(stage);
-    await stage.gates.settled();
-    expect([stage.cluster.requests, stage.opened]).toEqual([[], []]);
+  ])('is neither patched nor waited for if %s', async (_title, change) => {
+    const fixture = new GateFixture();
+    fixture.create();
+    change(fixture);
+    await fixture.gates.settled();
+    expect([fixture.cluster.requests, fixture.opened]).toEqual([[], []]);
   });
 
-  it('is left to others where the write is refused', async () => {
-    const stage = new Stage();
-    stage.cluster.fail({ verb: 'patch', error: apiError('forbidden') });
-    stage.create();
-    stage.start();
-    await stage.gates.settled();
-    expect([stage.isGateOpen(), stage.opened]).toEqual([false, []]);
+  it('is left to the gate opener if the patch is rejected', async () => {
+    const fixture = new GateFixture();
+    fixture.cluster.fail({ verb: 'patch', error: apiError('forbidden') });
+    fixture.create();
+    fixture.start();
+    await fixture.gates.settled();
+    expect([fixture.isGateOpen(), fixture.opened]).toEqual([false, []]);
   });
 });
 
-describe('an attempt that ends', () => {
-  it('by being cancelled waits for no gate any more', async () => {
-    const stage = new Stage();
-    stage.create();
-    stage.attempt.cancel();
-    await stage.gates.settled();
-    stage.start();
-    await pass(10_000);
-    expect(stage.cluster.requests).toEqual([]);
+describe('the end of an attempt', () => {
+  it('stops waiting for readiness gates on cancellation', async () => {
+    const fixture = new GateFixture();
+    fixture.create();
+    fixture.attempt.cancel();
+    await fixture.gates.settled();
+    fixture.start();
+    await advanceTime(10_000);
+    expect(fixture.cluster.requests).toEqual([]);
   });
 
-  it('because its fence has closed is noticed soon', async () => {
-    const stage = new Stage();
-    stage.create();
-    stage.isFenceOpen = false;
-    await pass(100);
-    expect(await stage.isSettled()).toBe(true);
-    stage.create('lobby-b');
-    expect([await stage.isSettled(), stage.cluster.requests]).toEqual([true, []]);
+  it('notices a closed write fence within 100 ms', async () => {
+    const fixture = new GateFixture();
+    fixture.create();
+    fixture.isFenceOpen = false;
+    await advanceTime(100);
+    expect(await fixture.isSettled()).toBe(true);
+    fixture.create('lobby-b');
+    expect([await fixture.isSettled(), fixture.cluster.requests]).toEqual([true, []]);
   });
 
-  it('with a failure ends what is under way, and begins nothing', async () => {
-    const stage = new Stage();
-    for (let at = 0; at < 12; at += 1) stage.create(`lobby-${at}`);
-    const { client } = stage.scene.ports;
+  it('finishes in-flight patches on close and starts no new ones', async () => {
+    const fixture = new GateFixture();
+    for (let index = 0; index < 12; index += 1) fixture.create(`lobby-${index}`);
+    const { client } = fixture.scene.ports;
     const patch = client.patch.bind(client);
-    const answer = Promise.withResolvers<void>();
+    const response = Promise.withResolvers<void>();
     client.patch = async (...args) => {
-      await answer.promise;
+      await response.promise;
       return await patch(...args);
     };
-    for (let at = 0; at < 12; at += 1) stage.start(`lobby-${at}`);
-    await pass(0);
-    const closed = stage.gates.close();
-    answer.resolve();
+    for (let index = 0; index < 12; index += 1) fixture.start(`lobby-${index}`);
+    await advanceTime(0);
+    const closed = fixture.gates.close();
+    response.resolve();
     await closed;
-    expect([stage.opened.length, stage.cluster.requests.length]).toEqual([GATES_AT_ONCE, GATES_AT_ONCE]);
+    expect([fixture.opened.length, fixture.cluster.requests.length]).toEqual([GATES_AT_ONCE, GATES_AT_ONCE]);
   });
 
-  it.each<[string, (stage: Stage) => void]>([
-    ['all gates are open', (stage) => stage.start()],
-    ['it was cancelled', (stage) => stage.attempt.cancel()],
-    ['gates still wait', () => undefined],
-  ])('leaves no timer and no subscription behind: %s', async (_sentence, end) => {
-    const stage = new Stage();
-    stage.create();
-    stage.create('lobby-b');
-    expect([vi.getTimerCount(), stage.subscriptions]).toEqual([1, 1]);
-    end(stage);
-    await stage.gates.close();
-    expect([vi.getTimerCount(), stage.subscriptions, stage.scene.ports.gatesInHand.size]).toEqual([0, 0, 0]);
+  it.each<[string, (fixture: GateFixture) => void]>([
+    ['all gates are open', (fixture) => fixture.start()],
+    ['the attempt was canceled', (fixture) => fixture.attempt.cancel()],
+    ['gates are still pending', () => undefined],
+  ])('leaks no timer or subscription if %s', async (_title, end) => {
+    const fixture = new GateFixture();
+    fixture.create();
+    fixture.create('lobby-b');
+    expect([vi.getTimerCount(), fixture.subscriptions]).toEqual([1, 1]);
+    end(fixture);
+    await fixture.gates.close();
+    expect([vi.getTimerCount(), fixture.subscriptions, fixture.scene.ports.gatesInHand.size]).toEqual([0, 0, 0]);
   });
 
-  it('has its gates in hand until then', async () => {
-    const stage = new Stage();
-    const { gatesInHand } = stage.scene.ports;
-    const [first, second] = [stage.create(), stage.create('lobby-b')];
-    expect(gatesInHand.size).toBe(2);
-    stage.start();
-    await pass(0);
-    expect([first, second].map(({ metadata }) => gatesInHand.has(metadata.uid ?? ''))).toEqual([false, true]);
+  it('keeps a readiness gate claimed until it is opened', async () => {
+    const fixture = new GateFixture();
+    const { gatesInHand: claimedGates } = fixture.scene.ports;
+    const [first, second] = [fixture.create(), fixture.create('lobby-b')];
+    expect(claimedGates.size).toBe(2);
+    fixture.start();
+    await advanceTime(0);
+    expect([first, second].map(({ metadata }) => claimedGates.has(metadata.uid ?? ''))).toEqual([false, true]);
   });
 
-  it('leaves what waits for a lane to the gate opener, and takes up nothing more', async () => {
-    const stage = new Stage();
-    const { lanes, gatesInHand } = stage.scene.ports;
+  it('leaves queued readiness gates to the gate opener and accepts no more pods', async () => {
+    const fixture = new GateFixture();
+    const { lanes: limiter, gatesInHand: claimedGates } = fixture.scene.ports;
     const busy = Promise.withResolvers<void>();
-    for (let at = 0; at < GATES_AT_ONCE; at += 1) void lanes.gates(() => busy.promise);
-    stage.create();
-    stage.start();
-    await stage.gates.close();
-    stage.create('lobby-b');
-    expect([gatesInHand.size, stage.subscriptions]).toEqual([0, 0]);
+    for (let index = 0; index < GATES_AT_ONCE; index += 1) void limiter.gates(() => busy.promise);
+    fixture.create();
+    fixture.start();
+    await fixture.gates.close();
+    fixture.create('lobby-b');
+    expect([claimedGates.size, fixture.subscriptions]).toEqual([0, 0]);
     busy.resolve();
-    await pass(0);
-    expect(stage.opened).toEqual([]);
+    await advanceTime(0);
+    expect(fixture.opened).toEqual([]);
   });
 
-  it('without a new pod asks the store nothing', async () => {
-    const stage = new Stage();
-    await stage.gates.settled();
-    await stage.gates.close();
-    expect([vi.getTimerCount(), stage.subscriptions]).toEqual([0, 0]);
+  it('does not subscribe to the store if no pod was created', async () => {
+    const fixture = new GateFixture();
+    await fixture.gates.settled();
+    await fixture.gates.close();
+    expect([vi.getTimerCount(), fixture.subscriptions]).toEqual([0, 0]);
   });
 });
 
-it('the store awaits new pods while their gates wait, the latest for all of them: a watch that swallows them is found out', async () => {
-  const stage = new Stage();
-  const awaited = vi.spyOn(stage.cluster.stores.pods, 'whenReached');
-  for (const at of ['9001', '9003', '9002']) stage.gates.add(aNewPod(`lobby-${at}`, { resourceVersion: at }));
-  await pass(1_000);
+it('makes the store wait for the newest created resourceVersion, to detect a watch that drops events', async () => {
+  const fixture = new GateFixture();
+  const awaited = vi.spyOn(fixture.cluster.stores.pods, 'whenReached');
+  for (const index of ['9001', '9003', '9002'])
+    fixture.gates.add(aNewPod(`lobby-${index}`, { resourceVersion: index }));
+  await advanceTime(1_000);
   expect(awaited.mock.calls.map(([version]) => version)).toEqual(['9003']);
-  await stage.gates.close();
+  await fixture.gates.close();
 });
 
-it('200 gates are opened a few at a time', async () => {
-  const stage = new Stage();
-  const { client } = stage.scene.ports;
+it('opens 200 readiness gates with limited concurrency', async () => {
+  const fixture = new GateFixture();
+  const { client } = fixture.scene.ports;
   const patch = client.patch.bind(client);
-  let underWay = 0;
-  let most = 0;
+  let inFlight = 0;
+  let maxInFlight = 0;
   client.patch = async (...args) => {
-    most = Math.max(most, ++underWay);
+    maxInFlight = Math.max(maxInFlight, ++inFlight);
     const patched = await patch(...args);
-    underWay -= 1;
+    inFlight -= 1;
     return patched;
   };
-  const names = Array.from({ length: 200 }, (_, at) => `lobby-${at}`);
-  for (const name of names) stage.create(name);
-  for (const name of names) stage.start(name);
-  await stage.gates.settled();
-  expect([most, names.filter((name) => stage.isGateOpen(name)).length]).toEqual([GATES_AT_ONCE, 200]);
+  const names = Array.from({ length: 200 }, (_, index) => `lobby-${index}`);
+  for (const name of names) fixture.create(name);
+  for (const name of names) fixture.start(name);
+  await fixture.gates.settled();
+  expect([maxInFlight, names.filter((name) => fixture.isGateOpen(name)).length]).toEqual([GATES_AT_ONCE, 200]);
 });

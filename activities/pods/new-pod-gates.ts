@@ -1,7 +1,7 @@
 /**
- * Opens the readiness gates of pods that one move attempt has created, each at a quiet moment: the scheduler and the kubelet
- * write to a new pod one after the other, and a patch between theirs makes all of them try again (docs/adr/0020). Owns the
- * waiting and nothing else: what is left when an attempt ends, the gate opener does.
+ * Opens the readiness gates of the pods that one move attempt created. Each patch waits until the pod stops changing:
+ * the scheduler and the kubelet write to a new pod in turn, and a patch in between causes conflicts and retries
+ * (docs/adr/0020). Gates still pending when the attempt ends are left to readiness-gate-opener.ts.
  */
 import { mayOpenGate } from '../../core/pods/in-place/state.ts';
 import { hasStarted, isActive, isComingUp } from '../../core/pods/predicates.ts';
@@ -13,63 +13,63 @@ import { laterVersion } from '../workload/store-fence.ts';
 import { openGate, type WriteTools } from './writes.ts';
 
 /**
- * A pod that has a kubelet, or found no node, and that nobody has changed for so long is quiet. Less than the gate opener's: the
- * two are not to open one gate at once.
+ * How long an admitted or unschedulable pod must stay unchanged. Shorter than the gate opener's quiet period, so that
+ * the two do not patch the same pod at once.
  */
-const QUIET_MS = 1_500;
-/** The next plan waits for the attempt, so no gate waits longer, whatever its pod is about to do. */
-const LONGEST_WAIT_MS = 5_000;
-/** How soon it is noticed that a wait is over, or the fence closed. */
-const LOOK_EVERY_MS = 100;
+const QUIET_PERIOD_MS = 1_500;
+/** Caps the wait regardless of pod state, because the next plan waits for this attempt. */
+const MAX_WAIT_MS = 5_000;
+/** How often to check for expired waits and a closed write fence. */
+const POLL_INTERVAL_MS = 100;
 
 export interface NewGatesOptions {
   ports: Pick<Ports, 'monotonicMs' | 'log' | 'lanes' | 'gatesInHand'> & { stores: { pods: StoreReader<Pod> } };
   tools: WriteTools;
   signal: AbortSignal;
-  /** Uid of the workload that the pods belong to. */
+  /** UID of the workload that owns the pods. */
   owner: string;
-  /** Told of each pod as the opening of its gate left it. */
+  /** Called with the patched pod after its readiness gate is opened. */
   opened: (pod: Pod) => void;
 }
 
-interface Waiting {
-  /** As it was answered: the store may not have heard of it. */
+interface PendingGate {
+  /** The pod from the create response. The store may not have it yet. */
   created: Pod;
-  /** When its gate is opened as the pod is; put off by each change, up to `latestAt`. Monotonic milliseconds. */
+  /** When to open the gate, in monotonic milliseconds. Each pod change postpones it, up to `latestAt`. */
   dueAt: number;
   latestAt: number;
-  /** Its moment has come: it waits for a lane. */
+  /** The patch is due and is waiting for a limiter slot. */
   isQueued?: true;
 }
 
 export class NewGates {
   readonly #options: NewGatesOptions;
-  readonly #waiting = new Map<string, Waiting>();
+  readonly #waiting = new Map<string, PendingGate>();
   #isClosed = false;
-  #underWay = 0;
+  #inFlight = 0;
   #stop: (() => void) | undefined;
   #whenIdle: (() => void) | undefined;
-  /** The latest version that a write was answered with, until the store is told to await it. */
-  #answered: string | undefined;
+  /** The newest resourceVersion from a write response that has not been passed to the store yet. */
+  #writtenVersion: string | undefined;
 
   constructor(options: NewGatesOptions) {
     this.#options = options;
   }
 
-  /** The gate of this pod is opened when its moment has come, if it needs that at all. */
+  /** Schedules opening the pod's readiness gate, if it needs opening. */
   add(created: Pod): void {
     const { tools, ports } = this.#options;
     const { uid } = created.metadata;
     if (this.#isClosed || uid === undefined || !tools.fence.isOpen(false)) return;
     this.#stop ??= this.#start();
-    const latestAt = ports.monotonicMs() + LONGEST_WAIT_MS;
+    const latestAt = ports.monotonicMs() + MAX_WAIT_MS;
     this.#waiting.set(uid, { created, dueAt: latestAt, latestAt });
     ports.gatesInHand.add(uid);
-    this.#noteAnswer(created);
-    this.#noteChange(created);
+    this.#recordWrite(created);
+    this.#onPodChange(created);
   }
 
-  /** Resolves when every gate was opened or given up. */
+  /** Resolves when every gate has been opened or abandoned. */
   async settled(): Promise<void> {
     if (this.#isIdle) return;
     await new Promise<void>((resolve) => {
@@ -77,77 +77,80 @@ export class NewGates {
     });
   }
 
-  /** Begins no more writes, and ends after those under way. Must be called when the attempt ends. */
+  /** Starts no more writes and waits for those in flight. Must be called when the attempt ends. */
   async close(): Promise<void> {
     this.#stop?.();
     this.#isClosed = true;
-    this.#giveUp();
+    this.#abandonAll();
     await this.settled();
   }
 
-  /** The gate opener does what is left. */
-  #giveUp(): void {
+  /** Leaves the pending gates to the process-wide gate opener. */
+  #abandonAll(): void {
     for (const uid of [...this.#waiting.keys()]) this.#drop(uid);
   }
 
   #start(): () => void {
     const { ports, owner, signal } = this.#options;
-    const unsubscribe = ports.stores.pods.subscribe(CONTROLLER_INDEX, owner, ({ object }) => this.#noteChange(object));
-    const lookAtAll = () => this.#lookAtAll();
-    const timer = setInterval(lookAtAll, LOOK_EVERY_MS);
-    signal.addEventListener('abort', lookAtAll);
+    const unsubscribe = ports.stores.pods.subscribe(CONTROLLER_INDEX, owner, ({ object }) => this.#onPodChange(object));
+    const checkAll = () => this.#checkAll();
+    const timer = setInterval(checkAll, POLL_INTERVAL_MS);
+    signal.addEventListener('abort', checkAll);
     return () => {
       unsubscribe();
       clearInterval(timer);
-      signal.removeEventListener('abort', lookAtAll);
+      signal.removeEventListener('abort', checkAll);
     };
   }
 
-  #noteAnswer({ metadata: { resourceVersion = '0' } }: Pod): void {
-    this.#answered = laterVersion(this.#answered, resourceVersion);
+  #recordWrite({ metadata: { resourceVersion = '0' } }: Pod): void {
+    this.#writtenVersion = laterVersion(this.#writtenVersion, resourceVersion);
   }
 
-  /** Nobody else awaits it before the attempt ends: a watch that swallows events would be believed for as long. */
-  #awaitAnswer(): void {
-    const version = this.#answered;
-    this.#answered = undefined;
+  /**
+   * Makes the store expect the written version. Otherwise a watch that drops events goes undetected until the attempt
+   * ends.
+   */
+  #expectWrittenVersion(): void {
+    const version = this.#writtenVersion;
+    this.#writtenVersion = undefined;
     if (version !== undefined) void this.#options.ports.stores.pods.whenReached(version, { timeoutMs: 0 });
   }
 
-  #lookAtAll(): void {
-    this.#awaitAnswer();
-    if (!this.#options.tools.fence.isOpen(false)) this.#giveUp();
-    for (const uid of [...this.#waiting.keys()]) this.#look(uid);
-    this.#noteEnd();
+  #checkAll(): void {
+    this.#expectWrittenVersion();
+    if (!this.#options.tools.fence.isOpen(false)) this.#abandonAll();
+    for (const uid of [...this.#waiting.keys()]) this.#check(uid);
+    this.#notifyIfIdle();
   }
 
-  #noteChange({ metadata: { uid = '' } }: Pod): void {
+  #onPodChange({ metadata: { uid = '' } }: Pod): void {
     const waiting = this.#waiting.get(uid);
     if (waiting === undefined) return;
-    const quietAt = this.#options.ports.monotonicMs() + QUIET_MS;
-    const pod = this.#newestOf(waiting.created);
+    const quietAt = this.#options.ports.monotonicMs() + QUIET_PERIOD_MS;
+    const pod = this.#getLatest(waiting.created);
     waiting.dueAt = pod !== undefined && isComingUp(pod) ? waiting.latestAt : Math.min(waiting.latestAt, quietAt);
-    this.#look(uid);
+    this.#check(uid);
   }
 
-  #look(uid: string): void {
+  #check(uid: string): void {
     const waiting = this.#waiting.get(uid);
     if (waiting === undefined || waiting.isQueued) return;
-    const pod = this.#newestOf(waiting.created);
+    const pod = this.#getLatest(waiting.created);
     const isWanted = pod !== undefined && isActive(pod) && mayOpenGate(pod, this.#options.tools.nowMs());
     if (isWanted && !hasStarted(pod) && this.#options.ports.monotonicMs() < waiting.dueAt) return;
-    if (isWanted) this.#queue(uid, waiting);
+    if (isWanted) this.#enqueue(uid, waiting);
     else this.#drop(uid);
-    this.#noteEnd();
+    this.#notifyIfIdle();
   }
 
-  #queue(uid: string, waiting: Waiting): void {
-    const { lanes, log } = this.#options.ports;
+  #enqueue(uid: string, waiting: PendingGate): void {
+    const { lanes: limiter, log } = this.#options.ports;
     waiting.isQueued = true;
-    lanes
+    limiter
       .gates(() => this.#open(uid))
       .catch((err: unknown) => {
-        log.warn({ err, pod: waiting.created.metadata.name }, 'the gate of a new pod was not opened');
+        log.warn({ err, pod: waiting.created.metadata.name }, 'failed to open the readiness gate of a new pod');
       });
   }
 
@@ -156,34 +159,34 @@ export class NewGates {
     this.#options.ports.gatesInHand.delete(uid);
   }
 
-  #noteEnd(): void {
+  #notifyIfIdle(): void {
     if (this.#isIdle) this.#whenIdle?.();
   }
 
-  /** The pod may have changed, or the attempt ended, while it waited for its turn. */
+  /** Rechecks the state first: the pod may have changed, or the attempt ended, while the patch was queued. */
   async #open(uid: string): Promise<void> {
     const waiting = this.#waiting.get(uid);
     if (waiting === undefined) return;
     this.#waiting.delete(uid);
-    this.#underWay += 1;
+    this.#inFlight += 1;
     try {
-      const pod = this.#newestOf(waiting.created);
+      const pod = this.#getLatest(waiting.created);
       const outcome = pod === undefined ? undefined : await openGate(this.#options.tools, pod);
-      if (outcome?.result === 'done' && outcome.pod !== undefined) this.#noteOpened(outcome.pod);
+      if (outcome?.result === 'done' && outcome.pod !== undefined) this.#onOpened(outcome.pod);
     } finally {
-      this.#underWay -= 1;
+      this.#inFlight -= 1;
       this.#drop(uid);
-      this.#noteEnd();
+      this.#notifyIfIdle();
     }
   }
 
-  #noteOpened(pod: Pod): void {
-    this.#noteAnswer(pod);
+  #onOpened(pod: Pod): void {
+    this.#recordWrite(pod);
     this.#options.opened(pod);
   }
 
-  /** Undefined where it is gone. */
-  #newestOf(created: Pod): Pod | undefined {
+  /** Returns undefined if the pod is gone. */
+  #getLatest(created: Pod): Pod | undefined {
     const { uid = '', resourceVersion = '0' } = created.metadata;
     const { pods } = this.#options.ports.stores;
     const stored = pods.getByUid(uid);
@@ -192,6 +195,6 @@ export class NewGates {
   }
 
   get #isIdle(): boolean {
-    return this.#waiting.size + this.#underWay === 0;
+    return this.#waiting.size + this.#inFlight === 0;
   }
 }

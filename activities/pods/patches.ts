@@ -1,6 +1,6 @@
 /**
- * The patch that each move makes on its pod: body, the mark by which it is recognised afterwards, and whether it spends.
- * Bodies come from core; nothing is sent here.
+ * Builds the `PodPatch` for each move: its body, a check for whether it was applied, and whether it is disruptive.
+ * Sends no requests.
  */
 
 import {
@@ -36,19 +36,19 @@ type MoveOf<A extends Move['act']> = Extract<Move, { act: A }>;
 export interface PatchContext {
   workload: GameWorkload;
   revisions: Revision[];
-  /** The order in which containers of one pod get their images. */
+  /** The order in which the containers of a pod are updated. */
   policy?: InPlacePolicy;
   nowMs: () => number;
-  /** A text that no fence has carried yet. */
+  /** Returns a unique value for the fence annotation. */
   newSeed: () => string;
 }
 
-/** A revision that a patch needs is not recorded any more. */
+/** A move needs a ControllerRevision that no longer exists. */
 export class RevisionMissing extends Error {
   override readonly name = 'RevisionMissing';
 }
 
-/** The body function throws RevisionMissing where a revision is gone. */
+/** The returned `body` function throws `RevisionMissing` if a revision that it needs is gone. */
 export function patchFor(item: PatchMove, context: PatchContext): PodPatch {
   const isStillWanted = (pod: Pod) => stillWanted(pod, item, context.nowMs());
   switch (item.act) {
@@ -73,9 +73,9 @@ export function patchFor(item: PatchMove, context: PatchContext): PodPatch {
   }
 }
 
-type Bare = Omit<PodPatch, 'isStillWanted'>;
+type BasePatch = Omit<PodPatch, 'isStillWanted'>;
 
-function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchContext): Bare {
+function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchContext): BasePatch {
   return {
     body: (pod) => closeGatePatch(pod, revision, nowMs()),
     subresource: 'status',
@@ -87,7 +87,7 @@ function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchC
   };
 }
 
-function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, context: PatchContext): Bare {
+function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
   const { revisions, policy, nowMs, workload } = context;
   const hookAfter = hookOf(workload, 'postinplace')?.templateName;
   return {
@@ -96,13 +96,14 @@ function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, contex
       const to = { name: revision, template: templateOf(revisions, revision) };
       return patchImagesPatch(pod, { from, to, policy, isHot, hookAfter }, nowMs());
     },
-    // The label is new before all images are: in the grace of the existing operators, and where containers change in order.
+    // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
+    // updates.
     isDone: (pod) => revisionOf(pod) === revision && !['grace', 'next'].includes(inPlaceStageOf(pod, nowMs()).stage),
     spends,
   };
 }
 
-function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions }: PatchContext): Bare {
+function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions }: PatchContext): BasePatch {
   return {
     body: (pod) => {
       const to = { name: revision, template: templateOf(revisions, revision) };
@@ -113,7 +114,7 @@ function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions }: Pa
   };
 }
 
-function openGate({ nowMs }: PatchContext): Bare {
+function openGate({ nowMs }: PatchContext): BasePatch {
   return {
     body: (pod) => openGatePatch(pod, nowMs()),
     subresource: 'status',
@@ -122,7 +123,7 @@ function openGate({ nowMs }: PatchContext): Bare {
   };
 }
 
-function mark({ mark: wanted }: MoveOf<'mark'>): Bare {
+function mark({ mark: wanted }: MoveOf<'mark'>): BasePatch {
   const isUpdated = wanted.kind === 'updated';
   return {
     body: (pod) => annotate(pod, markAnnotations(wanted)),
@@ -131,7 +132,7 @@ function mark({ mark: wanted }: MoveOf<'mark'>): Bare {
   };
 }
 
-function unmark({ kind }: MoveOf<'unmark'>): Bare {
+function unmark({ kind }: MoveOf<'unmark'>): BasePatch {
   const annotations = kind === 'updated' ? { [UPDATED_ANNOTATION]: null } : UNCHOSEN;
   return {
     body: (pod) => annotate(pod, annotations),
@@ -140,8 +141,8 @@ function unmark({ kind }: MoveOf<'unmark'>): Bare {
   };
 }
 
-/** Raises the pod's version and nothing else: the value must be new each time. */
-function fence(value: string): Bare {
+/** Only bumps the pod's resourceVersion. `value` must be unique, or the patch is a no-op. */
+function fence(value: string): BasePatch {
   return {
     body: (pod) => annotate(pod, { [FENCE_ANNOTATION]: value }),
     isDone: (pod) => pod.metadata.annotations?.[FENCE_ANNOTATION] === value,
@@ -149,8 +150,8 @@ function fence(value: string): Bare {
   };
 }
 
-/** The API merges owners by uid: those of others stay as they are. */
-function adopt(workload: GameWorkload): Bare {
+/** A strategic merge patch merges `ownerReferences` by UID, so other owners are kept. */
+function adopt(workload: GameWorkload): BasePatch {
   return {
     body: ({ metadata: { uid, resourceVersion } }) => ({
       metadata: { uid, resourceVersion, ownerReferences: [ownerReference(workload)] },
@@ -160,7 +161,7 @@ function adopt(workload: GameWorkload): Bare {
   };
 }
 
-function release({ metadata: { uid: owner } }: GameWorkload): Bare {
+function release({ metadata: { uid: owner } }: GameWorkload): BasePatch {
   return {
     body: ({ metadata: { uid, resourceVersion } }) => ({
       metadata: {

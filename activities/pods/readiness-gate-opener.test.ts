@@ -13,11 +13,11 @@ afterEach(async () => {
   await Promise.all(openers.splice(0).map((opener) => opener.stop()));
 });
 
-function start({ ports }: PodScene, isAlone = false): void {
-  openers.push(startGateOpener({ ...ports, patienceMs: 0, isAlone: () => isAlone }));
+function start({ ports }: PodScene, isTemporalUnavailable = false): void {
+  openers.push(startGateOpener({ ...ports, patienceMs: 0, isAlone: () => isTemporalUnavailable }));
 }
 
-const without = (change: (pod: Pod) => void = () => undefined) =>
+const podWithoutConditions = (change: (pod: Pod) => void = () => undefined) =>
   aPod('r2', 'lobby-a')
     .with((pod) => {
       pod.status!.conditions = [];
@@ -25,64 +25,64 @@ const without = (change: (pod: Pod) => void = () => undefined) =>
     })
     .build();
 
-/** Opened, as soon as a pod that surely is opened later in the same round has been. */
-async function isOpened(scene: PodScene, isAlone = false): Promise<boolean> {
-  scene.adopt(
+/** Runs the opener and returns whether it opened lobby-a. A sentinel pod, handled last, shows when the pass is over. */
+async function isOpened(fixture: PodScene, isTemporalUnavailable = false): Promise<boolean> {
+  fixture.adopt(
     aPod('r2', 'lobby-z')
       .with((pod) => Object.assign(pod.status!, { conditions: [] }))
       .build(),
   );
-  start(scene, isAlone);
-  await eventually('the last gate is open', () => gateOf(scene.cluster.pod('lobby-z')!) === 'open');
-  return gateOf(scene.cluster.pod('lobby-a')!) === 'open';
+  start(fixture, isTemporalUnavailable);
+  await eventually('the gate of the sentinel pod is open', () => gateOf(fixture.cluster.pod('lobby-z')!) === 'open');
+  return gateOf(fixture.cluster.pod('lobby-a')!) === 'open';
 }
 
-describe('the gate opener', () => {
-  it('opens a gate that is absent', async () => {
-    const scene = new PodScene();
-    scene.adopt(without());
-    expect(await isOpened(scene)).toBe(true);
+describe('the readiness gate opener', () => {
+  it('sets a missing readiness gate condition True', async () => {
+    const fixture = new PodScene();
+    fixture.adopt(podWithoutConditions());
+    expect(await isOpened(fixture)).toBe(true);
   });
 
   it.each<[string, (pod: Pod) => void]>([
     [
-      'a gate that an update closed',
+      'a readiness gate that an update set False',
       (pod) => {
         pod.status!.conditions = [{ type: 'InPlaceUpdateReady', status: 'False', reason: 'StartInPlaceUpdate' }];
       },
     ],
     [
-      'a pod that terminates',
+      'a terminating pod',
       (pod) => {
         pod.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
       },
     ],
     [
-      'a pod without our gate',
+      'a pod without the readiness gate',
       (pod) => {
         pod.spec.readinessGates = [];
       },
     ],
-  ])('leaves %s alone', async (_sentence, change) => {
-    const scene = new PodScene();
-    scene.adopt(without(change));
-    expect(await isOpened(scene)).toBe(false);
+  ])('skips %s', async (_title, change) => {
+    const fixture = new PodScene();
+    fixture.adopt(podWithoutConditions(change));
+    expect(await isOpened(fixture)).toBe(false);
   });
 
-  it('leaves a pod alone whose gate a move attempt of the process has in hand', async () => {
-    const scene = new PodScene();
-    const { metadata } = scene.adopt(without());
-    scene.ports.gatesInHand.add(metadata.uid ?? '');
-    expect(await isOpened(scene)).toBe(false);
+  it('skips a pod claimed by a move attempt in the same process', async () => {
+    const fixture = new PodScene();
+    const { metadata } = fixture.adopt(podWithoutConditions());
+    fixture.ports.gatesInHand.add(metadata.uid ?? '');
+    expect(await isOpened(fixture)).toBe(false);
   });
 
-  it('leaves the pods of others alone', async () => {
-    const scene = new PodScene();
-    scene.cluster.put('pods', without());
-    expect(await isOpened(scene)).toBe(false);
+  it('skips pods that no workload controls', async () => {
+    const fixture = new PodScene();
+    fixture.cluster.put('pods', podWithoutConditions());
+    expect(await isOpened(fixture)).toBe(false);
   });
 
-  describe('a gate behind an update in place', () => {
+  describe('the readiness gate after an in-place update', () => {
     const updated = (containerID: string) =>
       aPod('r2', 'lobby-a')
         .with((pod) => {
@@ -97,54 +97,56 @@ describe('the gate opener', () => {
         .build();
 
     it.each<[string, string, boolean, boolean]>([
-      ['is opened when the restart is proven and nobody else does it', 'c-2', true, true],
-      ['is left to the workload while there is one', 'c-2', false, false],
+      ['is opened once the container has restarted, if Temporal is unavailable', 'c-2', true, true],
+      ['is left to the workflow while Temporal is available', 'c-2', false, false],
       ['stays closed before the restart', 'c-1', true, false],
-    ])('%s', async (_sentence, containerID, isAlone, want) => {
-      const scene = new PodScene();
-      scene.adopt(updated(containerID));
-      expect(await isOpened(scene, isAlone)).toBe(want);
+    ])('%s', async (_title, containerID, isTemporalUnavailable, want) => {
+      const fixture = new PodScene();
+      fixture.adopt(updated(containerID));
+      expect(await isOpened(fixture, isTemporalUnavailable)).toBe(want);
     });
 
     it('is opened at the completion deadline without a change to the pod', async () => {
-      const scene = new PodScene();
-      scene.adopt(updated('c-1'));
-      expect(await isOpened(scene, true)).toBe(false);
-      scene.nowMs += 60_000;
-      await eventually('the gate is open', () => gateOf(scene.cluster.pod('lobby-a')!) === 'open');
+      const fixture = new PodScene();
+      fixture.adopt(updated('c-1'));
+      expect(await isOpened(fixture, true)).toBe(false);
+      fixture.nowMs += 60_000;
+      await eventually('the gate is open', () => gateOf(fixture.cluster.pod('lobby-a')!) === 'open');
     });
 
-    it('stays closed while the annotation suspend freezes every move', async () => {
-      const scene = new PodScene();
-      const { workload } = scene;
+    it('stays closed while the workload is suspended', async () => {
+      const fixture = new PodScene();
+      const { workload } = fixture;
       const annotations = { 'holdfast.dev/suspend': 'true' };
-      scene.cluster.put('gamedeployments', { ...workload, metadata: { ...workload.metadata, annotations } });
-      scene.adopt(updated('c-2'));
-      expect(await isOpened(scene, true)).toBe(false);
+      fixture.cluster.put('gamedeployments', { ...workload, metadata: { ...workload.metadata, annotations } });
+      fixture.adopt(updated('c-2'));
+      expect(await isOpened(fixture, true)).toBe(false);
     });
   });
 
-  it('leaves a pod alone that changes: it is at work, or createPods opens its gate', async () => {
-    const scene = new PodScene();
+  it('postpones a pod that keeps changing, for at most 6 s', async () => {
+    const fixture = new PodScene();
     let nowMs = 0;
-    scene.monotonicMs = () => nowMs;
-    scene.adopt(without());
-    scene.adopt(without(({ metadata }) => Object.assign(metadata, { name: 'lobby-b', uid: 'uid-lobby-b' })));
-    openers.push(startGateOpener(scene.ports));
+    fixture.monotonicMs = () => nowMs;
+    fixture.adopt(podWithoutConditions());
+    fixture.adopt(
+      podWithoutConditions(({ metadata }) => Object.assign(metadata, { name: 'lobby-b', uid: 'uid-lobby-b' })),
+    );
+    openers.push(startGateOpener(fixture.ports));
     nowMs = 1_900;
-    scene.cluster.touch('lobby-a');
+    fixture.cluster.touch('lobby-a');
     nowMs = 2_000;
-    await eventually('the other gate is open', () => gateOf(scene.cluster.pod('lobby-b')!) === 'open');
-    expect(gateOf(scene.cluster.pod('lobby-a')!)).toBe('absent');
-    for (nowMs of [3_800, 5_600, 6_000]) scene.cluster.touch('lobby-a');
-    await eventually('the gate is open', () => gateOf(scene.cluster.pod('lobby-a')!) === 'open');
+    await eventually('the other gate is open', () => gateOf(fixture.cluster.pod('lobby-b')!) === 'open');
+    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('absent');
+    for (nowMs of [3_800, 5_600, 6_000]) fixture.cluster.touch('lobby-a');
+    await eventually('the gate is open', () => gateOf(fixture.cluster.pod('lobby-a')!) === 'open');
   });
 
-  it('tries again after a failure', async () => {
-    const scene = new PodScene();
-    scene.adopt(without());
-    scene.cluster.fail({ verb: 'patch', name: 'lobby-a', error: apiError('unavailable') });
-    start(scene);
-    await eventually('the gate is open', () => gateOf(scene.cluster.pod('lobby-a')!) === 'open');
+  it('retries after a failure', async () => {
+    const fixture = new PodScene();
+    fixture.adopt(podWithoutConditions());
+    fixture.cluster.fail({ verb: 'patch', name: 'lobby-a', error: apiError('unavailable') });
+    start(fixture);
+    await eventually('the gate is open', () => gateOf(fixture.cluster.pod('lobby-a')!) === 'open');
   });
 });

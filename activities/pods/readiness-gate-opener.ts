@@ -1,7 +1,7 @@
 /**
- * Opens gates straight from the process-wide store, so that pods become ready without Temporal (protocol §3). One per worker
- * process. It opens a condition that is absent, and, while Temporal does not answer, a gate behind an update in place that is
- * proven. A gate whose update is still to come is never opened here.
+ * Opens readiness gates directly from the pod store, so that pods become ready without Temporal. Each worker process
+ * runs one. It sets a missing condition True. While Temporal is unavailable, it also opens the gate after a completed
+ * in-place update. It never opens a gate whose update is still pending.
  */
 import { mayOpenGate } from '../../core/pods/in-place/state.ts';
 import { gateOf, isActive, isComingUp } from '../../core/pods/predicates.ts';
@@ -16,37 +16,37 @@ import { openGate } from './writes.ts';
 export interface GateOpenerOptions {
   client: KubernetesClient;
   stores: WorkloadStores & Pick<Stores, 'pods'>;
-  /** Its openings take turns with those of new pods. Absent: there are no others. */
+  /** Concurrency limit shared with `NewPodGates`. Omit it if the process runs no moves. */
   lanes?: Pick<Lanes, 'gates'>;
-  /** Uids of pods whose gates a move attempt of this process opens, or will. Absent: there are no others. */
+  /** UIDs of pods whose gates a move attempt in this process will open. Omit it if the process runs no moves. */
   gatesInHand?: ReadonlySet<string>;
-  /** Nobody else finishes updates now. Absent: somebody always does. */
+  /** Whether workflows are currently unable to finish updates. Defaults to false. */
   isAlone?: () => boolean;
   nowMs: () => number;
   monotonicMs: () => number;
   log: Logger;
-  /** How long nobody may have changed the pod, see `PATIENCE_MS`. */
+  /** Overrides `QUIET_PERIOD_MS`. */
   patienceMs?: number;
 }
 
 /**
- * A pod that changes or is coming up is at work, or `createPods` is about to open its gate: that one waits 1.5 s for a pod to be
- * quiet, and 5 s at most (new-gates.ts).
+ * How long a pod must stay unchanged before it is patched. This and `MAX_WAIT_MS` exceed the 1.5 s and 5 s in
+ * new-pod-gates.ts, so that `createPods` gets to a new pod first.
  */
-const PATIENCE_MS = 2_000;
-const LONGEST_WAIT_MS = 6_000;
-const LOOK_EVERY_MS = 500;
-/** Gates opened per look: 40 a second at most, so that a crowd of new pods does not starve other writes. */
-const BATCH = 20;
+const QUIET_PERIOD_MS = 2_000;
+const MAX_WAIT_MS = 6_000;
+const POLL_INTERVAL_MS = 500;
+/** Gates opened per poll. The resulting 40 per second keep a burst of new pods from starving other writes. */
+const BATCH_SIZE = 20;
 
-interface Waiting {
-  /** When it is this pod's turn; put off by each change, up to `latestAt`. Monotonic milliseconds. */
+interface PendingGate {
+  /** When to open the gate, in monotonic milliseconds. Each pod change postpones it, up to `latestAt`. */
   dueAt: number;
   latestAt: number;
 }
 
 export interface GateOpener {
-  /** Ends after the writes under way. */
+  /** Resolves after in-flight writes have finished. */
   stop(): Promise<void>;
 }
 
@@ -56,8 +56,8 @@ export function startGateOpener(options: GateOpenerOptions): GateOpener {
 
 class StoreGateOpener implements GateOpener {
   readonly #options: GateOpenerOptions;
-  /** Pods whose gate may be opened, by uid. */
-  readonly #waiting = new Map<string, Waiting>();
+  /** Pods whose gate may be opened, by UID. */
+  readonly #waiting = new Map<string, PendingGate>();
   readonly #unsubscribe: () => void;
   readonly #timer: NodeJS.Timeout;
   #work: Promise<void> = Promise.resolve();
@@ -67,9 +67,9 @@ class StoreGateOpener implements GateOpener {
   constructor(options: GateOpenerOptions) {
     this.#options = options;
     const { pods } = options.stores;
-    this.#unsubscribe = pods.onChange(({ kind, object }) => this.#see(object, kind === 'deleted'));
-    for (const pod of pods.list()) this.#see(pod, false);
-    this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
+    this.#unsubscribe = pods.onChange(({ kind, object }) => this.#onPodChange(object, kind === 'deleted'));
+    for (const pod of pods.list()) this.#onPodChange(pod, false);
+    this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS);
   }
 
   async stop(): Promise<void> {
@@ -79,58 +79,62 @@ class StoreGateOpener implements GateOpener {
     await this.#work;
   }
 
-  #see(pod: Pod, isDeleted: boolean): void {
+  #onPodChange(pod: Pod, isDeleted: boolean): void {
     const uid = pod.metadata.uid ?? '';
-    if (isDeleted || !isWaiting(pod)) this.#waiting.delete(uid);
-    else this.#putOff(pod, this.#waiting.get(uid)?.latestAt);
+    if (isDeleted || !isWaitingForGate(pod)) this.#waiting.delete(uid);
+    else this.#postpone(pod, this.#waiting.get(uid)?.latestAt);
   }
 
-  #putOff(pod: Pod, latestAt = this.#options.monotonicMs() + LONGEST_WAIT_MS): void {
-    const quietAt = this.#options.monotonicMs() + (this.#options.patienceMs ?? PATIENCE_MS);
+  #postpone(pod: Pod, latestAt = this.#options.monotonicMs() + MAX_WAIT_MS): void {
+    const quietAt = this.#options.monotonicMs() + (this.#options.patienceMs ?? QUIET_PERIOD_MS);
     const dueAt = isComingUp(pod) ? latestAt : Math.min(quietAt, latestAt);
     this.#waiting.set(pod.metadata.uid ?? '', { dueAt, latestAt });
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#isBusy) return;
     const now = this.#options.monotonicMs();
-    const isFree = (uid: string) => this.#options.gatesInHand?.has(uid) !== true;
-    const turns = [...this.#waiting].filter(([uid, { dueAt }]) => dueAt <= now && isFree(uid));
-    const due = turns.map(([uid]) => this.#podOf(uid));
-    const ours = due.filter((pod) => pod !== undefined && this.#isOurTurn(pod)).slice(0, BATCH) as Pod[];
-    if (ours.length === 0) return;
+    const isUnclaimed = (uid: string) => this.#options.gatesInHand?.has(uid) !== true;
+    const dueEntries = [...this.#waiting].filter(([uid, { dueAt }]) => dueAt <= now && isUnclaimed(uid));
+    const due = dueEntries.map(([uid]) => this.#getPod(uid));
+    const batch = due.filter((pod) => pod !== undefined && this.#shouldOpen(pod)).slice(0, BATCH_SIZE) as Pod[];
+    if (batch.length === 0) return;
     this.#isBusy = true;
-    this.#work = Promise.all(ours.map((pod) => this.#open(pod))).then(() => {
+    this.#work = Promise.all(batch.map((pod) => this.#open(pod))).then(() => {
       this.#isBusy = false;
     });
   }
 
-  #podOf(uid: string): Pod | undefined {
+  #getPod(uid: string): Pod | undefined {
     const pod = this.#options.stores.pods.getByUid(uid);
     if (pod === undefined) this.#waiting.delete(uid);
     return pod;
   }
 
-  /** The workload itself opens the gates of its updates, as a wave, while it can. */
-  #isOurTurn(pod: Pod): boolean {
+  /** After an update, the workflow normally opens the gate as part of a wave. */
+  #shouldOpen(pod: Pod): boolean {
     if (gateOf(pod) === 'absent') return true;
-    const { isAlone, stores, nowMs } = this.#options;
-    return isAlone?.() === true && mayOpenGate(pod, nowMs()) && !isSuspended(ownerIn(stores, pod)?.metadata ?? {});
+    const { isAlone: isTemporalUnavailable, stores, nowMs } = this.#options;
+    return (
+      isTemporalUnavailable?.() === true &&
+      mayOpenGate(pod, nowMs()) &&
+      !isSuspended(ownerIn(stores, pod)?.metadata ?? {})
+    );
   }
 
   async #open(pod: Pod): Promise<void> {
-    const { client, nowMs, log, lanes } = this.#options;
+    const { client, nowMs, log, lanes: limiter } = this.#options;
     const opening = () => openGate({ client, nowMs, fence: { isOpen: () => !this.#isStopped } }, pod);
-    // The watch says when the gate is open; until then it is tried again, later.
-    this.#putOff(pod);
+    // Schedule a retry. The entry is removed once the watch shows the gate open.
+    this.#postpone(pod);
     try {
-      await (lanes === undefined ? opening() : lanes.gates(opening));
+      await (limiter === undefined ? opening() : limiter.gates(opening));
     } catch (err) {
-      log.warn({ err, pod: pod.metadata.name }, 'the gate of a pod was not opened');
+      log.warn({ err, pod: pod.metadata.name }, 'failed to open the readiness gate of a pod');
     }
   }
 }
 
-/** A pod of ours whose gate is all that it waits for, now or after its completion deadline. */
-const isWaiting = (pod: Pod): boolean =>
+/** Whether this is a managed pod whose gate can be opened now or after its completion deadline. */
+const isWaitingForGate = (pod: Pod): boolean =>
   ownerKeyOf(pod) !== undefined && isActive(pod) && mayOpenGate(pod, Number.POSITIVE_INFINITY);

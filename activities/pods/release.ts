@@ -1,6 +1,6 @@
 /**
- * Lets go of pods that outlived their workload (decision 45): after an orphan delete marks are removed and gates of
- * half-updated pods are opened, so that nobody has to know about us. Pods that have a controller are not touched.
+ * Cleans up pods after their workload was deleted with `--cascade=orphan`. Removes marks and opens the readiness gates
+ * of partly updated pods, so that the pods no longer depend on Holdfast. Skips pods that have a controller.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { identityLabelOf, isNamedBy } from '../../core/pods/adoption.ts';
@@ -26,14 +26,16 @@ export interface ReleasePorts extends Ports {
   recorder: Pick<EventRecorder, 'record'>;
 }
 
-/** A restart that is not proven by then may never be: an open gate leaves the pod to its own readiness. */
-const EVIDENCE_WAIT_MS = 40_000;
-const LOOK_EVERY_MS = 1_000;
+/**
+ * A restart may never show in the pod status. After this long the gate is opened anyway, and the pod's probes decide.
+ */
+const RESTART_TIMEOUT_MS = 40_000;
+const POLL_INTERVAL_MS = 1_000;
 
 /**
- * Repeated until nothing is left to do.
- * @throws ApiError when pods cannot be listed; Error when some were not released, so that it is tried again; events on the pods
- * say so meanwhile.
+ * Loops until all pods are released.
+ * @throws ApiError if pods cannot be listed.
+ * @throws Error if some pods were not released in time, so that Temporal retries. Each of them gets a warning event.
  */
 export async function releasePods(
   ports: ReleasePorts,
@@ -42,27 +44,28 @@ export async function releasePods(
 ): Promise<void> {
   await whileBeating(attempt, async () => {
     const { signal } = attempt;
-    const endsAt = ports.monotonicMs() + EVIDENCE_WAIT_MS;
+    const endsAt = ports.monotonicMs() + RESTART_TIMEOUT_MS;
     const tools = { client: ports.client, nowMs: ports.nowMs, fence: { isOpen: () => !signal.aborted } };
     for (;;) {
-      const held = await heldPods(ports, request.key, signal);
-      if (held.length === 0) return;
-      const isOver = ports.monotonicMs() >= endsAt;
-      // A container whose turn had come keeps its image: nobody gives it another one.
-      const isReleased = (pod: Pod) => isOver || patchStageOf(pod, ports.nowMs()).stage !== 'restarting';
-      const due = held.filter(isReleased);
-      const refusals = await Promise.all(due.map((pod) => release(ports, tools, pod)));
-      if (isOver && refusals.some((why) => why !== null)) {
-        for (const [at, pod] of due.entries()) tellRefused(ports, request.key, pod, refusals[at] ?? null);
+      const unreleased = await listUnreleasedPods(ports, request.key, signal);
+      if (unreleased.length === 0) return;
+      const isTimedOut = ports.monotonicMs() >= endsAt;
+      // Only wait for restarts in progress. Containers still pending in an ordered update keep their old image.
+      const canRelease = (pod: Pod) => isTimedOut || patchStageOf(pod, ports.nowMs()).stage !== 'restarting';
+      const due = unreleased.filter(canRelease);
+      const failures = await Promise.all(due.map((pod) => release(ports, tools, pod)));
+      if (isTimedOut && failures.some((failure) => failure !== null)) {
+        for (const [index, pod] of due.entries())
+          recordReleaseFailure(ports, request.key, pod, failures[index] ?? null);
         throw new Error(`pods of ${request.key.name} could not be released yet`);
       }
-      await delay(LOOK_EVERY_MS, undefined, { signal });
+      await delay(POLL_INTERVAL_MS, undefined, { signal });
     }
   });
 }
 
-/** Pods named as ours that nobody controls and that still carry a mark or a closed gate. */
-async function heldPods({ client }: Ports, key: WorkloadKey, signal: AbortSignal): Promise<Pod[]> {
+/** Lists the pods that need release and whose names match the workload. */
+async function listUnreleasedPods({ client }: Ports, key: WorkloadKey, signal: AbortSignal): Promise<Pod[]> {
   const { namespace, kind, name } = key;
   const { items } = await client.list(podType, { namespace, labelSelector: identityLabelOf(kind), signal });
   return items.filter((pod) => {
@@ -70,12 +73,18 @@ async function heldPods({ client }: Ports, key: WorkloadKey, signal: AbortSignal
   });
 }
 
-/** Nobody controls it, and it still carries a mark or a gate that is not open. */
-export const isHeld = (pod: Pod): boolean => !hasController(pod) && isActive(pod) && (isMarked(pod) || isShut(pod));
+/** Whether an orphaned pod still has a mark, or a readiness gate that is not True. */
+export const isHeld = (pod: Pod): boolean =>
+  !hasController(pod) && isActive(pod) && (isMarked(pod) || isGateBlocking(pod));
 
-function tellRefused({ recorder }: ReleasePorts, { kind, name }: WorkloadKey, pod: Pod, why: string | null): void {
-  if (why === null) return;
-  const note = sentence(`${kind} ${name} is gone, and this pod could not be let go of: ${why}; it is tried again`);
+function recordReleaseFailure(
+  { recorder }: ReleasePorts,
+  { kind, name }: WorkloadKey,
+  pod: Pod,
+  failure: string | null,
+): void {
+  if (failure === null) return;
+  const note = sentence(`${kind} ${name} was deleted, and this pod could not be released: ${failure}; will retry`);
   recorder.record({
     regarding: referenceTo({ ...pod, apiVersion: 'v1', kind: 'Pod' }),
     type: 'Warning',
@@ -88,30 +97,30 @@ function tellRefused({ recorder }: ReleasePorts, { kind, name }: WorkloadKey, po
 const isMarked = ({ metadata }: Pod): boolean =>
   Object.keys(WITHOUT_MARKS).some((key) => metadata.annotations?.[key] !== undefined);
 
-const isShut = (pod: Pod): boolean => gateOf(pod) === 'closed' || gateOf(pod) === 'absent';
+const isGateBlocking = (pod: Pod): boolean => gateOf(pod) === 'closed' || gateOf(pod) === 'absent';
 
-/** null: it is done, or the pod is gone; else why not. */
+/** Returns null if the pod is released or gone, and otherwise the reason for the failure. */
 async function release(ports: Ports, tools: WriteTools, pod: Pod): Promise<string | null> {
   const unmarked = isMarked(pod) ? await patchPod(tools, pod, unmarkPatch) : { result: 'done' as const, pod };
-  if (unmarked.result !== 'done' || unmarked.pod === undefined) return whyNot(unmarked);
-  await dropRuns(ports, tools, pod);
-  return isShut(unmarked.pod) ? whyNot(await patchPod(tools, unmarked.pod, openPatch(ports))) : null;
+  if (unmarked.result !== 'done' || unmarked.pod === undefined) return describeFailure(unmarked);
+  await deleteHookRuns(ports, tools, pod);
+  return isGateBlocking(unmarked.pod) ? describeFailure(await patchPod(tools, unmarked.pod, openPatch(ports))) : null;
 }
 
-/** One that is not known goes with its workload. */
-async function dropRuns({ stores, log }: Ports, tools: WriteTools, { metadata, ...pod }: Pod): Promise<void> {
+/** Skips HookRuns that are missing from the store. */
+async function deleteHookRuns({ stores, log }: Ports, tools: WriteTools, { metadata, ...pod }: Pod): Promise<void> {
   const { namespace = '' } = metadata;
   for (const name of runsNamedBy({ metadata, ...pod })) {
     const stored = stores.hookRuns.get({ namespace, name });
     const uid = stored && runOfPod(name, metadata.uid, [stored])?.metadata.uid;
-    const warn = (err: unknown) => log.warn({ err, hookRun: name }, 'a HookRun was not removed');
+    const warn = (err: unknown) => log.warn({ err, hookRun: name }, 'failed to delete HookRun');
     if (uid !== undefined) await dropHookRun(tools, { namespace, name, uid }, warn);
   }
 }
 
-function whyNot(outcome: Outcome): string | null {
+function describeFailure(outcome: Outcome): string | null {
   if (outcome.result === 'done' || outcome.result === 'gone') return null;
-  return outcome.result === 'refused' ? outcome.message : 'its write was not answered, or somebody else was faster';
+  return outcome.result === 'refused' ? outcome.message : 'the write got no response or conflicted with another write';
 }
 
 const unmarkPatch: PodPatch = {
@@ -128,5 +137,5 @@ const openPatch = ({ nowMs }: Ports): PodPatch => ({
   subresource: 'status',
   isDone: (pod) => gateOf(pod) === 'open',
   spends: false,
-  isStillWanted: isShut,
+  isStillWanted: isGateBlocking,
 });

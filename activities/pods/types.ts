@@ -12,26 +12,28 @@ export interface MoveRequest {
   /** At most 200. */
   items: Move[];
   /**
-   * Spending moves that other activities of the same wave carry out now: a plan that is made again meanwhile counts them as
-   * spent until they are seen.
+   * Disruptive moves that other activities of the same wave are running. Replanning counts them against the budget
+   * until they are observed.
    */
   siblings?: Unresolved[];
+  /** When the state behind `items` was observed, in epoch milliseconds. */
   asOfMs: number;
 }
 
 export interface MoveResult {
   done: number;
-  /** Items that somebody else changed first, or that the attempt did not want any more. */
+  /** Number of skipped moves: another writer changed the pod first, or the attempt dropped the move. */
   moved: number;
   unresolved: Unresolved[];
+  /** `written` and `gone` are merged into the workflow's `Fence`. */
   written: Record<string, string>;
   gone: string[];
   /**
-   * The next observe must read a quorum LIST: this was not the first attempt, an outcome is unknown, or a name given to a
-   * create stands for no pod of ours (protocol §2, rule 6).
+   * The next observation must use a consistent read. Set after a retry, after an unknown outcome, or if a name issued
+   * for a create did not result in a pod of this workload.
    */
   quorum: boolean;
-  /** One sentence of the first refusal, for conditions and events. */
+  /** Message of the first rejection, for conditions and events. */
   refusal?: string;
 }
 
@@ -40,8 +42,8 @@ export interface PodActivities {
   deletePods(request: MoveRequest): Promise<MoveResult>;
   updatePodsInPlace(request: MoveRequest): Promise<MoveResult>;
   markPods(request: MoveRequest): Promise<MoveResult>;
-  /** Adopts pods that nobody controls, and lets go of those that are not selected any more. */
+  /** Adopts orphaned pods, and releases pods that no longer match the selector. */
   adoptPods(request: MoveRequest): Promise<MoveResult>;
-  /** After an orphan delete: removes marks and opens gates of half-updated pods (decision 45). */
+  /** After an orphaning delete, removes marks and opens the readiness gates of partly updated pods. */
   releasePods(request: { key: WorkloadKey; uid: string }): Promise<void>;
 }

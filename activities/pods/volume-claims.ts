@@ -1,7 +1,4 @@
-/**
- * The PersistentVolumeClaims that a new pod mounts, made before it. A claim that is there is never changed, whoever made it,
- * and none is ever deleted.
- */
+/** Creates a pod's PersistentVolumeClaims before the pod. Never changes or deletes an existing claim. */
 import { newClaim } from '../../core/pods/volume-claims.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -12,42 +9,47 @@ import type { MoveLedger } from './move-results.ts';
 import { failureOf, type Outcome } from './write-outcome.ts';
 import type { WriteTools } from './writes.ts';
 
-interface ClaimScene {
+interface ClaimContext {
   tools: WriteTools;
   workload: GameWorkload;
   ledger: MoveLedger;
 }
 
-/** Makes what the plan found missing. Undefined where all claims are there; else how the create of their pod ends. */
-export async function createClaims(names: string[], pod: string, scene: ClaimScene): Promise<Outcome | undefined> {
-  const { workload } = scene;
+/**
+ * Creates the named claims. Returns undefined if all of them now exist, and otherwise the outcome of the pod's create.
+ */
+export async function createClaims(names: string[], pod: string, context: ClaimContext): Promise<Outcome | undefined> {
+  const { workload } = context;
   for (const name of names) {
     const claim = isGameStatefulSet(workload) ? newClaim(workload, pod, name) : undefined;
-    // The template is gone since the plan was made: another plan knows what the pod mounts now.
-    const hindrance: Outcome | undefined = claim === undefined ? { result: 'moved' } : await createClaim(claim, scene);
-    if (hindrance !== undefined) return hindrance;
+    // The claim template may have been removed since planning. The next plan then uses the new spec.
+    const failure: Outcome | undefined = claim === undefined ? { result: 'moved' } : await createClaim(claim, context);
+    if (failure !== undefined) return failure;
   }
   return undefined;
 }
 
-async function createClaim(claim: KubernetesObject, { tools, ledger }: ClaimScene): Promise<Outcome | undefined> {
-  // It stays for ever: it is made on facts as fresh as its pod needs.
+async function createClaim(
+  claim: KubernetesObject,
+  { tools, ledger: results }: ClaimContext,
+): Promise<Outcome | undefined> {
+  // Claims are never deleted, so creating one requires state as fresh as creating its pod does.
   if (!tools.fence.isOpen(true)) return { result: 'moved' };
   const notAfter = tools.fence.notAfter?.(true);
   try {
-    ledger.saw(persistentVolumeClaims.plural, await tools.client.create(persistentVolumeClaims, claim, { notAfter }));
+    results.saw(persistentVolumeClaims.plural, await tools.client.create(persistentVolumeClaims, claim, { notAfter }));
     return undefined;
   } catch (error) {
     if (isApiError(error, 'alreadyExists')) return undefined;
     const failure = failureOf(error);
-    const isRefused = failure.kind === 'refused' || failure.kind === 'invalid';
-    if (isRefused) return { result: 'refused', message: `claim ${claim.metadata.name}: ${failure.message}` };
-    return failure.kind === 'open' ? await findClaim(claim, tools) : { result: 'moved' };
+    const isRejected = failure.kind === 'refused' || failure.kind === 'invalid';
+    if (isRejected) return { result: 'refused', message: `claim ${claim.metadata.name}: ${failure.message}` };
+    return failure.kind === 'indeterminate' ? await verifyClaimExists(claim, tools) : { result: 'moved' };
   }
 }
 
-/** The create was not answered. One that lands late does no harm; its pod waits for another plan. */
-async function findClaim({ metadata }: KubernetesObject, { client }: WriteTools): Promise<Outcome | undefined> {
+/** Reads the claim after a create without a response. A late commit is harmless: the pod waits for the next plan. */
+async function verifyClaimExists({ metadata }: KubernetesObject, { client }: WriteTools): Promise<Outcome | undefined> {
   try {
     await client.get(persistentVolumeClaims, metadata);
     return undefined;

@@ -3,13 +3,13 @@ import { anAttempt } from '../../test/support/fixtures/pod-activities.ts';
 import { WriteFence } from './write-fence.ts';
 
 interface Case {
-  sentence: string;
-  /** Moments at which something is asked; the last one is judged. */
+  title: string;
+  /** Times at which `isOpen` is called. The test checks the last result. */
   at: number[];
-  isCancelled?: boolean;
+  isCanceled?: boolean;
   isWatchFresh?: boolean;
   isPlanFresh?: boolean;
-  spends?: boolean;
+  isDisruptive?: boolean;
   want: boolean;
 }
 
@@ -17,40 +17,52 @@ const every = (stepMs: number, untilMs: number) =>
   Array.from({ length: Math.floor(untilMs / stepMs) + 1 }, (_, index) => index * stepMs);
 
 const cases: Case[] = [
-  { sentence: 'open at first', at: [0], want: true },
-  { sentence: 'open for 40 s', at: every(5_000, 40_000), want: true },
-  { sentence: 'closed after 40 s', at: [...every(5_000, 40_000), 40_001], want: false },
-  { sentence: 'closed once cancelled', at: [0], isCancelled: true, want: false },
-  { sentence: 'closed after a freeze, for good', at: [0, 15_000, 15_010], want: false },
-  { sentence: 'closed for spending without a fresh watch', at: [0], isWatchFresh: false, spends: true, want: false },
-  { sentence: 'closed for spending on an old plan', at: [0], isPlanFresh: false, spends: true, want: false },
-  { sentence: 'open for others on an old plan', at: [0], isPlanFresh: false, want: true },
-  { sentence: 'open for others without a fresh watch', at: [0], isWatchFresh: false, want: true },
-  { sentence: 'open for spending with a fresh watch', at: [0], spends: true, want: true },
+  { title: 'is open initially', at: [0], want: true },
+  { title: 'stays open for 40 s', at: every(5_000, 40_000), want: true },
+  { title: 'closes after 40 s', at: [...every(5_000, 40_000), 40_001], want: false },
+  { title: 'closes on cancellation', at: [0], isCanceled: true, want: false },
+  { title: 'closes permanently after a process freeze', at: [0, 15_000, 15_010], want: false },
+  {
+    title: 'blocks disruptive writes if the watch is stale',
+    at: [0],
+    isWatchFresh: false,
+    isDisruptive: true,
+    want: false,
+  },
+  {
+    title: 'blocks disruptive writes if the plan is stale',
+    at: [0],
+    isPlanFresh: false,
+    isDisruptive: true,
+    want: false,
+  },
+  { title: 'allows other writes if the plan is stale', at: [0], isPlanFresh: false, want: true },
+  { title: 'allows other writes if the watch is stale', at: [0], isWatchFresh: false, want: true },
+  { title: 'allows disruptive writes if the watch is fresh', at: [0], isDisruptive: true, want: true },
 ];
 
 describe('WriteFence', () => {
-  it.each(cases)('$sentence', ({ at, isCancelled, isWatchFresh = true, isPlanFresh = true, spends, want }) => {
+  it.each(cases)('$title', ({ at, isCanceled, isWatchFresh = true, isPlanFresh = true, isDisruptive, want }) => {
     const attempt = anAttempt();
     let now = 0;
     const age = { isPodWatchFresh: () => isWatchFresh, planAgeMs: () => (isPlanFresh ? 4_500 : 4_501) };
     const options = { attempt, monotonicMs: () => now, ...age };
     const fence = new WriteFence(options);
-    if (isCancelled) attempt.cancel();
+    if (isCanceled) attempt.cancel();
     let isOpen: boolean | undefined;
-    for (now of at) isOpen = fence.isOpen(spends ?? false);
+    for (now of at) isOpen = fence.isOpen(isDisruptive ?? false);
     fence.close();
     expect(isOpen).toBe(want);
   });
 
   it.each<[string, boolean, number, number]>([
-    ['a write that spends waits in the client no longer than its plan is fresh', true, 1_000, 3_500],
-    ['and not at all on an old plan', true, 5_000, -500],
-    ['others may be sent for 40 s', false, 5_000, 40_000],
-  ])('%s', (_sentence, spends, ageMs, want) => {
+    ['expires a queued disruptive write when its plan goes stale', true, 1_000, 3_500],
+    ['expires a disruptive write immediately if its plan is stale', true, 5_000, -500],
+    ['expires other writes after 40 s', false, 5_000, 40_000],
+  ])('%s', (_title, isDisruptive, ageMs, want) => {
     const options = { attempt: anAttempt(), monotonicMs: () => 0, isPodWatchFresh: () => true, planAgeMs: () => ageMs };
     const fence = new WriteFence(options);
     fence.close();
-    expect(fence.notAfter(spends)).toBe(want);
+    expect(fence.notAfter(isDisruptive)).toBe(want);
   });
 });

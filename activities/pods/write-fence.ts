@@ -1,33 +1,35 @@
 /**
- * Whether a move attempt may still send a write (protocol §2, rules 7 and 8). A process that was frozen and woke up must
- * find out here, before it talks to the apiserver.
+ * Decides whether a move attempt may still send a write. This stops a process that resumes after a freeze before it
+ * reaches the API server (docs/architecture.md#write-protocol).
  */
 import type { Attempt } from '../attempt.ts';
 
-/** A move attempt has 60 s; nothing is sent in the last 20, so that every answer or timeout falls inside. */
+/** A move attempt times out after 60 s. The last 20 s are reserved for in-flight requests to finish or time out. */
 export const SEND_WINDOW_MS = 40_000;
 /**
- * A spending write leaves at most this long after the facts that it was planned on: what others did counts from 5 s after
- * it happened (protocol §6), also where a batch is slow.
+ * Maximum age of the observed state when a disruptive write is sent. It ensures that changes by other actors are taken
+ * into account within 5 s, even in a slow batch.
  */
 export const SPEND_WITHIN_MS = 4_500;
-/** An attempt that was silent for longer than its heartbeat timeout has been given to somebody else. */
-const SILENCE_LIMIT_MS = 9_000;
+/**
+ * A longer freeze may have exceeded the 10 s heartbeat timeout, so Temporal may have retried the activity elsewhere.
+ */
+const MAX_FREEZE_MS = 9_000;
 const TICK_MS = 250;
 
-/** Whoever writes to pods asks this before every write. */
+/** Must be checked before every pod write. */
 export interface SendPermit {
-  isOpen(spends: boolean): boolean;
-  /** Moment of the monotonic clock after which the write may not leave the client any more, also after waiting in it. */
-  notAfter?(spends: boolean): number;
+  isOpen(isDisruptive: boolean): boolean;
+  /** Monotonic deadline after which the client must not send the write, even if it is already queued. */
+  notAfter?(isDisruptive: boolean): number;
 }
 
 export interface WriteFenceOptions {
   attempt: Attempt;
   monotonicMs: () => number;
-  /** The pod watch of this process is connected and answered. */
+  /** Whether this process's pod watch is connected and responsive. */
   isPodWatchFresh: () => boolean;
-  /** How old the facts behind the plan are. */
+  /** Age of the observed state behind the current plan. */
   planAgeMs: () => number;
 }
 
@@ -35,32 +37,32 @@ export class WriteFence implements SendPermit {
   readonly #options: WriteFenceOptions;
   readonly #startedAt: number;
   readonly #timer: NodeJS.Timeout;
-  #aliveAt: number;
-  #wasSilent = false;
+  #lastTickAt: number;
+  #wasFrozen = false;
 
   constructor(options: WriteFenceOptions) {
     this.#options = options;
     this.#startedAt = options.monotonicMs();
-    this.#aliveAt = this.#startedAt;
+    this.#lastTickAt = this.#startedAt;
     this.#timer = setInterval(() => this.#tick(), TICK_MS);
   }
 
-  /** A write that spends must not wait in the client's token bucket, or for a 429, until its facts are too old. */
-  notAfter(spends: boolean): number {
+  /** A disruptive write must not outlive its plan while it waits for the client's rate limiter or a 429 retry. */
+  notAfter(isDisruptive: boolean): number {
     const end = this.#startedAt + SEND_WINDOW_MS;
     const { monotonicMs, planAgeMs } = this.#options;
-    return spends ? Math.min(end, monotonicMs() + SPEND_WITHIN_MS - planAgeMs()) : end;
+    return isDisruptive ? Math.min(end, monotonicMs() + SPEND_WITHIN_MS - planAgeMs()) : end;
   }
 
-  /** Asked right before every write. `spends` asks for a fresh pod watch and a fresh plan, too. */
-  isOpen(spends: boolean): boolean {
+  /** Call right before each write. A disruptive write also requires a fresh pod watch and a fresh plan. */
+  isOpen(isDisruptive: boolean): boolean {
     this.#tick();
     const { attempt, monotonicMs, isPodWatchFresh } = this.#options;
-    if (attempt.signal.aborted || this.#wasSilent || monotonicMs() > this.notAfter(false)) return false;
-    return !spends || (isPodWatchFresh() && !this.isPlanOld());
+    if (attempt.signal.aborted || this.#wasFrozen || monotonicMs() > this.notAfter(false)) return false;
+    return !isDisruptive || (isPodWatchFresh() && !this.isPlanOld());
   }
 
-  /** The facts behind the plan are too old to spend on: what is left must be planned again. */
+  /** Whether the plan is too old for disruptive writes, so that the remaining moves must be replanned. */
   isPlanOld(): boolean {
     return this.#options.planAgeMs() > SPEND_WITHIN_MS;
   }
@@ -70,10 +72,10 @@ export class WriteFence implements SendPermit {
     clearInterval(this.#timer);
   }
 
-  /** The gap is looked at before it is closed: whichever runs first after a freeze sees it. */
+  /** Checks the gap before updating the timestamp, so a freeze is detected whether the timer or `isOpen` runs first. */
   #tick(): void {
     const now = this.#options.monotonicMs();
-    if (now - this.#aliveAt > SILENCE_LIMIT_MS) this.#wasSilent = true;
-    this.#aliveAt = now;
+    if (now - this.#lastTickAt > MAX_FREEZE_MS) this.#wasFrozen = true;
+    this.#lastTickAt = now;
   }
 }

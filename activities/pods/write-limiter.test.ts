@@ -7,202 +7,206 @@ import { aPod } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 import { HANGING_AT_ONCE, Lanes, LENT_MS, MOVES_AT_ONCE } from './write-limiter.ts';
 
-const notOver = () => false;
+const neverStop = () => false;
 
-/** Pods of the stable revision, to be updated in place: each is written twice. */
-function updates(scene: PodScene, count: number): Move[] {
-  return Array.from({ length: count }, (_, at) => {
-    const pod = scene.adopt(aPod('r1', `lobby-${at}`).build());
+/** Adds pods at the stable revision and returns their in-place updates. Each update takes two writes. */
+function updates(fixture: PodScene, count: number): Move[] {
+  return Array.from({ length: count }, (_, index) => {
+    const pod = fixture.adopt(aPod('r1', `lobby-${index}`).build());
     return { ...itemOf(pod), act: 'close-gate', revision: 'r2', thenPatch: true, spends: true };
   });
 }
 
-it('batches of many workloads share the lanes, and what is begun with a pod is ended before others begin', async () => {
-  const scene = new PodScene({ replicas: 60, updateStrategy: { type: 'InplaceUpdate' } });
-  const items = updates(scene, 60);
-  const { client } = scene.ports;
+it('shares the limit between batches, and holds a slot for both writes of a move', async () => {
+  const fixture = new PodScene({ replicas: 60, updateStrategy: { type: 'InplaceUpdate' } });
+  const items = updates(fixture, 60);
+  const { client } = fixture.ports;
   const patch = client.patch.bind(client);
-  const begun = new Set<string>();
-  let most = 0;
+  const started = new Set<string>();
+  let maxInFlight = 0;
   client.patch = async (type, ref, body, options) => {
     const isGate = JSON.stringify(body).includes(READINESS_GATE);
-    if (isGate) most = Math.max(most, begun.add(ref.name ?? '').size);
+    if (isGate) maxInFlight = Math.max(maxInFlight, started.add(ref.name ?? '').size);
     const patched = await patch(type, ref, body, options);
-    if (!isGate) begun.delete(ref.name ?? '');
+    if (!isGate) started.delete(ref.name ?? '');
     return patched;
   };
-  const batches = [0, 1, 2, 3].map((at) => items.slice(at * 15, (at + 1) * 15));
+  const batches = [0, 1, 2, 3].map((index) => items.slice(index * 15, (index + 1) * 15));
   const results = await Promise.all(
-    batches.map((batch) => runMoves(scene.ports, scene.moveRequest(batch), anAttempt())),
+    batches.map((batch) => runMoves(fixture.ports, fixture.moveRequest(batch), anAttempt())),
   );
   expect(results.map(({ done }) => done)).toEqual([15, 15, 15, 15]);
-  expect(most).toBe(MOVES_AT_ONCE);
+  expect(maxInFlight).toBe(MOVES_AT_ONCE);
 });
 
-it('a batch is planned when its turn has come, not before it waits', async () => {
-  const lanes = new Lanes();
+it('plans a batch only after it is admitted', async () => {
+  const limiter = new Lanes();
   const release = Promise.withResolvers<void>();
-  const busy = Array.from({ length: 2 * MOVES_AT_ONCE }, () => lanes.moves('games', notOver, () => release.promise));
-  const isIn = vi.fn<() => Promise<void>>(async () => undefined);
-  const entered = lanes.enter(notOver, isIn);
-  await lanes.enter(
+  const busy = Array.from({ length: 2 * MOVES_AT_ONCE }, () =>
+    limiter.moves('games', neverStop, () => release.promise),
+  );
+  const admitted = vi.fn<() => Promise<void>>(async () => undefined);
+  const entered = limiter.enter(neverStop, admitted);
+  await limiter.enter(
     () => true,
     async () => undefined,
   );
-  expect(isIn).not.toHaveBeenCalled();
+  expect(admitted).not.toHaveBeenCalled();
   release.resolve();
   await Promise.all([...busy, entered]);
-  expect(isIn).toHaveBeenCalledOnce();
+  expect(admitted).toHaveBeenCalledOnce();
 });
 
 describe('a write that hangs', () => {
   beforeEach(() => vi.useFakeTimers());
   afterEach(() => vi.useRealTimers());
 
-  it('gives its lane back soon, and is waited for all the same', async () => {
-    const lanes = new Lanes();
+  it('releases its slot after the timeout and still returns its result', async () => {
+    const limiter = new Lanes();
     const hung = Promise.withResolvers<string>();
-    const slow = Array.from({ length: MOVES_AT_ONCE }, () => lanes.moves('sick', notOver, () => hung.promise));
+    const slow = Array.from({ length: MOVES_AT_ONCE }, () => limiter.moves('slow', neverStop, () => hung.promise));
     const next = vi.fn<() => Promise<void>>(async () => undefined);
-    const other = lanes.moves('games', notOver, next);
+    const runHealthyMove = limiter.moves('games', neverStop, next);
     await vi.advanceTimersByTimeAsync(LENT_MS - 1);
     expect(next).not.toHaveBeenCalled();
     await vi.advanceTimersByTimeAsync(1);
     expect(next).toHaveBeenCalledOnce();
-    await other;
+    await runHealthyMove;
     hung.resolve('done');
     expect(await Promise.all(slow)).toEqual(slow.map(() => 'done'));
   });
 
-  it('and fails late fails for whoever waits for it, and for nobody else', async () => {
-    const lanes = new Lanes();
+  it('reports a late failure only to its own caller', async () => {
+    const limiter = new Lanes();
     const hung = Promise.withResolvers<void>();
-    const slow = lanes.moves('games', notOver, () => hung.promise);
+    const slow = limiter.moves('games', neverStop, () => hung.promise);
     const failure = expect(slow).rejects.toThrow('late');
     await vi.advanceTimersByTimeAsync(LENT_MS);
     hung.reject(new Error('late'));
     await failure;
-    await expect(lanes.moves('games', notOver, async () => 'next')).resolves.toBe('next');
+    await expect(limiter.moves('games', neverStop, async () => 'next')).resolves.toBe('next');
   });
 });
 
 describe('a namespace whose writes hang', () => {
-  /** As many as there are lanes hang, and as many wait to begin. */
-  function sicken(lanes: Lanes, namespace = 'sick') {
+  /** Fills every slot with a hanging write, and queues the same number again. */
+  function hangWrites(limiter: Lanes, namespace = 'slow') {
     const hanging: (() => void)[] = [];
-    const begun = vi.fn<() => void>();
-    const is = { well: false, over: false };
+    const started = vi.fn<() => void>();
+    const state = { isHealthy: false, isCanceled: false };
     const write = async () => {
-      begun();
-      if (is.well || is.over) return;
+      started();
+      if (state.isHealthy || state.isCanceled) return;
       const { promise, resolve } = Promise.withResolvers<void>();
       hanging.push(resolve);
       await promise;
     };
-    const all = Array.from({ length: 2 * MOVES_AT_ONCE }, () => lanes.moves(namespace, () => is.over, write));
-    const answer = (count: number) => {
-      for (const pass of hanging.splice(0, count)) pass();
+    const all = Array.from({ length: 2 * MOVES_AT_ONCE }, () =>
+      limiter.moves(namespace, () => state.isCanceled, write),
+    );
+    const respond = (count: number) => {
+      for (const finish of hanging.splice(0, count)) finish();
     };
-    return { begun, all, is, answer };
+    return { started, all, state, respond };
   }
 
-  /** Comes after all that have waited for a lane. */
-  const other = (lanes: Lanes) => lanes.moves('healthy', notOver, async () => 'done');
+  /** Resolves after all moves that were queued earlier have had a slot. */
+  const runHealthyMove = (limiter: Lanes) => limiter.moves('healthy', neverStop, async () => 'done');
 
-  it('begins no more of them, and others go on at once', async () => {
-    const lanes = new Lanes();
-    const { begun } = sicken(lanes);
-    await other(lanes);
-    await expect(other(lanes)).resolves.toBe('done');
-    await expect(lanes.enter(notOver, async () => 'planned')).resolves.toBe('planned');
-    expect(begun).toHaveBeenCalledTimes(MOVES_AT_ONCE);
+  it('starts no more writes and does not block other namespaces', async () => {
+    const limiter = new Lanes();
+    const { started } = hangWrites(limiter);
+    await runHealthyMove(limiter);
+    await expect(runHealthyMove(limiter)).resolves.toBe('done');
+    await expect(limiter.enter(neverStop, async () => 'planned')).resolves.toBe('planned');
+    expect(started).toHaveBeenCalledTimes(MOVES_AT_ONCE);
   });
 
-  it('has its templates proven no faster than its pods are moved, and others theirs at once', async () => {
-    const lanes = new Lanes();
-    sicken(lanes);
-    await other(lanes);
-    const asked = vi.fn<() => Promise<string>>(async () => 'proven');
-    const stop = { isOver: false };
-    const held = lanes.proofs('sick', () => stop.isOver, asked);
-    await expect(lanes.proofs('healthy', notOver, asked)).resolves.toBe('proven');
-    expect(asked).toHaveBeenCalledTimes(1);
-    stop.isOver = true;
-    await expect(held).resolves.toBe('proven');
+  it('has its dry runs throttled too, unlike other namespaces', async () => {
+    const limiter = new Lanes();
+    hangWrites(limiter);
+    await runHealthyMove(limiter);
+    const dryRun = vi.fn<() => Promise<string>>(async () => 'valid');
+    const stop = { isCanceled: false };
+    const held = limiter.proofs('slow', () => stop.isCanceled, dryRun);
+    await expect(limiter.proofs('healthy', neverStop, dryRun)).resolves.toBe('valid');
+    expect(dryRun).toHaveBeenCalledTimes(1);
+    stop.isCanceled = true;
+    await expect(held).resolves.toBe('valid');
   });
 
-  it('shares what may hang with one that has just begun, of which nobody knows yet whether it will', async () => {
-    const lanes = new Lanes();
-    const sick = sicken(lanes);
-    await other(lanes);
-    const sicker = sicken(lanes, 'sicker');
-    await other(lanes);
-    await other(lanes);
-    expect(sicker.begun).toHaveBeenCalledTimes(HANGING_AT_ONCE / 2);
-    expect(sick.begun).toHaveBeenCalledTimes(HANGING_AT_ONCE);
+  it('also limits a newly active namespace whose writes are not slow yet', async () => {
+    const limiter = new Lanes();
+    const first = hangWrites(limiter);
+    await runHealthyMove(limiter);
+    const second = hangWrites(limiter, 'also-slow');
+    await runHealthyMove(limiter);
+    await runHealthyMove(limiter);
+    expect(second.started).toHaveBeenCalledTimes(HANGING_AT_ONCE / 2);
+    expect(first.started).toHaveBeenCalledTimes(HANGING_AT_ONCE);
   });
 
-  it('shares what may hang with others of its kind', async () => {
-    const lanes = new Lanes();
-    const [sick, sicker] = [sicken(lanes), sicken(lanes, 'sicker')];
-    await other(lanes);
-    sick.answer(MOVES_AT_ONCE);
-    await eventually('more are tried', () => sick.begun.mock.calls.length > MOVES_AT_ONCE);
-    await other(lanes);
-    expect(sick.begun).toHaveBeenCalledTimes(MOVES_AT_ONCE + HANGING_AT_ONCE / 2);
-    expect(sicker.begun).toHaveBeenCalledTimes(MOVES_AT_ONCE);
+  it('splits the slow-write budget with other slow namespaces', async () => {
+    const limiter = new Lanes();
+    const [first, second] = [hangWrites(limiter), hangWrites(limiter, 'also-slow')];
+    await runHealthyMove(limiter);
+    first.respond(MOVES_AT_ONCE);
+    await eventually('more writes have started', () => first.started.mock.calls.length > MOVES_AT_ONCE);
+    await runHealthyMove(limiter);
+    expect(first.started).toHaveBeenCalledTimes(MOVES_AT_ONCE + HANGING_AT_ONCE / 2);
+    expect(second.started).toHaveBeenCalledTimes(MOVES_AT_ONCE);
   });
 
-  it('stays so while one of them hangs, whatever others of it do', async () => {
-    const lanes = new Lanes();
-    const { begun, is, answer } = sicken(lanes);
-    await other(lanes);
-    is.well = true;
-    answer(1);
-    await eventually('all others are through', () => begun.mock.calls.length === 2 * MOVES_AT_ONCE);
+  it('stays throttled while any write hangs, even if others succeed', async () => {
+    const limiter = new Lanes();
+    const { started, state, respond } = hangWrites(limiter);
+    await runHealthyMove(limiter);
+    state.isHealthy = true;
+    respond(1);
+    await eventually('all other writes have started', () => started.mock.calls.length === 2 * MOVES_AT_ONCE);
     const again = vi.fn<() => Promise<void>>(async () => Promise.race([]));
-    for (let count = 0; count < 4; count += 1) void lanes.moves('sick', notOver, again);
-    await other(lanes);
+    for (let count = 0; count < 4; count += 1) void limiter.moves('slow', neverStop, again);
+    await runHealthyMove(limiter);
     expect(again).toHaveBeenCalledTimes(1);
   });
 
-  it('begins those that wait in the order in which they came', async () => {
-    const lanes = new Lanes();
-    const { answer } = sicken(lanes);
-    await other(lanes);
-    const begun: string[] = [];
-    const late = (name: string) => lanes.moves('sick', notOver, async () => void begun.push(name));
+  it('starts waiting writes in FIFO order', async () => {
+    const limiter = new Lanes();
+    const { respond } = hangWrites(limiter);
+    await runHealthyMove(limiter);
+    const started: string[] = [];
+    const late = (name: string) => limiter.moves('slow', neverStop, async () => void started.push(name));
     const all = ['a', 'b'].map(late);
-    answer(2);
+    respond(2);
     all.push(late('c'));
-    answer(MOVES_AT_ONCE);
+    respond(MOVES_AT_ONCE);
     await vi.waitFor(() => {
-      answer(MOVES_AT_ONCE);
-      expect(begun).toEqual(['a', 'b', 'c']);
+      respond(MOVES_AT_ONCE);
+      expect(started).toEqual(['a', 'b', 'c']);
     }, 20_000);
     await Promise.all(all);
   }, 30_000);
 
-  it('keeps nothing back that is over', async () => {
-    const lanes = new Lanes();
-    const { begun, is, answer, all } = sicken(lanes);
-    await other(lanes);
-    is.over = true;
-    await eventually('all are through', () => begun.mock.calls.length === 2 * MOVES_AT_ONCE);
-    answer(MOVES_AT_ONCE);
+  it('does not hold back canceled moves', async () => {
+    const limiter = new Lanes();
+    const { started, state, respond, all } = hangWrites(limiter);
+    await runHealthyMove(limiter);
+    state.isCanceled = true;
+    await eventually('all writes have started', () => started.mock.calls.length === 2 * MOVES_AT_ONCE);
+    respond(MOVES_AT_ONCE);
     await Promise.all(all);
   });
 });
 
-it('a plan that hangs keeps no other batch at the door for long', async () => {
-  const lanes = new Lanes();
+it('does not let hanging plans block other batches for long', async () => {
+  const limiter = new Lanes();
   const hung = Promise.withResolvers<void>();
-  const hanging = Array.from({ length: 10 }, () => lanes.enter(notOver, () => hung.promise));
-  let isIn = false;
-  void lanes.enter(notOver, async () => {
-    isIn = true;
+  const hanging = Array.from({ length: 10 }, () => limiter.enter(neverStop, () => hung.promise));
+  let admitted = false;
+  void limiter.enter(neverStop, async () => {
+    admitted = true;
   });
-  await eventually('the other one is in', () => isIn);
+  await eventually('the other batch is admitted', () => admitted);
   hung.resolve();
   await Promise.all(hanging);
 });

@@ -1,121 +1,128 @@
 /**
- * How much a process writes to pods at once, whatever the number of its workloads. What is begun is then soon over: where all
- * workloads wrote at once, writes waited in the client for longer than the facts behind them may be old, and the second write to a
- * pod met its kubelet (docs/adr/0020).
+ * Limits concurrent pod writes per process, so that a move finishes soon after it starts. Without the limit, writes
+ * would queue in the client until their plan is stale, and the second write to a pod would conflict with the kubelet
+ * (docs/adr/0020).
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
 
-/** Runs `work` when its turn has come: first come, first served. */
-type Lane = <T>(work: () => Promise<T>) => Promise<T>;
+/** Runs `work` when a slot is free, in FIFO order. */
+type LimitedRunner = <T>(work: () => Promise<T>) => Promise<T>;
 
-/** These two together are less than the client has connections: reads and statuses need some. */
+/** These two limits add up to less than the client's connection pool, to leave room for reads and status writes. */
 export const MOVES_AT_ONCE = 16;
 export const GATES_AT_ONCE = 6;
-/** They write nothing, and are soon answered. */
-const PROOFS_AT_ONCE = 8;
+/** Dry runs persist nothing and return quickly. */
+const MAX_CONCURRENT_DRY_RUNS = 8;
 
 /**
- * A write that hangs gives its lane back after this long, and goes on: a slow webhook of one namespace must not hold up all others.
- * How many of them one batch may have is the batch's own affair.
+ * A write that takes longer releases its slot and keeps running, so that a slow webhook in one namespace does not block
+ * the others. Each batch limits its own number of such writes.
  */
 export const LENT_MS = 1_000;
-/** Nor may they take all connections of the client: namespaces in which something hangs share these. */
+/** Namespaces with slow writes share this many requests, so that they cannot exhaust the client's connections. */
 export const HANGING_AT_ONCE = 16;
-/** A batch does not wait longer than this for the others. */
-const TURN_WITHIN_MS = 3_000;
-/** Batches that are planned at the same time. */
-const PLANS_AT_ONCE = 4;
-const LOOK_EVERY_MS = 20;
+/** The longest time a batch waits for other batches. */
+const MAX_ADMISSION_WAIT_MS = 3_000;
+const MAX_CONCURRENT_PLANS = 4;
+const POLL_INTERVAL_MS = 20;
 
 export class Lanes {
   readonly #moves = pLimit(MOVES_AT_ONCE);
   readonly #gates = pLimit(GATES_AT_ONCE);
-  readonly #proofs = pLimit(PROOFS_AT_ONCE);
-  /** Small, so none is dropped when its namespace goes. */
-  readonly #traffic = new Map<string, Traffic>();
-  readonly #hanging = new Set<Traffic>();
+  readonly #dryRuns = pLimit(MAX_CONCURRENT_DRY_RUNS);
+  /** Entries are small, so they are not removed when a namespace is deleted. */
+  readonly #throttles = new Map<string, NamespaceThrottle>();
+  readonly #slowNamespaces = new Set<NamespaceThrottle>();
   #plans = 0;
 
-  /** For gates of new pods: they do not wait behind the creation of others. */
-  readonly gates: Lane = (work) => lend(this.#gates, work);
+  /** Readiness gate patches have their own limit, so that they do not queue behind pod creates. */
+  readonly gates: LimitedRunner = (work) => withSlot(this.#gates, work);
 
   /**
-   * For moves, each with all that it writes. Where those of its namespace hang, one waits outside of the lanes until others have
-   * ended, or until `isOver`: then it has nothing to write.
+   * Runs one move with all its writes. In a throttled namespace the move waits without holding a slot, until earlier
+   * moves finish. If `shouldStop` turns true, `work` runs right away, because it will not write.
    */
-  moves<T>(namespace: string, isOver: () => boolean, work: () => Promise<T>): Promise<T> {
-    return this.#pass(this.#moves, namespace, isOver, work);
+  moves<T>(namespace: string, shouldStop: () => boolean, work: () => Promise<T>): Promise<T> {
+    return this.#run(this.#moves, namespace, shouldStop, work);
   }
 
-  /** For what asks the API about pods and stores nothing: webhooks hear of it, too. As `moves`. */
-  proofs<T>(namespace: string, isOver: () => boolean, work: () => Promise<T>): Promise<T> {
-    return this.#pass(this.#proofs, namespace, isOver, work);
+  /** Like `runMove`, for dry-run pod creates. They pass through admission webhooks, so they can hang too. */
+  proofs<T>(namespace: string, shouldStop: () => boolean, work: () => Promise<T>): Promise<T> {
+    return this.#run(this.#dryRuns, namespace, shouldStop, work);
   }
 
-  async #pass<T>(limit: LimitFunction, namespace: string, isOver: () => boolean, work: () => Promise<T>): Promise<T> {
-    const traffic = this.#trafficOf(namespace);
-    // Those before it may begin to hang while it waits for a lane: then it waits again.
+  async #run<T>(
+    limit: LimitFunction,
+    namespace: string,
+    shouldStop: () => boolean,
+    work: () => Promise<T>,
+  ): Promise<T> {
+    const throttle = this.#getThrottle(namespace);
+    // The namespace may become throttled while this request waits for a slot. In that case it waits again.
     const begin = async () => {
-      if (isOver()) return { answer: await work() };
-      return traffic.isJammed ? undefined : { answer: await traffic.carry(work) };
+      if (shouldStop()) return { result: await work() };
+      return throttle.isJammed ? undefined : { result: await throttle.carry(work) };
     };
     for (;;) {
-      if (traffic.isFull) {
-        await traffic.untilFree(isOver);
-        if (isOver()) return await work();
+      if (throttle.isFull) {
+        await throttle.untilFree(shouldStop);
+        if (shouldStop()) return await work();
       }
-      const begun = await lend(limit, begin);
-      if (begun !== undefined) return begun.answer;
+      const started = await withSlot(limit, begin);
+      if (started !== undefined) return started.result;
     }
   }
 
   /**
-   * Lets a batch begin when little waits for a lane: what it then plans does not grow old there, which would be planned again and
-   * again. One that is over is let in at once, any other within 3 s. `begin` plans, and hands its first moves to the lanes.
+   * Admits a batch once the move queue is short. Otherwise its plan would go stale in the queue and be recomputed
+   * repeatedly. Waits at most 3 s, and not at all if `shouldStop` is true. `begin` plans the batch and queues its first
+   * moves.
    */
-  async enter<T>(isOver: () => boolean, begin: () => Promise<T>): Promise<T> {
-    const endsAt = performance.now() + TURN_WITHIN_MS;
-    while (this.#isBusy() && !isOver() && performance.now() < endsAt) await delay(LOOK_EVERY_MS);
+  async enter<T>(shouldStop: () => boolean, begin: () => Promise<T>): Promise<T> {
+    const endsAt = performance.now() + MAX_ADMISSION_WAIT_MS;
+    while (this.#isBusy() && !shouldStop() && performance.now() < endsAt) await delay(POLL_INTERVAL_MS);
     this.#plans += 1;
-    const begun = begin();
-    void forAMoment(begun).then(() => {
+    const started = begin();
+    void settledOrTimedOut(started).then(() => {
       this.#plans -= 1;
     });
-    return await begun;
+    return await started;
   }
 
-  #trafficOf(namespace: string): Traffic {
-    const traffic = this.#traffic.get(namespace) ?? new Traffic(this.#hanging);
-    this.#traffic.set(namespace, traffic);
-    return traffic;
+  #getThrottle(namespace: string): NamespaceThrottle {
+    const throttle = this.#throttles.get(namespace) ?? new NamespaceThrottle(this.#slowNamespaces);
+    this.#throttles.set(namespace, throttle);
+    return throttle;
   }
 
   #isBusy(): boolean {
-    return this.#moves.pendingCount >= MOVES_AT_ONCE || this.#plans >= PLANS_AT_ONCE;
+    return this.#moves.pendingCount >= MOVES_AT_ONCE || this.#plans >= MAX_CONCURRENT_PLANS;
   }
 }
 
-/** The moves and proofs of one namespace. */
-class Traffic {
-  /** Of all namespaces: those of which one has taken long, and goes on. */
-  readonly #hanging: Set<Traffic>;
-  /** Who waits, the first one first. */
+/** Tracks the moves and dry runs of one namespace. */
+class NamespaceThrottle {
+  /** The namespaces that have a slow request in flight. Shared by all instances. */
+  readonly #slowNamespaces: Set<NamespaceThrottle>;
+  /** FIFO queue of waiting requests. */
   readonly #waiting: object[] = [];
-  #underWay = 0;
-  #late = 0;
+  #inFlight = 0;
+  #slowCount = 0;
 
-  constructor(hanging: Set<Traffic>) {
-    this.#hanging = hanging;
+  constructor(slowNamespaces: Set<NamespaceThrottle>) {
+    this.#slowNamespaces = slowNamespaces;
   }
 
-  /** While some hang, each namespace has its share: of one that has just begun nobody knows yet whether it will hang. */
+  /**
+   * While any namespace is slow, all are limited to a share, because a newly active one may turn out to be slow too.
+   */
   get isJammed(): boolean {
-    return this.#hanging.size > 0 && this.#underWay >= this.#share();
+    return this.#slowNamespaces.size > 0 && this.#inFlight >= this.#share();
   }
 
   #share(): number {
-    const others = this.#hanging.size - (this.#hanging.has(this) ? 1 : 0);
+    const others = this.#slowNamespaces.size - (this.#slowNamespaces.has(this) ? 1 : 0);
     return Math.max(1, Math.floor(HANGING_AT_ONCE / (1 + others)));
   }
 
@@ -123,49 +130,49 @@ class Traffic {
     return this.isJammed || this.#waiting.length > 0;
   }
 
-  /** For one that finds it full: until it is the first one's turn, and there is room. */
-  async untilFree(isOver: () => boolean): Promise<void> {
-    const place = {};
-    this.#waiting.push(place);
-    while (!isOver() && (this.isJammed || this.#waiting[0] !== place)) await delay(LOOK_EVERY_MS);
-    this.#waiting.splice(this.#waiting.indexOf(place), 1);
+  /** Waits until the caller is first in the queue and the namespace is below its share. */
+  async untilFree(shouldStop: () => boolean): Promise<void> {
+    const ticket = {};
+    this.#waiting.push(ticket);
+    while (!shouldStop() && (this.isJammed || this.#waiting[0] !== ticket)) await delay(POLL_INTERVAL_MS);
+    this.#waiting.splice(this.#waiting.indexOf(ticket), 1);
   }
 
   async carry<T>(work: () => Promise<T>): Promise<T> {
-    let isLate = false;
+    let isSlow = false;
     const timer = setTimeout(() => {
-      isLate = true;
-      this.#late += 1;
-      this.#hanging.add(this);
+      isSlow = true;
+      this.#slowCount += 1;
+      this.#slowNamespaces.add(this);
     }, LENT_MS);
-    this.#underWay += 1;
+    this.#inFlight += 1;
     try {
       return await work();
     } finally {
       clearTimeout(timer);
-      this.#underWay -= 1;
-      if (isLate) this.#late -= 1;
-      if (this.#late === 0) this.#hanging.delete(this);
+      this.#inFlight -= 1;
+      if (isSlow) this.#slowCount -= 1;
+      if (this.#slowCount === 0) this.#slowNamespaces.delete(this);
     }
   }
 }
 
-async function lend<T>(limit: LimitFunction, work: () => Promise<T>): Promise<T> {
+async function withSlot<T>(limit: LimitFunction, work: () => Promise<T>): Promise<T> {
   const { promise, resolve } = Promise.withResolvers<T>();
   await limit(() => {
     const started = work();
     resolve(started);
-    return forAMoment(started);
+    return settledOrTimedOut(started);
   });
   return await promise;
 }
 
-/** Resolves when it has ended, however, or has taken long. */
-async function forAMoment(work: Promise<unknown>): Promise<void> {
+/** Resolves when `work` settles or after `SLOT_TIMEOUT_MS`, whichever comes first. */
+async function settledOrTimedOut(work: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
-  const long = new Promise<void>((resolve) => {
+  const timeout = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, LENT_MS);
   });
-  await Promise.race([work.catch(() => undefined), long]);
+  await Promise.race([work.catch(() => undefined), timeout]);
   clearTimeout(timer);
 }

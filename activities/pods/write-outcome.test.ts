@@ -11,17 +11,17 @@ import {
   type Outcome,
 } from './write-outcome.ts';
 
-const open: Failure = { kind: 'open' };
-const lost: Failure = { kind: 'lost' };
+const indeterminate: Failure = { kind: 'indeterminate' };
+const conflict: Failure = { kind: 'conflict' };
 const invalid: Failure = { kind: 'invalid', message: 'no' };
-const refused: Failure = { kind: 'refused', message: 'no' };
+const rejected: Failure = { kind: 'refused', message: 'no' };
 const unsent: Failure = { kind: 'unsent' };
 
 const same = aPod('r1', 'lobby-a').build();
 const newer = aPod('r1', 'lobby-a')
   .with((pod) => Object.assign(pod.metadata, { resourceVersion: '200' }))
   .build();
-const marked = aPod('r2', 'lobby-a')
+const patched = aPod('r2', 'lobby-a')
   .with((pod) => Object.assign(pod.metadata, { resourceVersion: '200' }))
   .build();
 const another = aPod('r1', 'lobby-a')
@@ -33,88 +33,93 @@ const terminating = aPod('r1', 'lobby-a')
 
 const resultOf = (outcome: Outcome): string => outcome.result;
 
-describe('failureOf', () => {
+describe('classifyWriteError', () => {
   it.each([
-    ['a connection that was refused', apiError('network', 'refused', false), 'unsent'],
-    ['no answer', apiError('network'), 'open'],
-    ['a deadline', apiError('timeout'), 'open'],
-    ['a 500', apiError('unavailable'), 'open'],
-    ['something that is no ApiError', new TypeError('what'), 'open'],
-    ['409', apiError('conflict'), 'lost'],
-    ['AlreadyExists', apiError('alreadyExists'), 'lost'],
-    ['404', apiError('notFound'), 'lost'],
+    ['connection refused', apiError('network', 'refused', false), 'unsent'],
+    ['no response', apiError('network'), 'indeterminate'],
+    ['a timeout', apiError('timeout'), 'indeterminate'],
+    ['a 500', apiError('unavailable'), 'indeterminate'],
+    ['an error that is not an ApiError', new TypeError('what'), 'indeterminate'],
+    ['409', apiError('conflict'), 'conflict'],
+    ['AlreadyExists', apiError('alreadyExists'), 'conflict'],
+    ['404', apiError('notFound'), 'conflict'],
     ['422', apiError('invalid'), 'invalid'],
     ['403', apiError('forbidden'), 'refused'],
     ['429', apiError('tooManyRequests'), 'refused'],
-  ])('%s', (_sentence, error, want) => {
+  ])('%s', (_title, error, want) => {
     expect(failureOf(error).kind).toBe(want);
   });
 });
 
-describe('judgePatch', () => {
+describe('resolvePatchOutcome', () => {
   const isDone = (pod: { metadata: { labels?: Record<string, string> } }) =>
     pod.metadata.labels?.['controller-revision-hash'] === 'r2';
 
   it.each<[string, Failure, Found, Outcome['result']]>([
-    ['refused needs no look', refused, 'unreadable', 'refused'],
+    ['a rejection needs no read', rejected, 'unreadable', 'refused'],
     ['never sent', unsent, 'unreadable', 'moved'],
-    ['409 and the pod cannot be read', lost, 'unreadable', 'moved'],
-    ['409 and the pod is gone', lost, 'none', 'gone'],
-    ['409 and another pod has the name', lost, another, 'gone'],
-    ['409 and the pod carries our mark', lost, marked, 'done'],
-    ['409 and somebody else changed it', lost, newer, 'moved'],
-    ['404 and yet the pod is there', lost, same, 'moved'],
-    ['422 because the uid is another', invalid, another, 'gone'],
+    ['409 and the pod cannot be read', conflict, 'unreadable', 'moved'],
+    ['409 and the pod is gone', conflict, 'none', 'gone'],
+    ['409 and another pod has the name', conflict, another, 'gone'],
+    ['409 and the patch is already applied', conflict, patched, 'done'],
+    ['409 and another writer changed the pod', conflict, newer, 'moved'],
+    ['404 but the pod exists', conflict, same, 'moved'],
+    ['422 because the UID differs', invalid, another, 'gone'],
     ['422 because of the body', invalid, same, 'refused'],
     ['422 and the pod cannot be read', invalid, 'unreadable', 'refused'],
-    ['no answer and the pod cannot be read', open, 'unreadable', 'unknown'],
-    ['no answer and the pod is unchanged: it may land yet', open, same, 'unknown'],
-    ['no answer and the pod carries our mark', open, marked, 'done'],
-    ['no answer and the pod has moved on: it cannot land', open, newer, 'moved'],
-    ['no answer and the pod is gone', open, 'none', 'gone'],
-  ])('%s', (_sentence, failure, found, want) => {
+    ['no response and the pod cannot be read', indeterminate, 'unreadable', 'unknown'],
+    ['no response and the pod is unchanged, so the patch may still be committed', indeterminate, same, 'unknown'],
+    ['no response and the patch is applied', indeterminate, patched, 'done'],
+    ['no response and the pod has changed, so the patch cannot be committed', indeterminate, newer, 'moved'],
+    ['no response and the pod is gone', indeterminate, 'none', 'gone'],
+  ])('%s', (_title, failure, found, want) => {
     expect(resultOf(judgePatch(failure, found, same, isDone))).toBe(want);
   });
 });
 
-describe('judgeDelete', () => {
+describe('resolveDeleteOutcome', () => {
   it.each<[string, Failure, Found, Outcome['result']]>([
-    ['403', refused, 'unreadable', 'refused'],
+    ['403', rejected, 'unreadable', 'refused'],
     ['never sent', unsent, 'unreadable', 'moved'],
-    ['409 after an own success: the pod terminates', lost, terminating, 'done'],
-    ['409 and somebody else changed it', lost, newer, 'moved'],
-    ['404', lost, 'none', 'gone'],
-    ['409 because the name has another pod', lost, another, 'gone'],
-    ['no answer and the pod is unchanged', open, same, 'unknown'],
-    ['no answer and the pod terminates', open, terminating, 'done'],
-    ['no answer and the pod has moved on', open, newer, 'moved'],
-    ['no answer and no look', open, 'unreadable', 'unknown'],
-  ])('%s', (_sentence, failure, found, want) => {
+    ['409 and the pod is terminating after an earlier delete', conflict, terminating, 'done'],
+    ['409 and another writer changed the pod', conflict, newer, 'moved'],
+    ['404', conflict, 'none', 'gone'],
+    ['409 and another pod has the name', conflict, another, 'gone'],
+    ['no response and the pod is unchanged', indeterminate, same, 'unknown'],
+    ['no response and the pod is terminating', indeterminate, terminating, 'done'],
+    ['no response and the pod has changed', indeterminate, newer, 'moved'],
+    ['no response and the pod cannot be read', indeterminate, 'unreadable', 'unknown'],
+  ])('%s', (_title, failure, found, want) => {
     expect(resultOf(judgeDelete(failure, found, { uid: 'uid-lobby-a', resourceVersion: '100' }))).toBe(want);
   });
 
   it.each<[string, Failure, Found, Outcome['result']]>([
-    ['no answer, and the pod terminates as it did before', open, terminating, 'moved'],
-    ['no answer, and the pod is unchanged: it may land yet', open, { ...terminating, ...same }, 'unknown'],
-    ['no answer, and the pod is gone', open, 'none', 'gone'],
-  ])('by force: %s', (_sentence, failure, found, want) => {
+    ['no response and the pod is still terminating', indeterminate, terminating, 'moved'],
+    [
+      'no response and the pod is unchanged, so the delete may still be committed',
+      indeterminate,
+      { ...terminating, ...same },
+      'unknown',
+    ],
+    ['no response and the pod is gone', indeterminate, 'none', 'gone'],
+  ])('force delete: %s', (_title, failure, found, want) => {
     const sent = { uid: 'uid-lobby-a', resourceVersion: '100', force: true } as const;
     expect(resultOf(judgeDelete(failure, found, sent))).toBe(want);
   });
 });
 
-describe('judgeCreate', () => {
+describe('resolveCreateOutcome', () => {
   it.each<[string, Failure, Found, boolean, Outcome['result']]>([
-    ['quota', refused, 'unreadable', false, 'refused'],
+    ['quota', rejected, 'unreadable', false, 'refused'],
     ['422', invalid, 'unreadable', false, 'refused'],
     ['never sent', unsent, 'unreadable', false, 'moved'],
-    ['AlreadyExists and it is ours', lost, same, true, 'done'],
-    ['AlreadyExists and it is not ours', lost, same, false, 'taken'],
-    ['a conflict inside the apiserver', lost, 'none', false, 'moved'],
-    ['no answer and there is no pod yet', open, 'none', false, 'unknown'],
-    ['no answer and the pod is there', open, same, true, 'done'],
-    ['no answer and no look', open, 'unreadable', false, 'unknown'],
-  ])('%s', (_sentence, failure, found, isOurs, want) => {
-    expect(resultOf(judgeCreate(failure, found, () => isOurs))).toBe(want);
+    ['AlreadyExists and the pod matches', conflict, same, true, 'done'],
+    ['AlreadyExists and the pod does not match', conflict, same, false, 'taken'],
+    ['a conflict inside the API server', conflict, 'none', false, 'moved'],
+    ['no response and the pod does not exist yet', indeterminate, 'none', false, 'unknown'],
+    ['no response and the pod exists', indeterminate, same, true, 'done'],
+    ['no response and the pod cannot be read', indeterminate, 'unreadable', false, 'unknown'],
+  ])('%s', (_title, failure, found, isExpectedPod, want) => {
+    expect(resultOf(judgeCreate(failure, found, () => isExpectedPod))).toBe(want);
   });
 });

@@ -1,46 +1,47 @@
 /**
- * What became of one write (protocol §2, rule 2): the failure as the client saw it, then a look at the object, then a
- * verdict. Pure; the writes themselves are in pod-writes.ts.
+ * Determines the outcome of a failed pod write from the client error and a follow-up read. writes.ts sends the
+ * requests. The `result` values are also metric label values, so they must not change.
  */
 import type { Pod } from '../../crds/kubernetes.ts';
 import { ApiError, isOutcomeUnknown } from '../../kubernetes/errors.ts';
 
 export type Outcome =
-  /** The write, or an equal one of ours before it, is in the API. */
+  /** This write, or an identical earlier one, was committed. */
   | { result: 'done'; pod?: Pod }
-  /** There is no such pod any more. */
+  /** The pod no longer exists. */
   | { result: 'gone' }
-  /** Somebody changed it first (then it is `pod` now), or it was not sent; nothing of ours can land any more. */
+  /**
+   * Skipped: the write was not sent, or another writer changed the pod to `pod` first. It can no longer be committed.
+   */
   | { result: 'moved'; pod?: Pod }
-  /** `pod` has the name, and is not what was to be made. */
+  /** The name is taken by `pod`, which is not the pod that was to be created. */
   | { result: 'taken'; pod: Pod }
   | { result: 'refused'; message: string }
-  /** It may have landed, or may land yet. */
+  /** The write may have been committed, or may still be. */
   | { result: 'unknown' };
 
-/** A failed write, before anybody looked at the object. */
+/** A failed write, classified by its error alone. */
 export type Failure =
-  /** Certainly not sent. */
+  /** Definitely not sent. */
   | { kind: 'unsent' }
-  /** Certainly not done: 409, AlreadyExists, 404. */
-  | { kind: 'lost' }
-  /** 422: the body, or the uid in it. */
+  /** Definitely not committed: Conflict, AlreadyExists or NotFound. */
+  | { kind: 'conflict' }
+  /** 422: the body is invalid, or its UID does not match. */
   | { kind: 'invalid'; message: string }
   | { kind: 'refused'; message: string }
-  /** No answer, or one that says nothing about etcd. */
-  | { kind: 'open' };
+  /** No response, or a response that does not show whether etcd committed the write. */
+  | { kind: 'indeterminate' };
 
-/** Classifies what a write threw. */
 export function failureOf(error: unknown): Failure {
   if (error instanceof ApiError && !error.sent) return { kind: 'unsent' };
-  if (!(error instanceof ApiError) || isOutcomeUnknown(error)) return { kind: 'open' };
+  if (!(error instanceof ApiError) || isOutcomeUnknown(error)) return { kind: 'indeterminate' };
   switch (error.reason) {
     case 'conflict':
     case 'alreadyExists':
     case 'notFound':
     case 'gone':
     case 'expired':
-      return { kind: 'lost' };
+      return { kind: 'conflict' };
     case 'invalid':
       return { kind: 'invalid', message: error.message };
     default:
@@ -48,57 +49,57 @@ export function failureOf(error: unknown): Failure {
   }
 }
 
-/** What a quorum read after the failure found; `unreadable` when it failed, too. */
+/** The result of a consistent read after a failed write. `unreadable` if the read failed or was skipped. */
 export type Found = Pod | 'none' | 'unreadable';
 
-/** The write was a patch of exactly `sent`; `isDone` knows the mark it was to leave. */
+/** `sent` is the pod version that was patched. `isDone` checks whether a pod shows the effect of the patch. */
 export function judgePatch(failure: Failure, found: Found, sent: Pod, isDone: (pod: Pod) => boolean): Outcome {
   if (failure.kind === 'refused') return { result: 'refused', message: failure.message };
-  if (found === 'unreadable') return judgeUnread(failure);
+  if (found === 'unreadable') return resolveWithoutRead(failure);
   if (found === 'none' || found.metadata.uid !== sent.metadata.uid) return { result: 'gone' };
   if (isDone(found)) return { result: 'done', pod: found };
   if (failure.kind === 'invalid') return { result: 'refused', message: failure.message };
-  return mayStillLand(failure, found, sent.metadata.resourceVersion)
+  return mayStillCommit(failure, found, sent.metadata.resourceVersion)
     ? { result: 'unknown' }
     : { result: 'moved', pod: found };
 }
 
-interface Deleted {
+interface SentDelete {
   uid: string;
   resourceVersion: string;
-  /** It was terminating before: that alone proves nothing. */
+  /** The pod was already terminating, so a deletionTimestamp does not show that this delete succeeded. */
   force?: true;
 }
 
-/** The write was a DELETE of this uid at this resourceVersion. */
-export function judgeDelete(failure: Failure, found: Found, { uid, resourceVersion, force }: Deleted): Outcome {
+/** For a DELETE with UID and resourceVersion preconditions. */
+export function judgeDelete(failure: Failure, found: Found, { uid, resourceVersion, force }: SentDelete): Outcome {
   if (failure.kind === 'refused') return { result: 'refused', message: failure.message };
-  if (found === 'unreadable') return judgeUnread(failure);
+  if (found === 'unreadable') return resolveWithoutRead(failure);
   if (found === 'none' || found.metadata.uid !== uid) return { result: 'gone' };
-  const isOnItsWay = found.metadata.deletionTimestamp !== undefined && !force;
-  if (isOnItsWay) return { result: 'done', pod: found };
+  const isDeleteAccepted = found.metadata.deletionTimestamp !== undefined && !force;
+  if (isDeleteAccepted) return { result: 'done', pod: found };
   if (failure.kind === 'invalid') return { result: 'refused', message: failure.message };
-  return mayStillLand(failure, found, resourceVersion) ? { result: 'unknown' } : { result: 'moved', pod: found };
+  return mayStillCommit(failure, found, resourceVersion) ? { result: 'unknown' } : { result: 'moved', pod: found };
 }
 
-/** The write was a POST; `isOurs` compares controller, revision and that the pod is not terminating. */
-export function judgeCreate(failure: Failure, found: Found, isOurs: (pod: Pod) => boolean): Outcome {
+/** `isExpectedPod` checks that controller and revision match and that the pod is not terminating. */
+export function judgeCreate(failure: Failure, found: Found, isExpectedPod: (pod: Pod) => boolean): Outcome {
   if (failure.kind === 'refused' || failure.kind === 'invalid') return { result: 'refused', message: failure.message };
-  if (found === 'unreadable') return judgeUnread(failure);
-  if (found === 'none') return failure.kind === 'open' ? { result: 'unknown' } : { result: 'moved' };
-  return isOurs(found) ? { result: 'done', pod: found } : { result: 'taken', pod: found };
+  if (found === 'unreadable') return resolveWithoutRead(failure);
+  if (found === 'none') return failure.kind === 'indeterminate' ? { result: 'unknown' } : { result: 'moved' };
+  return isExpectedPod(found) ? { result: 'done', pod: found } : { result: 'taken', pod: found };
 }
 
-/** Whether a look at the object can change the verdict. */
+/** Whether reading the pod back can change the outcome. */
 export const needsLook = (failure: Failure): boolean => failure.kind !== 'refused' && failure.kind !== 'unsent';
 
-function judgeUnread(failure: Failure): Outcome {
-  if (failure.kind === 'open') return { result: 'unknown' };
+function resolveWithoutRead(failure: Failure): Outcome {
+  if (failure.kind === 'indeterminate') return { result: 'unknown' };
   if (failure.kind === 'invalid') return { result: 'refused', message: failure.message };
   return { result: 'moved' };
 }
 
-/** A write without an answer can only land on the version it was sent for. */
-function mayStillLand(failure: Failure, found: Pod, resourceVersion: string | undefined): boolean {
-  return failure.kind === 'open' && found.metadata.resourceVersion === resourceVersion;
+/** A write without a response can only be committed on the resourceVersion it was sent for. */
+function mayStillCommit(failure: Failure, found: Pod, resourceVersion: string | undefined): boolean {
+  return failure.kind === 'indeterminate' && found.metadata.resourceVersion === resourceVersion;
 }

@@ -1,6 +1,6 @@
 /**
- * One write to one pod and what became of it (protocol §2, rules 1 and 2): compare-and-swap, then, after a failure, a
- * look and a verdict. Decides no moves and knows no plans.
+ * Sends single pod writes as compare-and-swap operations. After a failure, reads the pod back to determine the outcome
+ * (docs/architecture.md#write-protocol).
  */
 
 import { openGatePatch } from '../../core/pods/in-place/patches.ts';
@@ -24,8 +24,8 @@ import {
   needsLook,
 } from './write-outcome.ts';
 
-/** Writes that spend nothing may be repeated on a newer version of the pod this often. */
-const MAX_REREADS = 3;
+/** How often a non-disruptive patch is retried on a newer version of the pod. */
+const MAX_RETRIES = 3;
 
 export interface WriteTools {
   client: KubernetesClient;
@@ -35,27 +35,27 @@ export interface WriteTools {
 
 /** A compare-and-swap patch of a pod. */
 export interface PodPatch {
-  /** The body for exactly this version; it carries uid and resourceVersion. */
+  /** Builds the body for this version of the pod, with its UID and resourceVersion as preconditions. */
   body: (pod: Pod) => object;
   subresource?: 'status';
-  /** Does the pod carry the mark that this patch leaves? */
+  /** Whether the pod already shows the effect of this patch. */
   isDone: (pod: Pod) => boolean;
   spends: boolean;
-  /** Asked before the patch is repeated on another version; never for a patch that spends. */
+  /** Checked before a retry on a newer version. Never called for a disruptive patch. */
   isStillWanted: (pod: Pod) => boolean;
 }
 
-/** Patches `seen`, and newer versions of it where the patch spends nothing and is still wanted. */
-export async function patchPod(tools: WriteTools, seen: Pod, patch: PodPatch): Promise<Outcome> {
-  let pod = seen;
-  for (let rereads = 0; ; rereads += 1) {
+/** Patches `observed`. Retries on a newer version only if the patch is non-disruptive and still needed. */
+export async function patchPod(tools: WriteTools, observed: Pod, patch: PodPatch): Promise<Outcome> {
+  let pod = observed;
+  for (let retries = 0; ; retries += 1) {
     if (!tools.fence.isOpen(patch.spends)) return { result: 'moved' };
     const failure = await sendPatch(tools, pod, patch);
     if (!('kind' in failure)) return failure;
-    const found = await lookAt(tools, pod, failure);
+    const found = await readBack(tools, pod, failure);
     const outcome = judgePatch(failure, found, pod, patch.isDone);
-    const mayRepeat = outcome.result === 'moved' && !patch.spends && rereads < MAX_REREADS && typeof found === 'object';
-    if (!mayRepeat || !patch.isStillWanted(found)) return outcome;
+    const mayRetry = outcome.result === 'moved' && !patch.spends && retries < MAX_RETRIES && typeof found === 'object';
+    if (!mayRetry || !patch.isStillWanted(found)) return outcome;
     pod = found;
   }
 }
@@ -71,7 +71,7 @@ async function sendPatch(tools: WriteTools, pod: Pod, patch: PodPatch): Promise<
   }
 }
 
-/** `force`: without the word of its kubelet. */
+/** `force` deletes the pod without waiting for the kubelet's confirmation. */
 interface Deletion {
   namespace: string;
   pod: string;
@@ -81,14 +81,14 @@ interface Deletion {
   force?: true;
 }
 
-/** Deletes exactly this version. A delete is never repeated on another one: the pod may serve somebody by then. */
+/** Deletes exactly this version. Never retries on a newer one, because the pod may be serving traffic by then. */
 export async function deletePod(tools: WriteTools, item: Deletion): Promise<Outcome> {
   const { uid, resourceVersion, spends, force } = item;
-  // Nobody says after it that the pod has stopped: it goes out on facts as fresh as a write that spends.
-  const needsFreshFacts = spends || force === true;
-  if (!tools.fence.isOpen(needsFreshFacts)) return { result: 'moved' };
+  // Nothing confirms that a force-deleted pod has stopped, so it needs state as fresh as a disruptive write does.
+  const needsFreshState = spends || force === true;
+  if (!tools.fence.isOpen(needsFreshState)) return { result: 'moved' };
   const ref = { namespace: item.namespace, name: item.pod };
-  const notAfter = tools.fence.notAfter?.(needsFreshFacts);
+  const notAfter = tools.fence.notAfter?.(needsFreshState);
   try {
     const pod = await tools.client.delete(podType, ref, {
       uid,
@@ -99,43 +99,45 @@ export async function deletePod(tools: WriteTools, item: Deletion): Promise<Outc
     return { result: 'done', pod };
   } catch (error) {
     const failure = failureOf(error);
-    const found = await lookAt(tools, { metadata: ref }, failure);
+    const found = await readBack(tools, { metadata: ref }, failure);
     return judgeDelete(failure, found, item);
   }
 }
 
-/** Posts a pod. Its gate is no part of this write, nor of the outcome: see new-gates.ts. */
+/** Creates a pod. Its readiness gate is opened separately (new-pod-gates.ts) and does not affect the outcome. */
 export async function createPod(tools: WriteTools, pod: Pod): Promise<Outcome> {
-  // A POST spends surge: it is sent on fresh facts only.
+  // A create uses surge budget, so it requires fresh state.
   if (!tools.fence.isOpen(true)) return { result: 'moved' };
   try {
     return { result: 'done', pod: await tools.client.create(podType, pod, { notAfter: tools.fence.notAfter?.(true) }) };
   } catch (error) {
     const failure = failureOf(error);
-    return judgeCreate(failure, await lookAt(tools, pod, failure), (found) => isSamePod(found, pod));
+    return judgeCreate(failure, await readBack(tools, pod, failure), (found) => isSamePod(found, pod));
   }
 }
 
-/** Opens a gate that nobody has opened yet, or one behind an update in place that is proven; does nothing to any other. */
+/**
+ * Sets the readiness gate True if the condition is missing or an in-place update has completed. Otherwise does nothing.
+ */
 export async function openGate(tools: WriteTools, pod: Pod): Promise<Outcome> {
   if (!isActive(pod) || !mayOpenGate(pod, tools.nowMs())) return { result: 'moved' };
   return patchPod(tools, pod, {
-    body: (seen) => openGatePatch(seen, tools.nowMs()),
+    body: (current) => openGatePatch(current, tools.nowMs()),
     subresource: 'status',
-    isDone: (seen) => gateOf(seen) === 'open',
+    isDone: (current) => gateOf(current) === 'open',
     spends: false,
-    isStillWanted: (seen) => isActive(seen) && mayOpenGate(seen, tools.nowMs()),
+    isStillWanted: (current) => isActive(current) && mayOpenGate(current, tools.nowMs()),
   });
 }
 
-/** AlreadyExists is ours only if controller and revision match and the pod is not terminating (rule 2). */
+/** AlreadyExists counts as success only if controller and revision match and the pod is not terminating. */
 function isSamePod(found: Pod, wanted: Pod): boolean {
   const owner = wanted.metadata.ownerReferences?.[0]?.uid;
   return isControlledBy(found, owner) && revisionOf(found) === revisionOf(wanted) && !isTerminating(found);
 }
 
-/** A quorum read after a failure, where it can say anything. */
-async function lookAt(tools: WriteTools, pod: Pick<Pod, 'metadata'>, failure: Failure): Promise<Found> {
+/** Makes a consistent read after a failed write, unless the error alone determines the outcome. */
+async function readBack(tools: WriteTools, pod: Pick<Pod, 'metadata'>, failure: Failure): Promise<Found> {
   if (!needsLook(failure)) return 'unreadable';
   try {
     return await tools.client.get(podType, refOf(pod));

@@ -1,4 +1,4 @@
-/** What the proof of a template says: the field as the user finds it in the workload. */
+/** Dry-run errors must name the field of the workload, not the field of the pod. */
 import { expect, it } from 'vitest';
 import { ApiError } from '../../kubernetes/errors.ts';
 import { anAttempt, PodScene } from '../../test/support/fixtures/pod-activities.ts';
@@ -8,8 +8,8 @@ import { proveTemplate } from './dry-run.ts';
 
 const REVISION = { name: 'r3', number: 3, template: templateOf('game:r3') };
 
-const refusal = (...fields: string[]) =>
-  new ApiError('refused', {
+const rejection = (...fields: string[]) =>
+  new ApiError('rejected', {
     ...{ reason: 'invalid' as const, status: 422, sent: true },
     details: { causes: fields.map((field) => ({ field, message: 'Invalid value.' })) },
   });
@@ -25,17 +25,19 @@ it.each([
     'spec.volumeClaimTemplates[1].metadata.name: Invalid value (and 1 more).',
   ],
   [['metadata.name'], 'metadata.name: Invalid value.'],
-  [[], 'spec.template: refused.'],
-])('a pod of a set whose %j the API refuses', async (fields, want) => {
-  const scene = new SetScene();
-  scene.cluster.fail({ verb: 'create', plural: 'pods', error: refusal(...fields) });
-  const said = await proveTemplate(scene.ports, scene.set, REVISION, anAttempt().signal);
-  expect(said).toBe(`The API refuses ${want}`);
+  [[], 'spec.template: rejected.'],
+])('maps the rejected pod fields %j to GameStatefulSet fields', async (fields, want) => {
+  const fixture = new SetScene();
+  fixture.cluster.fail({ verb: 'create', plural: 'pods', error: rejection(...fields) });
+  const message = await proveTemplate(fixture.ports, fixture.set, REVISION, anAttempt().signal);
+  expect(message).toBe(`The API server rejected ${want}`);
 });
 
-it('a template that the selector does not match is told without asking the API', async () => {
+it('reports a selector that does not match the template without an API request', async () => {
   const { cluster, ports, workload } = new PodScene({ selector: { matchLabels: { app: 'other' } } });
-  const said = await proveTemplate(ports, workload, REVISION, anAttempt().signal);
-  expect(said).toBe('spec.template.metadata.labels: the selector would not match a pod, it wants the label app=other.');
+  const message = await proveTemplate(ports, workload, REVISION, anAttempt().signal);
+  expect(message).toBe(
+    'spec.template.metadata.labels: the selector would not match a pod, it requires the label app=other.',
+  );
   expect(cluster.requests).toEqual([]);
 });

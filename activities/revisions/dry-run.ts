@@ -1,6 +1,6 @@
 /**
- * Proves a template before anything moves to it: it is one of the workload's own, and the API takes such a pod, which one POST asks
- * that stores nothing (protocol §5).
+ * Validates a pod template before any pod is moved to it. The selector must match the template, and the API server must
+ * accept a dry-run create of such a pod.
  */
 
 import { newPod } from '../../core/pods/new-pod.ts';
@@ -16,70 +16,79 @@ import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
 
-/** As long as a real instance id, so that a name that is too long is found out as well. */
+/** Has the length of a real instance ID, so that the dry run also catches names that are too long. */
 const INSTANCE_ID = 'proof';
 
-const REFUSALS = ['invalid', 'badRequest', 'forbidden', 'alreadyExists', 'notFound'] as const;
+const REJECTION_REASONS = ['invalid', 'badRequest', 'forbidden', 'alreadyExists', 'notFound'] as const;
 
-/** The name that a pod of the workload may have; of a GameStatefulSet the longest. */
-function proofName(workload: GameWorkload): string {
+/** A representative pod name. For a GameStatefulSet it is the longest one. */
+function dryRunPodName(workload: GameWorkload): string {
   const { name } = workload.metadata;
   if (!isGameStatefulSet(workload)) return `${name}-${INSTANCE_ID}`;
   const { replicas = 1, reserveOrders } = workload.spec;
   return ordinalPodName(name, firstOrdinals(Math.max(1, replicas), new Set(reserveOrders)).at(-1) ?? 0);
 }
 
-type ProofPorts = Pick<Ports, 'client' | 'lanes'>;
+type DryRunPorts = Pick<Ports, 'client' | 'lanes'>;
 
-/** The pod that `proveTemplate` and `examplePod` send; it is stored nowhere. */
-function ask({ client, lanes }: ProofPorts, workload: GameWorkload, revision: Revision, signal: AbortSignal) {
-  const pod = newPod(workload, revision, proofName(workload));
+function dryRunCreate(
+  { client, lanes: limiter }: DryRunPorts,
+  workload: GameWorkload,
+  revision: Revision,
+  signal: AbortSignal,
+) {
+  const pod = newPod(workload, revision, dryRunPodName(workload));
   const { namespace = '' } = workload.metadata;
   const send = (): Promise<Pod> => client.create(pods, pod, { dryRun: true, signal });
-  return lanes.proofs(namespace, () => signal.aborted, send);
+  return limiter.proofs(namespace, () => signal.aborted, send);
 }
 
 /**
- * What the API, admission included, makes of a pod of the spec's template; undefined where it refuses.
- * @throws ApiError when the API gave no answer.
+ * Returns a pod of the spec's template after defaulting and admission, or undefined if the API server rejects it.
+ * @throws ApiError if the request fails for another reason.
  */
-export async function examplePod(ports: ProofPorts, workload: GameWorkload, signal: AbortSignal) {
+export async function examplePod(ports: DryRunPorts, workload: GameWorkload, signal: AbortSignal) {
   try {
-    return await ask(ports, workload, { name: INSTANCE_ID, number: 0, template: workload.spec.template }, signal);
+    return await dryRunCreate(
+      ports,
+      workload,
+      { name: INSTANCE_ID, number: 0, template: workload.spec.template },
+      signal,
+    );
   } catch (error) {
-    if (isApiError(error, ...REFUSALS)) return undefined;
+    if (isApiError(error, ...REJECTION_REASONS)) return undefined;
     throw error;
   }
 }
 
 /**
- * One sentence with the field's path where the selector would not match the pod, or the API refuses its content (400, 422);
- * undefined where it accepts it, or
- * where it refuses for another reason (quota, policy): that may be over by the time a pod is created.
- * @throws ApiError when the API gave no answer to the question.
+ * Returns a message with the field path if the selector does not match or the pod is invalid (400, 422). Returns
+ * undefined if the pod is accepted. Quota and policy rejections also return undefined, because they may be over by the
+ * time a pod is created.
+ * @throws ApiError if the request fails for another reason.
  */
 export async function proveTemplate(
-  ports: ProofPorts,
+  ports: DryRunPorts,
   workload: GameWorkload,
   revision: Revision,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const fault = selectorFault(workload);
-  if (fault !== undefined) return sentence(fault);
+  const mismatch = selectorFault(workload);
+  if (mismatch !== undefined) return sentence(mismatch);
   try {
-    await ask(ports, workload, revision, signal);
+    await dryRunCreate(ports, workload, revision, signal);
     return undefined;
   } catch (error) {
-    if (isApiError(error, 'invalid', 'badRequest')) return refusalOf(workload, error);
-    if (isApiError(error, ...REFUSALS)) return undefined;
+    if (isApiError(error, 'invalid', 'badRequest')) return describeRejection(workload, error);
+    if (isApiError(error, ...REJECTION_REASONS)) return undefined;
     throw error;
   }
 }
 
-function refusalOf(workload: GameWorkload, { message, details }: ApiError): string {
+function describeRejection(workload: GameWorkload, { message, details }: ApiError): string {
   const [first, ...others] = details?.causes ?? [];
-  if (first === undefined) return sentence(`The API refuses spec.template: ${message}`);
+  if (first === undefined) return sentence(`The API server rejected spec.template: ${message}`);
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
-  const complaint = first.message.replace(/[.\s]+$/, '');
-  return sentence(`The API refuses ${sourceOf(workload, first.field ?? '')}: ${complaint}${more}`);
+  const detail = first.message.replace(/[.\s]+$/, '');
+  return sentence(`The API server rejected ${sourceOf(workload, first.field ?? '')}: ${detail}${more}`);
 }

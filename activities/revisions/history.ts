@@ -1,4 +1,4 @@
-/** The ControllerRevisions of one workload as the apiserver has them: adopting orphans, and cutting the history. */
+/** Adopts, creates and truncates the ControllerRevisions of one workload. */
 
 import { equalTemplates } from '../../core/revisions/normalize-template.ts';
 import { isRevisionOfKind, revisionsToDelete, templateOf } from '../../core/revisions/revisions.ts';
@@ -13,21 +13,21 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions, pods } from '../../kubernetes/resource-types.ts';
-import type { ReportPorts } from '../workload/report.ts';
+import type { RecorderPorts } from '../ports.ts';
 import { listRevisions } from './list.ts';
 
-/** Absent `revisionHistoryLimit` (game-workloads §1.1). */
-const HISTORY_LIMIT = 10;
+const DEFAULT_REVISION_HISTORY_LIMIT = 10;
 
-/** What the API answers when somebody else was faster. */
-const isLost = (error: unknown): boolean => isApiError(error, 'conflict', 'notFound', 'gone', 'invalid');
+/** Errors that mean another writer changed or deleted the object first. */
+const isLostRace = (error: unknown): boolean => isApiError(error, 'conflict', 'notFound', 'gone', 'invalid');
 
 /**
- * A quorum read of the workload's revisions, those that are being deleted included. Ones without a controller that the selector
- * matches are adopted, as after an orphan delete, unless they were made for the other kind; the caller has just read the workload, so that a dead object adopts nothing.
+ * Returns the workload's revisions from a consistent read, including terminating ones. Adopts orphans that match the
+ * selector, unless they were created for the other kind. The caller must have just read the workload, so that a deleted
+ * workload adopts nothing.
  */
 export async function ownedRevisions(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   workload: GameWorkload,
   signal: AbortSignal,
 ): Promise<ControllerRevision[]> {
@@ -42,7 +42,7 @@ export async function ownedRevisions(
 
 const isDeleted = ({ metadata }: KubernetesObject): boolean => metadata.deletionTimestamp !== undefined;
 
-/** undefined: it changed meanwhile; the next call sees how. */
+/** Returns undefined if the revision changed in the meantime. The next call reads it again. */
 async function adopt(
   client: KubernetesClient,
   workload: GameWorkload,
@@ -61,17 +61,17 @@ async function adopt(
     const patch = mergePatch(orphan.metadata, { metadata: { ownerReferences } });
     return await client.patch(controllerRevisions, orphan.metadata, patch, { signal });
   } catch (error) {
-    if (isLost(error)) return undefined;
+    if (isLostRace(error)) return undefined;
     throw error;
   }
 }
 
 /**
- * null: the name is taken by something that is not ours, not equal or being deleted.
- * @throws ApiError also where the API refuses the object: another name would not help.
+ * Returns null if the name is taken by a revision that is terminating, or that has another owner or template.
+ * @throws ApiError if the create fails. This includes rejections, which another name would not fix.
  */
 export async function createOrFind(
-  { client }: ReportPorts,
+  { client }: RecorderPorts,
   workload: GameWorkload,
   wanted: ControllerRevision,
   signal: AbortSignal,
@@ -81,55 +81,56 @@ export async function createOrFind(
   } catch (error) {
     if (!isApiError(error, 'alreadyExists')) throw error;
     const found = await client.get(controllerRevisions, wanted.metadata, { signal });
-    const isOurs = isControlledBy(found, workload.metadata.uid) && !isDeleted(found);
+    const isOwned = isControlledBy(found, workload.metadata.uid) && !isDeleted(found);
     const template = templateOf(found);
-    return isOurs && template !== null && equalTemplates(template, workload.spec.template) ? found : null;
+    return isOwned && template !== null && equalTemplates(template, workload.spec.template) ? found : null;
   }
 }
 
-function warn({ recorder }: ReportPorts, workload: GameWorkload, reason: string, note: string): void {
+function warn({ recorder }: RecorderPorts, workload: GameWorkload, reason: string, note: string): void {
   recorder.record({ regarding: referenceTo(workload), type: 'Warning', reason, action: 'RecordRevision', note });
 }
 
-export const tellRecordedAgain = (ports: ReportPorts, workload: GameWorkload, name: string): void =>
+export const tellRecordedAgain = (ports: RecorderPorts, workload: GameWorkload, name: string): void =>
   warn(
     ports,
     workload,
     'RevisionDeleted',
-    `Revision ${name} was deleted while pods may run it, and is recorded again under its name.`,
+    `Revision ${name} was deleted while pods may still use it, and was recreated with the same name.`,
   );
 
-/** Names of the revisions that no limit cuts, whether a pod carries them or not; `more` are those of the caller's own knowledge. */
-export function liveNames({ status }: GameWorkload, more: (string | undefined)[]): Set<string> {
-  const names = [...more, status?.canary?.revision, status?.currentRevision];
+/** Revisions that are kept even if no pod uses them: those named in the status, plus `extraNames`. */
+export function liveNames({ status }: GameWorkload, extraNames: (string | undefined)[]): Set<string> {
+  const names = [...extraNames, status?.canary?.revision, status?.currentRevision];
   return new Set(names.filter((name) => name !== undefined));
 }
 
 /**
- * Deletes what is beyond `revisionHistoryLimit`. `live` is kept, and so is what any pod carries, terminating ones included.
- * Each DELETE names uid and resourceVersion: a revision that was just made the newest again is not deleted. One that the API
- * refuses to delete stays, and an event says so: no pod waits for that.
+ * Deletes revisions beyond `revisionHistoryLimit`. Keeps `live` and every revision used by a pod, even a terminating
+ * one. UID and resourceVersion preconditions protect a revision that has just become the newest again. A rejected
+ * delete only records an event, so that it does not block pods.
  */
 export async function truncateHistory(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   workload: GameWorkload,
   revisions: ControllerRevision[],
   live: ReadonlySet<string>,
   signal: AbortSignal,
 ): Promise<void> {
-  const limit = workload.spec.revisionHistoryLimit ?? HISTORY_LIMIT;
-  const staying = revisions.filter((revision) => !isDeleted(revision));
-  const named = staying.map((revision) => ({ name: revision.metadata.name, number: revision.revision, revision }));
+  const limit = workload.spec.revisionHistoryLimit ?? DEFAULT_REVISION_HISTORY_LIMIT;
+  const active = revisions.filter((revision) => !isDeleted(revision));
+  const named = active.map((revision) => ({ name: revision.metadata.name, number: revision.revision, revision }));
   if (revisionsToDelete(named, live, limit).length === 0) return;
-  const cuttable = named.map(({ name }) => name).filter((name) => !live.has(name));
-  const kept = new Set([...live, ...(await carriedRevisions(ports.client, workload, cuttable, signal))]);
+  const candidates = named.map(({ name }) => name).filter((name) => !live.has(name));
+  const kept = new Set([...live, ...(await listRevisionsInUse(ports.client, workload, candidates, signal))]);
   const deletions = revisionsToDelete(named, kept, limit).map(async ({ revision: { metadata } }) => {
     const { name, uid, resourceVersion } = metadata;
     await ports.client
       .delete(controllerRevisions, metadata, { uid, resourceVersion, signal })
       .catch((error: unknown) => {
         if (isApiError(error, 'conflict', 'notFound', 'gone')) return;
-        // Without an answer nobody knows; whatever a webhook or a policy answers, it is about this one revision only.
+        // Without a response the outcome is unknown, so retry. A webhook or policy rejection affects only this
+        // revision.
         if (!isApiError(error) || error.status === undefined) throw error;
         warn(ports, workload, 'RevisionKept', sentence(`Revision ${name} cannot be deleted: ${error.message}`));
       });
@@ -137,16 +138,16 @@ export async function truncateHistory(
   await Promise.all(deletions);
 }
 
-/** Which of the names pods carry, whatever else their labels are: all but those of other workloads. */
-async function carriedRevisions(
+/** Returns the `names` that owned or orphaned pods use, whether or not those pods match the selector. */
+async function listRevisionsInUse(
   client: KubernetesClient,
   { metadata: { namespace, uid } }: GameWorkload,
   names: string[],
   signal: AbortSignal,
 ): Promise<string[]> {
-  const possible = names.filter(isLabelValue);
-  if (possible.length === 0) return [];
-  const labelSelector = `${REVISION_LABEL} in (${possible.join(',')})`;
+  const labelValues = names.filter(isLabelValue);
+  if (labelValues.length === 0) return [];
+  const labelSelector = `${REVISION_LABEL} in (${labelValues.join(',')})`;
   const { items } = await client.list(pods, { namespace, labelSelector, signal });
   const own = items.filter((pod) => isControlledBy(pod, uid) || !hasController(pod));
   return own.map(({ metadata }) => metadata.labels?.[REVISION_LABEL] ?? '');

@@ -1,4 +1,4 @@
-/** The ControllerRevisions of one workload as the apiserver has them now. Reads only. */
+/** Consistent reads of a workload's ControllerRevisions. */
 import { selectorText } from '../../core/util/label-selector.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
@@ -8,25 +8,25 @@ import { controllerRevisions } from '../../kubernetes/resource-types.ts';
 import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 
 /**
- * All that the selector matches, whoever has them, and all that the workload controls: the labels of a revision are those of its
- * template, which may have left the selector, and people edit labels. Such a revision is known from the store and read by name, since
- * a list of the whole namespace is large where many workloads share one.
+ * Returns all revisions that match the selector, whatever their owner, and all that the workload controls. An owned
+ * revision may not match, because it has its template's labels and users can edit them. Such revisions are found in the
+ * store and read by name, because listing a namespace with many workloads is expensive.
  */
 export async function listRevisions(
   { client, stores }: Pick<Ports, 'client' | 'stores'>,
   workload: GameWorkload,
   signal: AbortSignal,
 ): Promise<ControllerRevision[]> {
-  const selected = await selectedRevisions(client, workload, signal);
+  const selected = await listBySelector(client, workload, signal);
   const names = new Set(selected.map(({ metadata }) => metadata.name));
-  const known = [...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, workload.metadata.uid ?? '')];
-  const unselected = known.filter(({ metadata }) => !names.has(metadata.name));
+  const cached = [...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, workload.metadata.uid ?? '')];
+  const unselected = cached.filter(({ metadata }) => !names.has(metadata.name));
   const read = unselected.map(({ metadata }) => findObject(client, controllerRevisions, metadata, { signal }));
   return [...selected, ...(await Promise.all(read)).flatMap((revision) => revision ?? [])];
 }
 
-/** None where the selector is one that the API takes for nonsense: nothing can be selected by it. */
-async function selectedRevisions(
+/** Returns an empty list if the API server cannot parse the selector. */
+async function listBySelector(
   client: Ports['client'],
   { metadata: { namespace }, spec }: GameWorkload,
   signal: AbortSignal,

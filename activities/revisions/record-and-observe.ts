@@ -1,41 +1,45 @@
-/** The activity `recordRevision` as workflows know it: the record, what is seen right after it, and a word where the API refuses it. */
+/**
+ * Entry point of the `recordRevision` activity. Adds a follow-up observation and the reporting of rejections to
+ * record.ts.
+ */
 import { sentence } from '../../core/workload/status/message.ts';
 import { isSaid, REVISION_REFUSED, refusedStatus } from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import type { Attempt } from '../attempt.ts';
+import type { RecorderPorts } from '../ports.ts';
 import { lookOnce } from '../workload/observe.ts';
-import type { ReportPorts } from '../workload/report.ts';
 import { sayStalled } from '../workload/report-stalled.ts';
 import { joinFences } from '../workload/store-fence.ts';
 import { NOTHING_RECORDED, readLive, recordOf } from './record.ts';
 import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
 
 /**
- * A look of its own would cost six events, and is what comes next in any case.
- * @throws as `recordRevision` does; where the API refuses the record the workload says so first, since its workflow waits here.
+ * An observation always follows a new revision. Making it here saves six history events.
+ * @throws like `recordRevision`. A rejection is first written to the status, because the workflow is blocked on this
+ * activity.
  */
 export async function recordAndLook(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   request: RecordRevisionRequest,
   attempt: Attempt,
 ): Promise<RecordRevisionResult> {
-  const recorded = await recordOrTell(ports, request, attempt);
+  const recorded = await recordOrReportRejection(ports, request, attempt);
   const { updateRevision, invalid, written } = recorded;
   if (request.look === undefined || updateRevision === '') return recorded;
   const { context, fence } = request.look;
-  const refused =
+  const validation =
     invalid === undefined ? { invalid: undefined } : { invalid: { revision: updateRevision, message: invalid } };
-  const look = {
+  const observeRequest = {
     ...request.look,
     fence: joinFences(fence, { written, gone: [] }),
-    context: { ...context, ...refused },
+    context: { ...context, ...validation },
   };
-  return { ...recorded, seen: await lookOnce(ports, look, attempt.signal) };
+  return { ...recorded, seen: await lookOnce(ports, observeRequest, attempt.signal) };
 }
 
-async function recordOrTell(
-  ports: ReportPorts,
+async function recordOrReportRejection(
+  ports: RecorderPorts,
   request: RecordRevisionRequest,
   attempt: Attempt,
 ): Promise<RecordRevisionResult> {
@@ -44,32 +48,33 @@ async function recordOrTell(
   try {
     return await recordOf(ports, workload, request, attempt);
   } catch (error) {
-    if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) await tellRefusal(ports, workload, error, attempt);
+    if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) await reportRejection(ports, workload, error, attempt);
     throw error;
   }
 }
 
 /**
- * What time does not heal by itself: a quota, a policy, a right that is missing. Written to the very object whose template was refused:
- * of one that was edited meanwhile nobody knows that yet.
+ * Reports a rejection that needs user action, such as a quota, a policy or a missing RBAC permission. Writes at the
+ * resourceVersion whose template was rejected, because a newer spec might be accepted.
  */
-async function tellRefusal(
-  ports: ReportPorts,
+async function reportRejection(
+  ports: RecorderPorts,
   workload: GameWorkload,
-  { message: why }: ApiError,
+  { message: cause }: ApiError,
   { signal }: Attempt,
 ): Promise<void> {
+  // Keep this wording: it is compared with the stored condition to avoid a duplicate write and event.
   const message = sentence(
-    `The API server refuses to record the revision of this template: ${why.replace(/\.$/, '')}. Nothing moves until it takes it; it is asked again by itself`,
+    `The API server refuses to record the revision of this template: ${cause.replace(/\.$/, '')}. Nothing moves until it takes it; it is asked again by itself`,
   );
   try {
     const finding = { reason: REVISION_REFUSED, message };
     if (isSaid(workload.status?.conditions, { ...finding, generation: workload.metadata.generation })) return;
     await sayStalled(ports, workload, finding, { action: 'RecordRevision', statusOf: refusedStatus, signal });
   } catch (error) {
-    // Somebody was faster, or the API takes no status either: the next attempt tries again.
+    // The status write conflicted or was rejected too. The next attempt retries it.
     const { kind, metadata } = workload;
     const key = { kind, namespace: metadata.namespace, name: metadata.name };
-    ports.log.warn({ err: error, workload: key }, 'a refused revision could not be told');
+    ports.log.warn({ err: error, workload: key }, 'failed to report a rejected revision');
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The activity `recordRevision`: makes sure that a ControllerRevision stands for the spec's template and is the newest,
- * cuts the history, and asks the API whether it would take such a pod. Moves no pod.
+ * Implements `recordRevision`. Ensures that the spec's template has a ControllerRevision and that it is the newest,
+ * truncates the history, and validates the template with a dry run. Changes no pods.
  */
 
 import {
@@ -21,8 +21,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions } from '../../kubernetes/resource-types.ts';
 import type { Attempt } from '../attempt.ts';
-import { CONTROLLER_INDEX } from '../ports.ts';
-import type { ReportPorts } from '../workload/report.ts';
+import { CONTROLLER_INDEX, type RecorderPorts } from '../ports.ts';
 import { readWorkload } from '../workload/sources.ts';
 import { FENCE_WAIT_MS, laterVersion } from '../workload/store-fence.ts';
 import { proveTemplate } from './dry-run.ts';
@@ -30,10 +29,10 @@ import { createOrFind, liveNames, ownedRevisions, tellRecordedAgain, truncateHis
 import { restoreProven } from './restore-missing.ts';
 import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
 
-/** Names that may be taken by something else before we give up on a workload; each has a hash of its own. */
+/** How many name collisions to tolerate in one call. Each collision count gives a different hash. */
 const MAX_COLLISIONS = 100;
 
-/** The revision that stands for the template now, as the API has it. */
+/** The revision of the spec's template, as the API server returned it. */
 interface Recorded {
   object: ControllerRevision;
   /** All revisions of the workload, this one included. */
@@ -41,21 +40,21 @@ interface Recorded {
   collisions: number;
 }
 
-/** One call: the workload as the API has it, and the names of the revisions that it stands on. */
-interface Work {
-  ports: ReportPorts;
+/** State of one call. `namesInUse` are the revisions that the workload's status or workflow refers to. */
+interface RecordContext {
+  ports: RecorderPorts;
   workload: GameWorkload;
   standing: ReadonlySet<string>;
   signal: AbortSignal;
 }
 
 /**
- * Safe to repeat. `updateRevision` is empty where the object is gone, being deleted or another one: the next observation
- * says so.
- * @throws ApiError when the API cannot be reached or others change the same revisions; to be tried again.
+ * Idempotent. Returns an empty `updateRevision` if the workload is gone, terminating or recreated, which the next
+ * observation detects.
+ * @throws ApiError (retryable) if the API server is unreachable or a revision write conflicts.
  */
 export async function recordRevision(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   request: RecordRevisionRequest,
   attempt: Attempt,
 ): Promise<RecordRevisionResult> {
@@ -65,9 +64,12 @@ export async function recordRevision(
 
 export const NOTHING_RECORDED: RecordRevisionResult = { updateRevision: '', written: {} };
 
-/** As it is now; undefined where it is gone, being deleted or another one. @throws ApiError when the API cannot be reached. */
+/**
+ * Consistent read. Returns undefined if the workload is gone, terminating or recreated.
+ * @throws ApiError if the API server is unreachable.
+ */
 export async function readLive(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   { key, uid }: Pick<RecordRevisionRequest, 'key' | 'uid'>,
 ): Promise<GameWorkload | undefined> {
   const workload = await readWorkload(ports, key);
@@ -75,20 +77,20 @@ export async function readLive(
   return isLive ? workload : undefined;
 }
 
-/** `recordRevision` of a workload that was read just now. @throws as that. */
+/** Like `recordRevision`, for a workload that the caller has just read. */
 export async function recordOf(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   workload: GameWorkload,
   request: RecordRevisionRequest,
   { signal }: Attempt,
 ): Promise<RecordRevisionResult> {
-  const work = { ports, workload, standing: standingNames(workload.status, request.stableRevision), signal };
-  const recorded = await record(work);
+  const context = { ports, workload, standing: standingNames(workload.status, request.stableRevision), signal };
+  const recorded = await ensureRevision(context);
   const { name } = recorded.object.metadata;
   await truncateHistory(ports, workload, recorded.all, liveNames(workload, [name, request.stableRevision]), signal);
   const revision: Revision = { name, number: recorded.object.revision, template: workload.spec.template };
   const invalid = await proveTemplate(ports, workload, revision, signal);
-  await awaitStore(work);
+  await awaitStore(context);
   return {
     updateRevision: name,
     written: { [controllerRevisions.plural]: highestVersion(recorded.all) },
@@ -97,41 +99,43 @@ export async function recordOf(
   };
 }
 
-async function record(work: Work): Promise<Recorded> {
-  const { workload, standing, signal, ports } = work;
+async function ensureRevision(context: RecordContext): Promise<Recorded> {
+  const { workload, standing: namesInUse, signal, ports } = context;
   const found = await ownedRevisions(ports, workload, signal);
   const owned = [...found, ...(await restoreProven(ports, workload, found, signal))];
   const revisions = toRevisions(owned);
   const collisions = workload.status?.collisionCount ?? 0;
-  const equal = findEqualRevision(revisions, workload.spec.template, standing);
-  const known = owned.find(({ metadata }) => metadata.name === equal?.name);
-  if (known === undefined) return create(work, owned);
-  if (isRecorded(revisions, equal)) return { object: known, all: owned, collisions };
-  const renumbered = await renumber(ports.client, known, nextRevisionNumber(owned), signal);
-  return { object: renumbered, all: [...owned.filter((other) => other !== known), renumbered], collisions };
+  const equal = findEqualRevision(revisions, workload.spec.template, namesInUse);
+  const existing = owned.find(({ metadata }) => metadata.name === equal?.name);
+  if (existing === undefined) return create(context, owned);
+  if (isRecorded(revisions, equal)) return { object: existing, all: owned, collisions };
+  const renumbered = await renumber(ports.client, existing, nextRevisionNumber(owned), signal);
+  return { object: renumbered, all: [...owned.filter((other) => other !== existing), renumbered], collisions };
 }
 
-/** A template of before is asked for again: its revision becomes the newest, under its old name. */
-async function renumber(client: KubernetesClient, known: ControllerRevision, revision: number, signal: AbortSignal) {
-  return await client.patch(controllerRevisions, known.metadata, mergePatch(known.metadata, { revision }), { signal });
+/** When the spec returns to an earlier template, its revision keeps its name and becomes the newest. */
+async function renumber(client: KubernetesClient, existing: ControllerRevision, revision: number, signal: AbortSignal) {
+  return await client.patch(controllerRevisions, existing.metadata, mergePatch(existing.metadata, { revision }), {
+    signal,
+  });
 }
 
-async function create(work: Work, owned: ControllerRevision[]): Promise<Recorded> {
-  const { workload } = work;
+async function create(context: RecordContext, owned: ControllerRevision[]): Promise<Recorded> {
+  const { workload } = context;
   const number = nextRevisionNumber(owned);
   for (const { name, collisions } of namesToTry(workload)) {
     const wanted = newControllerRevision(workload, number, name);
-    const object = await createOrFind(work.ports, workload, wanted, work.signal);
+    const object = await createOrFind(context.ports, workload, wanted, context.signal);
     if (object === null) continue;
-    if (work.standing.has(name)) tellRecordedAgain(work.ports, workload, name);
+    if (context.standing.has(name)) tellRecordedAgain(context.ports, workload, name);
     return { object, all: [...owned, object], collisions };
   }
-  throw new Error(`No name is free for a revision of ${workload.kind} ${workload.metadata.name}.`);
+  throw new Error(`No unused name found for a revision of ${workload.kind} ${workload.metadata.name}.`);
 }
 
 /**
- * First the name that the status gives to this very spec, where the API takes it: its revision was deleted, and pods that carry the
- * name must not be moved for another one.
+ * Starts with `status.updateRevision`, if it is a valid name and belongs to this generation. That revision was deleted,
+ * and a different name would needlessly update the pods that use it.
  */
 function* namesToTry({ metadata, spec, status = {} }: GameWorkload) {
   const { collisionCount: first = 0, updateRevision = '' } = status;
@@ -142,16 +146,16 @@ function* namesToTry({ metadata, spec, status = {} }: GameWorkload) {
 }
 
 /**
- * Waits until the store here agrees that the template is recorded, at most 10 s: an observation that does not see it yet, or
- * sees what was just deleted, would ask again at once, and so on. A store that is not fresh is not what it will look at.
+ * Waits up to 10 s for the store to show the template as recorded. Otherwise the next observation would trigger
+ * `recordRevision` again, in a hot loop. Does not wait for a stale store, because observations bypass it.
  */
-async function awaitStore({ ports, workload, standing, signal }: Work): Promise<void> {
+async function awaitStore({ ports, workload, standing: namesInUse, signal }: RecordContext): Promise<void> {
   const { controllerRevisions: store } = ports.stores;
-  const isSeen = () => {
+  const isCached = () => {
     const revisions = toRevisions([...store.byIndex(CONTROLLER_INDEX, workload.metadata.uid ?? '')]);
-    return isRecorded(revisions, findEqualRevision(revisions, workload.spec.template, standing));
+    return isRecorded(revisions, findEqualRevision(revisions, workload.spec.template, namesInUse));
   };
-  const isDone = () => isSeen() || !store.isFresh();
+  const isDone = () => isCached() || !store.isFresh();
   await store.waitFor(isDone, { timeoutMs: FENCE_WAIT_MS, signal });
 }
 

@@ -1,6 +1,6 @@
 /**
- * Revisions that pods name and that are gone (docs/adr/0017). Where the pods provably run the template that the spec asks for, it
- * is recorded again under their name, so that none of them moves for a name. Of any other template nothing can be known.
+ * Restores deleted revisions that pods still refer to (docs/adr/0017). If those pods match the spec's template, it is
+ * recorded under their revision name, so that they are not restarted over a name. Other templates cannot be recovered.
  */
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
@@ -10,26 +10,26 @@ import { newControllerRevision, nextRevisionNumber, templateOf } from '../../cor
 import { isRevisionName } from '../../core/util/label-syntax.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
-import type { ReportPorts } from '../workload/report.ts';
+import type { RecorderPorts } from '../ports.ts';
 import { belongingsInStores } from '../workload/sources.ts';
 import { examplePod } from './dry-run.ts';
 import { createOrFind, tellRecordedAgain } from './history.ts';
 
-/** Answers what was recorded again; costs no request where no pod names a revision that is gone. @throws ApiError to be tried again. */
+/** Returns the restored revisions. Makes no request if none is missing. @throws ApiError (retryable). */
 export async function restoreProven(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   workload: GameWorkload,
   owned: ControllerRevision[],
   signal: AbortSignal,
 ): Promise<ControllerRevision[]> {
-  const lost = lostRevisions(ports, workload, owned);
-  if (lost.size === 0) return [];
-  const example = await examplePod(ports, workload, signal);
-  if (example === undefined) return [];
+  const missing = podsByMissingRevision(ports, workload, owned);
+  if (missing.size === 0) return [];
+  const admitted = await examplePod(ports, workload, signal);
+  if (admitted === undefined) return [];
   const restored: ControllerRevision[] = [];
-  for (const [name, pods] of lost) {
-    if (!pods.every((pod) => isProven(workload, example, pod))) continue;
-    const wanted = newControllerRevision(workload, numberAmong([...owned, ...restored], workload), name);
+  for (const [name, pods] of missing) {
+    if (!pods.every((pod) => isProven(workload, admitted, pod))) continue;
+    const wanted = newControllerRevision(workload, chooseRevisionNumber([...owned, ...restored], workload), name);
     const object = await createOrFind(ports, workload, wanted, signal);
     if (object === null) continue;
     tellRecordedAgain(ports, workload, name);
@@ -38,28 +38,32 @@ export async function restoreProven(
   return restored;
 }
 
-/** By name, the pods that can tell: not those in the middle of an update, whose label and images may differ. */
-function lostRevisions(
-  { stores, nowMs }: ReportPorts,
+/** Groups pods by missing revision. Skips pods in an in-place update, whose label and images may disagree. */
+function podsByMissingRevision(
+  { stores, nowMs }: RecorderPorts,
   workload: GameWorkload,
   owned: ControllerRevision[],
 ): Map<string, Pod[]> {
   const known = new Set(owned.map(({ metadata }) => metadata.name));
-  const lost = new Map<string, Pod[]>();
+  const missing = new Map<string, Pod[]>();
   for (const pod of belongingsInStores(stores, workload).pods) {
     const name = revisionOf(pod);
-    const canTell = isActive(pod) && inPlaceStageOf(pod, nowMs()).stage === 'none';
-    if (canTell && isRevisionName(name) && !known.has(name)) lost.set(name, [...(lost.get(name) ?? []), pod]);
+    const isComparable = isActive(pod) && inPlaceStageOf(pod, nowMs()).stage === 'none';
+    if (isComparable && isRevisionName(name) && !known.has(name))
+      missing.set(name, [...(missing.get(name) ?? []), pod]);
   }
-  return lost;
+  return missing;
 }
 
-/** The newest where it alone stands for the template; else below all, so that the one of now stays what it is. */
-function numberAmong(owned: ControllerRevision[], { spec }: GameWorkload): number {
-  const isEqual = owned.some((revision) => {
+/**
+ * Makes the restored revision the newest, unless an equal one exists. Then it ranks lowest, so the update revision is
+ * unchanged.
+ */
+function chooseRevisionNumber(owned: ControllerRevision[], { spec }: GameWorkload): number {
+  const hasEqual = owned.some((revision) => {
     const template = templateOf(revision);
     return template !== null && equalTemplates(template, spec.template);
   });
   const lowest = Math.min(...owned.map(({ revision }) => revision));
-  return isEqual ? Math.max(0, lowest - 1) : nextRevisionNumber(owned);
+  return hasEqual ? Math.max(0, lowest - 1) : nextRevisionNumber(owned);
 }

@@ -5,18 +5,18 @@ export interface RecordRevisionRequest {
   uid: string;
   stableRevision?: string;
   fence: Fence;
-  /** What is to be seen right after; absent in runs of before. */
+  /** An observation to make right after recording. */
   look?: ObserveRequest;
 }
 
 export interface RecordRevisionResult {
   updateRevision: string;
-  /** The API refused the template in a dry run: one sentence. */
+  /** Error message if the template failed dry-run validation. */
   invalid?: string;
-  /** How many names were found taken, where any was; to be handed to report. */
+  /** Number of name collisions, if any. The workflow passes it on to `report`. */
   collisionCount?: number;
   written: Record<string, string>;
-  /** Of the look that was asked for; absent where the object is gone or another one. */
+  /** The observation requested in `look`. Absent if the workload is gone, terminating or recreated. */
   seen?: Observation;
 }
 

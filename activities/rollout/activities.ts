@@ -1,4 +1,4 @@
-/** The activities of a rollout, made from what they need; each is implemented in a module of its own. */
+/** Temporal entry points of the rollout activities. */
 import { currentAttempt, whileBeating } from '../attempt.ts';
 import { closeRollout } from './close.ts';
 import { type RolloutRuns, startRollout } from './start.ts';
@@ -9,7 +9,7 @@ export interface RolloutPorts extends StepHookPorts {
   runs: RolloutRuns;
 }
 
-/** `startRollout` belongs to the workflows' task queue, the others to the one of writes. */
+/** `startRollout` runs on the workflow task queue. The others run on the move task queue. */
 export function createRolloutActivities(ports: RolloutPorts): RolloutActivities {
   return {
     async startRollout(request) {

@@ -1,4 +1,7 @@
-/** The activity `closeRollout`: how a rollout went, on its ControllerRevision, where it outlives Temporal's retention. */
+/**
+ * Implements `closeRollout`. Stores the rollout's summary on its ControllerRevision, which outlives Temporal's
+ * retention.
+ */
 
 import { summaryText } from '../../core/rollout/summary.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
@@ -10,7 +13,7 @@ import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import type { CloseRolloutRequest } from './types.ts';
 
-/** A revision that is gone, or became another object's, keeps no summary. @throws ApiError to be tried again. */
+/** Does nothing if the revision is gone or has another controller. @throws ApiError (retryable). */
 export async function closeRollout(
   { client }: Pick<Ports, 'client'>,
   { key, uid, result }: CloseRolloutRequest,
@@ -21,7 +24,7 @@ export async function closeRollout(
     const revision = await client.get(controllerRevisions, ref, { signal });
     if (!isControlledBy(revision, uid)) return;
     const annotations = { [ROLLOUT_SUMMARY_ANNOTATION]: summaryText(result) };
-    // An attempt before this one may have written it and lost the answer.
+    // An earlier attempt may have written the summary and lost the response.
     if (revision.metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION] === summaryText(result)) return;
     const patch = mergePatch({ uid: revision.metadata.uid }, { metadata: { annotations } });
     await client.patch(controllerRevisions, ref, patch, { signal });

@@ -1,12 +1,13 @@
 import { describe, expect, it, vi } from 'vitest';
+import type { Attempt } from '../attempt.ts';
 import type { WorkloadKey } from '../workload/types.ts';
 import { type RolloutMemo, type RolloutRun, type RolloutRuns, startRollout } from './start.ts';
 import type { StartRolloutRequest } from './types.ts';
 
-/** One workflow id: starts are refused while a run is running, a superseded run ends. Writes down what is asked of it. */
+/** Fakes one workflow ID and records the calls. A start fails while a run is open, and a superseded run completes. */
 class FakeRuns implements RolloutRuns {
   readonly story: string[] = [];
-  /** Starts that somebody else wins. */
+  /** Runs that another caller starts just before each `start`. */
   racers: RolloutRun[] = [];
   run: RolloutRun | null;
 
@@ -67,77 +68,89 @@ const attempt = (signal = new AbortController().signal) => ({ number: 1, signal,
 type Row = [string, RolloutRun | null, StartRolloutRequest, string[], number, boolean?];
 
 const ROWS: Row[] = [
-  ['no run: starts', null, request(1), ['start 1'], 1],
-  ['an older run is completed: starts', run('completed', 1), request(2), ['start 2'], 2],
+  ['starts if there is no run', null, request(1), ['start 1'], 1],
+  ['starts after a completed older run', run('completed', 1), request(2), ['start 2'], 2],
   [
-    'an older run is running: ends it first',
+    'supersedes a running older run first',
     run('running', 1),
     request(2),
     [supersede('run-1', 2), 'wait for run-1', 'start 2'],
     2,
   ],
-  ['my run is running: done', run('running', 2), request(2), [], 2],
-  ['my run is completed: done', run('completed', 2), request(2), [], 2],
-  ['a later run is running: done, with its number', run('running', 5), request(2), [], 5],
+  ['keeps the requested run if it is running', run('running', 2), request(2), [], 2],
+  ['keeps the requested run if it has completed', run('completed', 2), request(2), [], 2],
+  ['keeps a later running run and returns its number', run('running', 5), request(2), [], 5],
   [
-    'my run was terminated: started again at its step',
+    'restarts the requested run at its step if it was terminated',
     run('lost', 2),
     request(2, { resumeAt: { stepIndex: 3, paused: true, aborted: false } }),
     ['start 2 at step 3'],
     2,
     true,
   ],
-  ['an older run was terminated: starts mine', run('lost', 1), request(2), ['start 2'], 2],
-  ['a run of another object of the name has ended', run('completed', 7, { uid: 'u0' }), request(1), ['start 8'], 8],
+  ['starts after a terminated older run', run('lost', 1), request(2), ['start 2'], 2],
   [
-    'the workload was reset and counts from before: a later run to another revision is no answer',
+    'continues the numbering of a completed run for another UID',
+    run('completed', 7, { uid: 'u0' }),
+    request(1),
+    ['start 8'],
+    8,
+  ],
+  [
+    'after a workflow reset, does not reuse a later run to another revision',
     run('completed', 5, { toRevision: 'other' }),
     request(4),
     ['start 6'],
     6,
   ],
-  ['the same, and the later run to this revision has ended', run('completed', 5), request(4), ['start 6'], 6],
   [
-    'the same, and the later run to another revision is running',
+    'after a workflow reset, does not reuse a later completed run to this revision',
+    run('completed', 5),
+    request(4),
+    ['start 6'],
+    6,
+  ],
+  [
+    'after a workflow reset, supersedes a later running run to another revision',
     run('running', 5, { toRevision: 'other' }),
     request(4),
     [supersede('run-5', 6), 'wait for run-5', 'start 6'],
     6,
   ],
   [
-    'a run of another object of the name is running',
+    'supersedes a running run for another UID',
     run('running', 7, { uid: 'u0' }),
     request(1),
     [supersede('run-7', 8), 'wait for run-7', 'start 8'],
     8,
   ],
   [
-    "somebody else's run without a memo is running",
+    'supersedes a running run without a memo',
     { runId: 'x', state: 'running' },
     request(1),
     [supersede('x', 1), 'wait for x', 'start 1'],
     1,
   ],
-  ['number 0, no run', null, request(0), ['start 1'], 1],
-  ['number 0, a run to this revision is running: taken over', run('running', 4), request(0), [], 4],
+  ['with number 0, starts run 1 if there is no run', null, request(0), ['start 1'], 1],
+  ['with number 0, takes over a running run to this revision', run('running', 4), request(0), [], 4],
   [
-    'number 0, a run to another revision is running',
+    'with number 0, supersedes a running run to another revision',
     run('running', 4, { toRevision: 'other' }),
     request(0),
     [supersede('run-4', 5), 'wait for run-4', 'start 5'],
     5,
   ],
-  ['number 0, a run to this revision is completed', run('completed', 4), request(0), ['start 5'], 5],
+  ['with number 0, starts after a completed run to this revision', run('completed', 4), request(0), ['start 5'], 5],
 ];
 
 describe('startRollout', () => {
-  it.each(ROWS)('%s', async (_name, existing, asked, story, number, restarted = false) => {
+  it.each(ROWS)('%s', async (_name, existing, startRequest, calls, number, restarted = false) => {
     const runs = new FakeRuns(existing);
-    expect(await startRollout(runs, asked, attempt())).toMatchObject({ number, restarted });
-    expect(runs.story).toEqual(story);
+    expect(await startRollout(runs, startRequest, attempt())).toMatchObject({ number, restarted });
+    expect(runs.story).toEqual(calls);
   });
 
-  it('who loses the race to start looks again', async () => {
+  it('checks again after losing the race to start', async () => {
     const runs = new FakeRuns(null);
     runs.racers = [run('running', 2)];
     expect(await startRollout(runs, request(2), attempt())).toMatchObject({ number: 2, restarted: false });
@@ -147,19 +160,25 @@ describe('startRollout', () => {
   it.each<[RolloutRun['state'], boolean]>([
     ['running', false],
     ['completed', true],
-  ])('says of a run that is %s whether its result is there', async (state, isOver) => {
+  ])('reports whether a %s run has finished', async (state, isOver) => {
     expect(await startRollout(new FakeRuns(run(state, 2)), request(2), attempt())).toMatchObject({ number: 2, isOver });
   });
 
-  it('does not say beside the workflow that a run is over: the last word of that run has not been heard then', async () => {
-    const beside = { ...attempt(), isBeside: true };
-    await expect(startRollout(new FakeRuns(run('completed', 2)), request(2), beside)).rejects.toThrow('is over');
-    expect(await startRollout(new FakeRuns(run('running', 2)), request(2), beside)).toMatchObject({ isOver: false });
-    expect(await startRollout(new FakeRuns(run('completed', 1)), request(2), beside)).toMatchObject({ isNew: true });
-    await expect(startRollout(new FakeRuns(run('lost', 2)), request(2), beside)).rejects.toThrow('is over');
+  it('fails as a local activity if the run has closed, because its final signal may be undelivered', async () => {
+    const localAttempt: Attempt = { ...attempt(), isBeside: true };
+    await expect(startRollout(new FakeRuns(run('completed', 2)), request(2), localAttempt)).rejects.toThrow(
+      'has closed',
+    );
+    expect(await startRollout(new FakeRuns(run('running', 2)), request(2), localAttempt)).toMatchObject({
+      isOver: false,
+    });
+    expect(await startRollout(new FakeRuns(run('completed', 1)), request(2), localAttempt)).toMatchObject({
+      isNew: true,
+    });
+    await expect(startRollout(new FakeRuns(run('lost', 2)), request(2), localAttempt)).rejects.toThrow('has closed');
   });
 
-  it('a superseded run that does not end is terminated: it must not keep the workload waiting', async () => {
+  it('terminates a superseded run that does not close within 30 s', async () => {
     const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(AbortSignal.abort(new Error('too long')));
     const runs = new FakeRuns(run('running', 1));
     runs.waitForEnd = async (_key, _runId, signal) => signal?.throwIfAborted();
@@ -169,7 +188,7 @@ describe('startRollout', () => {
     vi.restoreAllMocks();
   });
 
-  it('a second call changes nothing', async () => {
+  it('is idempotent', async () => {
     const runs = new FakeRuns(run('running', 1));
     await startRollout(runs, request(2), attempt());
     const before = [...runs.story];
@@ -177,7 +196,7 @@ describe('startRollout', () => {
     expect(runs.story).toEqual(before);
   });
 
-  it('stops when it is cancelled', async () => {
+  it('stops when it is canceled', async () => {
     const reason = new Error('cancelled');
     const started = startRollout(new FakeRuns(null), request(1), attempt(AbortSignal.abort(reason)));
     await expect(started).rejects.toBe(reason);

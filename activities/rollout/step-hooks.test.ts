@@ -1,4 +1,4 @@
-/** A canary step asks once: its run outlives a lost answer to its creation, whatever its time. */
+/** A canary step runs its hook once, even if the create response is lost and the HookRun has a TTL. */
 import { describe, expect, it } from 'vitest';
 import { hashSteps, stepsOf } from '../../core/rollout/steps-hash.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -19,7 +19,7 @@ const LOBBY = {
 const METRIC = { name: 'm', provider: { web: { url: 'http://hook.invalid/', jsonPath: '{.value}' } } };
 const TEMPLATE = { metadata: { name: 'good' }, spec: { metrics: [METRIC], ttlSecondsAfterFinished: 0 } };
 
-/** Stores what is created; the first answer is lost. */
+/** Stores the created HookRun but drops the response. */
 class LossyApi {
   run: HookRun | undefined;
   created = 0;
@@ -30,11 +30,11 @@ class LossyApi {
       return structuredClone(object);
     },
     create: async (_type: unknown, run: HookRun) => {
-      if (this.run) throw new ApiError('is there', { reason: 'alreadyExists', status: 409, sent: true });
+      if (this.run) throw new ApiError('already exists', { reason: 'alreadyExists', status: 409, sent: true });
       this.created += 1;
       const status = { phase: 'Successful', finishedAt: '2026-01-01T00:00:00Z' } as const;
       this.run = { ...run, metadata: { ...run.metadata, uid: `u${this.created}` }, status };
-      throw new ApiError('no answer', { reason: 'timeout', sent: true });
+      throw new ApiError('no response', { reason: 'timeout', sent: true });
     },
     delete: async () => {
       this.run = undefined;
@@ -44,7 +44,11 @@ class LossyApi {
 
 const KEY: StepHookRequest['key'] = { kind: 'GameDeployment', namespace: 'games', name: 'lobby' };
 
-function creating({ client }: { client: object }, { spec } = LOBBY, warn: (fields: object) => void = () => undefined) {
+function bindCreate(
+  { client }: { client: object },
+  { spec } = LOBBY,
+  warn: (fields: object) => void = () => undefined,
+) {
   const ports = { client, recorder: { record: () => undefined }, log: { warn } } as unknown as StepHookPorts;
   const steps = { stepIndex: 0, stepsHash: hashSteps(stepsOf(spec)) };
   const request = { key: KEY, uid: 'w', revision: 'lobby-2', ...steps, number: 1, attempt: 1 };
@@ -52,42 +56,44 @@ function creating({ client }: { client: object }, { spec } = LOBBY, warn: (field
   return (number: number) => createStepHookRun(ports, request, { number, signal } as never);
 }
 
-/** What stands in the cluster, the template last. */
-const holding = (lobby: object, template: object) => ({
+/** A fake API that only serves this workload and HookTemplate. */
+const apiWith = (lobby: object, template: object) => ({
   client: { get: async (type: unknown) => (type === hookTemplates ? template : lobby) },
 });
 
-describe('a fault of ours blocks the step with a sentence, and no attempt comes after it', () => {
-  it('while the template is checked', async () => {
+describe('an internal error', () => {
+  it('blocks the step without a retry if it occurs during template validation', async () => {
     const template = { ...TEMPLATE, spec: { metrics: [null] } };
-    expect(await creating(holding(LOBBY, template))(1)).toEqual({
+    expect(await bindCreate(apiWith(LOBBY, template))(1)).toEqual({
       blocked: 'HookTemplateInvalid',
       message: expect.stringContaining('It could not be checked: a fault of Holdfast: TypeError.'),
     });
   });
 
-  it('while the run is made', async () => {
+  it('blocks the step without a retry if it occurs while building the HookRun', async () => {
     const steps = [{ hook: { templateName: 'good', args: [null] } }];
     const lobby = { ...LOBBY, spec: { updateStrategy: { canary: { steps } } } } as unknown as GameWorkload;
     const logged: object[] = [];
-    const create = creating(holding(lobby, TEMPLATE), lobby, (fields) => void logged.push(fields));
+    const create = bindCreate(apiWith(lobby, TEMPLATE), lobby, (fields) => void logged.push(fields));
     const path = 'spec.updateStrategy.canary.steps[0].hook';
-    const message = expect.stringContaining(`${path}: its HookRun could not be made: a fault of Holdfast: TypeError`);
+    const message = expect.stringContaining(
+      `${path}: its HookRun could not be created: a fault of Holdfast: TypeError`,
+    );
     expect(await create(1)).toEqual({ blocked: 'HookRunNotCreated', message });
     expect(logged).toMatchObject([{ fault: 'TypeError', name: 'lobby' }]);
   });
 
-  it('but steps that the rollout has not heard of yet are none', async () => {
+  it('is not reported for edited steps that the rollout has not received yet', async () => {
     const edited = { ...LOBBY, spec: { updateStrategy: { canary: { steps: [] } } } };
-    await expect(creating(holding(edited, TEMPLATE))(1)).rejects.toThrow('has not heard of it yet');
+    await expect(bindCreate(apiWith(edited, TEMPLATE))(1)).rejects.toThrow('has not received the change yet');
   });
 });
 
-it('is found again by the next attempt though its time is 0 and it has ended', async () => {
+it('finds the finished HookRun again on a retry, even with a TTL of 0', async () => {
   const api = new LossyApi();
-  const create = creating(api);
+  const create = bindCreate(api);
 
-  await expect(create(1)).rejects.toThrow('no answer');
+  await expect(create(1)).rejects.toThrow('no response');
   const name = api.run?.metadata.name ?? '';
   for (const seconds of [0, 300, 3600]) {
     const expiry = { client: api.client as never, nowMs: () => FINISHED + seconds * 1000 };

@@ -1,6 +1,6 @@
 /**
- * The activities `createStepHookRun` and `cancelStepHookRun`: the HookRun of a canary step. Whatever keeps it from being
- * created is one sentence with the field's path; the rollout pauses with it, and nothing else stops.
+ * Implements `createStepHookRun` and `cancelStepHookRun` for canary steps. If the HookRun cannot be created, the result
+ * is a message with the field path. The rollout pauses with that message, and the workload keeps reconciling.
  */
 
 import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
@@ -25,27 +25,27 @@ import type { Ports } from '../ports.ts';
 import { readWorkload } from '../workload/sources.ts';
 import type { StepHookRequest, StepHookResult } from './types.ts';
 
-/** Which rollout a run belongs to: the verdict of an earlier one must not be taken for this one's. */
+/** Ties a HookRun to one rollout, so that the result of an earlier rollout is not reused. */
 const ROLLOUT_NUMBER_LABEL = 'holdfast.dev/rollout-number';
-/** Attempts in which the rollout may hear of steps that were edited a moment ago. */
-const EDIT_ATTEMPTS = 4;
-/** Names beside the first: `.1`, `.2` … (row 114). */
+/** How many activity attempts to wait for the rollout to receive edited steps. */
+const MAX_STALE_STEPS_ATTEMPTS = 4;
+/** If the name is taken, the suffixes `.1`, `.2` and so on are tried. */
 const MAX_SUFFIX = 100;
 
 export interface StepHookPorts extends Ports {
   recorder: Pick<EventRecorder, 'record'>;
 }
 
-/** To be tried again in a moment. */
-class NotHeardYet extends Error {}
+/** Retryable: the steps were edited, and the rollout has not received the change yet. */
+class StaleStepsError extends Error {}
 
 type Blocked = Extract<StepHookResult, { blocked: string }>;
 
 const blocked = (reason: string, message: string): Blocked => ({ blocked: reason, message: sentence(message) });
 
 /**
- * Safe to repeat: a run of the same rollout, step and attempt is found again by its name and label.
- * @throws ApiError to be tried again; NotHeardYet while the rollout has yet to hear of an edit of its steps.
+ * Idempotent: an existing HookRun for the same rollout, step and attempt is found by its name and label.
+ * @throws ApiError or StaleStepsError, both retryable.
  */
 export async function createStepHookRun(
   ports: StepHookPorts,
@@ -55,35 +55,35 @@ export async function createStepHookRun(
   try {
     return await createOnce(ports, request, attempt);
   } catch (error) {
-    if (attempt.signal.aborted || isApiError(error) || error instanceof NotHeardYet) throw error;
-    // A fault of ours comes again with each attempt: the rollout would wait in silence.
+    if (attempt.signal.aborted || isApiError(error) || error instanceof StaleStepsError) throw error;
+    // An internal error would recur on every retry and leave the rollout waiting with no explanation.
     const { namespace, name } = request.key;
-    ports.log.warn({ ...traceFault(error), namespace, name }, 'the HookRun of a step could not be made');
+    ports.log.warn({ ...traceFault(error), namespace, name }, 'failed to create the HookRun of a step');
     const path = `spec.updateStrategy.canary.steps[${request.stepIndex}].hook`;
-    return blocked('HookRunNotCreated', `${path}: its HookRun could not be made: ${describeFault(error)}`);
+    return blocked('HookRunNotCreated', `${path}: its HookRun could not be created: ${describeFault(error)}`);
   }
 }
 
 async function createOnce(ports: StepHookPorts, request: StepHookRequest, attempt: Attempt): Promise<StepHookResult> {
   const workload = await readWorkload(ports, request.key);
   if (workload?.metadata.uid !== request.uid) return blocked('WorkloadGone', 'The workload is gone');
-  const step = stepOf(workload, request);
-  if (step === null) return await changed(attempt);
+  const step = findHookStep(workload, request);
+  if (step === null) return await handleStaleSteps(attempt);
   const template = await readTemplate(ports, workload, step, request.stepIndex);
   if ('blocked' in template) return template;
   return await createRun(ports, { workload, template, step, request, signal: attempt.signal });
 }
 
-/** null: the steps are not the ones that the rollout knows, or this one has no hook. */
-function stepOf({ spec }: GameWorkload, { stepIndex, stepsHash }: StepHookRequest): HookStep | null {
+/** Returns null if the steps differ from the rollout's, or if this step has no hook. */
+function findHookStep({ spec }: GameWorkload, { stepIndex, stepsHash }: StepHookRequest): HookStep | null {
   const steps = stepsOf(spec);
   return hashSteps(steps) === stepsHash ? (steps[stepIndex]?.hook ?? null) : null;
 }
 
-/** The edit is on its way to the rollout; only if it never arrives is it worth telling. */
-async function changed({ number }: Attempt): Promise<StepHookResult> {
-  const message = 'spec.updateStrategy.canary.steps was changed, and the rollout has not heard of it yet';
-  if (number < EDIT_ATTEMPTS) throw new NotHeardYet(message);
+/** The rollout normally receives the edit soon, so retry first and report only if it does not. */
+async function handleStaleSteps({ number }: Attempt): Promise<StepHookResult> {
+  const message = 'spec.updateStrategy.canary.steps was changed, and the rollout has not received the change yet';
+  if (number < MAX_STALE_STEPS_ATTEMPTS) throw new StaleStepsError(message);
   return blocked('StepsChanged', message);
 }
 
@@ -98,8 +98,8 @@ async function readTemplate(
     const template = await client.get(hookTemplates, { namespace, name });
     const problems = validateHookTemplate(template.spec);
     if (problems.length === 0) return template;
-    const isMissing = problems.every(({ kind }) => kind === 'NotImplemented');
-    const reason = isMissing ? 'NotImplemented' : 'HookTemplateInvalid';
+    const isUnsupported = problems.every(({ kind }) => kind === 'NotImplemented');
+    const reason = isUnsupported ? 'NotImplemented' : 'HookTemplateInvalid';
     return blocked(reason, `${path} names HookTemplate ${name}, which cannot be run: ${describeProblems(problems)}`);
   } catch (error) {
     if (!isApiError(error, 'notFound')) throw error;
@@ -107,7 +107,7 @@ async function readTemplate(
   }
 }
 
-interface RunOrder {
+interface CreateRunParams {
   workload: GameWorkload;
   template: HookTemplate;
   step: HookStep;
@@ -115,8 +115,8 @@ interface RunOrder {
   signal: AbortSignal;
 }
 
-async function createRun(ports: StepHookPorts, order: RunOrder): Promise<StepHookResult> {
-  const { workload, template, step, request } = order;
+async function createRun(ports: StepHookPorts, params: CreateRunParams): Promise<StepHookResult> {
+  const { workload, template, step, request } = params;
   const { revision, stepIndex, attempt } = request;
   const built = buildHookRun({
     template,
@@ -130,48 +130,48 @@ async function createRun(ports: StepHookPorts, order: RunOrder): Promise<StepHoo
       `spec.updateStrategy.canary.steps[${stepIndex}].hook.args: ${built.message}`,
     );
   }
-  const wanted = numbered(built.hookRun, request.number);
+  const wanted = withRolloutNumber(built.hookRun, request.number);
   for (let suffix = 0; suffix <= MAX_SUFFIX; suffix += 1) {
-    const found = await createOrFind(ports, suffixed(wanted, suffix), order);
+    const found = await createOrFind(ports, withNameSuffix(wanted, suffix), params);
     if (found === null) continue;
-    if (built.dropped.length > 0) tellDropped(ports, workload, template, built.dropped);
-    return resultOf(found);
+    if (built.dropped.length > 0) warnDroppedArgs(ports, workload, template, built.dropped);
+    return toResult(found);
   }
-  return blocked('HookRunNameTaken', `No name is free for HookRun ${wanted.metadata.name}`);
+  return blocked('HookRunNameTaken', `No unused name found for HookRun ${wanted.metadata.name}`);
 }
 
-const numbered = (run: HookRun, number: number): HookRun => ({
+const withRolloutNumber = (run: HookRun, number: number): HookRun => ({
   ...run,
   metadata: { ...run.metadata, labels: { ...run.metadata.labels, [ROLLOUT_NUMBER_LABEL]: String(number) } },
 });
 
-const suffixed = (run: HookRun, suffix: number): HookRun =>
+const withNameSuffix = (run: HookRun, suffix: number): HookRun =>
   suffix === 0 ? run : { ...run, metadata: { ...run.metadata, name: `${run.metadata.name}.${suffix}` } };
 
-/** null: the name belongs to something else, or to a run that ended for an earlier rollout. */
+/** Returns null if the name is taken by a HookRun that has another owner or is not reusable. */
 async function createOrFind(
   { client }: StepHookPorts,
   wanted: HookRun,
-  { workload, signal }: RunOrder,
+  { workload, signal }: CreateRunParams,
 ): Promise<HookRun | null> {
   try {
     return await client.create(hookRuns, wanted, { signal });
   } catch (error) {
     if (!isApiError(error, 'alreadyExists')) throw error;
     const found = await client.get(hookRuns, wanted.metadata, { signal });
-    return isControlledBy(found, workload.metadata.uid) && isUsable(found, wanted) ? found : null;
+    return isControlledBy(found, workload.metadata.uid) && isReusable(found, wanted) ? found : null;
   }
 }
 
-/** Row 114: ours from an attempt before this one, or one that still runs the very same checks. */
-function isUsable(found: HookRun, wanted: HookRun): boolean {
+/** A HookRun is reusable if this rollout created it, or if it is still running with an identical spec. */
+function isReusable(found: HookRun, wanted: HookRun): boolean {
   if (found.metadata.deletionTimestamp !== undefined) return false;
   const numberOf = ({ metadata: { labels } }: HookRun) => labels?.[ROLLOUT_NUMBER_LABEL];
   if (numberOf(found) === numberOf(wanted)) return true;
   return !isTerminal(found.status?.phase) && canonicalJson(found.spec) === canonicalJson(wanted.spec);
 }
 
-function resultOf({ metadata, status }: HookRun): StepHookResult {
+function toResult({ metadata, status }: HookRun): StepHookResult {
   const { phase, message } = status ?? {};
   return {
     hookRun: metadata.name,
@@ -180,19 +180,19 @@ function resultOf({ metadata, status }: HookRun): StepHookResult {
   };
 }
 
-/** Decision 35. */
-function tellDropped(
+/** Warns about step arguments that are ignored because the HookTemplate does not declare them. */
+function warnDroppedArgs(
   { recorder }: StepHookPorts,
   workload: GameWorkload,
   template: HookTemplate,
   dropped: string[],
 ): void {
-  const note = sentence(`HookTemplate ${template.metadata.name} does not declare ${dropped.join(', ')}: left out`);
+  const note = sentence(`HookTemplate ${template.metadata.name} does not declare ${dropped.join(', ')}: ignored`);
   const regarding = referenceTo(workload);
   recorder.record({ regarding, type: 'Warning', reason: 'HookArgumentDropped', action: 'CreateHookRun', note });
 }
 
-/** Ends a run that nobody waits for any more; one that has ended or is gone is left alone. @throws ApiError to be tried again. */
+/** Terminates a HookRun that is no longer needed, unless it has finished or is gone. @throws ApiError (retryable). */
 export async function cancelStepHookRun(
   { client }: Pick<Ports, 'client'>,
   { namespace, hookRun: name }: { namespace: string; hookRun: string },

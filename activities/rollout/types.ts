@@ -7,13 +7,15 @@ export interface StepHookRequest {
   revision: string;
   stepIndex: number;
   stepsHash: string;
-  /** The rollout's number: a HookRun that an earlier rollout left under the same name is not mistaken for this one's. */
+  /**
+   * The rollout number. Distinguishes this rollout's HookRun from one that an earlier rollout left with the same name.
+   */
   number: number;
-  /** 1 at first, one more with each retry. */
+  /** Starts at 1 and increases with each retry of the step. */
   attempt: number;
 }
 
-/** Either the HookRun's name, or why it cannot be created: one sentence with the field's path. */
+/** The HookRun's name, or the reason why it cannot be created and a message with the field path. */
 export type StepHookResult =
   | { hookRun: string; phase?: string; message?: string }
   | { blocked: string; message: string };
@@ -29,7 +31,7 @@ export interface RolloutActivities {
   createStepHookRun(request: StepHookRequest): Promise<StepHookResult>;
   /** Terminates a step's HookRun that is no longer wanted. */
   cancelStepHookRun(request: { namespace: string; hookRun: string }): Promise<void>;
-  /** Writes the summary on the ControllerRevision, so that it outlives Temporal's retention (decision 18). */
+  /** Writes the summary to the ControllerRevision, so that it outlives Temporal's retention. */
   closeRollout(request: CloseRolloutRequest): Promise<void>;
 }
 
@@ -37,27 +39,30 @@ export interface StartRolloutRequest {
   key: WorkloadKey;
   uid: string;
   /**
-   * 0 asks for whatever follows: a running rollout of this uid to this revision is taken over under its own number, else
-   * the number after the newest run's is used. Above 0 the call is idempotent: a run to this revision with this number, or
-   * a later one that runs, is left alone, unless it was terminated from outside; then it is started again at `resumeAt`
-   * (decision 18). A run to another revision is superseded, whatever its number.
+   * With 0, a running rollout for this UID and revision is taken over and keeps its number. If there is none, the next
+   * number is used.
+   *
+   * Above 0, the call is idempotent. A run to this revision is kept if it has this number, or if it has a later number
+   * and is running. A run with this number that was terminated is restarted at `resumeAt`.
+   *
+   * A run to another revision is always superseded.
    */
   number: number;
   fromRevision: string;
   toRevision: string;
   rolledBack: boolean;
   spec: RolloutSpec;
-  /** A rollout that lost its run: continue at this step, paused where it was (decision 18). */
+  /** The step and pause state from which to continue a terminated workflow run. */
   resumeAt?: ResumePoint;
 }
 
-/** The run that is there now. */
+/** The current rollout run. */
 export interface StartedRollout {
   number: number;
-  /** A run that was lost was started again. */
+  /** A terminated run was restarted. */
   restarted: boolean;
-  /** The run with this number has its result already: nothing more is to be heard of it. */
+  /** The run has already completed and will send no more signals. */
   isOver: boolean;
-  /** It was started just now, with the spec of the request; absent in answers of before. */
+  /** This call started the run, so the run has the spec from the request. */
   isNew?: boolean;
 }

@@ -1,4 +1,4 @@
-/** The activities that write down what a workload is: its revisions, its status, its events, its pause. They move no pod. */
+/** Temporal entry points of the activities that write a workload's revisions, status, events and `paused` field. */
 import { currentAttempt, whileBeating } from '../attempt.ts';
 import { recordAndLook } from '../revisions/record-and-observe.ts';
 import type { RevisionActivities } from '../revisions/types.ts';
@@ -6,7 +6,7 @@ import { type ReportPorts, report } from './report.ts';
 import type { WorkloadActivities } from './types.ts';
 import { writePaused } from './write-paused.ts';
 
-/** They belong to the task queue of writes. */
+/** These activities belong to the move task queue. */
 export function createBookkeepingActivities(
   ports: ReportPorts,
 ): Pick<WorkloadActivities, 'report' | 'writePaused'> & RevisionActivities {

@@ -5,7 +5,7 @@ import { Changes } from './change-notifier.ts';
 
 const claim = (name: string) => ({ metadata: { name, namespace: 'default' } });
 
-/** Which claims wake a parked observation of a GameStatefulSet. */
+/** Whether deleting this claim wakes a waiting observation of a GameStatefulSet. */
 async function wakes(name: string): Promise<boolean> {
   const cluster = new FakeCluster();
   cluster.put('persistentvolumeclaims', claim(name));
@@ -19,22 +19,22 @@ async function wakes(name: string): Promise<boolean> {
     });
     cluster.remove('persistentvolumeclaims', name);
     await Promise.resolve();
-    const answer = isAwake;
-    // Whoever was not woken by the claim is woken by its workload.
+    const wasWokenByClaim = isAwake;
+    // End the wait with a workload change, in case the claim did not.
     cluster.stores.gameStatefulSets.apply('MODIFIED', { ...set, metadata: { ...set.metadata, resourceVersion: '9' } });
     await woken;
-    return answer;
+    return wasWokenByClaim;
   } finally {
     changes.close();
   }
 }
 
-describe('a parked observation of a GameStatefulSet', () => {
+describe('a waiting observation of a GameStatefulSet', () => {
   it.each([
     ['data-lobby-2', true],
     ['logs-lobby-2', false],
     ['data-arena-2', false],
-  ])('that claim %s goes wakes it: %s', async (name, want) => {
+  ])('wakes when claim %s is deleted: %s', async (name, want) => {
     expect(await wakes(name)).toBe(want);
   });
 });

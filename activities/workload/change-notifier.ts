@@ -1,7 +1,4 @@
-/**
- * Tells a parked observation that something about its workload changed in the process-wide stores. Merges changes: it
- * says that, never what.
- */
+/** Wakes a waiting observation when an object related to its workload changes in the stores. Changes are coalesced. */
 
 import { isConcernedBy } from '../../core/pods/adoption.ts';
 import { isClaimOf } from '../../core/pods/volume-claims.ts';
@@ -16,31 +13,31 @@ import { isNodeReady } from './sources.ts';
 export class Changes {
   readonly #unsubscribes: (() => void)[];
   readonly #nowMs: () => number;
-  /** True at first: what changed between the read and the subscription was not heard. */
+  /** Initially true, to cover changes between the caller's read and the subscription. */
   #isDirty = true;
   #wake: (() => void) | undefined;
-  /** Of the workload, its pods or their hooks; epoch milliseconds. */
+  /** Time of the last change, in epoch milliseconds. Node changes do not count. */
   changedAtMs: number;
 
   constructor(stores: Stores, workload: GameWorkload, nowMs: () => number) {
     const { uid = '', namespace = '' } = workload.metadata;
-    const ring = () => this.#ring();
+    const onChange = () => this.#recordChange();
     this.#nowMs = nowMs;
     this.changedAtMs = nowMs();
     this.#unsubscribes = [
-      workloadStoreOf(stores, workload.kind).onChange(({ object }) => object.metadata.uid === uid && ring()),
-      stores.pods.subscribe(CONTROLLER_INDEX, uid, ring),
-      stores.pods.subscribe(ORPHAN_INDEX, namespace, ({ object }) => isConcernedBy(workload, object) && ring()),
-      stores.controllerRevisions.subscribe(CONTROLLER_INDEX, uid, ring),
-      stores.hookRuns.subscribe(CONTROLLER_INDEX, uid, ring),
-      stores.hookTemplates.subscribe(NAMESPACE_INDEX, namespace, ring),
-      this.#followClaims(stores, workload),
-      // A node's readiness decides whether its pods may be touched; the rest of its heartbeats does not matter.
-      stores.nodes.onChange((change) => isReadinessChange(change) && this.#stir()),
+      workloadStoreOf(stores, workload.kind).onChange(({ object }) => object.metadata.uid === uid && onChange()),
+      stores.pods.subscribe(CONTROLLER_INDEX, uid, onChange),
+      stores.pods.subscribe(ORPHAN_INDEX, namespace, ({ object }) => isConcernedBy(workload, object) && onChange()),
+      stores.controllerRevisions.subscribe(CONTROLLER_INDEX, uid, onChange),
+      stores.hookRuns.subscribe(CONTROLLER_INDEX, uid, onChange),
+      stores.hookTemplates.subscribe(NAMESPACE_INDEX, namespace, onChange),
+      this.#subscribeToClaims(stores, workload),
+      // Node readiness decides whether pods may be moved. Other node updates, such as heartbeats, are ignored.
+      stores.nodes.onChange((change) => isReadinessChange(change) && this.#notify()),
     ];
   }
 
-  /** Resolves after a change, at once if there was one since the last call, or when the time is over. */
+  /** Resolves on the next change or on timeout. Resolves immediately if there was a change since the last call. */
   next(timeoutMs: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const finish = (end: () => void) => {
@@ -63,20 +60,20 @@ export class Changes {
     for (const unsubscribe of this.#unsubscribes) unsubscribe();
   }
 
-  #followClaims({ persistentVolumeClaims }: Stores, workload: GameWorkload): () => void {
+  #subscribeToClaims({ persistentVolumeClaims }: Stores, workload: GameWorkload): () => void {
     if (!isGameStatefulSet(workload)) return () => undefined;
     const { namespace = '' } = workload.metadata;
     return persistentVolumeClaims.subscribe(NAMESPACE_INDEX, namespace, ({ object: { metadata } }) => {
-      if (isClaimOf(workload, metadata.name)) this.#ring();
+      if (isClaimOf(workload, metadata.name)) this.#recordChange();
     });
   }
 
-  #ring(): void {
+  #recordChange(): void {
     this.changedAtMs = this.#nowMs();
-    this.#stir();
+    this.#notify();
   }
 
-  #stir(): void {
+  #notify(): void {
     this.#isDirty = true;
     this.#wake?.();
   }

@@ -1,8 +1,10 @@
-/** Who has set a field, as the API server notes it in managedFields. Stores keep none of that: ask an object that was just read. */
+/**
+ * Reads field ownership from `managedFields`. The stores strip that field, so pass an object read from the API server.
+ */
 import { isFields } from '../../core/util/plain-json.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 
-/** The managers that own the field: whoever changed its value last, and who applies the same. None where nobody keeps a record. */
+/** Returns the manager that last changed the field and any that apply the same value. Empty without `managedFields`. */
 export function ownersOf({ metadata }: KubernetesObject, path: readonly string[]): string[] {
   const { managedFields: entries } = metadata as { managedFields?: unknown };
   if (!Array.isArray(entries)) return [];

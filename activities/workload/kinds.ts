@@ -1,7 +1,4 @@
-/**
- * What differs by kind for activities and watchers, in one table: where objects are stored, how the API is asked for them,
- * and who plans for them. Nothing else here asks for the kind of a workload.
- */
+/** Maps each workload kind to its store, API resource type and planner, for activities and watchers. */
 import { controllerOf } from '../../core/util/ownership.ts';
 import { planGameDeployment } from '../../core/workload/plan/game-deployment/planner.ts';
 import { planGameStatefulSet } from '../../core/workload/plan/game-stateful-set/planner.ts';
@@ -18,44 +15,43 @@ import type { WorkloadKey } from './types.ts';
 
 export type WorkloadKind = GameWorkload['kind'];
 
-/** The stores of workloads, by kind. */
 export type WorkloadStores = Pick<Stores, 'gameDeployments' | 'gameStatefulSets'>;
 
-interface KindRow<W extends GameWorkload> {
+interface KindEntry<W extends GameWorkload> {
   type: ResourceType<W>;
   store(stores: WorkloadStores): StoreReader<W>;
   plan(input: PlanInput<W>): Plan;
 }
 
-const GAME_DEPLOYMENT_ROW: KindRow<GameDeployment> = {
+const GAME_DEPLOYMENT_ENTRY: KindEntry<GameDeployment> = {
   type: gameDeployments,
   store: (stores) => stores.gameDeployments,
   plan: planGameDeployment,
 };
-const GAME_STATEFUL_SET_ROW: KindRow<GameStatefulSet> = {
+const GAME_STATEFUL_SET_ENTRY: KindEntry<GameStatefulSet> = {
   type: gameStatefulSets,
   store: (stores) => stores.gameStatefulSets,
   plan: planGameStatefulSet,
 };
 
-/** A row is only ever given objects of its own kind. */
-const ROWS = {
-  GameDeployment: GAME_DEPLOYMENT_ROW,
-  GameStatefulSet: GAME_STATEFUL_SET_ROW,
-} as unknown as Readonly<Record<WorkloadKind, KindRow<GameWorkload>>>;
+/** The cast is safe, because an entry only ever receives objects of its own kind. */
+const KINDS = {
+  GameDeployment: GAME_DEPLOYMENT_ENTRY,
+  GameStatefulSet: GAME_STATEFUL_SET_ENTRY,
+} as unknown as Readonly<Record<WorkloadKind, KindEntry<GameWorkload>>>;
 
-export const WORKLOAD_KINDS = Object.keys(ROWS) as WorkloadKind[];
+export const WORKLOAD_KINDS = Object.keys(KINDS) as WorkloadKind[];
 
-export const workloadTypeOf = (kind: WorkloadKind): ResourceType<GameWorkload> => ROWS[kind].type;
+export const workloadTypeOf = (kind: WorkloadKind): ResourceType<GameWorkload> => KINDS[kind].type;
 
 export const workloadStoreOf = (stores: WorkloadStores, kind: WorkloadKind): StoreReader<GameWorkload> =>
-  ROWS[kind].store(stores);
+  KINDS[kind].store(stores);
 
-/** Every workload that the stores hold, of both kinds. */
+/** Lists the cached workloads of all kinds. */
 export const workloadsIn = (stores: WorkloadStores): GameWorkload[] =>
   WORKLOAD_KINDS.flatMap((kind) => workloadStoreOf(stores, kind).list());
 
-/** The workload that controls this object; undefined where it is none of ours. */
+/** Returns the key of the object's controller, or undefined if that is not a GameDeployment or GameStatefulSet. */
 export function ownerKeyOf(object: KubernetesObject): (WorkloadKey & { kind: WorkloadKind }) | undefined {
   const owner = controllerOf(object);
   const kind = WORKLOAD_KINDS.find((each) => each === owner?.kind);
@@ -63,10 +59,10 @@ export function ownerKeyOf(object: KubernetesObject): (WorkloadKey & { kind: Wor
   return { kind, namespace: object.metadata.namespace ?? '', name: owner.name };
 }
 
-/** The same as the stores have it. */
+/** Looks up the object's controlling workload in the stores. */
 export function ownerIn(stores: WorkloadStores, object: KubernetesObject): GameWorkload | undefined {
   const key = ownerKeyOf(object);
   return key === undefined ? undefined : workloadStoreOf(stores, key.kind).get(key);
 }
 
-export const planWorkloadOf = (input: PlanInput<GameWorkload>): Plan => ROWS[input.workload.kind].plan(input);
+export const planWorkloadOf = (input: PlanInput<GameWorkload>): Plan => KINDS[input.workload.kind].plan(input);

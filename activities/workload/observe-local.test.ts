@@ -4,67 +4,67 @@ import { aPod } from '../../test/support/fixtures/pods.ts';
 import { lookNow, observe, triggersOf } from './observe.ts';
 import type { ObserveRequest } from './types.ts';
 
-const requestOf = (scene: PodScene, changes: Partial<ObserveRequest> = {}) =>
-  scene.observeRequest({ handled: { generation: 1, triggers: triggersOf(scene.workload) }, ...changes });
-const now = (scene: PodScene, changes: Partial<ObserveRequest> = {}) =>
-  lookNow(scene.ports, requestOf(scene, changes), anAttempt().signal);
+const requestOf = (fixture: PodScene, changes: Partial<ObserveRequest> = {}) =>
+  fixture.observeRequest({ handled: { generation: 1, triggers: triggersOf(fixture.workload) }, ...changes });
+const runLocal = (fixture: PodScene, changes: Partial<ObserveRequest> = {}) =>
+  lookNow(fixture.ports, requestOf(fixture, changes), anAttempt().signal);
 
-/** One pod of two starts; the other one is available. */
-function starting(): PodScene {
-  const scene = new PodScene({ replicas: 2 });
-  scene.adopt(aPod('r2', 'lobby-a').build());
-  scene.adopt(aPod('r2', 'lobby-b').notReady(1_000).build());
-  return scene;
+/** Two pods: one available and one still starting. */
+function withStartingPod(): PodScene {
+  const fixture = new PodScene({ replicas: 2 });
+  fixture.adopt(aPod('r2', 'lobby-a').build());
+  fixture.adopt(aPod('r2', 'lobby-b').notReady(1_000).build());
+  return fixture;
 }
 
-describe('a look beside the workflow', () => {
-  it('answers what observe answers where that does not wait', async () => {
-    const scene = new PodScene({ replicas: 2 });
-    const { moves, ...seen } = (await now(scene))!;
-    const parked = await observe(scene.ports, requestOf(scene), anAttempt());
-    expect(seen).toEqual({ ...parked, moves: undefined, asOfMs: seen.asOfMs });
+describe('observeLocal', () => {
+  it('returns the same result as observe if observe would not wait', async () => {
+    const fixture = new PodScene({ replicas: 2 });
+    const { moves, ...observation } = (await runLocal(fixture))!;
+    const regular = await observe(fixture.ports, requestOf(fixture), anAttempt());
+    expect(observation).toEqual({ ...regular, moves: undefined, asOfMs: observation.asOfMs });
     expect(moves.map(({ act }) => act)).toEqual(['create', 'create']);
   });
 
-  it('answers nothing where observe would wait for pods', async () => {
-    expect(await now(starting())).toBeUndefined();
+  it('returns undefined if observe would wait for pods', async () => {
+    expect(await runLocal(withStartingPod())).toBeUndefined();
   });
 
-  it('lets moves wait for others, but not for ever where messages cut each look short', async () => {
-    const scene = starting();
-    scene.adopt(aPod('r2', 'lobby-extra').build());
-    scene.adopt(aPod('r2', 'lobby-more').build());
-    const nowMs = scene.ports.nowMs();
-    expect(await now(scene, { cutShortSinceMs: nowMs })).toBeUndefined();
-    const seen = await now(scene, { cutShortSinceMs: nowMs - 60_000 });
-    expect(seen?.moves.map(({ act }) => act)).toContain('delete');
+  it('delays moves to batch them, but not indefinitely if signals keep interrupting', async () => {
+    const fixture = withStartingPod();
+    fixture.adopt(aPod('r2', 'lobby-extra').build());
+    fixture.adopt(aPod('r2', 'lobby-more').build());
+    const nowMs = fixture.ports.nowMs();
+    expect(await runLocal(fixture, { cutShortSinceMs: nowMs })).toBeUndefined();
+    const observation = await runLocal(fixture, { cutShortSinceMs: nowMs - 60_000 });
+    expect(observation?.moves.map(({ act }) => act)).toContain('delete');
   });
 
-  it('answers at once what the workflow has not dealt with', async () => {
-    const seen = await now(starting(), { handled: { generation: 0, triggers: '' } });
-    expect(seen).toMatchObject({ generation: 1, inTransition: true, isQuiet: false });
+  it('returns immediately for an unhandled generation', async () => {
+    const observation = await runLocal(withStartingPod(), { handled: { generation: 0, triggers: '' } });
+    expect(observation).toMatchObject({ generation: 1, inTransition: true, isQuiet: false });
   });
 
-  it('says that an object is gone', async () => {
-    const scene = new PodScene();
-    scene.cluster.remove('gamedeployments', 'lobby');
-    expect(await now(scene)).toMatchObject({ gone: true, moves: [] });
+  it('reports a deleted workload', async () => {
+    const fixture = new PodScene();
+    fixture.cluster.remove('gamedeployments', 'lobby');
+    expect(await runLocal(fixture)).toMatchObject({ gone: true, moves: [] });
   });
 });
 
-describe('that all pods were there at one time', () => {
-  const seenWith = async (pods: number, createdInFull?: true) => {
-    const scene = new PodScene({ replicas: 2 });
-    for (let at = 0; at < pods; at += 1) scene.adopt(aPod('r2', `lobby-${at}`).build());
-    return await now(scene, { context: scene.context(createdInFull === undefined ? {} : { createdInFull }) });
+describe('createdInFull', () => {
+  const observeWithPods = async (pods: number, createdInFull?: true) => {
+    const fixture = new PodScene({ replicas: 2 });
+    for (let index = 0; index < pods; index += 1) fixture.adopt(aPod('r2', `lobby-${index}`).build());
+    return await runLocal(fixture, { context: fixture.context(createdInFull === undefined ? {} : { createdInFull }) });
   };
 
-  it('is seen when they are', async () => {
-    expect((await seenWith(2))?.createdInFull).toBe(true);
-    expect((await seenWith(1))?.createdInFull).toBeUndefined();
+  it('is set once all desired pods exist', async () => {
+    expect((await observeWithPods(2))?.createdInFull).toBe(true);
+    expect((await observeWithPods(1))?.createdInFull).toBeUndefined();
   });
 
-  it('is known of a workflow that saw it', async () => {
-    expect((await seenWith(1, true))?.createdInFull).toBe(true);
+  it('stays set if the workflow recorded it earlier', async () => {
+    expect((await observeWithPods(1, true))?.createdInFull).toBe(true);
   });
 });

@@ -7,241 +7,247 @@ import { aPod } from '../../test/support/fixtures/pods.ts';
 import { observe, triggersOf } from './observe.ts';
 import type { Observation, ObserveRequest } from './types.ts';
 
-const look = (scene: PodScene, changes: Partial<ObserveRequest> = {}, attempt: FakeAttempt = anAttempt()) =>
-  observe(scene.ports, scene.observeRequest({ handled: handled(scene), ...changes }), attempt);
+const runObserve = (fixture: PodScene, changes: Partial<ObserveRequest> = {}, attempt: FakeAttempt = anAttempt()) =>
+  observe(fixture.ports, fixture.observeRequest({ handled: handled(fixture), ...changes }), attempt);
 
 const handled = ({ workload }: PodScene) => ({ generation: 1, triggers: triggersOf(workload) });
 
 const acts = ({ moves }: Observation) => moves.map(({ act, pod }) => `${act} ${pod}`);
 
 describe('observe', () => {
-  it('a settled workload returns at once, without a request', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').build());
-    const seen = await look(scene);
-    expect(seen).toMatchObject({ gone: false, updateRevision: 'r2', stableRevision: 'r1', moves: [], reached: true });
-    expect(scene.cluster.requests).toEqual([]);
-  });
-
-  it('plans what is missing', async () => {
-    const scene = new PodScene({ replicas: 2 });
-    const seen = await look(scene);
-    expect(seen.moves.map(({ act }) => act)).toEqual(['create', 'create']);
-    expect(seen.firstCreation).toBe(true);
-  });
-
-  it('another uid is answered at once, with no moves', async () => {
-    const scene = new PodScene({ replicas: 2 });
-    const seen = await look(scene, { uid: 'uid-before' });
-    expect(seen).toMatchObject({ gone: false, uid: 'uid-lobby', moves: [] });
-  });
-
-  it('gone only after a quorum GET', async () => {
-    const scene = new PodScene();
-    scene.cluster.isHeldBack = true;
-    scene.cluster.remove('gamedeployments', 'lobby');
-    expect((await look(scene)).gone).toBe(false);
-    scene.cluster.catchUp();
-    expect((await look(scene)).gone).toBe(true);
-    expect(scene.cluster.requests).toEqual(['get gamedeployments lobby']);
-  });
-
-  it('a workload that is being deleted gets no moves', async () => {
-    const scene = new PodScene({ replicas: 3 });
-    scene.cluster.put('gamedeployments', {
-      ...scene.workload,
-      metadata: { ...scene.workload.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+  it('returns immediately for a settled workload, without an API request', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').build());
+    const observed = await runObserve(fixture);
+    expect(observed).toMatchObject({
+      gone: false,
+      updateRevision: 'r2',
+      stableRevision: 'r1',
+      moves: [],
+      reached: true,
     });
-    expect(await look(scene)).toMatchObject({ gone: false, deleting: true, moves: [] });
+    expect(fixture.cluster.requests).toEqual([]);
+  });
+
+  it('plans creates for missing pods', async () => {
+    const fixture = new PodScene({ replicas: 2 });
+    const observed = await runObserve(fixture);
+    expect(observed.moves.map(({ act }) => act)).toEqual(['create', 'create']);
+    expect(observed.firstCreation).toBe(true);
+  });
+
+  it('returns immediately with no moves if the UID differs', async () => {
+    const fixture = new PodScene({ replicas: 2 });
+    const observed = await runObserve(fixture, { uid: 'uid-before' });
+    expect(observed).toMatchObject({ gone: false, uid: 'uid-lobby', moves: [] });
+  });
+
+  it('reports gone only after a consistent read', async () => {
+    const fixture = new PodScene();
+    fixture.cluster.isHeldBack = true;
+    fixture.cluster.remove('gamedeployments', 'lobby');
+    expect((await runObserve(fixture)).gone).toBe(false);
+    fixture.cluster.catchUp();
+    expect((await runObserve(fixture)).gone).toBe(true);
+    expect(fixture.cluster.requests).toEqual(['get gamedeployments lobby']);
+  });
+
+  it('plans no moves for a terminating workload', async () => {
+    const fixture = new PodScene({ replicas: 3 });
+    fixture.cluster.put('gamedeployments', {
+      ...fixture.workload,
+      metadata: { ...fixture.workload.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+    });
+    expect(await runObserve(fixture)).toMatchObject({ gone: false, deleting: true, moves: [] });
   });
 });
 
-describe('observe says what it has seen', () => {
-  it('a fence that no store will ever reach, since etcd was put back, is taken down', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').build());
-    const [alive] = scene.cluster.all('pods');
+describe('the fence that observe returns', () => {
+  it('is reset if an etcd restore made it unreachable', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').build());
+    const [alive] = fixture.cluster.all('pods');
     const fence = { written: { gamedeployments: '1000000' }, gone: [alive?.metadata.uid ?? ''] };
-    const { fence: seen } = await look(scene, { fence, quorum: true });
-    expect(seen).toMatchObject({ isReset: true, gone: [] });
-    expect((await look(scene, { fence: { ...seen } })).moves).toEqual([]);
-    expect(scene.cluster.requests.filter((request) => request.startsWith('list pods'))).toHaveLength(1);
+    const { fence: observed } = await runObserve(fixture, { fence, quorum: true });
+    expect(observed).toMatchObject({ isReset: true, gone: [] });
+    expect((await runObserve(fixture, { fence: { ...observed } })).moves).toEqual([]);
+    expect(fixture.cluster.requests.filter((request) => request.startsWith('list pods'))).toHaveLength(1);
   });
 
-  it('a quorum list that settles an open write binds all later looks to it', async () => {
-    const scene = new PodScene({ replicas: 2 });
-    const [pod] = [scene.adopt(aPod('r1', 'lobby-a').build()), scene.adopt(aPod('r1', 'lobby-b').build())];
-    scene.cluster.isHeldBack = true;
-    const landed = scene.cluster.touch('lobby-a');
+  it('is raised to the consistent read that resolved a write', async () => {
+    const fixture = new PodScene({ replicas: 2 });
+    const [pod] = [fixture.adopt(aPod('r1', 'lobby-a').build()), fixture.adopt(aPod('r1', 'lobby-b').build())];
+    fixture.cluster.isHeldBack = true;
+    const committed = fixture.cluster.touch('lobby-a');
     const { uid, resourceVersion } = pod.metadata;
     const unresolved = [{ act: 'close-gate', pod: 'lobby-a', uid, resourceVersion, outcome: 'unknown' } as const];
-    const seen = await look(scene, { quorum: true, context: scene.context({ unresolved }) });
-    expect(seen.unresolved).toEqual([]);
-    expect(seen.fence.written.pods).toBe(landed.metadata.resourceVersion);
+    const observed = await runObserve(fixture, { quorum: true, context: fixture.context({ unresolved }) });
+    expect(observed.unresolved).toEqual([]);
+    expect(observed.fence.written.pods).toBe(committed.metadata.resourceVersion);
   });
 
-  it('and so does one on stores', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    const pod = scene.adopt(aPod('r2', 'lobby-a').build());
-    const seen = await look(scene, { fence: { written: {}, gone: ['uid-gone'] } });
-    expect(seen.fence).toMatchObject({ written: { pods: pod.metadata.resourceVersion }, gone: [] });
+  it('is raised to the versions in the stores', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    const pod = fixture.adopt(aPod('r2', 'lobby-a').build());
+    const observed = await runObserve(fixture, { fence: { written: {}, gone: ['uid-gone'] } });
+    expect(observed.fence).toMatchObject({ written: { pods: pod.metadata.resourceVersion }, gone: [] });
   });
 
-  it('a pod with an open write that the list does not show must be gone everywhere', async () => {
-    const scene = new PodScene({ replicas: 1 });
+  it('lists a pod as gone if it has an unresolved write and a consistent read omits it', async () => {
+    const fixture = new PodScene({ replicas: 1 });
     const unresolved = [
       { act: 'delete', pod: 'lobby-x', uid: 'uid-x', resourceVersion: '5', outcome: 'unknown' } as const,
     ];
-    const seen = await look(scene, { quorum: true, context: scene.context({ unresolved }) });
-    expect(seen.fence.gone).toEqual(['uid-x']);
+    const observed = await runObserve(fixture, { quorum: true, context: fixture.context({ unresolved }) });
+    expect(observed.fence.gone).toEqual(['uid-x']);
   });
 });
 
 describe('observe reads its own writes', () => {
-  it('a store that has not seen our write is waited for', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.cluster.isHeldBack = true;
-    const pod = scene.adopt(aPod('r2', 'lobby-a').build());
+  it('waits for the store to reach the written version', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.cluster.isHeldBack = true;
+    const pod = fixture.adopt(aPod('r2', 'lobby-a').build());
     const written = { pods: pod.metadata.resourceVersion! };
-    const seeing = look(scene, { fence: { written, gone: [] } });
-    scene.cluster.catchUp();
-    expect(acts(await seeing)).toEqual([]);
-    expect(scene.cluster.requests).toEqual([]);
+    const pending = runObserve(fixture, { fence: { written, gone: [] } });
+    fixture.cluster.catchUp();
+    expect(acts(await pending)).toEqual([]);
+    expect(fixture.cluster.requests).toEqual([]);
   });
 
-  it('a pod that must be gone and is still there is waited for', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').build());
-    const seeing = look(scene, { fence: { written: {}, gone: ['uid-lobby-a'] } });
-    scene.cluster.touch('lobby-a', ({ metadata }) => Object.assign(metadata, { deletionTimestamp: 'now' }));
-    expect((await seeing).moves.map(({ act }) => act)).toEqual(['create']);
+  it('waits for the store to show a pod deletion', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').build());
+    const pending = runObserve(fixture, { fence: { written: {}, gone: ['uid-lobby-a'] } });
+    fixture.cluster.touch('lobby-a', ({ metadata }) => Object.assign(metadata, { deletionTimestamp: 'now' }));
+    expect((await pending).moves.map(({ act }) => act)).toEqual(['create']);
   });
 
-  it('a quorum LIST is the observation where it is asked for', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.cluster.isHeldBack = true;
-    scene.adopt(aPod('r2', 'lobby-a').build());
-    expect(acts(await look(scene, { quorum: true }))).toEqual([]);
-    expect(scene.cluster.requests).toContain('list pods');
+  it('uses a consistent read on request', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.cluster.isHeldBack = true;
+    fixture.adopt(aPod('r2', 'lobby-a').build());
+    expect(acts(await runObserve(fixture, { quorum: true }))).toEqual([]);
+    expect(fixture.cluster.requests).toContain('list pods');
   });
 
-  it('stores that hold an older generation than was seen are not believed', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').build());
-    scene.cluster.isHeldBack = true;
-    scene.cluster.put('gamedeployments', {
-      ...scene.workload,
-      metadata: { ...scene.workload.metadata, generation: 2 },
+  it('bypasses a store that has an older generation than the handled one', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').build());
+    fixture.cluster.isHeldBack = true;
+    fixture.cluster.put('gamedeployments', {
+      ...fixture.workload,
+      metadata: { ...fixture.workload.metadata, generation: 2 },
     });
-    const seen = await look(scene, { handled: { generation: 2, triggers: triggersOf(scene.workload) } });
-    expect(seen.generation).toBe(2);
-    expect(scene.cluster.requests).toContain('get gamedeployments lobby');
+    const observed = await runObserve(fixture, { handled: { generation: 2, triggers: triggersOf(fixture.workload) } });
+    expect(observed.generation).toBe(2);
+    expect(fixture.cluster.requests).toContain('get gamedeployments lobby');
   });
 
-  it('an apiserver that does not answer is an error, not an empty observation', async () => {
-    const scene = new PodScene();
-    scene.cluster.fail({ verb: 'list', plural: 'pods', error: apiError('timeout') });
-    await expect(look(scene, { quorum: true })).rejects.toThrow('timeout');
+  it('throws instead of returning an empty observation if the API server times out', async () => {
+    const fixture = new PodScene();
+    fixture.cluster.fail({ verb: 'list', plural: 'pods', error: apiError('timeout') });
+    await expect(runObserve(fixture, { quorum: true })).rejects.toThrow('timeout');
   });
 });
 
-describe('observe parks', () => {
-  it('parks while pods start, and returns when one more may move', async () => {
-    const scene = new PodScene({ replicas: 2, updateStrategy: { maxUnavailable: 1 } });
-    scene.runClock();
-    scene.adopt(aPod('r1', 'lobby-a').build());
-    scene.adopt(aPod('r2', 'lobby-b').notReady(1_000).build());
-    let seen: Observation | undefined;
-    const seeing = look(scene).then((observation) => {
-      seen = observation;
+describe('a waiting observation', () => {
+  it('waits while pods start, and returns when another pod can be moved', async () => {
+    const fixture = new PodScene({ replicas: 2, updateStrategy: { maxUnavailable: 1 } });
+    fixture.runClock();
+    fixture.adopt(aPod('r1', 'lobby-a').build());
+    fixture.adopt(aPod('r2', 'lobby-b').notReady(1_000).build());
+    let observed: Observation | undefined;
+    const pending = runObserve(fixture).then((observation) => {
+      observed = observation;
     });
-    await eventually('it has planned', () => scene.plans > 0);
-    expect(seen).toBeUndefined();
-    scene.cluster.touch('lobby-b', (pod) => Object.assign(pod, { status: aPod('r2').build().status }));
-    await eventually('the observation returns', () => seen, { timeoutMs: 10_000 });
-    await seeing;
-    expect(acts(seen!)).toEqual(['delete lobby-a']);
+    await eventually('the first plan is made', () => fixture.plans > 0);
+    expect(observed).toBeUndefined();
+    fixture.cluster.touch('lobby-b', (pod) => Object.assign(pod, { status: aPod('r2').build().status }));
+    await eventually('the observation returns', () => observed, { timeoutMs: 10_000 });
+    await pending;
+    expect(acts(observed!)).toEqual(['delete lobby-a']);
   });
 
-  it('a new generation ends it at once', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
-    const seen = await look(scene, { handled: { generation: 0, triggers: '' } });
-    expect(seen.inTransition).toBe(true);
+  it('returns immediately for a new generation', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
+    const observed = await runObserve(fixture, { handled: { generation: 0, triggers: '' } });
+    expect(observed.inTransition).toBe(true);
   });
 
-  it('an annotation that a person acts by ends it', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
-    const seeing = look(scene);
-    scene.cluster.put('gamedeployments', {
-      ...scene.workload,
-      metadata: { ...scene.workload.metadata, annotations: { 'holdfast.dev/resume': 'r2/1' } },
+  it('returns when the resume annotation changes', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
+    const pending = runObserve(fixture);
+    fixture.cluster.put('gamedeployments', {
+      ...fixture.workload,
+      metadata: { ...fixture.workload.metadata, annotations: { 'holdfast.dev/resume': 'r2/1' } },
     });
-    expect((await seeing).spec.resumeToken).toBe('r2/1');
+    expect((await pending).spec.resumeToken).toBe('r2/1');
   });
 
-  it('a cancellation ends it at once', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
+  it('ends immediately on cancellation', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
     const attempt = anAttempt();
-    const seeing = look(scene, {}, attempt);
+    const pending = runObserve(fixture, {}, attempt);
     attempt.cancel();
-    await expect(seeing).rejects.toThrow(/abort/);
+    await expect(pending).rejects.toThrow(/abort/);
   });
 });
 
-describe('observe on odd objects', () => {
-  it('a template without a recorded revision says so, and moves nothing', async () => {
-    const scene = new PodScene({ replicas: 3, template: { spec: { containers: [{ name: 'game', image: 'new' }] } } });
-    expect(await look(scene)).toMatchObject({ updateRevision: null, moves: [] });
+describe('observe edge cases', () => {
+  it('reports a template without a revision and plans no moves', async () => {
+    const fixture = new PodScene({ replicas: 3, template: { spec: { containers: [{ name: 'game', image: 'new' }] } } });
+    expect(await runObserve(fixture)).toMatchObject({ updateRevision: null, moves: [] });
   });
 
-  it('names that were given and seen are settled', async () => {
-    const scene = new PodScene({ replicas: 1 });
-    scene.adopt(aPod('r2', 'lobby-a').build());
+  it('drops issued names whose pods exist', async () => {
+    const fixture = new PodScene({ replicas: 1 });
+    fixture.adopt(aPod('r2', 'lobby-a').build());
     const issued = [{ pod: 'lobby-a', revision: 'r2' }];
-    expect((await look(scene, { context: scene.context({ issued }) })).issued).toEqual([]);
+    expect((await runObserve(fixture, { context: fixture.context({ issued }) })).issued).toEqual([]);
   });
 });
 
-describe('a workload whose state was lost (decision 18)', () => {
+describe('recovery after the workflow state is lost', () => {
   it.each([
-    ['stable is canary.revision', { canary: { revision: 'r1' }, currentRevision: 'r2' }, 'r1'],
-    ['else currentRevision', { currentRevision: 'r2' }, 'r2'],
-    ['else the oldest live revision', {}, 'r1'],
-    ['a revision that is not recorded is no answer', { canary: { revision: 'r0' } }, 'r1'],
-  ])('%s', async (_sentence, status, want) => {
-    const scene = new PodScene({ replicas: 2 });
-    scene.cluster.put('gamedeployments', { ...scene.workload, status });
-    scene.adopt(aPod('r1', 'lobby-a').build());
-    scene.adopt(aPod('r2', 'lobby-b').build());
-    const context = scene.context({ stableRevision: undefined });
-    expect((await look(scene, { context })).stableRevision).toBe(want);
+    ['takes the stable revision from canary.revision', { canary: { revision: 'r1' }, currentRevision: 'r2' }, 'r1'],
+    ['falls back to currentRevision', { currentRevision: 'r2' }, 'r2'],
+    ['falls back to the oldest live revision', {}, 'r1'],
+    ['ignores a revision that is not recorded', { canary: { revision: 'r0' } }, 'r1'],
+  ])('%s', async (_title, status, want) => {
+    const fixture = new PodScene({ replicas: 2 });
+    fixture.cluster.put('gamedeployments', { ...fixture.workload, status });
+    fixture.adopt(aPod('r1', 'lobby-a').build());
+    fixture.adopt(aPod('r2', 'lobby-b').build());
+    const context = fixture.context({ stableRevision: undefined });
+    expect((await runObserve(fixture, { context })).stableRevision).toBe(want);
   });
 
   async function recover(status: GameDeploymentStatus): Promise<Observation['recovered']> {
-    const scene = new PodScene({ replicas: 2 });
+    const fixture = new PodScene({ replicas: 2 });
     const known = { canary: { revision: 'r1' }, updateRevision: 'r2', currentStepIndex: 3, ...status };
-    scene.cluster.put('gamedeployments', { ...scene.workload, status: known });
+    fixture.cluster.put('gamedeployments', { ...fixture.workload, status: known });
     const labels = { 'holdfast.dev/attempt': '2' };
-    const metadata = { name: 'run', namespace: 'default', labels, ownerReferences: [scene.owner] };
-    scene.cluster.put('hookruns', { metadata, spec: { metrics: [] } } as never);
-    scene.adopt(aPod('r1', 'lobby-a').build());
-    scene.adopt(aPod('r2', 'lobby-b').build());
-    const context = scene.context({ stableRevision: undefined, allowance: null });
-    return (await look(scene, { context })).recovered;
+    const metadata = { name: 'run', namespace: 'default', labels, ownerReferences: [fixture.owner] };
+    fixture.cluster.put('hookruns', { metadata, spec: { metrics: [] } } as never);
+    fixture.adopt(aPod('r1', 'lobby-a').build());
+    fixture.adopt(aPod('r2', 'lobby-b').build());
+    const context = fixture.context({ stableRevision: undefined, allowance: null });
+    return (await runObserve(fixture, { context })).recovered;
   }
 
-  it('step and pause are found on the object', async () => {
+  it('recovers the step and pause from the status', async () => {
     const paused = { stepIndex: 3, paused: true, aborted: false, partial: true, pausedBy: 'PausedByCanaryPauseStep' };
     expect(await recover({ pauseConditions: [{ reason: 'PausedByCanaryPauseStep' }] })).toEqual(paused);
-    // As the existing operators may leave it.
+    // BCS operators may set both reasons.
     const both = [{ reason: 'PausedByUser' as const }, { reason: 'PausedByCanaryPauseStep' as const }];
     expect(await recover({ pauseConditions: both })).toEqual(paused);
   });
 
-  it('a hook that failed is found with its run and its attempt', async () => {
+  it('recovers the HookRun and attempt of a failed step hook', async () => {
     const pauseConditions = [{ reason: 'PausedByStepBasedHook' as const }];
     const canary = { revision: 'r1', currentStepHookRun: 'run' };
     const failed = { paused: true, pausedBy: 'PausedByStepBasedHook', hookRun: 'run', hookAttempt: 2 };

@@ -1,6 +1,6 @@
 /**
- * The activity `observe`: looks at one workload and parks on the stores until a wave of moves is worth making (design §3).
- * Reads only.
+ * Implements `observe` and its local variant `lookNow`. `observe` long-polls the stores for one workload until a wave
+ * of moves is worth running. Both are read-only.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -28,157 +28,168 @@ import { type Facts, planOf, readFacts, recoverRollout, type Sighting } from './
 import { shownOf } from './status-key.ts';
 import type { Observation, ObserveRequest, RolloutSpec, WorkloadKey } from './types.ts';
 
-/** Plans are made at most four times a second. */
-const PLAN_EVERY_MS = 250;
-/** A pod that changes without end must not keep an observation for ever: its activity has a time limit. */
-const LONGEST_PARK_MS = 300_000;
+const MIN_PLAN_INTERVAL_MS = 250;
+/** Keeps a constantly changing pod from holding an observation past the activity's timeout. */
+const MAX_LONG_POLL_MS = 300_000;
 
 /**
- * Returns when there is something to do or to tell, at the latest 60 s after the last change.
- * @throws ApiError when neither stores nor apiserver can be read; the signal's reason when it is cancelled.
+ * Returns when there is something to do or to report, and at most 60 s after the last change.
+ * @throws ApiError if neither the stores nor the API server can be read.
+ * @throws the signal's reason on cancellation.
  */
 export async function observe(ports: Ports, request: ObserveRequest, attempt: Attempt): Promise<Observation> {
-  const look = async () => {
+  const poll = async () => {
     try {
-      return await park(ports, request, attempt.signal);
+      return await longPoll(ports, request, attempt.signal);
     } catch (error) {
       attempt.signal.throwIfAborted();
       throw error;
     }
   };
-  return whileBeating(attempt, look, LOOK_BEAT_MS);
+  return whileBeating(attempt, poll, LOOK_BEAT_MS);
 }
 
-/** One look, without waiting for anything to do. @throws as `observe` does. */
+/** Observes once, without waiting for work. @throws like `observe`. */
 export async function lookOnce(ports: Ports, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
-  const sighting = await readFacts(ports, { ...request, seenGeneration: request.handled.generation }, signal);
-  if (sighting.state !== 'live') return inertObservation(ports, request, sighting);
-  const plan = makePlan(ports, request.key, sighting.facts);
-  return liveObservation(request, sighting.facts, plan, hasNothingToDo(plan));
+  const result = await readFacts(ports, { ...request, seenGeneration: request.handled.generation }, signal);
+  if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
+  const plan = makePlan(ports, request.key, result.facts);
+  return buildObservation(request, result.facts, plan, hasNothingToDo(plan));
 }
 
-/** Messages wait while it looks: stores that are behind are left to `observe`. */
-const LOOK_WITHIN_MS = 2_000;
+/** Signals are delayed while a local activity runs, so longer waits for the stores are left to `observe`. */
+const LOCAL_TIMEOUT_MS = 2_000;
 
-/** What there is to do or to tell now; undefined where `observe` would wait for it, or for the stores. @throws as `observe` does. */
+/**
+ * The `lookNow` activity. Returns undefined if `observe` would wait, for work or for the stores. @throws like
+ * `observe`.
+ */
 export async function lookNow(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
 ): Promise<Observation | undefined> {
-  const patience = AbortSignal.timeout(LOOK_WITHIN_MS);
+  const timeout = AbortSignal.timeout(LOCAL_TIMEOUT_MS);
   try {
-    return await seeNow(ports, request, AbortSignal.any([signal, patience]));
+    return await observeIfReady(ports, request, AbortSignal.any([signal, timeout]));
   } catch (error) {
     signal.throwIfAborted();
-    if (!patience.aborted) throw error;
+    if (!timeout.aborted) throw error;
     return undefined;
   }
 }
 
-async function seeNow(ports: Ports, request: ObserveRequest, signal: AbortSignal): Promise<Observation | undefined> {
-  const sighting = await readFacts(ports, { ...request, seenGeneration: request.handled.generation }, signal);
-  if (sighting.state !== 'live') return inertObservation(ports, request, sighting);
-  const { facts } = sighting;
-  const plan = makePlan(ports, request.key, facts);
-  const { asOfMs } = facts;
+async function observeIfReady(
+  ports: Ports,
+  request: ObserveRequest,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  const result = await readFacts(ports, { ...request, seenGeneration: request.handled.generation }, signal);
+  if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
+  const { facts: observed } = result;
+  const plan = makePlan(ports, request.key, observed);
+  const { asOfMs } = observed;
   const movesSinceMs = plan.moves.length === 0 ? undefined : (request.cutShortSinceMs ?? asOfMs);
-  const verdict = parkUntil(request, facts, plan, { movesSinceMs, changedAtMs: asOfMs, startedAtMs: asOfMs });
-  return typeof verdict === 'number' ? undefined : liveObservation(request, facts, plan, verdict.isQuiet);
+  const decision = decideWait(request, observed, plan, { movesSinceMs, changedAtMs: asOfMs, startedAtMs: asOfMs });
+  return typeof decision === 'number' ? undefined : buildObservation(request, observed, plan, decision.isQuiet);
 }
 
 const hasNothingToDo = ({ moves, inTransition }: Plan): boolean => moves.length === 0 && !inTransition;
 
-async function park(ports: Ports, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
+async function longPoll(ports: Ports, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
-  const seenGeneration = request.handled.generation;
+  const minGeneration = request.handled.generation;
   let changes: Changes | undefined;
   let movesSinceMs: number | undefined;
   try {
     for (;;) {
-      const sighting = await readFacts(ports, { ...request, fence, quorum, seenGeneration }, signal);
-      if (sighting.state !== 'live') return inertObservation(ports, request, sighting);
-      const { facts } = sighting;
-      fence = facts.fence;
+      const result = await readFacts(ports, { ...request, fence, quorum, seenGeneration: minGeneration }, signal);
+      if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
+      const { facts: observed } = result;
+      fence = observed.fence;
       quorum = false;
       const plannedAt = ports.monotonicMs();
-      const plan = makePlan(ports, request.key, facts);
-      movesSinceMs = plan.moves.length === 0 ? undefined : (movesSinceMs ?? request.cutShortSinceMs ?? facts.asOfMs);
-      changes ??= new Changes(ports.stores, facts.workload, ports.nowMs);
-      const limits = { movesSinceMs, changedAtMs: changes.changedAtMs, startedAtMs };
-      const untilMs = parkUntil(request, facts, plan, limits);
-      if (typeof untilMs !== 'number') return liveObservation(request, facts, plan, untilMs.isQuiet);
+      const plan = makePlan(ports, request.key, observed);
+      movesSinceMs = plan.moves.length === 0 ? undefined : (movesSinceMs ?? request.cutShortSinceMs ?? observed.asOfMs);
+      changes ??= new Changes(ports.stores, observed.workload, ports.nowMs);
+      const times = { movesSinceMs, changedAtMs: changes.changedAtMs, startedAtMs };
+      const untilMs = decideWait(request, observed, plan, times);
+      if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);
       await changes.next(untilMs - ports.nowMs(), signal);
-      await delay(Math.max(0, plannedAt + PLAN_EVERY_MS - ports.monotonicMs()), undefined, { signal });
+      await delay(Math.max(0, plannedAt + MIN_PLAN_INTERVAL_MS - ports.monotonicMs()), undefined, { signal });
     }
   } finally {
     changes?.close();
   }
 }
 
-function makePlan(ports: Ports, key: WorkloadKey, facts: Facts): Plan {
+function makePlan(ports: Ports, key: WorkloadKey, observed: Facts): Plan {
   const startedAt = ports.monotonicMs();
-  let isDone = false;
+  let succeeded = false;
   try {
-    const plan = planOf(facts);
-    isDone = true;
+    const plan = planOf(observed);
+    succeeded = true;
     return plan;
   } finally {
-    ports.metrics.planMade(key, ports.monotonicMs() - startedAt, isDone);
+    ports.metrics.planMade(key, ports.monotonicMs() - startedAt, succeeded);
   }
 }
 
-interface ParkLimits {
+interface WaitTimes {
   movesSinceMs: number | undefined;
   changedAtMs: number;
   startedAtMs: number;
 }
 
-/** Until when to park, or that the observation ends now, and whether because nothing is to be expected soon. */
-function parkUntil(
+/** Returns the time until which to keep waiting, or an object if the observation should return now. */
+function decideWait(
   request: ObserveRequest,
-  facts: Facts,
+  observed: Facts,
   plan: Plan,
-  limits: ParkLimits,
+  times: WaitTimes,
 ): number | { isQuiet: boolean } {
-  const { workload, input, asOfMs } = facts;
+  const { workload, input, asOfMs } = observed;
   const { handled } = request;
   const { generation = 0 } = workload.metadata;
   const decision = shouldReturn({
     plan,
-    isSpecNew: !facts.isRecorded || generation !== handled.generation || triggersOf(workload) !== handled.triggers,
+    isSpecNew: !observed.isRecorded || generation !== handled.generation || triggersOf(workload) !== handled.triggers,
     toldReached: request.toldReached,
     toldBlocked: request.toldBlocked,
-    isShown: request.shown === undefined || request.shown.key === shownKey(shownOf(facts, plan)),
+    isShown: request.shown === undefined || request.shown.key === shownKey(shownOf(observed, plan)),
     showAtMs: request.shown?.againAtMs ?? 0,
     progressFromMs: stagesOf(plan.counts) > (request.progress?.stages ?? 0) ? request.progress?.fromMs : undefined,
-    movesSinceMs: limits.movesSinceMs,
-    changedAtMs: limits.changedAtMs,
+    movesSinceMs: times.movesSinceMs,
+    changedAtMs: times.changedAtMs,
     usualTimeToReadyMs: usualTimeToReadyMs(input.pods, input.updateRevision),
     nowMs: asOfMs,
   });
-  const isOver = asOfMs >= limits.startedAtMs + LONGEST_PARK_MS;
+  const isTimedOut = asOfMs >= times.startedAtMs + MAX_LONG_POLL_MS;
   if (decision.return) return { isQuiet: hasNothingToDo(plan) || decision.why === 'idle' };
-  return isOver ? { isQuiet: false } : decision.untilMs;
+  return isTimedOut ? { isQuiet: false } : decision.untilMs;
 }
 
-/** Digest of the annotations that a person acts by. */
+/** Hashes the annotations through which users control the workload. */
 export function triggersOf({ metadata }: GameWorkload): string {
   const { annotations = {} } = metadata;
   const values = [RESUME_ANNOTATION, SUSPEND_ANNOTATION].map((key) => annotations[key] ?? null);
-  // One that is not there leaves the digest as it was before it was known.
-  const later = [WRITE_PAUSED_ANNOTATION, PAUSED_AT_ANNOTATION].filter((key) => key in annotations);
-  const all = [...values, ...later.map((key) => [key, annotations[key]])];
+  // These are hashed only if present. Workflow state stores the digest, so its format must not change.
+  const optional = [WRITE_PAUSED_ANNOTATION, PAUSED_AT_ANNOTATION].filter((key) => key in annotations);
+  const all = [...values, ...optional.map((key) => [key, annotations[key]])];
   return createHash('sha256').update(JSON.stringify(all)).digest('hex').slice(0, 16);
 }
 
-const HOOKS_OF_PODS = ['preDeleteUpdateStrategy', 'preInplaceUpdateStrategy', 'postInplaceUpdateStrategy'] as const;
+const LIFECYCLE_HOOK_FIELDS = [
+  'preDeleteUpdateStrategy',
+  'preInplaceUpdateStrategy',
+  'postInplaceUpdateStrategy',
+] as const;
 
-function rolloutSpecOf({ spec, metadata }: GameWorkload): RolloutSpec {
+function buildRolloutSpec({ spec, metadata }: GameWorkload): RolloutSpec {
   const { annotations = {} } = metadata;
   const pausedAt = annotations[PAUSED_AT_ANNOTATION];
-  const retried = HOOKS_OF_PODS.filter((field) => spec[field]?.retry === true);
+  const retried = LIFECYCLE_HOOK_FIELDS.filter((field) => spec[field]?.retry === true);
   return {
     steps: toSteps(spec),
     stepsHash: hashSteps(stepsOf(spec)),
@@ -192,32 +203,32 @@ function rolloutSpecOf({ spec, metadata }: GameWorkload): RolloutSpec {
   };
 }
 
-function liveObservation({ context }: ObserveRequest, facts: Facts, plan: Plan, isQuiet: boolean): Observation {
-  const { workload, input, asOfMs } = facts;
+function buildObservation({ context }: ObserveRequest, observed: Facts, plan: Plan, isQuiet: boolean): Observation {
+  const { workload, input, asOfMs } = observed;
   const { retired } = plan;
-  const { hooks } = shownOf(facts, plan);
-  const isKnown = facts.isRecorded;
+  const { hooks } = shownOf(observed, plan);
+  const isRecorded = observed.isRecorded;
   const isFirst = isFirstCreation(input);
   const isNew = context.stableRevision === undefined && isFirst && workload.status?.currentRevision === undefined;
-  const needsRecovery = context.stableRevision === undefined && !isFirst && isKnown;
-  const unresolved = settleUnresolved(facts.unresolved, input.pods, retired);
-  const idleWords = namesWithoutUse(input);
+  const needsRecovery = context.stableRevision === undefined && !isFirst && isRecorded;
+  const unresolved = settleUnresolved(observed.unresolved, input.pods, retired);
+  const staleCommandPods = namesWithoutUse(input);
   const partition = askedPartition(input);
   return {
     ...identityOf(workload),
     gone: false,
     deleting: false,
-    updateRevision: isKnown ? input.updateRevision : null,
+    updateRevision: isRecorded ? input.updateRevision : null,
     stableRevision: input.stableRevision,
     firstCreation: isFirst,
     ...(isNew ? { isNew } : {}),
-    recovered: needsRecovery ? recoverRollout(facts) : undefined,
-    // A revision is recorded, or made the newest again, before pods move to it.
-    moves: isKnown ? waveOf(plan.moves) : [],
+    recovered: needsRecovery ? recoverRollout(observed) : undefined,
+    // The revision must be recorded as the newest before pods move to it.
+    moves: isRecorded ? waveOf(plan.moves) : [],
     counts: plan.counts,
     partition: plan.resolved.partition,
     asked: { replicas: plan.resolved.replicas, ...(partition === undefined ? {} : { partition }) },
-    reached: plan.reached && isKnown,
+    reached: plan.reached && isRecorded,
     blockers: plan.blockers.slice(0, MAX_BLOCKERS),
     ...(hooks === undefined ? {} : { hooks }),
     inTransition: plan.inTransition,
@@ -226,25 +237,25 @@ function liveObservation({ context }: ObserveRequest, facts: Facts, plan: Plan, 
     lookAgainAtMs: plan.lookAgainAtMs,
     replacesFailed: plan.replacesFailed,
     unresolved,
-    issued: settleIssued(facts.issued, input.pods, { unresolved, isQuorum: false, retired }),
-    ...(idleWords.length === 0 ? {} : { idleWords }),
-    fence: facts.fence,
+    issued: settleIssued(observed.issued, input.pods, { unresolved, isQuorum: false, retired }),
+    ...(staleCommandPods.length === 0 ? {} : { idleWords: staleCommandPods }),
+    fence: observed.fence,
     asOfMs,
   };
 }
 
-/** Gone, deleting or another object under the name: nothing is planned, open items are kept as they are. */
-function inertObservation(
+/** For a workload that is gone, terminating or recreated. Plans nothing and passes unresolved writes through. */
+function buildEmptyObservation(
   ports: Ports,
   { context, uid, fence }: ObserveRequest,
-  sighting: Exclude<Sighting, { state: 'live' }>,
+  result: Exclude<Sighting, { state: 'live' }>,
 ): Observation {
-  const isGone = sighting.state === 'gone';
-  const nothing: RolloutSpec = { steps: [], stepsHash: '', pausedByUser: false, retryGates: false };
+  const isGone = result.state === 'gone';
+  const emptySpec: RolloutSpec = { steps: [], stepsHash: '', pausedByUser: false, retryGates: false };
   return {
-    ...(isGone ? { uid: uid ?? '', generation: 0, triggers: '', spec: nothing } : identityOf(sighting.workload)),
+    ...(isGone ? { uid: uid ?? '', generation: 0, triggers: '', spec: emptySpec } : identityOf(result.workload)),
     gone: isGone,
-    deleting: !isGone && sighting.workload.metadata.deletionTimestamp !== undefined,
+    deleting: !isGone && result.workload.metadata.deletionTimestamp !== undefined,
     updateRevision: null,
     stableRevision: context.stableRevision ?? '',
     firstCreation: false,
@@ -259,7 +270,7 @@ function inertObservation(
     unresolved: context.unresolved,
     issued: context.issued,
     fence,
-    asOfMs: isGone ? ports.nowMs() : sighting.asOfMs,
+    asOfMs: isGone ? ports.nowMs() : result.asOfMs,
   };
 }
 
@@ -268,6 +279,6 @@ function identityOf(workload: GameWorkload): Pick<Observation, 'uid' | 'generati
     uid: workload.metadata.uid ?? '',
     generation: workload.metadata.generation ?? 0,
     triggers: triggersOf(workload),
-    spec: rolloutSpecOf(workload),
+    spec: buildRolloutSpec(workload),
   };
 }

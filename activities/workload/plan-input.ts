@@ -1,6 +1,6 @@
 /**
- * Makes the planner's input for one workload, from stores that have seen our own writes or else from the apiserver
- * (protocol §2, rule 6). Reads only. Used by observe, by moves that must plan again, and by report.
+ * Builds the planner's input for one workload. Reads the stores if they have reached the fence, and otherwise the API
+ * server (docs/architecture.md#write-protocol). Used by `observe`, by `report` and when moves are replanned.
  */
 
 import { isStray } from '../../core/pods/adoption.ts';
@@ -37,105 +37,116 @@ import type { Fence, Observation, PlanContext, WorkloadKey } from './types.ts';
 
 export interface FactsRequest {
   key: WorkloadKey;
-  /** Absent: the live one is taken. */
+  /** If absent, any UID is accepted. */
   uid?: string;
   context: PlanContext;
   fence: Fence;
+  /** Bypasses the stores and makes a consistent read. */
   quorum: boolean;
-  /** A generation that was seen before: stores that hold an older one are behind. */
+  /** The newest generation observed so far. A store with an older one is behind. */
   seenGeneration?: number;
-  /** Moves of the same plan are under way: names given to creates and not seen are kept, whoever gave them. */
+  /** A wave is in progress. Issued names whose pods are not visible yet are kept, whichever batch they belong to. */
   isWithinWave?: boolean;
 }
 
-/** All that is known of one workload at one moment. */
+/** A workload and its related objects at one point in time. */
 export interface Facts {
   workload: GameWorkload;
-  /** `updateRevision` in it is empty where none equals the template, `stableRevision` where there is none yet. */
+  /** `updateRevision` is empty if no revision equals the template. `stableRevision` is empty if there is none yet. */
   input: PlanInput<GameWorkload>;
-  /** The template asked for is recorded, and as the newest: nothing else is to be recorded before pods move. */
+  /** The spec's template is recorded as the newest revision, so pods may move to it. */
   isRecorded: boolean;
-  /** What holds the plan and is not in its input. */
+  /** Blockers that the planner cannot derive from `input`. */
   blockers: Blocker[];
   controllerRevisions: ControllerRevision[];
   unresolved: Unresolved[];
   issued: Issued[];
-  /** The request's fence, raised by what was seen: stores must have reached it before they are read again, here or elsewhere. */
+  /** The request's fence, raised to the observed versions. Stores in any process must reach it before the next read. */
   fence: Fence;
   asOfMs: number;
 }
 
 export type Sighting =
-  /** A quorum GET says that there is no such object. */
+  /** A consistent read found no such object. */
   | { state: 'gone' }
-  /** It is being deleted, or another object has its name: nothing is planned. */
-  | { state: 'inert'; workload: GameWorkload; asOfMs: number }
+  /** The workload is terminating or was recreated with another UID. Nothing is planned. */
+  | { state: 'inactive'; workload: GameWorkload; asOfMs: number }
   | { state: 'live'; facts: Facts };
 
 /**
- * Waits up to 10 s for the stores, then asks the apiserver.
- * @throws ApiError when neither answers; the signal's reason when the attempt is cancelled.
+ * Waits up to 10 s for the stores, then falls back to the API server.
+ * @throws ApiError if the fallback fails.
+ * @throws the signal's reason on cancellation.
  */
 export async function readFacts(ports: Ports, request: FactsRequest, signal: AbortSignal): Promise<Sighting> {
   const { key, uid, fence } = request;
   const isReached = !request.quorum && (await waitForFence(ports.stores, key.kind, fence, signal));
-  const known = isReached ? workloadStoreOf(ports.stores, key.kind).get(key) : undefined;
-  const isFromStores = isReached && !isBehind(known, request);
-  const isKnown = known !== undefined && isSameUid(known, uid) && isFromStores;
-  const workload = isKnown ? known : await readWorkload(ports, key);
+  const cached = isReached ? workloadStoreOf(ports.stores, key.kind).get(key) : undefined;
+  const isFromStores = isReached && !isBehind(cached, request);
+  const isCached = cached !== undefined && isSameUid(cached, uid) && isFromStores;
+  const workload = isCached ? cached : await readWorkload(ports, key);
   if (workload === undefined) return { state: 'gone' };
-  // A store that is behind shows a world of before.
+  // Backdate the observation by the lag of the pod store.
   const asOfMs = ports.nowMs() - (isFromStores ? ports.stores.pods.behindMs() : 0);
   if (!isSameUid(workload, uid) || workload.metadata.deletionTimestamp !== undefined) {
-    return { state: 'inert', workload, asOfMs };
+    return { state: 'inactive', workload, asOfMs };
   }
   if (isFromStores) {
-    const belongings = belongingsInStores(ports.stores, workload);
-    // The stores show nothing any more of what must be gone: their versions say it all.
-    const seen = joinFences({ ...fence, gone: [] }, { written: versionsOf(ports.stores, key.kind), gone: [] });
-    return { state: 'live', facts: assemble(ports, request, { workload, belongings, asOfMs, fence: seen }) };
+    const related = belongingsInStores(ports.stores, workload);
+    // The stores already reflect the deletions in `gone`, so their versions replace that list.
+    const storeFence = joinFences({ ...fence, gone: [] }, { written: versionsOf(ports.stores, key.kind), gone: [] });
+    return {
+      state: 'live',
+      facts: buildObservedState(ports, request, { workload, belongings: related, asOfMs, fence: storeFence }),
+    };
   }
-  const [belongings, valid] = await Promise.all([
+  const [related, validFence] = await Promise.all([
     listBelongings(ports, workload, signal),
     unlessPutBack(ports, key, fence, signal),
   ]);
-  const isOut = (uid: string) => !isLetGo(ports, workload, uid) && !isAlive(belongings, uid);
-  const gone = [...fence.gone, ...goneFrom(belongings, request)].filter(isOut);
-  const raised = joinFences({ ...valid, gone }, { written: highestVersions(workload, belongings), gone: [] });
-  return { state: 'live', facts: assemble(ports, request, { workload, belongings, asOfMs, fence: raised }) };
+  const isStillGone = (uid: string) => !isUnselected(ports, workload, uid) && !isAlive(related, uid);
+  const gone = [...fence.gone, ...findDeletedPodUids(related, request)].filter(isStillGone);
+  const raised = joinFences({ ...validFence, gone }, { written: highestVersions(workload, related), gone: [] });
+  return {
+    state: 'live',
+    facts: buildObservedState(ports, request, { workload, belongings: related, asOfMs, fence: raised }),
+  };
 }
 
-/** What the stores hold now, fenced or not; undefined unless they hold this very object. For attempts that plan nothing. */
+/**
+ * Reads the stores without checking the fence, so the result must not be used for planning. Returns undefined unless
+ * they have the workload with this UID.
+ */
 export function factsInStores(ports: Ports, request: Omit<FactsRequest, 'quorum'>): Facts | undefined {
   const { key, uid, fence } = request;
   const workload = workloadStoreOf(ports.stores, key.kind).get(key);
   if (workload === undefined || !isSameUid(workload, uid)) return undefined;
-  const belongings = belongingsInStores(ports.stores, workload);
-  return assemble(
+  const related = belongingsInStores(ports.stores, workload);
+  return buildObservedState(
     ports,
     { ...request, quorum: false, isWithinWave: true },
-    { workload, belongings, asOfMs: ports.nowMs(), fence },
+    { workload, belongings: related, asOfMs: ports.nowMs(), fence },
   );
 }
 
-interface Material {
+interface StateSources {
   workload: GameWorkload;
   belongings: Belongings;
   asOfMs: number;
   fence: Fence;
 }
 
-function assemble(ports: Ports, { context, key, isWithinWave }: FactsRequest, material: Material): Facts {
-  const { workload, belongings, asOfMs, fence } = material;
-  const { pods, orphans, strays, controllerRevisions, hookRuns, claims } = belongings;
+function buildObservedState(ports: Ports, { context, key, isWithinWave }: FactsRequest, sources: StateSources): Facts {
+  const { workload, belongings: related, asOfMs, fence } = sources;
+  const { pods, orphans, strays, controllerRevisions, hookRuns, claims } = related;
   const revisions = toRevisions(controllerRevisions);
-  const standing = standingNames(workload.status, context.stableRevision);
-  const update = findEqualRevision(revisions, workload.spec.template, standing);
+  const namesInUse = standingNames(workload.status, context.stableRevision);
+  const update = findEqualRevision(revisions, workload.spec.template, namesInUse);
   const updateRevision = update?.name ?? '';
-  const stableRevision = context.stableRevision ?? recoverStable(workload, belongings, revisions, updateRevision);
-  const leaving = leavingBlocker(update, stableRevision);
+  const stableRevision = context.stableRevision ?? recoverStable(workload, related, revisions, updateRevision);
+  const terminating = leavingBlocker(update, stableRevision);
   const unresolved = settleUnresolved(context.unresolved, pods);
-  // A fenced store has seen every create of ours that was answered: a name that is missing there has come and gone.
+  // A store that has reached the fence includes every acknowledged create, so a missing pod has since been deleted.
   const issued = settleIssued(context.issued, pods, { unresolved, isQuorum: isWithinWave !== true });
   const input: PlanInput<GameWorkload> = {
     workload,
@@ -146,7 +157,7 @@ function assemble(ports: Ports, { context, key, isWithinWave }: FactsRequest, ma
     pods,
     orphans,
     strays,
-    takenNames: takenNames(ports.stores, workload, belongings),
+    takenNames: takenNames(ports.stores, workload, related),
     nodes: nodesOf(ports.stores, pods),
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),
     claims: claimFacts(claims),
@@ -160,8 +171,8 @@ function assemble(ports: Ports, { context, key, isWithinWave }: FactsRequest, ma
     ...(context.createdInFull === true ? { createdInFull: true as const } : {}),
     ...(context.hasNeverServed === true ? { hasNeverServed: true as const } : {}),
     ...namedNamespace(ports.temporalNamespace),
-    // To a revision that is on its way out nothing moves either.
-    invalidRevision: leaving === null ? context.invalid?.revision : updateRevision,
+    // A terminating revision is treated as invalid, so that no pod moves to it.
+    invalidRevision: terminating === null ? context.invalid?.revision : updateRevision,
     nowMs: asOfMs,
     seed: ports.newSeed(),
   };
@@ -174,19 +185,20 @@ function assemble(ports: Ports, { context, key, isWithinWave }: FactsRequest, ma
     fence,
     asOfMs,
     isRecorded: isRecorded(revisions, update),
-    blockers: leaving === null ? [] : [leaving],
+    blockers: terminating === null ? [] : [terminating],
   };
 }
 
-/** The plan, with what holds it from outside told first. */
+/** Runs the planner and prepends the blockers that were found outside it. */
 export function planOf({ input, blockers }: Pick<Facts, 'input' | 'blockers'>): Plan {
   const plan = planWorkloadOf(input);
   return { ...plan, blockers: [...blockers, ...plan.blockers] };
 }
 
 /**
- * Decision 18: canary.revision, else currentRevision, else the oldest revision that a live pod carries. Pods stand for one that is
- * gone: what they run is not what the spec asks for, as far as anybody knows, and reaches it by the steps.
+ * Recovers the stable revision from `canary.revision`, then `currentRevision`, then the oldest revision of an active
+ * pod. A deleted revision counts if pods still use it. Those pods presumably differ from the spec, so they must go
+ * through the rollout steps.
  */
 function recoverStable(
   { status, spec }: GameWorkload,
@@ -194,42 +206,42 @@ function recoverStable(
   revisions: Revision[],
   updateRevision: string,
 ): string {
-  const carried = new Set(pods.filter(isActive).map(revisionOf));
-  if (spec.replicas === 0 || carried.size === 0) return updateRevision;
+  const podRevisions = new Set(pods.filter(isActive).map(revisionOf));
+  if (spec.replicas === 0 || podRevisions.size === 0) return updateRevision;
   const isRecorded = (name: string) => revisions.some((revision) => revision.name === name);
-  const isKnown = (name: string | undefined) => name !== undefined && (isRecorded(name) || carried.has(name));
+  const isKnown = (name: string | undefined) => name !== undefined && (isRecorded(name) || podRevisions.has(name));
   const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
   if (recorded !== undefined) return recorded;
-  const oldest = oldestLiveRevision(revisions, carried)?.name ?? updateRevision;
-  const lost = [...carried].filter((name) => name !== '' && !isRecorded(name)).sort();
-  return oldest === updateRevision ? (lost[0] ?? oldest) : oldest;
+  const oldest = oldestLiveRevision(revisions, podRevisions)?.name ?? updateRevision;
+  const missing = [...podRevisions].filter((name) => name !== '' && !isRecorded(name)).sort();
+  return oldest === updateRevision ? (missing[0] ?? oldest) : oldest;
 }
 
-/** Step, pause and abort as the object shows them, for a workflow that lost its state (decision 18). */
+/** Recovers the step, pause and abort state from the status, for a workflow that lost its state. */
 export function recoverRollout({ workload, input }: Facts): NonNullable<Observation['recovered']> {
   const { status } = workload;
   const isSameRollout = status?.updateRevision === input.updateRevision;
   const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
-  const carried = new Set(input.pods.filter(isActive).map(revisionOf));
-  const pausedBy = isSameRollout ? pauseOf(status) : undefined;
+  const podRevisions = new Set(input.pods.filter(isActive).map(revisionOf));
+  const pausedBy = isSameRollout ? getPauseReason(status) : undefined;
   return {
     stepIndex: isSameRollout ? (status?.currentStepIndex ?? 0) : 0,
     paused: pausedBy !== undefined,
     ...(pausedBy === undefined || pausedBy === 'PausedByPrewarm' ? {} : { pausedBy }),
-    ...(pausedBy === 'PausedByStepBasedHook' ? failedHook(workload, input) : {}),
+    ...(pausedBy === 'PausedByStepBasedHook' ? findFailedHook(workload, input) : {}),
     aborted: isSameRollout && progressing?.reason === 'RolloutAborted',
-    partial: carried.has(input.updateRevision) && carried.size > 1,
+    partial: podRevisions.has(input.updateRevision) && podRevisions.size > 1,
   };
 }
 
-/** Existing operators may list several: what the rollout itself waits for tells more than that somebody paused it, too. */
-function pauseOf({ pauseConditions = [] }: GameWorkloadStatus): PauseCondition['reason'] | undefined {
+/** BCS operators may list several reasons. The rollout's own reason is more informative than `PausedByUser`. */
+function getPauseReason({ pauseConditions = [] }: GameWorkloadStatus): PauseCondition['reason'] | undefined {
   const reasons = pauseConditions.map(({ reason }) => reason);
   return reasons.find((reason) => reason !== 'PausedByUser') ?? reasons[0];
 }
 
-/** The run that the step's pause is about. One of the existing operators has no number of an attempt: it was the first. */
-function failedHook({ status }: GameWorkload, { hookRuns }: PlanInput<GameWorkload>) {
+/** Returns the HookRun that paused the step. A BCS operator's HookRun has no attempt label and counts as attempt 1. */
+function findFailedHook({ status }: GameWorkload, { hookRuns }: PlanInput<GameWorkload>) {
   const hookRun = status?.canary?.currentStepHookRun;
   if (hookRun === undefined) return {};
   const labels = hookRuns.find(({ metadata }) => metadata.name === hookRun)?.metadata.labels;
@@ -237,38 +249,42 @@ function failedHook({ status }: GameWorkload, { hookRuns }: PlanInput<GameWorklo
   return { hookRun, ...(attempt > 1 ? { hookAttempt: attempt } : {}) };
 }
 
-const isBehind = (known: GameWorkload | undefined, { uid, seenGeneration = 0 }: FactsRequest): boolean =>
-  known !== undefined && isSameUid(known, uid) && (known.metadata.generation ?? 0) < seenGeneration;
+const isBehind = (
+  cached: GameWorkload | undefined,
+  { uid, seenGeneration: minGeneration = 0 }: FactsRequest,
+): boolean => cached !== undefined && isSameUid(cached, uid) && (cached.metadata.generation ?? 0) < minGeneration;
 
 const isSameUid = (object: KubernetesObject, uid: string | undefined): boolean =>
   uid === undefined || object.metadata.uid === uid;
 
-/** Pods with an open write that a quorum list does not show: stores that still have them are behind. */
-function goneFrom({ pods }: Belongings, { context }: FactsRequest): string[] {
+/**
+ * UIDs of pods that have an unresolved write but are missing from a consistent read. A store that has them is behind.
+ */
+function findDeletedPodUids({ pods }: Belongings, { context }: FactsRequest): string[] {
   const present = new Set(pods.map(({ metadata }) => metadata.uid));
   return context.unresolved.flatMap(({ uid }) => (uid === undefined || present.has(uid) ? [] : [uid]));
 }
 
-/** It was gone, and is there again: etcd was put back to a state of before. */
+/** A deleted pod can reappear after an etcd restore. */
 const isAlive = ({ pods }: Belongings, uid: string): boolean =>
   pods.some(({ metadata }) => metadata.uid === uid && metadata.deletionTimestamp === undefined);
 
-/** A list by selector lacks it as well, and no store will ever show it gone. */
-function isLetGo({ stores }: Ports, workload: GameWorkload, uid: string): boolean {
+/** A pod that no longer matches the selector is missing from `pods` too, but no store will ever show it as deleted. */
+function isUnselected({ stores }: Ports, workload: GameWorkload, uid: string): boolean {
   const pod = stores.pods.getByUid(uid);
   return pod !== undefined && isStray(workload, pod);
 }
 
-function highestVersions(workload: GameWorkload, belongings: Belongings): Record<string, string> {
+function highestVersions(workload: GameWorkload, related: Belongings): Record<string, string> {
   const highest: Record<string, string> = {};
-  const see = (plural: string, objects: KubernetesObject[]) => {
+  const include = (plural: string, objects: KubernetesObject[]) => {
     for (const { metadata } of objects)
       highest[plural] = laterVersion(highest[plural], metadata.resourceVersion ?? '0');
   };
-  see(workloadTypeOf(workload.kind).plural, [workload]);
-  see('pods', belongings.pods);
-  see('controllerrevisions', belongings.controllerRevisions);
-  see('hookruns', belongings.hookRuns);
-  see('persistentvolumeclaims', belongings.claims);
+  include(workloadTypeOf(workload.kind).plural, [workload]);
+  include('pods', related.pods);
+  include('controllerrevisions', related.controllerRevisions);
+  include('hookruns', related.hookRuns);
+  include('persistentvolumeclaims', related.claims);
   return highest;
 }

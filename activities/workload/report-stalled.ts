@@ -1,4 +1,4 @@
-/** Says on a workload what it cannot say itself, since its workflow is stuck or waits (core/workload/status/stalled.ts). */
+/** Reports a stall for a workload whose workflow is stuck or blocked. See core/workload/status/stalled.ts. */
 import { type Finding, stalledStatus } from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -12,19 +12,19 @@ export interface StallPorts {
   nowMs: () => number;
 }
 
-interface Saying {
-  /** Of the event. */
+interface StallOptions {
+  /** The event's `action` field. */
   action: string;
   statusOf?: typeof stalledStatus;
   signal?: AbortSignal;
 }
 
-/** In its conditions and as an event. @throws ApiError where the status cannot be written. */
+/** Writes the conditions and records an event. @throws ApiError if the status cannot be written. */
 export async function sayStalled(
   { client, recorder, nowMs }: StallPorts,
   workload: GameWorkload,
   finding: Finding,
-  { action, signal, statusOf = stalledStatus }: Saying,
+  { action, signal, statusOf = stalledStatus }: StallOptions,
 ): Promise<void> {
   const next = { ...workload, status: statusOf(workload, finding, nowMs()) } as GameWorkload;
   await client.replaceStatus(workloadTypeOf(workload.kind), next, { signal });

@@ -1,4 +1,4 @@
-/** A GameStatefulSet and a GameDeployment under one name, with the same labels: what belongs to whom. */
+/** Ownership between a GameStatefulSet and a GameDeployment with the same name and labels. */
 import { describe, expect, it } from 'vitest';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { anAttempt, KEY } from '../../test/support/fixtures/pod-activities.ts';
@@ -7,54 +7,54 @@ import { SET_KEY, SET_UID, SetScene } from '../../test/support/fixtures/stateful
 import { recordRevision } from '../revisions/record.ts';
 import { observe } from './observe.ts';
 
-const revisionsOf = (scene: SetScene) => scene.cluster.all<ControllerRevision>('controllerrevisions');
+const revisionsOf = (fixture: SetScene) => fixture.cluster.all<ControllerRevision>('controllerrevisions');
 
-function record(scene: SetScene, kind: 'GameDeployment' | 'GameStatefulSet') {
-  const ports = { ...scene.ports, recorder: { record: () => undefined } };
-  const [key, uid] = kind === 'GameDeployment' ? [KEY, scene.owner.uid] : [SET_KEY, SET_UID];
+function record(fixture: SetScene, kind: 'GameDeployment' | 'GameStatefulSet') {
+  const ports = { ...fixture.ports, recorder: { record: () => undefined } };
+  const [key, uid] = kind === 'GameDeployment' ? [KEY, fixture.owner.uid] : [SET_KEY, SET_UID];
   return recordRevision(ports, { key, uid, fence: { written: {}, gone: [] } }, anAttempt());
 }
 
-/** The template of both is one that nobody has recorded. */
-function askForThird(scene: SetScene): void {
+/** Gives both workloads the same unrecorded template. */
+function setNewTemplate(fixture: SetScene): void {
   const template = templateOf('game:r3');
-  scene.cluster.put('gamestatefulsets', { ...scene.set, spec: { ...scene.set.spec, template } });
-  scene.cluster.put('gamedeployments', { ...scene.workload, spec: { ...scene.workload.spec, template } });
+  fixture.cluster.put('gamestatefulsets', { ...fixture.set, spec: { ...fixture.set.spec, template } });
+  fixture.cluster.put('gamedeployments', { ...fixture.workload, spec: { ...fixture.workload.spec, template } });
 }
 
 describe('revisions', () => {
-  it('that are equal have two names, and each belongs to its own; that of the set is proven by its highest ordinal', async () => {
-    const scene = new SetScene();
-    askForThird(scene);
-    const names = [await record(scene, 'GameDeployment'), await record(scene, 'GameStatefulSet')];
+  it('records equal templates separately, and dry-runs the GameStatefulSet with its highest ordinal', async () => {
+    const fixture = new SetScene();
+    setNewTemplate(fixture);
+    const names = [await record(fixture, 'GameDeployment'), await record(fixture, 'GameStatefulSet')];
     expect(names.map(({ collisionCount = 0 }) => collisionCount)).toEqual([0, 1]);
     const kinds = names.map(({ updateRevision }) => {
-      const { metadata } = revisionsOf(scene).find((revision) => revision.metadata.name === updateRevision)!;
+      const { metadata } = revisionsOf(fixture).find((revision) => revision.metadata.name === updateRevision)!;
       return metadata.ownerReferences?.[0]?.kind;
     });
     expect(kinds).toEqual(['GameDeployment', 'GameStatefulSet']);
-    expect(scene.cluster.requests).toContain('create pods lobby-1');
+    expect(fixture.cluster.requests).toContain('create pods lobby-1');
   });
 
   it.each([
-    ['was made for the other kind', { 'holdfast.dev/kind': 'GameDeployment' }, false],
-    ['was made for this kind', { 'holdfast.dev/kind': 'GameStatefulSet' }, true],
-    ['does not say: an existing operator made it', {}, true],
-  ])('one that was left behind and %s: adopted %#', async (_sentence, annotations, want) => {
-    const scene = new SetScene();
-    const [left] = revisionsOf(scene);
-    const metadata = { ...left!.metadata, name: 'left-behind', uid: 'uid-left', annotations, ownerReferences: [] };
-    scene.cluster.put('controllerrevisions', { ...left!, metadata });
-    await record(scene, 'GameStatefulSet');
-    const after = revisionsOf(scene).find((revision) => revision.metadata.name === 'left-behind');
+    ['skips an orphan created for the other kind', { 'holdfast.dev/kind': 'GameDeployment' }, false],
+    ['adopts an orphan created for this kind', { 'holdfast.dev/kind': 'GameStatefulSet' }, true],
+    ['adopts an orphan from a BCS operator, which has no kind annotation', {}, true],
+  ])('%s', async (_title, annotations, want) => {
+    const fixture = new SetScene();
+    const [original] = revisionsOf(fixture);
+    const metadata = { ...original!.metadata, name: 'left-behind', uid: 'uid-left', annotations, ownerReferences: [] };
+    fixture.cluster.put('controllerrevisions', { ...original!, metadata });
+    await record(fixture, 'GameStatefulSet');
+    const after = revisionsOf(fixture).find((revision) => revision.metadata.name === 'left-behind');
     expect(after?.metadata.ownerReferences?.some(({ uid }) => uid === SET_UID)).toBe(want);
   });
 });
 
-it('pods are told by their controller', async () => {
-  const scene = new SetScene();
-  scene.adopt(aPod('r2', 'lobby-0').build());
-  const request = { ...scene.observeRequest(), key: SET_KEY, uid: SET_UID, context: scene.setContext() };
-  const { counts } = await observe(scene.ports, request, anAttempt());
+it('assigns pods by their controller reference', async () => {
+  const fixture = new SetScene();
+  fixture.adopt(aPod('r2', 'lobby-0').build());
+  const request = { ...fixture.observeRequest(), key: SET_KEY, uid: SET_UID, context: fixture.setContext() };
+  const { counts } = await observe(fixture.ports, request, anAttempt());
   expect(counts.replicas).toBe(0);
 });

@@ -1,7 +1,4 @@
-/**
- * Where the objects of one workload come from: the process-wide stores, or a quorum read of the apiserver. Both answer
- * the same shape; nothing is decided here.
- */
+/** Reads the objects of one workload, in the same shape from either the stores or a consistent read. */
 
 import { isAdoptable, isStray, type KnownRevisions } from '../../core/pods/adoption.ts';
 import { ordinalOf } from '../../core/pods/ordinals.ts';
@@ -21,14 +18,13 @@ import { workloadTypeOf } from './kinds.ts';
 import type { WorkloadKey } from './types.ts';
 
 /**
- * What belongs to one workload: its pods (with those that it is to adopt or to let go), revisions and HookRuns; and the claims of
- * the namespace where its pods mount any.
+ * The pods, revisions and HookRuns of one workload. If its pods mount claims, `claims` has all claims in the namespace.
  */
 export interface Belongings {
-  /** Those that are to be adopted included. */
+  /** Includes `orphans`, the pods to adopt. */
   pods: Pod[];
   orphans: Pod[];
-  /** None of `pods`. */
+  /** Pods to release, because they no longer match the selector. Not included in `pods`. */
   strays: Pod[];
   controllerRevisions: ControllerRevision[];
   hookRuns: HookRun[];
@@ -38,7 +34,7 @@ export interface Belongings {
 const mountsClaims = (workload: GameWorkload): boolean =>
   isGameStatefulSet(workload) && (workload.spec.volumeClaimTemplates ?? []).length > 0;
 
-/** The workload as the apiserver has it now; undefined when there is none. */
+/** Consistent read. Returns undefined if the workload does not exist. */
 export function readWorkload(ports: Ports, key: WorkloadKey): Promise<GameWorkload | undefined> {
   return findObject(ports.client, workloadTypeOf(key.kind), key);
 }
@@ -49,7 +45,7 @@ export function belongingsInStores(stores: Stores, workload: GameWorkload): Belo
   const { pods: store } = stores;
   const found = { controlled: store.byIndex(CONTROLLER_INDEX, uid), loose: store.byIndex(ORPHAN_INDEX, namespace) };
   return {
-    ...sortPods(workload, knownRevisions(stores, workload, controllerRevisions), found),
+    ...classifyPods(workload, knownRevisions(stores, workload, controllerRevisions), found),
     controllerRevisions,
     hookRuns: [...stores.hookRuns.byIndex(CONTROLLER_INDEX, uid)],
     claims: mountsClaims(workload) ? [...stores.persistentVolumeClaims.byIndex(NAMESPACE_INDEX, namespace)] : [],
@@ -57,13 +53,13 @@ export function belongingsInStores(stores: Stores, workload: GameWorkload): Belo
 }
 
 interface FoundPods {
-  /** By this workload. */
+  /** Pods that this workload controls. */
   controlled: readonly Pod[];
-  /** By nobody. */
+  /** Pods without a controller. */
   loose: readonly Pod[];
 }
 
-/** One that somebody else has, or nobody yet, stands in the stores or in `listed`. */
+/** Revisions with another owner, or none, are looked up in `listed` and in the store. */
 function knownRevisions(
   { controllerRevisions }: Stores,
   { metadata: { namespace } }: GameWorkload,
@@ -76,20 +72,20 @@ function knownRevisions(
   return { own: namesOf(own), isRecorded };
 }
 
-function sortPods(
+function classifyPods(
   workload: GameWorkload,
   revisions: KnownRevisions,
-  { controlled, loose }: FoundPods,
+  { controlled, loose: uncontrolled }: FoundPods,
 ): Pick<Belongings, 'pods' | 'orphans' | 'strays'> {
-  const orphans = loose.filter((pod) => isAdoptable(workload, pod, revisions));
+  const orphans = uncontrolled.filter((pod) => isAdoptable(workload, pod, revisions));
   const strays = controlled.filter((pod) => isStray(workload, pod));
   const own = strays.length === 0 ? controlled : controlled.filter((pod) => !strays.includes(pod));
   return { pods: [...own, ...orphans], orphans, strays };
 }
 
 /**
- * A quorum read of everything, told as the stores tell it: by its controller, also where labels are not those that the selector asks
- * for. Claims that somebody else made have no labels of ours.
+ * Consistent read of all related objects. Like the stores, it filters by controller and not by the selector. Claims are
+ * not filtered, because claims created by users lack the workload's labels.
  */
 export async function listBelongings(ports: Ports, workload: GameWorkload, signal: AbortSignal): Promise<Belongings> {
   const { client, stores } = ports;
@@ -102,10 +98,10 @@ export async function listBelongings(ports: Ports, workload: GameWorkload, signa
   ]);
   const isOwn = (object: KubernetesObject) => isControlledBy(object, uid);
   const ownRevisions = revisions.filter(isOwn);
-  const isLoose = (pod: Pod) => !hasController(pod);
-  const found = { controlled: pods.items.filter(isOwn), loose: pods.items.filter(isLoose) };
+  const isUncontrolled = (pod: Pod) => !hasController(pod);
+  const found = { controlled: pods.items.filter(isOwn), loose: pods.items.filter(isUncontrolled) };
   return {
-    ...sortPods(workload, knownRevisions(stores, workload, ownRevisions, revisions), found),
+    ...classifyPods(workload, knownRevisions(stores, workload, ownRevisions, revisions), found),
     controllerRevisions: ownRevisions,
     hookRuns: runs.items.filter(isOwn),
     claims: claims.items,
@@ -113,35 +109,34 @@ export async function listBelongings(ports: Ports, workload: GameWorkload, signa
 }
 
 /**
- * Names of a GameStatefulSet that pods have which nobody controls, or which are to be let go. From the stores: a list of the
- * workload's own does not show them.
+ * Returns the GameStatefulSet pod names that are held by pods without a controller or by pods to be released. Reads the
+ * store, because the workload's own pod list omits them.
  */
 export function takenNames(stores: Stores, workload: GameWorkload, { pods, strays }: Belongings): string[] {
   if (!isGameStatefulSet(workload)) return [];
-  const { namespace = '', name: set } = workload.metadata;
+  const { namespace = '', name: workloadName } = workload.metadata;
   const own = new Set(pods.map(({ metadata }) => metadata.name));
   const others = [...strays, ...stores.pods.byIndex(ORPHAN_INDEX, namespace)].map(({ metadata }) => metadata.name);
-  return others.filter((name) => !own.has(name) && ordinalOf(set, name) !== undefined);
+  return others.filter((name) => !own.has(name) && ordinalOf(workloadName, name) !== undefined);
 }
 
-/** Facts of the nodes that the pods run on. A node that is not there is left out. */
+/** Summarizes the nodes that the pods run on, by name. Omits nodes that do not exist. */
 export function nodesOf(stores: Stores, pods: Pod[]): Record<string, NodeFacts> {
-  const facts: Record<string, NodeFacts> = {};
+  const nodes: Record<string, NodeFacts> = {};
   for (const name of new Set(pods.map((pod) => pod.spec.nodeName))) {
     const node = name ? stores.nodes.get({ name }) : undefined;
     if (node === undefined) continue;
-    facts[node.metadata.name] = {
+    nodes[node.metadata.name] = {
       ready: isNodeReady(node),
       deletionCost: node.metadata.annotations?.[NODE_DELETION_COST_ANNOTATION],
     };
   }
-  return facts;
+  return nodes;
 }
 
 export const isNodeReady = (node: Node): boolean =>
   node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
 
-/** Facts of claims by name. */
 export const claimFacts = (claims: KubernetesObject[]): Record<string, ClaimFacts> =>
   Object.fromEntries(
     claims.map(({ metadata }) => [metadata.name, { isTerminating: metadata.deletionTimestamp !== undefined }]),

@@ -8,23 +8,23 @@ import type { Observation, ObserveRequest } from './types.ts';
 
 const API_VERSION = 'tkex.tencent.com/v1alpha1';
 
-/** A pod that is to be updated in place waits for its hook, whose run is new. */
-function aPodThatIsAsked() {
-  const scene = new PodScene({
+/** A pod that waits for a newly created HookRun before its in-place update. */
+function podWaitingForHook() {
+  const fixture = new PodScene({
     ...{ replicas: 1, updateStrategy: { type: 'InplaceUpdate' } },
     preInplaceUpdateStrategy: { hook: { templateName: 'drain' } },
   });
   const template = { apiVersion: API_VERSION, kind: 'HookTemplate', spec: { metrics: [] } };
-  scene.cluster.put('hooktemplates', { ...template, metadata: { name: 'drain', namespace: 'default' } });
+  fixture.cluster.put('hooktemplates', { ...template, metadata: { name: 'drain', namespace: 'default' } });
   const mark = JSON.stringify({ kind: 'update', gate: 'preinplace', attempt: '1', hookRun: 'run' });
-  const pod = scene.adopt(aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': mark }).build());
+  const pod = fixture.adopt(aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': mark }).build());
   const labels = { 'hookrun-type': 'pre-inplace-step', 'holdfast.dev/pod-uid': pod.metadata.uid ?? '' };
   const metadata = {
-    ...{ name: 'run', namespace: 'default', creationTimestamp: iso(NOW), ownerReferences: [scene.owner] },
+    ...{ name: 'run', namespace: 'default', creationTimestamp: iso(NOW), ownerReferences: [fixture.owner] },
     labels: { ...labels, 'holdfast.dev/attempt': '1' },
   };
   const putRun = (status: { phase?: HookPhase }) =>
-    scene.cluster.put('hookruns', {
+    fixture.cluster.put('hookruns', {
       apiVersion: API_VERSION,
       kind: 'HookRun',
       spec: { metrics: [] },
@@ -32,16 +32,16 @@ function aPodThatIsAsked() {
       status,
     });
   putRun({});
-  const handled = { generation: 1, triggers: triggersOf(scene.workload) };
-  const look = (changes: Partial<ObserveRequest>): Promise<Observation> =>
-    observe(scene.ports, scene.observeRequest({ handled, ...changes }), anAttempt());
-  return { look, putRun };
+  const handled = { generation: 1, triggers: triggersOf(fixture.workload) };
+  const runObserve = (changes: Partial<ObserveRequest>): Promise<Observation> =>
+    observe(fixture.ports, fixture.observeRequest({ handled, ...changes }), anAttempt());
+  return { look: runObserve, putRun };
 }
 
-it('a hook that has begun is shown, though nothing else has changed', async () => {
-  const { look, putRun } = aPodThatIsAsked();
-  const pending = await look({ shown: { key: '', againAtMs: 0 } });
-  const next = look({ shown: { key: shownKey(pending), againAtMs: 0 } });
+it('returns from observe when a HookRun starts, even if nothing else changed', async () => {
+  const { look: runObserve, putRun } = podWaitingForHook();
+  const pending = await runObserve({ shown: { key: '', againAtMs: 0 } });
+  const next = runObserve({ shown: { key: shownKey(pending), againAtMs: 0 } });
   putRun({ phase: 'Running' });
   const running = await next;
   expect(running.hooks).not.toBe(pending.hooks);

@@ -6,14 +6,14 @@ import { isFenceReached, joinFences, laterVersion, unlessPutBack } from './store
 const noFence = { written: {}, gone: [] };
 
 describe('isFenceReached', () => {
-  it('a store that has seen the version has reached it', () => {
+  it('is true once the store has the written version', () => {
     const { cluster } = new PodScene();
     const pod = cluster.put('pods', aPod('r1', 'lobby-a').build());
     const written = { pods: pod.metadata.resourceVersion! };
     expect(isFenceReached(cluster.stores, 'GameDeployment', { written, gone: [] })).toBe(true);
   });
 
-  it('each resource counts for itself: the newest pod says nothing of HookRuns', () => {
+  it('compares each resource separately', () => {
     const { cluster } = new PodScene();
     const pod = cluster.put('pods', aPod('r1', 'lobby-a').build());
     const written = { hookruns: pod.metadata.resourceVersion! };
@@ -21,9 +21,9 @@ describe('isFenceReached', () => {
   });
 
   it.each([
-    ['a pod that must be gone and is there', undefined, false],
-    ['a pod that must be gone and terminates', '2026-01-01T00:00:00Z', true],
-  ])('%s', (_sentence, deletionTimestamp, want) => {
+    ['is false while a deleted pod is still active in the store', undefined, false],
+    ['is true once a deleted pod is terminating', '2026-01-01T00:00:00Z', true],
+  ])('%s', (_title, deletionTimestamp, want) => {
     const { cluster } = new PodScene();
     cluster.put(
       'pods',
@@ -34,7 +34,7 @@ describe('isFenceReached', () => {
     expect(isFenceReached(cluster.stores, 'GameDeployment', { written: {}, gone: ['uid-lobby-a'] })).toBe(want);
   });
 
-  it('a watch that is not fresh has reached nothing', () => {
+  it('is false while a watch is stale', () => {
     const { cluster } = new PodScene();
     expect(isFenceReached(cluster.stores, 'GameDeployment', noFence)).toBe(true);
     cluster.stores.hookRuns.health.disconnected();
@@ -42,39 +42,42 @@ describe('isFenceReached', () => {
   });
 });
 
-it('a watch that a kind does not read may fail: a GameDeployment has no claims', () => {
+it('ignores the claim watch for a GameDeployment', () => {
   const { cluster } = new PodScene();
   cluster.stores.persistentVolumeClaims.health.disconnected();
   expect(isFenceReached(cluster.stores, 'GameDeployment', noFence)).toBe(true);
   expect(isFenceReached(cluster.stores, 'GameStatefulSet', noFence)).toBe(false);
 });
 
-describe('versions of before etcd was put back', () => {
-  const judge = (written: Record<string, string>) => {
+describe('a fence after a possible etcd restore', () => {
+  const checkFence = (written: Record<string, string>) => {
     const { ports, workload } = new PodScene();
     const key = { kind: 'GameDeployment', namespace: 'default', name: workload.metadata.name } as const;
     return unlessPutBack(ports, key, { written, gone: ['a'] }, AbortSignal.timeout(5_000));
   };
 
   it.each(['pods', 'gamedeployments', 'controllerrevisions', 'hookruns'])(
-    'are void where no object of %s has come so far',
+    'is reset if the API server is behind its version for %s',
     async (plural) => {
-      expect(await judge({ pods: '1', [plural]: '1000000' })).toEqual({ written: {}, gone: ['a'], isReset: true });
+      expect(await checkFence({ pods: '1', [plural]: '1000000' })).toEqual({ written: {}, gone: ['a'], isReset: true });
     },
   );
 
-  it('hold where one may have', async () => {
-    expect(await judge({ pods: '1', hookruns: '5' })).toEqual({ written: { pods: '1', hookruns: '5' }, gone: ['a'] });
+  it('is kept if the API server has reached its versions', async () => {
+    expect(await checkFence({ pods: '1', hookruns: '5' })).toEqual({
+      written: { pods: '1', hookruns: '5' },
+      gone: ['a'],
+    });
   });
 
-  it('stay void when more is seen', () => {
+  it('keeps isReset when it is joined with newer versions', () => {
     const joined = joinFences({ written: {}, gone: [], isReset: true }, { written: { pods: '10' }, gone: [] });
     expect(joined).toEqual({ written: { pods: '10' }, gone: [], isReset: true });
   });
 });
 
 describe('joinFences', () => {
-  it('takes the later version of each resource, as a number', () => {
+  it('takes the numerically later version of each resource', () => {
     const joined = joinFences(
       { written: { pods: '99', hookruns: '5' }, gone: ['a'] },
       { written: { pods: '100' }, gone: ['a', 'b'] },
@@ -86,7 +89,7 @@ describe('joinFences', () => {
     [undefined, '7', '7'],
     ['99', '100', '100'],
     ['100', '99', '100'],
-  ])('of %s and %s it is %s', (known, seen, want) => {
-    expect(laterVersion(known, seen)).toBe(want);
+  ])('the later of %s and %s is %s', (known, candidate, want) => {
+    expect(laterVersion(known, candidate)).toBe(want);
   });
 });

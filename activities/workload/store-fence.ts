@@ -1,6 +1,6 @@
 /**
- * Read your writes (protocol §2, rule 6): has this process seen what we wrote? Object resourceVersions are compared
- * within one resource only.
+ * Read-your-writes consistency: checks that this process's stores include earlier writes
+ * (docs/architecture.md#write-protocol). resourceVersions are only compared within one resource.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { GAME_STATEFUL_SET } from '../../crds/api.ts';
@@ -17,15 +17,15 @@ import type { Ports, Stores } from '../ports.ts';
 import { type WorkloadKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
 import type { Fence, WorkloadKey } from './types.ts';
 
-/** How long a plan waits for its store before it asks the apiserver itself. */
+/** How long to wait for the stores before reading from the API server. */
 export const FENCE_WAIT_MS = 10_000;
 
-/** One look at a store that is behind costs nothing; this is how often it is repeated. */
-const LOOK_EVERY_MS = 50;
+/** Checking a store is cheap, so the interval can be short. */
+const POLL_INTERVAL_MS = 50;
 
 type AnyStore = Pick<StoreReader<never>, 'hasReached' | 'highestResourceVersion' | 'isFresh' | 'whenReached'>;
 
-/** What a plan of this kind reads, by resource plural, as fences name them: a watch that it does not need may fail. */
+/** The stores that planning reads for this kind, keyed like `Fence.written`. Other watches may fail without effect. */
 function storesByPlural(stores: Stores, kind: WorkloadKind): Record<string, AnyStore> {
   const claims = { [persistentVolumeClaims.plural]: stores.persistentVolumeClaims };
   return {
@@ -37,7 +37,7 @@ function storesByPlural(stores: Stores, kind: WorkloadKind): Record<string, AnyS
   };
 }
 
-/** The highest object versions that the stores of a plan have seen, by resource plural. */
+/** The highest object resourceVersion in each store, by resource plural. */
 export function versionsOf(stores: Stores, kind: WorkloadKind): Record<string, string> {
   const versions = Object.entries(storesByPlural(stores, kind)).map(([plural, store]) => [
     plural,
@@ -48,7 +48,7 @@ export function versionsOf(stores: Stores, kind: WorkloadKind): Record<string, s
   );
 }
 
-/** Every store of the plan is fresh, has reached the fence, and shows no pod that must be gone. */
+/** Whether every store is fresh, has reached its fence version and reflects the deletions in `fence.gone`. */
 export function isFenceReached(stores: Stores, kind: WorkloadKind, fence: Fence): boolean {
   const byPlural = storesByPlural(stores, kind);
   if (!Object.values(byPlural).every((store) => store.isFresh())) return false;
@@ -56,7 +56,7 @@ export function isFenceReached(stores: Stores, kind: WorkloadKind, fence: Fence)
   return isCurrent && fence.gone.every((uid) => isGone(stores, uid));
 }
 
-/** Waits up to 10 s; false if the stores do not get there. @throws the signal's reason. */
+/** Returns false if the stores do not reach the fence within 10 s. @throws the signal's reason. */
 export async function waitForFence(
   stores: Stores,
   kind: WorkloadKind,
@@ -66,33 +66,38 @@ export async function waitForFence(
   if (isFenceReached(stores, kind, fence)) return true;
   const endsAt = performance.now() + FENCE_WAIT_MS;
   const byPlural = storesByPlural(stores, kind);
-  // Tells the stores what is awaited, so that a watch which swallows events is found out.
+  // Registering the expected versions lets the stores detect a watch that drops events.
   const reached = Object.entries(fence.written).map(([plural, rv]) =>
     byPlural[plural]?.whenReached(rv, { timeoutMs: FENCE_WAIT_MS, signal }),
   );
   await Promise.all(reached);
   while (!isFenceReached(stores, kind, fence)) {
     if (performance.now() >= endsAt) return false;
-    await stores.pods.waitFor(() => isFenceReached(stores, kind, fence), { timeoutMs: LOOK_EVERY_MS, signal });
+    await stores.pods.waitFor(() => isFenceReached(stores, kind, fence), { timeoutMs: POLL_INTERVAL_MS, signal });
   }
   return true;
 }
 
-/** A busy server ends watches and answers late: a wave for which nothing may be sent yet would be made again. */
-const FRESH_WITHIN_MS = 10_000;
+/**
+ * A busy API server closes watches and responds slowly. Without this wait, the wave would be dropped and planned again.
+ */
+const POD_WATCH_WAIT_MS = 10_000;
 
-/** Answers a function that waits until the pods in the store are believed, 10 s over all calls; not where `isOver`. */
+/**
+ * Returns a function that waits until the pod store is fresh or `shouldStop` is true. All its calls share one 10 s
+ * budget.
+ */
 export function patienceWithPods(
   { stores, monotonicMs }: Pick<Ports, 'monotonicMs'> & { stores: Pick<Stores, 'pods'> },
-  isOver: () => boolean,
+  shouldStop: () => boolean,
 ): () => Promise<void> {
-  let leftMs = FRESH_WITHIN_MS;
-  const isWaiting = () => !stores.pods.isFresh() && leftMs > 0 && !isOver();
+  let remainingMs = POD_WATCH_WAIT_MS;
+  const isWaiting = () => !stores.pods.isFresh() && remainingMs > 0 && !shouldStop();
   const wait = async () => {
     while (isWaiting()) {
       const since = monotonicMs();
-      await delay(LOOK_EVERY_MS);
-      leftMs -= monotonicMs() - since;
+      await delay(POLL_INTERVAL_MS);
+      remainingMs -= monotonicMs() - since;
     }
     waiting = undefined;
   };
@@ -113,9 +118,10 @@ export function joinFences(left: Fence, right: Fence): Fence {
 }
 
 /**
- * The fence without its versions where a quorum read shows that a resource has not come so far: etcd was put back to a state of
- * before, and no store would reach the fence for as long as it took to get there. What a quorum list shows raises it again.
- * @throws ApiError when the API server cannot be asked.
+ * Clears the fence's versions if a consistent read shows that the API server is behind them. That happens after an etcd
+ * restore, and no store could reach the fence until etcd had caught up. The caller raises the fence again from a
+ * consistent read.
+ * @throws ApiError if the API server is unreachable.
  */
 export async function unlessPutBack(
   { client }: Pick<Ports, 'client'>,
@@ -133,9 +139,9 @@ export async function unlessPutBack(
   return behind.includes(true) ? { written: {}, gone: fence.gone, isReset: true } : fence;
 }
 
-/** Of two resourceVersions of one resource the later. */
-export function laterVersion(known: string | undefined, seen: string): string {
-  return known === undefined || compareResourceVersions(seen, known) > 0 ? seen : known;
+/** Returns the later of two resourceVersions of the same resource. */
+export function laterVersion(known: string | undefined, candidate: string): string {
+  return known === undefined || compareResourceVersions(candidate, known) > 0 ? candidate : known;
 }
 
 function isGone(stores: Stores, uid: string): boolean {

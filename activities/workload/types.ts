@@ -1,4 +1,7 @@
-/** What crosses between workflows and activities: names, uids, counts and revisions; never a template, a pod or a spec. */
+/**
+ * Payloads of the workload activities. They hold names, UIDs, counts and revisions, but never a template, pod or spec.
+ * Workflow histories store them, so field names must not change.
+ */
 
 import type { ResumePoint, RolloutView, Step } from '../../core/rollout/types.ts';
 import type {
@@ -21,122 +24,134 @@ export interface WorkloadKey {
   name: string;
 }
 
-/** What an activity must have seen before it may plan (protocol §2, rule 6). RVs are decimal strings. */
+/** The minimum state that an activity must have observed before it plans (docs/architecture.md#write-protocol). */
 export interface Fence {
-  /** Highest resourceVersion of an object that we wrote, by resource plural. */
+  /** The highest resourceVersion written or observed, as a decimal string, by resource plural. */
   written: Record<string, string>;
-  /** Uids of pods that must be gone from the store, or terminating in it. */
+  /** UIDs of pods that must be absent from the store or terminating. */
   gone: string[];
-  /** Versions of before are void: etcd was put back to a state in which there were none of them. */
+  /** etcd was restored to an earlier state, so the workflow must discard the versions it has stored. */
   isReset?: true;
 }
 
-/** What the workflow knows and the planner needs; carried to observe, moves and report alike. */
+/** The workflow state that the planner needs. Passed to `observe`, `report` and the move activities. */
 export interface PlanContext {
-  /** Absent at the first observation of a workload: recovered from the object (decision 18). */
+  /** Absent in the first observation of a workload, which recovers it from the status and the pods. */
   stableRevision?: string;
   allowance: Allowance | null;
-  /** A revision that the API refused in a dry run: nothing is created at it or moved to it (protocol §5). */
+  /** A revision that failed dry-run validation. No pod is created at it or updated to it. */
   invalid?: { revision: string; message: string; sinceMs?: number };
   unresolved: Unresolved[];
+  /** Names assigned to creates whose pods have not been observed yet. */
   issued: Issued[];
   backOff: BackOff;
   failures?: BackOff;
+  /** User commands and other workflow state for lifecycle hooks. */
   gates: GateDecisions;
-  /** All of its pods were seen at one time. */
+  /** All desired pods have existed at the same time at least once. */
   createdInFull?: true;
-  /** No pod was ever ready since the first template was settled. */
+  /** No pod has been ready since the first template became the stable revision. */
   hasNeverServed?: true;
 }
 
 export interface ObserveRequest {
   key: WorkloadKey;
-  /** Absent at first: the live one is taken. Another live uid is answered at once, with no moves. */
+  /** Absent in the first request, which accepts any UID. A mismatch returns immediately, with no moves. */
   uid?: string;
   context: PlanContext;
   fence: Fence;
-  /** Take a quorum LIST: a run's first observe, or after an unknown outcome. */
+  /** Forces a consistent read. Set for a run's first observation and after an unknown outcome. */
   quorum: boolean;
-  /** Generation and annotations that the workflow has dealt with; a difference returns at once. */
+  /** The generation and annotation digest that the workflow has handled. A difference returns immediately. */
   handled: { generation: number; triggers: string };
-  /** Messages have cut short all looks since then: moves that wait for others have waited for as long. Epoch milliseconds. */
+  /**
+   * Signals have interrupted every observation since this time, in epoch milliseconds. The delay for batching moves
+   * counts from here.
+   */
   cutShortSinceMs?: number;
-  /** How far the rollout knows its pods to be (`ProgressMark`), and from when on it is to hear of more; absent without a deadline. */
+  /**
+   * The pod progress last sent to the rollout, and the earliest time to send more. Absent without a progress deadline.
+   */
   progress?: { stages: number; fromMs: number };
-  /** True where `reached` (or the blockers) was already told to the rollout: it does not end the wait again. */
+  /** The rollout was already notified of `reached`, so that does not end the wait again. */
   toldReached: boolean;
+  /** The blocker reasons that the rollout was already notified of. */
   toldBlocked: string;
-  /** `shownKey` of what the status says, and when it may be written again; absent where it does not matter. */
+  /**
+   * The key of the last reported status, and the earliest time of the next write. If absent, status changes do not end
+   * the wait.
+   */
   shown?: { key: string; againAtMs: number };
 }
 
-/** Spec facts that the rollout needs; no hook arguments. */
+/** The parts of the spec that the rollout needs. Excludes hook arguments. */
 export interface RolloutSpec {
   steps: Step[];
   stepsHash: string;
   pausedByUser: boolean;
-  /** Annotation `holdfast.dev/write-paused`; absent where it is not `"true"`. */
+  /** Annotation `holdfast.dev/write-paused`. Absent unless it is `"true"`. */
   writePaused?: boolean;
   /** Annotation `holdfast.dev/paused-at`. */
   pausedAt?: string;
   /** Annotation `holdfast.dev/resume`. */
   resumeToken?: string;
   progressDeadlineSeconds?: number;
-  /** `retry: true` on a gate of the spec. */
+  /** Whether any lifecycle hook in the spec has `retry: true`. */
   retryGates: boolean;
-  /** Which ones, by the names of their fields; absent in observations of releases that told no more than the above. */
+  /** The spec field names of the lifecycle hooks that have `retry: true`. */
   retried?: string[];
 }
 
-/** What the spec asks for. */
+/** The scale requested in the spec. */
 export interface AskedFor {
   replicas: number;
-  /** Where the spec says how many pods stay old, and asks for any. */
+  /** Present if the spec sets a partition that keeps pods at the old revision. */
   partition?: IntOrString;
 }
 
 export interface Observation {
-  /** A quorum GET says that the object does not exist. */
+  /** A consistent read found no such object. */
   gone: boolean;
   deleting: boolean;
   uid: string;
   generation: number;
-  /** Digest of the annotations that matter (resume, suspend); compare with `handled.triggers`. */
+  /** Digest of the control annotations, such as resume and suspend. Compared with `handled.triggers`. */
   triggers: string;
-  /** null: no recorded revision equals the spec's template, or not the newest does; `recordRevision` must run first. */
+  /** Null if the spec's template is not recorded as the newest revision. `recordRevision` must then run first. */
   updateRevision: string | null;
   stableRevision: string;
-  /** No pods, no stable revision recorded, or replicas 0: a first creation runs no steps (decision 12). */
+  /** There are no pods, no recorded stable revision, or zero replicas. A first creation skips the rollout steps. */
   firstCreation: boolean;
-  /** Nobody knows of a revision of it from before. */
+  /** Neither the workflow nor the status has an earlier revision of this workload. */
   isNew?: true;
-  /** Step index and pause found on the object for a workflow that lost its state (decision 18). */
+  /** The step and pause state recovered from the status, for a workflow that lost its state. */
   recovered?: ResumePoint & { partial: boolean };
   spec: RolloutSpec;
   moves: Move[];
   counts: Counts;
   partition: number;
-  /** Of the spec, as it stands there; absent in what activities of before have seen. */
+  /** The replicas and partition as written in the spec. */
   asked?: AskedFor;
   reached: boolean;
   blockers: Blocker[];
-  /** `hooksKey`: which pods wait for their hooks, and how the runs stand; absent where none waits. */
+  /** A key of the pods that wait for lifecycle hooks and of their HookRun phases. Absent if no pod waits. */
   hooks?: string;
   inTransition: boolean;
-  /** All pods that were asked for are there, or were at one time; absent where they were not, or where nothing is planned. */
+  /** All desired pods exist, or once existed at the same time. Absent if nothing is planned. */
   createdInFull?: true;
-  /** Nothing is to be expected soon: nothing moves, or nothing changed for a minute. Only then is sleeping right. */
+  /** Nothing is in progress, or nothing has changed for a minute. The workflow may sleep only if this is true. */
   isQuiet: boolean;
+  /** When to observe again even if nothing changes, in epoch milliseconds. */
   lookAgainAtMs?: number;
   replacesFailed: number;
-  /** What is left of the request's unresolved items and issued names after looking. */
+  /** The unresolved writes and issued names from the request that this observation did not resolve. */
   unresolved: Unresolved[];
   issued: Issued[];
-  /** Pods that people spoke of and of which nothing is left; absent where there are none. */
+  /** Pods named in user commands for which neither a pod nor a HookRun remains. Absent if there are none. */
   idleWords?: string[];
-  /** The request's fence raised by what was seen: no later observation may be older, whichever process makes it. */
+  /** The request's fence, raised to the observed versions. No later observation, in any process, may be older. */
   fence: Fence;
-  /** When the observation was made, epoch milliseconds of that process. */
+  /** The observation time, in epoch milliseconds on the observing process's clock. */
   asOfMs: number;
 }
 
@@ -145,61 +160,61 @@ export interface ReportRequest {
   uid: string;
   context: PlanContext;
   fence: Fence;
-  /** The newest that the workflow has acted on; absent or 0: any. */
+  /** The newest generation that the workflow has acted on. If absent or 0, the object's generation is reported. */
   generation?: number;
   updateRevision: string;
   stableRevision: string;
   view: RolloutView | null;
-  /** Target of the last rollout, open or not; absent where there was none. */
+  /** The target revision of the latest rollout, running or not. Absent if there was none. */
   rolledTo?: string;
-  /** Pods are on the move: the doorbell holds pod bells back. */
+  /** Pods are being moved, so the dispatcher holds back reconcile requests for pod events. */
   moving: boolean;
   /** Consumed values of `holdfast.dev/resume`. */
   consumedResume: string[];
   collisionCount?: number;
-  /** The pause could not be written into the spec, or not be taken back: one sentence. */
+  /** Error message if `spec.updateStrategy.paused` could not be set or cleared. */
   pauseTrouble?: string;
-  /** Since when it is blocked, by reason; epoch milliseconds. */
+  /** When the workload became blocked, by reason, in epoch milliseconds. */
   since?: FirstMoments;
   events: EventNote[];
 }
 
-/** Pods may have changed since the look after which it was asked for. */
+/** The status that was written can differ from the preceding observation, because pods may have changed since. */
 export interface ReportResult {
-  /** `shownKey` of what the status says now. */
+  /** The key of the current status. */
   shown: string;
 }
 
 export interface WritePausedRequest {
   key: WorkloadKey;
   uid: string;
-  /** Of the spec that was seen: a pause is set in no other one, and taken back from no other one. */
+  /** The observed generation. `paused` is only set or cleared if the spec still has this generation. */
   generation: number;
   write: PauseWrite;
 }
 
 export interface WritePausedResult {
-  /** The mark that the object has now. */
+  /** The current value of the `holdfast.dev/paused-at` annotation. */
   pausedAt?: string;
   written: Record<string, string>;
-  /** The API does not let us: one sentence. */
+  /** Error message if the API server rejected the write. */
   refused?: string;
 }
 
-/** An event on the workload, named as the existing operators do where they have one. */
+/** An event on the workload. It uses the reason of the equivalent BCS operator event, if there is one. */
 export interface EventNote {
   type: 'Normal' | 'Warning';
   reason: string;
   message: string;
 }
 
-/** The activities that workflows call; each is implemented in a module of its own. */
+/** The keys are the activity names stored in workflow histories. */
 export interface WorkloadActivities {
   observe(request: ObserveRequest): Promise<Observation>;
-  /** Beside the workflow (docs/adr/0018). Undefined: nothing is to be done or told yet, `observe` waits for it. */
+  /** Observes without waiting, as a local activity (docs/adr/0018). Returns undefined if `observe` would wait. */
   lookNow(request: ObserveRequest): Promise<Observation | undefined>;
-  /** Undefined: the object is gone, or has a spec that the workflow has yet to see. */
+  /** Returns undefined if the workload is gone, or has a template that the workflow has not seen yet. */
   report(request: ReportRequest): Promise<ReportResult | undefined>;
-  /** The one write of a spec (decision 9). */
+  /** Sets or clears `spec.updateStrategy.paused`. No other activity writes a workload's spec. */
   writePaused(request: WritePausedRequest): Promise<WritePausedResult>;
 }

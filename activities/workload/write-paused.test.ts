@@ -9,18 +9,18 @@ import { writePaused } from './write-paused.ts';
 
 const MARK = 'r2/1/1000';
 
-class Scene extends PodScene {
+class PauseFixture extends PodScene {
   get live(): GameDeployment {
     return this.cluster.all<GameDeployment>('gamedeployments')[0]!;
   }
 
-  /** What the object says: paused, and for which pause. */
+  /** The `paused` field and the paused-at annotation. */
   get says(): [boolean | undefined, string | undefined] {
     const { metadata, spec } = this.live;
     return [spec.updateStrategy?.paused, metadata.annotations?.[PAUSED_AT_ANNOTATION]];
   }
 
-  /** Somebody else writes; an edit of the spec is another generation. */
+  /** Simulates a write by another client. Pass a new generation for a spec edit. */
   edit(paused: boolean, mark?: string, generation = this.live.metadata.generation): void {
     const { metadata, spec, ...rest } = this.live;
     const annotations = mark === undefined ? undefined : { [PAUSED_AT_ANNOTATION]: mark };
@@ -41,120 +41,135 @@ class Scene extends PodScene {
   }
 }
 
-const failing = (fault: Partial<Fault> & Pick<Fault, 'error'>): Scene => {
-  const scene = new Scene();
-  scene.cluster.fail({ verb: 'patch', plural: 'gamedeployments', ...fault });
-  return scene;
+const failing = (fault: Partial<Fault> & Pick<Fault, 'error'>): PauseFixture => {
+  const fixture = new PauseFixture();
+  fixture.cluster.fail({ verb: 'patch', plural: 'gamedeployments', ...fault });
+  return fixture;
 };
 
-describe('setting it', () => {
-  it('writes the field and its mark at once, and says what the object is then', async () => {
-    const scene = new Scene();
-    const result = await scene.write('set');
-    expect(scene.says).toEqual([true, MARK]);
-    const { resourceVersion } = scene.live.metadata;
+describe('setting paused', () => {
+  it('writes the field and the annotation in one patch and returns the new state', async () => {
+    const fixture = new PauseFixture();
+    const result = await fixture.write('set');
+    expect(fixture.says).toEqual([true, MARK]);
+    const { resourceVersion } = fixture.live.metadata;
     expect(result).toEqual({ pausedAt: MARK, written: { gamedeployments: resourceVersion } });
   });
 
-  it('is done once, also where the answer to the first attempt was lost', async () => {
-    const scene = failing({ error: apiError('network'), commits: true });
-    await expect(scene.write('set')).rejects.toThrow();
-    scene.edit(false, MARK);
-    expect(await scene.write('set')).toMatchObject({ pausedAt: MARK });
-    expect(scene.says).toEqual([false, MARK]);
+  it('does not write again if the first response was lost', async () => {
+    const fixture = failing({ error: apiError('network'), commits: true });
+    await expect(fixture.write('set')).rejects.toThrow();
+    fixture.edit(false, MARK);
+    expect(await fixture.write('set')).toMatchObject({ pausedAt: MARK });
+    expect(fixture.says).toEqual([false, MARK]);
   });
 
-  it('leaves a spec that is another one than was looked at', async () => {
-    const scene = new Scene();
-    scene.edit(false, undefined, 99);
-    expect(await scene.write('set')).toEqual({ written: expect.anything() });
-    expect(scene.says).toEqual([false, undefined]);
+  it('skips a spec with another generation', async () => {
+    const fixture = new PauseFixture();
+    fixture.edit(false, undefined, 99);
+    expect(await fixture.write('set')).toEqual({ written: expect.anything() });
+    expect(fixture.says).toEqual([false, undefined]);
   });
 
-  it('names the version that it has read: an edit of that moment is not overwritten', async () => {
-    const before = () => scene.edit(false, undefined, 99);
-    const scene = failing({ error: apiError('network'), commits: true, before });
-    expect(await scene.write('set')).toEqual({ written: expect.anything() });
-    expect([scene.says, scene.writes]).toEqual([[false, undefined], 1]);
+  it('does not overwrite a concurrent edit', async () => {
+    const before = () => fixture.edit(false, undefined, 99);
+    const fixture = failing({ error: apiError('network'), commits: true, before });
+    expect(await fixture.write('set')).toEqual({ written: expect.anything() });
+    expect([fixture.says, fixture.writes]).toEqual([[false, undefined], 1]);
   });
 
-  it('leaves another object under the name', async () => {
-    const scene = new Scene();
-    expect(await scene.write('set', MARK, 'another')).toEqual({ written: {} });
-    expect(scene.writes).toBe(0);
+  it('skips a workload with another UID', async () => {
+    const fixture = new PauseFixture();
+    expect(await fixture.write('set', MARK, 'another')).toEqual({ written: {} });
+    expect(fixture.writes).toBe(0);
   });
 
-  it('says which flag of install is missing, and does not fail', async () => {
+  it('names the missing install flag instead of throwing if the patch is forbidden', async () => {
     const { refused } = await failing({ error: apiError('forbidden', 'cannot patch resource') }).write('set');
     expect(refused).toMatch(/could not be set to true.* may patch gamedeployments.*`holdfast install --write-paused`/);
   });
 
-  it('says what else the API has against it', async () => {
-    const { refused } = await failing({ error: apiError('invalid', 'a policy says no') }).write('set');
-    expect(refused).toBe('spec.updateStrategy.paused could not be set to true: a policy says no.');
+  it('returns the message of any other rejection', async () => {
+    const { refused } = await failing({ error: apiError('invalid', 'denied by a policy') }).write('set');
+    expect(refused).toBe('spec.updateStrategy.paused could not be set to true: denied by a policy.');
   });
 
-  it('is tried again by Temporal where the API does not answer', async () => {
+  it('throws so that Temporal retries if the API server is unavailable', async () => {
     await expect(failing({ error: apiError('unavailable') }).write('set')).rejects.toThrow('unavailable');
   });
 });
 
-describe('taking it back', () => {
-  it('takes the mark with it', async () => {
-    const scene = new Scene();
-    scene.edit(true, MARK);
-    expect(await scene.write('take-back')).toEqual({ written: expect.anything() });
-    expect(scene.says).toEqual([false, undefined]);
+describe('clearing paused', () => {
+  it('also removes the annotation', async () => {
+    const fixture = new PauseFixture();
+    fixture.edit(true, MARK);
+    expect(await fixture.write('take-back')).toEqual({ written: expect.anything() });
+    expect(fixture.says).toEqual([false, undefined]);
   });
 
   it.each<[string, boolean, string | undefined]>([
-    ['the user’s own', true, undefined],
-    ['that of another pause', true, 'r2/3/9000'],
-  ])('leaves %s', async (_sentence, paused, mark) => {
-    const scene = new Scene();
-    scene.edit(paused, mark);
-    await scene.write('take-back');
-    expect([scene.says, scene.writes]).toEqual([[paused, mark], 0]);
+    ['a value that the user set', true, undefined],
+    ['a value written for another pause', true, 'r2/3/9000'],
+  ])('keeps %s', async (_title, paused, mark) => {
+    const fixture = new PauseFixture();
+    fixture.edit(paused, mark);
+    await fixture.write('take-back');
+    expect([fixture.says, fixture.writes]).toEqual([[paused, mark], 0]);
   });
 
-  it('leaves a spec that is another one than was looked at: the user may have lifted it and paused himself', async () => {
+  it('skips a spec with another generation, because the user may have resumed and paused again', async () => {
     for (const paused of [true, false]) {
-      const scene = new Scene();
-      scene.edit(paused, MARK, 99);
-      expect(await scene.write('take-back')).toMatchObject({ pausedAt: MARK });
-      expect([scene.says, scene.writes]).toEqual([[paused, MARK], 0]);
+      const fixture = new PauseFixture();
+      fixture.edit(paused, MARK, 99);
+      expect(await fixture.write('take-back')).toMatchObject({ pausedAt: MARK });
+      expect([fixture.says, fixture.writes]).toEqual([[paused, MARK], 0]);
     }
   });
 
-  const owning = (manager: string, field = 'paused', more = {}) => ({
+  const managedFieldsEntry = (manager: string, field = 'paused', more = {}) => ({
     ...{ manager, operation: 'Update', fieldsType: 'FieldsV1', ...more },
     fieldsV1: { 'f:spec': { 'f:updateStrategy': { '.': {}, [`f:${field}`]: {} } } },
   });
   it.each<[string, object[], boolean]>([
-    ['has set it since: it is his, and only the mark goes', [owning('kubectl-patch')], true],
-    ['applies the same, which we have set', [owning('argocd-controller'), owning('holdfast')], false],
-    ['has set another field', [owning('kubectl-patch', 'type'), owning('holdfast')], false],
-    ['is not known, since nobody keeps a record', [], false],
-  ])('somebody else %s', async (_sentence, managedFields, stays) => {
-    const scene = new Scene();
-    scene.edit(true, MARK);
-    const { metadata } = scene.live;
-    scene.cluster.put('gamedeployments', { ...scene.live, metadata: { ...metadata, managedFields } } as GameDeployment);
-    expect(await scene.write('take-back')).toEqual({ written: expect.anything() });
-    expect(scene.says).toEqual([stays, undefined]);
+    [
+      'removes only the annotation if another manager has since set the field',
+      [managedFieldsEntry('kubectl-patch')],
+      true,
+    ],
+    [
+      'clears the field if another manager shares its ownership',
+      [managedFieldsEntry('argocd-controller'), managedFieldsEntry('holdfast')],
+      false,
+    ],
+    [
+      'clears the field if another manager owns a different field',
+      [managedFieldsEntry('kubectl-patch', 'type'), managedFieldsEntry('holdfast')],
+      false,
+    ],
+    ['clears the field if managedFields is empty', [], false],
+  ])('%s', async (_title, managedFields, stays) => {
+    const fixture = new PauseFixture();
+    fixture.edit(true, MARK);
+    const { metadata } = fixture.live;
+    fixture.cluster.put('gamedeployments', {
+      ...fixture.live,
+      metadata: { ...metadata, managedFields },
+    } as GameDeployment);
+    expect(await fixture.write('take-back')).toEqual({ written: expect.anything() });
+    expect(fixture.says).toEqual([stays, undefined]);
   });
 
-  it('forgetting takes only the mark, whatever was edited since', async () => {
-    const scene = new Scene();
-    scene.edit(false, MARK, 99);
-    await scene.write('forget');
-    expect(scene.says).toEqual([false, undefined]);
+  it('forget removes only the annotation, in any generation', async () => {
+    const fixture = new PauseFixture();
+    fixture.edit(false, MARK, 99);
+    await fixture.write('forget');
+    expect(fixture.says).toEqual([false, undefined]);
   });
 
-  it('forgetting leaves a true beside the mark', async () => {
-    const scene = new Scene();
-    scene.edit(true, MARK);
-    await scene.write('forget');
-    expect(scene.says).toEqual([true, undefined]);
+  it('forget keeps paused: true', async () => {
+    const fixture = new PauseFixture();
+    fixture.edit(true, MARK);
+    await fixture.write('forget');
+    expect(fixture.says).toEqual([true, undefined]);
   });
 });
