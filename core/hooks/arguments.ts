@@ -1,28 +1,28 @@
-/**
- * Which arguments a HookRun gets: the template's, overridden by what its user gives and by facts of the pod
- * (game-workloads §2.8, decision 35). Pure.
- */
+/** Resolves the arguments of a HookRun from its template, its hook step and the pod. */
 
 import type { HookArgument } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 
-/** An argument that has its value. */
+/** An argument with a value. */
 export interface GivenArgument {
   name: string;
   value: string;
 }
 
-/** `dropped` are given arguments that the template does not declare; they are to be named to the user, never passed on. */
+/**
+ * `dropped` lists arguments that the template does not declare. They are reported to the user and not passed to the
+ * run.
+ */
 export type ResolvedArguments =
   | { resolved: true; args: GivenArgument[]; dropped: string[] }
   | { resolved: false; unresolved: string[]; dropped: string[] };
 
-/** A name that holds one of these words is passed on without being declared. */
-const BUILT_IN_WORDS = ['PodName', 'PodNamespace', 'PodIP', 'HostIP', 'PodContainer', 'ModifiedContainer'];
+/** An argument whose name contains one of these needs no declaration. */
+const BUILT_IN_NAMES = ['PodName', 'PodNamespace', 'PodIP', 'HostIP', 'PodContainer', 'ModifiedContainer'];
 
 /**
- * Merges in this order, the later wins: the template's own values, `given` by the hook step, `builtIns`. Without a value
- * left for some argument nothing may be created.
+ * Merges template defaults, the step's arguments (`given`) and `builtIns`. Later values win. The HookRun must not be
+ * created if any argument is unresolved.
  */
 export function resolveArguments(
   declared: readonly HookArgument[],
@@ -44,19 +44,19 @@ export function resolveArguments(
   return unresolved.length > 0 ? { resolved: false, unresolved, dropped } : { resolved: true, args, dropped };
 }
 
-/** One sentence for a condition: which arguments of the template are open. */
+/** Formats the condition message for unresolved arguments. */
 export function describeUnresolved(templateName: string, unresolved: readonly string[]): string {
   const names = unresolved.join(', ');
   return `HookTemplate ${templateName}: spec.args ${names} ${unresolved.length === 1 ? 'has' : 'have'} no value.`;
 }
 
 /**
- * The facts of a pod that a gate's hook may use. `PodContainer[i]` and `ModifiedContainer[i]` are container names; an
- * address the pod does not have yet is left out, so that a template which needs it is refused rather than run with none.
+ * Returns the built-in arguments of a lifecycle hook. `PodContainer[i]` and `ModifiedContainer[i]` are container names.
+ * An unassigned IP is omitted, so a template that needs it is rejected instead of running with an empty address.
  */
 export function podArguments(pod: Pod, modifiedContainers: readonly string[] = []): GivenArgument[] {
   const { metadata, spec, status } = pod;
-  const facts: [string, string | undefined][] = [
+  const entries: [string, string | undefined][] = [
     ['PodName', metadata.name],
     ['PodNamespace', metadata.namespace],
     ['PodIP', status?.podIP],
@@ -64,10 +64,10 @@ export function podArguments(pod: Pod, modifiedContainers: readonly string[] = [
     ...spec.containers.map(({ name }, index): [string, string] => [`PodContainer[${index}]`, name]),
     ...modifiedContainers.map((name, index): [string, string] => [`ModifiedContainer[${index}]`, name]),
   ];
-  return facts.flatMap(([name, value]) => (value === undefined || value === '' ? [] : [{ name, value }]));
+  return entries.flatMap(([name, value]) => (value === undefined || value === '' ? [] : [{ name, value }]));
 }
 
-/** Is it an argument that Holdfast may provide, and that need not be declared? */
+/** Built-in arguments are supplied by the controller and need no declaration. */
 export function isBuiltInArgument(name: string): boolean {
-  return BUILT_IN_WORDS.some((word) => name.includes(word));
+  return BUILT_IN_NAMES.some((word) => name.includes(word));
 }

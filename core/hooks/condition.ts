@@ -1,6 +1,4 @@
-/**
- * What one measured value means: the truth table of successCondition and failureCondition (game-workloads §3.3). Pure.
- */
+/** Evaluates successCondition and failureCondition against a measured value. */
 
 import type { Metric } from '../../crds/metric.ts';
 import { ExpressionError } from './expression/errors.ts';
@@ -14,7 +12,7 @@ export const CONDITION_VARIABLES: readonly string[] = ['result'];
 
 export interface Assessment {
   phase: 'Successful' | 'Failed' | 'Inconclusive' | 'Error';
-  /** Why it is no success: one clause, without the value. */
+  /** Why the measurement did not succeed. Never includes the measured value. */
   message?: string;
 }
 
@@ -28,12 +26,12 @@ type Conditions = Pick<Metric, 'successCondition' | 'failureCondition'>;
  * | failure only | Failed                        | Successful                |
  * | both         | failure → Failed, else success → Successful | neither → Inconclusive |
  *
- * A condition that has no truth value (types do not fit, something is missing) is an Error, never a success.
+ * A condition that fails to evaluate to a boolean yields Error.
  */
 export function assess({ successCondition, failureCondition }: Conditions, result: Value): Assessment {
-  const failed = failureCondition ? holds(failureCondition, result) : undefined;
+  const failed = failureCondition ? evaluateCondition(failureCondition, result) : undefined;
   if (typeof failed === 'string') return { phase: 'Error', message: `failureCondition: ${failed}` };
-  const succeeded = successCondition ? holds(successCondition, result) : undefined;
+  const succeeded = successCondition ? evaluateCondition(successCondition, result) : undefined;
   if (typeof succeeded === 'string') return { phase: 'Error', message: `successCondition: ${succeeded}` };
   if (failed === true) return { phase: 'Failed', message: 'failureCondition holds' };
   if (succeeded !== false) return { phase: 'Successful' };
@@ -41,11 +39,11 @@ export function assess({ successCondition, failureCondition }: Conditions, resul
   return { phase: 'Inconclusive', message: 'neither successCondition nor failureCondition holds' };
 }
 
-/** True, false, or the sentence that says why it is neither. */
-function holds(source: string, result: Value): boolean | string {
+/** Returns the boolean result, or an error message. */
+function evaluateCondition(source: string, result: Value): boolean | string {
   try {
     const value = evaluate(parseExpression(source, CONDITION_VARIABLES), { result });
-    return typeof value === 'boolean' ? value : `the value is ${typeName(value)}, neither true nor false`;
+    return typeof value === 'boolean' ? value : `expected a boolean, got ${typeName(value)}`;
   } catch (error) {
     if (error instanceof ExpressionError) return error.message;
     throw error;

@@ -1,4 +1,3 @@
-/** Durations and templates: the small languages of a metric's texts. */
 import { describe, expect, it, vi } from 'vitest';
 import { parseDurationMs } from './duration.ts';
 import { renderJobSpec } from './job-spec.ts';
@@ -29,7 +28,7 @@ describe('durations', () => {
   });
 });
 
-describe('91: templates', () => {
+describe('templates', () => {
   const args = new Map([
     ['name', 'n'],
     ['PodContainer[0]', 'game'],
@@ -48,7 +47,7 @@ describe('91: templates', () => {
     expect(renderTemplate(text, args)).toBe(want);
   });
 
-  const refused: [string, string][] = [
+  const rejected: [string, string][] = [
     ['{{123', 'a {{ is not closed'],
     ['{{ args.other }}', 'the argument other has no value'],
     ['{{}}', 'not of the form'],
@@ -57,38 +56,38 @@ describe('91: templates', () => {
     ['{{ args.name }} {{', 'a {{ is not closed'],
     ['{{ args.constructor }}', 'the argument constructor has no value'],
   ];
-  it.each(refused)('%s is refused', (text, message) => {
+  it.each(rejected)('%s is rejected', (text, message) => {
     expect(() => renderTemplate(text, args)).toThrow(message);
   });
 
-  it('names the arguments it asks for', () => {
+  it('lists the referenced arguments', () => {
     expect(argumentNames('{{ args.a }}-{{args.b}}')).toEqual(['a', 'b']);
   });
 
-  const wide = new Map([['a', 'x'.repeat(65_536)]]);
-  const TOO_LONG = 'with its arguments the text is longer than 1048576 characters';
+  const largeArgs = new Map([['a', 'x'.repeat(65_536)]]);
+  const TOO_LONG = 'the rendered text is longer than 1048576 characters';
 
-  it('a text has a length, and is given up as soon as it has more', () => {
-    expect(renderTemplate('{{args.a}}'.repeat(16), wide)).toHaveLength(1_048_576);
-    const asked = vi.spyOn(wide, 'get');
-    expect(() => renderTemplate('{{args.a}}'.repeat(6_000), wide)).toThrow(TemplateError);
-    expect(asked).toHaveBeenCalledTimes(17);
-    asked.mockRestore();
-    expect(() => renderTemplate(`{{args.a}}${'y'.repeat(1_000_000)}`, wide)).toThrow(TOO_LONG);
+  it('stops rendering as soon as the length limit is exceeded', () => {
+    expect(renderTemplate('{{args.a}}'.repeat(16), largeArgs)).toHaveLength(1_048_576);
+    const lookup = vi.spyOn(largeArgs, 'get');
+    expect(() => renderTemplate('{{args.a}}'.repeat(6_000), largeArgs)).toThrow(TemplateError);
+    expect(lookup).toHaveBeenCalledTimes(17);
+    lookup.mockRestore();
+    expect(() => renderTemplate(`{{args.a}}${'y'.repeat(1_000_000)}`, largeArgs)).toThrow(TOO_LONG);
   });
 
-  it('texts of one request have it together', () => {
-    const render = templateRenderer(wide);
+  it('shares the length limit across the strings of a request', () => {
+    const render = templateRenderer(largeArgs);
     for (let time = 0; time < 16; time += 1) expect(render('{{args.a}}')).toHaveLength(65_536);
     expect(() => render('z')).toThrow(TOO_LONG);
   });
 
-  it('those of a Job, too', () => {
+  it('shares the length limit across the strings of a Job', () => {
     const containers = [{ name: 'c', image: 'i', args: Array(17).fill('{{args.a}}') }];
-    expect(() => renderJobSpec({ template: { spec: { containers } } }, wide)).toThrow(TOO_LONG);
+    expect(() => renderJobSpec({ template: { spec: { containers } } }, largeArgs)).toThrow(TOO_LONG);
   });
 
-  it('a run says so before anything is asked; each metric has it anew', () => {
+  it('validates the length limit separately for each metric', () => {
     const web = (times: number) => ({
       web: { url: 'http://g', method: 'POST' as const, body: '{{args.a}}'.repeat(times) },
     });

@@ -1,4 +1,4 @@
-/** Go's notation of durations (`1h30m`, `500ms`), which hook manifests use. */
+/** Parses Go durations such as `1h30m` and `500ms`. */
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,
@@ -10,14 +10,15 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   m: 60_000,
   h: 3_600_000,
 };
-const WHOLE = /^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/;
-const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g;
+const DURATION = /^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/;
+const COMPONENT = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g;
 
-/** Milliseconds, or undefined for text that is no duration. A sign is refused: a hook cannot wait for the past. */
+/** Returns undefined for an invalid duration. Signs are rejected because a delay cannot be negative. */
 export function parseDurationMs(text: string): number | undefined {
   if (text === '0') return 0;
-  if (!WHOLE.test(text)) return undefined;
+  if (!DURATION.test(text)) return undefined;
   let total = 0;
-  for (const [, amount, unit] of text.matchAll(PART)) total += Number(amount) * (UNIT_MS[unit as string] as number);
+  for (const [, amount, unit] of text.matchAll(COMPONENT))
+    total += Number(amount) * (UNIT_MS[unit as string] as number);
   return total;
 }

@@ -1,4 +1,4 @@
-/** When a finished run has stood long enough (decision 33), and how long the step of a canary may still ask for it. Pure. */
+/** Decides when ttlSecondsAfterFinished allows a HookRun to be deleted. */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -6,12 +6,12 @@ import { CANARY_STEP_LABEL, HOOK_RUN_TYPE_LABEL, WORKLOAD_REVISION_LABEL } from 
 import { isTerminal } from './phases.ts';
 
 /**
- * An attempt at creating a step's run takes up to 30 s and the next begins within 30 s; meanwhile the workload's status may not yet
- * know the step. Five minutes are time for several attempts whose answers are lost, or whose workers die.
+ * An attempt to create a step's HookRun takes up to 30 s, and a retry starts within 30 s. The workload status may not
+ * show the step during that time. Five minutes cover several lost responses or worker crashes.
  */
-const SETTLING_MS = 300_000;
+const MIN_STEP_RUN_TTL_MS = 300_000;
 
-/** Epoch milliseconds from which on the run may be deleted; undefined while it runs, and where it is to stay. */
+/** Returns the earliest deletion time in epoch milliseconds, or undefined if the run is unfinished or has no TTL. */
 export function expiresAtMs({
   metadata,
   spec,
@@ -22,16 +22,16 @@ export function expiresAtMs({
   if (ttlSecondsAfterFinished === undefined || !isTerminal(status?.phase) || Number.isNaN(finishedAtMs))
     return undefined;
   const ttlMs = ttlSecondsAfterFinished * 1000;
-  return finishedAtMs + (isOfStep({ metadata }) ? Math.max(ttlMs, SETTLING_MS) : ttlMs);
+  return finishedAtMs + (isOfStep({ metadata }) ? Math.max(ttlMs, MIN_STEP_RUN_TTL_MS) : ttlMs);
 }
 
-/** Is it the run of a canary step? */
 export const isOfStep = ({ metadata }: Pick<HookRun, 'metadata'>): boolean =>
   metadata.labels?.[HOOK_RUN_TYPE_LABEL] === 'canary-step';
 
 /**
- * May the rollout still ask for the run? One whose creation is tried again makes it once more if it is gone. Neither a status
- * that has not come to the step yet nor one that names the run tells that the rollout has moved on; an aborted one has.
+ * Reports whether the rollout may still need this run. A retried create would recreate a deleted run, so it must stay
+ * until the rollout passes the step, changes revision or is aborted. A status that names the run does not rule out a
+ * retry.
  */
 export function isStepOpen({ metadata: { labels = {} } }: HookRun, { status = {} }: GameWorkload): boolean {
   const { updateRevision, currentStepIndex, conditions = [] } = status;

@@ -1,6 +1,6 @@
 /**
- * The paths of the provider `kubernetes`: `metadata.annotations.KEY` and `metadata.labels.KEY`, where the key is all that
- * follows, dots and slashes included; to be read, any other field as `status.containerStatuses[0].ready`. Pure.
+ * Field paths for the `kubernetes` provider. In `metadata.annotations.KEY` and `metadata.labels.KEY`, the key may
+ * contain dots and slashes. Other fields, such as `status.containerStatuses[0].ready`, are read-only.
  */
 
 import { cutText } from '../util/truncate.ts';
@@ -21,20 +21,20 @@ export type FieldPath =
   | { type: 'metadata'; map: 'annotations' | 'labels'; key: string }
   | { type: 'field'; jsonPath: JsonPath };
 
-/** The path is not understood or may not be used; the message is one clause. */
+/** The path is invalid or not allowed. */
 export class FieldPathError extends Error {
   override readonly name = 'FieldPathError';
 }
 
-/** As the CRD has it. */
+/** Matches the CRD schema. */
 const MAX_LENGTH = 4096;
-const SHOWN_LENGTH = 120;
+const MAX_QUOTED_LENGTH = 120;
 const METADATA = /^metadata\.(annotations|labels)\.(.+)$/su;
-/** As Kubernetes takes it: an optional DNS prefix and a name. */
+/** A Kubernetes qualified name: an optional DNS prefix and a name. */
 const KEY = /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
-const OWN_PREFIX = 'holdfast.dev/';
-/** By these the pods of a workload are known and moved. */
-const OWN_KEYS: ReadonlySet<string> = new Set([
+const RESERVED_PREFIX = 'holdfast.dev/';
+/** The controller uses these keys to identify and update pods. */
+const RESERVED_KEYS: ReadonlySet<string> = new Set([
   ...[REVISION_LABEL, REVISION_HASH_LABEL, INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, INDEX_ID_ANNOTATION],
   ...[IN_PLACE_STATE_ANNOTATION, IN_PLACE_GRACE_ANNOTATION, HOT_PATCH_STATE_ANNOTATION],
 ]);
@@ -44,29 +44,28 @@ export function parseFieldPath(path: string): FieldPath {
   if (path.length > MAX_LENGTH) throw new FieldPathError(`the path is longer than ${MAX_LENGTH} characters`);
   const [, map, key] = METADATA.exec(path) ?? [];
   if (map !== undefined && key !== undefined) {
-    if (!KEY.test(key)) throw new FieldPathError(`${quoted(key)} is not a key of ${map}`);
+    if (!KEY.test(key)) throw new FieldPathError(`${quote(key)} is not a key of ${map}`);
     return { type: 'metadata', map: map as 'annotations' | 'labels', key };
   }
-  if (path === '' || /[{}*]/.test(path)) throw new FieldPathError(`${quoted(path)} is not the path of one field`);
+  if (path === '' || /[{}*]/.test(path)) throw new FieldPathError(`${quote(path)} is not the path of one field`);
   try {
     return { type: 'field', jsonPath: parseJsonPath(`{.${path}}`) };
   } catch (error) {
     if (!(error instanceof JsonPathError)) throw error;
-    throw new FieldPathError(`${quoted(path)} is not the path of a field: ${error.message}`);
+    throw new FieldPathError(`${quote(path)} is not the path of a field: ${error.message}`);
   }
 }
 
-/** A path that a hook may write. @throws FieldPathError */
+/** Parses a path and checks that hooks may write it. @throws FieldPathError */
 export function parsePatchPath(path: string): FieldPath & { type: 'metadata' } {
   const parsed = parseFieldPath(path);
   if (parsed.type !== 'metadata') {
-    throw new FieldPathError(`a patch may write metadata.annotations.KEY and metadata.labels.KEY, not ${quoted(path)}`);
+    throw new FieldPathError(`a patch may write metadata.annotations.KEY and metadata.labels.KEY, not ${quote(path)}`);
   }
-  if (parsed.key.startsWith(OWN_PREFIX) || OWN_KEYS.has(parsed.key)) {
+  if (parsed.key.startsWith(RESERVED_PREFIX) || RESERVED_KEYS.has(parsed.key)) {
     throw new FieldPathError(`${parsed.key} belongs to Holdfast, a hook may not write it`);
   }
   return parsed;
 }
 
-/** What may stand in a sentence. */
-const quoted = (text: string) => JSON.stringify(cutText(text, SHOWN_LENGTH));
+const quote = (text: string) => JSON.stringify(cutText(text, MAX_QUOTED_LENGTH));

@@ -1,4 +1,4 @@
-/** Gates that an existing operator left half way (decision 2): it chose a pod to go and asked its hook. Pure. */
+/** Detects lifecycle hooks that a BCS operator started before the migration to Holdfast. */
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { instanceIdOf, revisionOf } from '../pods/predicates.ts';
@@ -13,8 +13,8 @@ import {
 import type { HookRunType } from './new-hook-run.ts';
 
 /**
- * Their annotation alone tells nothing, since they never take it off: the HookRun must be there, too. Its verdict is not
- * ours to use, for it names no uid (decision 36).
+ * The BCS operators never remove their deletion annotation, so a matching HookRun must exist too. That run's result
+ * cannot be reused, because it is not bound to a pod UID.
  */
 export function isChosenBefore(pod: Pod, hookRuns: HookRun[]): boolean {
   const { annotations = {} } = pod.metadata;
@@ -22,14 +22,13 @@ export function isChosenBefore(pod: Pod, hookRuns: HookRun[]): boolean {
   return runsAskedBefore(pod, hookRuns, ['pre-delete-step']).length > 0;
 }
 
-/** What they ask before a pod is deleted or changed. */
-const ASKED_BEFORE: readonly HookRunType[] = ['pre-delete-step', 'pre-inplace-step'];
+const PRE_HOOK_TYPES: readonly HookRunType[] = ['pre-delete-step', 'pre-inplace-step'];
 
-/** Their HookRuns for this pod. */
+/** Returns the HookRuns that a BCS operator created for this pod. */
 export const runsAskedBefore = (
   pod: Pod,
   hookRuns: HookRun[],
-  types: readonly HookRunType[] = ASKED_BEFORE,
+  types: readonly HookRunType[] = PRE_HOOK_TYPES,
 ): HookRun[] =>
   hookRuns.filter(
     ({ metadata: { labels = {} } }) =>

@@ -8,13 +8,13 @@ it.each([
   [Object.assign(new Error('x'), { name: `Error ${SECRET}` }), 'Error'],
   [SECRET, 'Error'],
   [undefined, 'Error'],
-])('%o is told by its name', (error, name) => {
-  expect(describeFault(error)).toBe(`a fault of Holdfast: ${name}`);
+])('reports only the name of %o', (error, name) => {
+  expect(describeFault(error)).toBe(`internal error: ${name}`);
   expect(JSON.stringify(traceFault(error))).not.toContain(SECRET);
 });
 
-it('the log says where it happened, whatever the message looks like', () => {
+it('logs stack frames but omits a message that looks like a frame', () => {
   const { at } = traceFault(new RangeError(`${SECRET}\n    at ${SECRET}`));
-  expect(at.join()).toContain('fault.test.ts');
+  expect(at.join()).toContain('internal-error.test.ts');
   expect(at.join()).not.toContain(SECRET);
 });

@@ -1,6 +1,6 @@
 /**
- * The spec of a hook's Job with its arguments filled in. They stand in `command`, `args` and the values of `env` only: a value
- * cannot change what else the Job is. Pure.
+ * Renders the Job spec of a hook. Arguments are substituted only in `command`, `args` and `env` values, so they cannot
+ * alter the rest of the Job.
  */
 import type { JobProvider } from '../../crds/provider.ts';
 import { templateRenderer } from './template.ts';
@@ -14,8 +14,8 @@ export function renderJobSpec(spec: JobSpec, args: ReadonlyMap<string, string>):
   return mapJobTexts(spec, (_path, text) => render(text));
 }
 
-/** Every text of the spec that may hold arguments, with its path below `spec`, through `change`. */
-export function mapJobTexts(spec: JobSpec, change: (path: string, text: string) => string): JobSpec {
+/** Applies `transform` to every string that may contain arguments. Paths are relative to `spec`. */
+export function mapJobTexts(spec: JobSpec, transform: (path: string, text: string) => string): JobSpec {
   const pod = spec.template.spec;
   const { containers, initContainers } = pod;
   return {
@@ -25,36 +25,36 @@ export function mapJobTexts(spec: JobSpec, change: (path: string, text: string) 
       spec: {
         restartPolicy: 'Never',
         ...pod,
-        containers: mapContainers(containers, 'containers', change),
+        containers: mapContainers(containers, 'containers', transform),
         ...(initContainers !== undefined && {
-          initContainers: mapContainers(initContainers, 'initContainers', change),
+          initContainers: mapContainers(initContainers, 'initContainers', transform),
         }),
       },
     },
   };
 }
 
-type Change = (path: string, text: string) => string;
+type Transform = (path: string, text: string) => string;
 
-function mapContainers(containers: Container[], field: string, change: Change): Container[] {
-  return containers.map((container, index) => mapContainer(container, `template.spec.${field}[${index}]`, change));
+function mapContainers(containers: Container[], field: string, transform: Transform): Container[] {
+  return containers.map((container, index) => mapContainer(container, `template.spec.${field}[${index}]`, transform));
 }
 
-function mapContainer(container: Container, path: string, change: Change): Container {
+function mapContainer(container: Container, path: string, transform: Transform): Container {
   const { command, args, env } = container;
   const mapped = { ...container };
-  if (Array.isArray(command)) mapped.command = mapTexts(command, `${path}.command`, change);
-  if (Array.isArray(args)) mapped.args = mapTexts(args, `${path}.args`, change);
+  if (Array.isArray(command)) mapped.command = mapTexts(command, `${path}.command`, transform);
+  if (Array.isArray(args)) mapped.args = mapTexts(args, `${path}.args`, transform);
   if (Array.isArray(env))
-    mapped.env = env.map((entry, index) => mapVariable(entry, `${path}.env[${index}].value`, change));
+    mapped.env = env.map((entry, index) => mapEnvVar(entry, `${path}.env[${index}].value`, transform));
   return mapped;
 }
 
-function mapTexts(texts: unknown[], path: string, change: Change): unknown[] {
-  return texts.map((text, index) => (typeof text === 'string' ? change(`${path}[${index}]`, text) : text));
+function mapTexts(texts: unknown[], path: string, transform: Transform): unknown[] {
+  return texts.map((text, index) => (typeof text === 'string' ? transform(`${path}[${index}]`, text) : text));
 }
 
-function mapVariable(entry: unknown, path: string, change: Change): unknown {
+function mapEnvVar(entry: unknown, path: string, transform: Transform): unknown {
   if (typeof entry !== 'object' || entry === null || !('value' in entry)) return entry;
-  return typeof entry.value === 'string' ? { ...entry, value: change(path, entry.value) } : entry;
+  return typeof entry.value === 'string' ? { ...entry, value: transform(path, entry.value) } : entry;
 }

@@ -1,8 +1,7 @@
-/** kubectl's JSONPath: what it finds, what it misses, what is none; bounded whatever the document is. */
 import { describe, expect, it, vi } from 'vitest';
 import { JsonPathError, parseJsonPath, readJsonPath } from './json-path.ts';
 
-describe('JSONPath as kubectl has it', () => {
+describe('kubectl-compatible JSONPath', () => {
   const document = {
     ...{ age: 45, name: 'n', 'x.y': true, none: null, list: [1, 2], long: [1, 2, 3, 4, 5], limit: 7 },
     a: { b: [{ c: 1 }, { c: 'two', d: 'only here' }] },
@@ -56,7 +55,7 @@ describe('JSONPath as kubectl has it', () => {
   it.each(found)('%s', (source, want) => {
     expect(readJsonPath(parseJsonPath(source), document)).toBe(want);
   });
-  it('the whole document', () => {
+  it('selects the whole document', () => {
     expect(readJsonPath(parseJsonPath('{$}'), 'text')).toBe('text');
     expect(readJsonPath(parseJsonPath('{.}'), { a: 1 })).toBe('{"a":1}');
   });
@@ -74,7 +73,7 @@ describe('JSONPath as kubectl has it', () => {
     ['{.list[2:1]}', 'items 2 to 1'],
     ['{..nothing}', 'there is no nothing'],
     ['{.pods[?(@.players > 100)]}', 'no item passes the filter'],
-    ['{.pods[?(@.name > 1)]}', 'compares by > what are not two numbers or two texts'],
+    ['{.pods[?(@.name > 1)]}', 'needs two numbers or two strings for >'],
     ['{.pods[?(@.tags[*] == "x")].nothing}', 'there is no nothing'],
     ['{.name[?(@.a)]}', 'no item passes the filter'],
     ['{.age[0:1]}', 'there is no list'],
@@ -83,90 +82,90 @@ describe('JSONPath as kubectl has it', () => {
     expect(() => readJsonPath(parseJsonPath(source), document)).toThrow(message);
   });
 
-  const refused: [string, string][] = [
+  const rejected: [string, string][] = [
     ['$.age', 'no {…}'],
     ['', 'no {…}'],
     ['{$.age', 'not closed'],
     ['{}', 'empty'],
     ["{$['x}", 'not closed'],
-    ['{.a..}', 'not understood from ..'],
+    ['{.a..}', 'invalid syntax at ..'],
     ['{.list[}', 'not closed'],
-    ['{.list[]}', 'not understood from [] on'],
-    ['{.list[1:2:3:4]}', 'not understood from [1:2:3:4] on'],
-    ['{.list[::0]}', 'a slice goes forward'],
-    ['{.list[one]}', 'not understood from [one] on'],
+    ['{.list[]}', 'invalid syntax at []'],
+    ['{.list[1:2:3:4]}', 'invalid syntax at [1:2:3:4]'],
+    ['{.list[::0]}', 'the slice step must be positive'],
+    ['{.list[one]}', 'invalid syntax at [one]'],
     ['{.list[?(@.c == two)]}', 'a filter compares paths, numbers, true, false and quoted text, not two'],
     ['{.list[?(@.c == 1 && @.d == 2)]}', 'a filter compares'],
     ['{.list[?()]}', 'a filter compares'],
     ['{range .a}', 'a {range} of the JSONPath has no {end}'],
     ['{.a}{end}', 'an {end} of the JSONPath has no {range}'],
-    ['{range}{end}', 'not understood from range on'],
+    ['{range}{end}', 'invalid syntax at range'],
     ['{"only text"}', 'no {…}'],
     [`${'{range .a}'.repeat(9)}${'{end}'.repeat(9)}`, 'nested too deeply'],
     [`{$${'[?(@'.repeat(9)}${')]'.repeat(9)}}`, 'nested too deeply'],
     [`{$${'[?(1 == @'.repeat(9)}${')]'.repeat(9)}}`, 'nested too deeply'],
-    ['{.list[?(@.c ! 1)]}', 'not understood'],
+    ['{.list[?(@.c ! 1)]}', 'invalid syntax'],
     ["{.list[?(@.c == 'x)]}", 'not closed'],
   ];
-  it.each(refused)('%s is refused', (source, message) => {
+  it.each(rejected)('%s is rejected', (source, message) => {
     expect(() => parseJsonPath(source)).toThrow(JsonPathError);
     expect(() => parseJsonPath(source)).toThrow(message);
   });
 
-  it('a path has a length, however it is nested, and filters have a depth', () => {
+  it('limits path length and filter depth', () => {
     expect(() => parseJsonPath(`{.${'a'.repeat(4100)}}`)).toThrow('longer than 4096 characters');
     expect(() => parseJsonPath(`{$${'[?(@'.repeat(20_000)}`)).toThrow('longer than 4096 characters');
     expect(parseJsonPath(`{$${'[?(@'.repeat(8)}.a${')]'.repeat(8)}}`).pieces).toHaveLength(1);
     expect(() => parseJsonPath(`{.a[?(@.b${' '.repeat(4000)}!)]}`)).toThrow(JsonPathError);
   });
 
-  it('a document that is as deep as it is long has a verdict', () => {
+  it('handles deeply nested documents without a stack overflow', () => {
     const nested = (depth: number): unknown => JSON.parse(`${'['.repeat(depth)}${']'.repeat(depth)}`);
     expect(() => readJsonPath(parseJsonPath('{$}'), nested(150_000))).toThrow('nested too deeply');
     expect(() => readJsonPath(parseJsonPath('{..a}'), nested(50_000))).toThrow('there is no a');
   });
 
   it.each(['{..*..*..*}', '{..[*]..[*]}', '{range ..*}{range $..*}{@}{end}{end}'])(
-    '%s looks at no more than it may',
+    '%s stops at the work limit',
     (path) => {
       const wide = { a: Array.from({ length: 20_000 }, (_item, index) => ({ b: { c: { d: index } } })) };
       expect(() => readJsonPath(parseJsonPath(path), wide)).toThrow(
-        /looks at more than 200000 values|brings back too much/,
+        /visits more than 200000 values|output is too long/,
       );
     },
   );
 
-  it('a text that doubles itself is bounded', () => {
+  it('limits the output length', () => {
     const document = { list: Array.from({ length: 3000 }, () => 'x'.repeat(1000)) };
-    expect(() => readJsonPath(parseJsonPath('{range .list[*]}{@}{end}'), document)).toThrow('brings back too much');
+    expect(() => readJsonPath(parseJsonPath('{range .list[*]}{@}{end}'), document)).toThrow('output is too long');
   });
 
-  it('texts that are too much together are not all made first', () => {
+  it('stops serializing once the output limit is exceeded', () => {
     let document: unknown = 'x'.repeat(900_000);
     for (let depth = 0; depth < 30; depth += 1) document = { a: document };
-    const made = vi.spyOn(JSON, 'stringify');
+    const stringify = vi.spyOn(JSON, 'stringify');
     try {
-      expect(() => readJsonPath(parseJsonPath('{..a}'), document)).toThrow('brings back too much');
-      expect(made.mock.calls.length).toBeLessThan(5);
+      expect(() => readJsonPath(parseJsonPath('{..a}'), document)).toThrow('output is too long');
+      expect(stringify.mock.calls.length).toBeLessThan(5);
     } finally {
-      made.mockRestore();
+      stringify.mockRestore();
     }
   });
 
   const wide = Array.from({ length: 40_000 }, (_item, index) => ({ id: `${index}` }));
   const long = { a: 'x'.repeat(400_000), l: [{ a: `${'x'.repeat(399_999)}y` }] };
   it.each<[string, string, unknown]>([
-    ['a union of names that are nowhere', `{..[${"'no',".repeat(500)}'no']}`, wide],
-    ['comparisons of long texts', `{[${"'l',".repeat(600)}'l'][?(@.a == $.a)]}`, long],
-    ['pieces without text', `{range [*]}${'{""}'.repeat(500)}{end}`, wide],
-  ])('%s are work that is counted', (_title, path, document) => {
+    ['a union of missing keys', `{..[${"'no',".repeat(500)}'no']}`, wide],
+    ['comparisons of long strings', `{[${"'l',".repeat(600)}'l'][?(@.a == $.a)]}`, long],
+    ['empty literals', `{range [*]}${'{""}'.repeat(500)}{end}`, wide],
+  ])('counts %s toward the limits', (_title, path, document) => {
     expect(() => readJsonPath(parseJsonPath(path), document)).toThrow(
-      /looks at more than 200000 values|brings back too much/,
+      /visits more than 200000 values|output is too long/,
     );
   });
 
-  it('no text makes it slow or throws anything else', () => {
-    const signs = [
+  it('throws only JsonPathError for random input', () => {
+    const tokens = [
       '{',
       '}',
       '[',
@@ -197,7 +196,7 @@ describe('JSONPath as kubectl has it', () => {
       return seed % below;
     };
     for (let round = 0; round < 20_000; round += 1) {
-      const source = `{${Array.from({ length: next(12) }, () => signs[next(signs.length)]).join('')}}`;
+      const source = `{${Array.from({ length: next(12) }, () => tokens[next(tokens.length)]).join('')}}`;
       try {
         readJsonPath(parseJsonPath(source), document);
       } catch (error) {

@@ -1,7 +1,4 @@
-/**
- * Applies kubectl's JSONPath to a document (json-path-syntax.ts reads it). Pure, on own properties only, and bounded: what looks
- * at too much of a document is an error like any other.
- */
+/** Evaluates a parsed JSONPath. Reads only own properties, and limits both work and output size. */
 
 import {
   type Comparison,
@@ -14,15 +11,15 @@ import {
 
 export { type JsonPath, JsonPathError, parseJsonPath } from './json-path-syntax.ts';
 
-/** Values that one path may look at, and characters that it may bring back. */
+/** Limits per evaluation: values visited and characters returned. */
 const MAX_VISITS = 200_000;
 const MAX_TEXT_LENGTH = 2_097_152;
-/** Comparing so many characters takes no longer than visiting one value. */
+/** Comparing this many characters costs at most as much as one visit. */
 const CHARACTERS_PER_VISIT = 1024;
 
 /**
- * What the path finds, as text: strings as they are, everything else as JSON, several finds separated by a blank.
- * @throws JsonPathError when nothing is there.
+ * Returns the matches separated by spaces. Strings are returned as is and other values as JSON.
+ * @throws JsonPathError if nothing matches or a limit is exceeded.
  */
 export function readJsonPath(path: JsonPath, document: unknown): string {
   return new Search(document).render(path.pieces, document);
@@ -42,28 +39,30 @@ class Search {
   }
 
   #renderPiece(piece: Piece, current: unknown): string {
-    if (piece.type === 'text') return this.#bounded(piece.text);
-    const finds = this.#findAll(piece, piece.isFromRoot ? this.#document : current);
-    if (piece.type === 'range') return finds.map((find) => this.render(piece.pieces, find)).join('');
-    return finds.map((find) => this.#bounded(toText(find))).join(' ');
+    if (piece.type === 'text') return this.#countOutput(piece.text);
+    const matches = this.#findAll(piece, piece.isFromRoot ? this.#document : current);
+    if (piece.type === 'range') return matches.map((match) => this.render(piece.pieces, match)).join('');
+    return matches.map((match) => this.#countOutput(toText(match))).join(' ');
   }
 
-  /** Asked of each text as soon as it is made, before the next one is. With its separator: many empty texts are work, too. */
-  #bounded(text: string): string {
+  /**
+   * Checks the output limit before the next string is built. The separator counts, so that empty strings are not free.
+   */
+  #countOutput(text: string): string {
     this.#length += text.length + 1;
-    if (this.#length > MAX_TEXT_LENGTH) throw new JsonPathError('the JSONPath brings back too much');
+    if (this.#length > MAX_TEXT_LENGTH) throw new JsonPathError('the JSONPath output is too long');
     return text;
   }
 
-  /** A step that finds something in none of the values is a miss, as it is for kubectl. */
+  /** A step with no matches is an error, as in kubectl. */
   #findAll({ steps, source }: { steps: Step[]; source: string }, start: unknown): unknown[] {
-    let finds: unknown[] = [start];
+    let matches: unknown[] = [start];
     for (const step of steps) {
-      const next = this.#follow(finds, step, source);
-      if (next.length === 0) throw new JsonPathError(`{${source}} finds nothing: ${describe(step)}`);
-      finds = next;
+      const next = this.#follow(matches, step, source);
+      if (next.length === 0) throw new JsonPathError(`{${source}} finds nothing: ${describeMiss(step)}`);
+      matches = next;
     }
-    return finds;
+    return matches;
   }
 
   #follow(values: unknown[], step: Step, source: string): unknown[] {
@@ -79,7 +78,7 @@ class Search {
 
   #visit(source: string, visits = 1): void {
     this.#visits += visits;
-    if (this.#visits > MAX_VISITS) throw new JsonPathError(`{${source}} looks at more than ${MAX_VISITS} values`);
+    if (this.#visits > MAX_VISITS) throw new JsonPathError(`{${source}} visits more than ${MAX_VISITS} values`);
   }
 
   #followOne(value: unknown, step: Step, source: string): unknown[] {
@@ -96,49 +95,49 @@ class Search {
         return this.#descend(value, source);
       case 'union':
         return step.steps.flatMap((one) => {
-          // Also one that finds nothing took its time.
+          // Count union members that match nothing, too.
           this.#visit(source);
           return this.#follow([value], one, source);
         });
       case 'filter':
         return childrenOf(value).filter((item) => {
           this.#visit(source);
-          return this.#holds(item, step, source);
+          return this.#passesFilter(item, step, source);
         });
     }
   }
 
-  /** The value and everything below it, without recursion: a document may be nested as deeply as it is long. */
+  /** Returns the value and its descendants. Iterative, because a deeply nested document would overflow the stack. */
   #descend(value: unknown, source: string): unknown[] {
     const found: unknown[] = [];
-    const open = [value];
-    while (open.length > 0) {
-      const next = open.pop();
+    const stack = [value];
+    while (stack.length > 0) {
+      const next = stack.pop();
       found.push(next);
       this.#visit(source);
-      for (const child of childrenOf(next).reverse()) open.push(child);
+      for (const child of childrenOf(next).reverse()) stack.push(child);
     }
     return found;
   }
 
-  #holds(item: unknown, { left, comparison }: Step & { type: 'filter' }, source: string): boolean {
+  #passesFilter(item: unknown, { left, comparison }: Step & { type: 'filter' }, source: string): boolean {
     const lefts = this.#operand(left, item, source);
     if (comparison === undefined) return lefts.length > 0;
     const rights = this.#operand(comparison.right, item, source);
     if (lefts.length === 0 || rights.length === 0) return false;
     if (lefts.length > 1 || rights.length > 1) throw new JsonPathError(`{${source}} compares several values at once`);
-    this.#visit(source, charactersOf(lefts[0], rights[0]) / CHARACTERS_PER_VISIT);
+    this.#visit(source, comparisonLength(lefts[0], rights[0]) / CHARACTERS_PER_VISIT);
     return compare(lefts[0], comparison.operator, rights[0], source);
   }
 
   #operand(operand: Operand, item: unknown, source: string): unknown[] {
     if (operand.type === 'literal') return [operand.value];
-    let finds: unknown[] = [operand.root === '@' ? item : this.#document];
+    let matches: unknown[] = [operand.root === '@' ? item : this.#document];
     for (const step of operand.steps) {
-      if (finds.length === 0) break;
-      finds = this.#follow(finds, step, source);
+      if (matches.length === 0) break;
+      matches = this.#follow(matches, step, source);
     }
-    return finds;
+    return matches;
   }
 }
 
@@ -151,17 +150,17 @@ function itemOf(value: unknown, at: number, source: string): unknown[] {
   if (!Array.isArray(value)) return [];
   const index = at < 0 ? value.length + at : at;
   if (index >= 0 && index < value.length) return [value[index]];
-  throw new JsonPathError(`{${source}} asks for item ${at} of a list of ${value.length}`);
+  throw new JsonPathError(`{${source}} selects item ${at} of a list of ${value.length}`);
 }
 
-/** Both ends must be there, as for kubectl. */
+/** Both bounds must be in range, as in kubectl. */
 function sliceOf(value: unknown, { from = 0, to, by }: Step & { type: 'slice' }, source: string): unknown[] {
   if (!Array.isArray(value)) return [];
   const { length } = value;
   const start = from < 0 ? length + from : from;
   const end = to === undefined ? length : to < 0 ? length + to : to;
   if (start < 0 || end > length || start > end) {
-    throw new JsonPathError(`{${source}} asks for items ${start} to ${end} of a list of ${length}`);
+    throw new JsonPathError(`{${source}} selects items ${start} to ${end} of a list of ${length}`);
   }
   const items: unknown[] = [];
   for (let at = start; at < end; at += by) items.push(value[at]);
@@ -179,11 +178,10 @@ function compare(left: unknown, operator: Comparison, right: unknown, source: st
   if (typeof left === 'string' && typeof right === 'string') {
     return isOrdered(left < right ? -1 : left > right ? 1 : 0, operator);
   }
-  throw new JsonPathError(`{${source}} compares by ${operator} what are not two numbers or two texts`);
+  throw new JsonPathError(`{${source}} needs two numbers or two strings for ${operator}`);
 }
 
-/** That must be looked at to compare the two. */
-function charactersOf(left: unknown, right: unknown): number {
+function comparisonLength(left: unknown, right: unknown): number {
   return typeof left === 'string' && typeof right === 'string' ? Math.min(left.length, right.length) : 0;
 }
 
@@ -193,18 +191,18 @@ function isOrdered(difference: number, operator: Comparison): boolean {
   return operator === '>' ? difference > 0 : difference >= 0;
 }
 
-function describe(step: Step): string {
+function describeMiss(step: Step): string {
   if (step.type === 'key') return `there is no ${step.key}`;
   if (step.type === 'filter') return 'no item passes the filter';
   return step.type === 'all' ? 'there is no list or object for *' : 'there is no list';
 }
 
-function toText(find: unknown): string {
-  if (typeof find === 'string') return find;
+function toText(match: unknown): string {
+  if (typeof match === 'string') return match;
   try {
-    return JSON.stringify(find);
+    return JSON.stringify(match);
   } catch (error) {
-    if (error instanceof RangeError) throw new JsonPathError('what the JSONPath finds is nested too deeply');
+    if (error instanceof RangeError) throw new JsonPathError('the JSONPath result is nested too deeply');
     throw error;
   }
 }

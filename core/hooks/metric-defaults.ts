@@ -1,43 +1,38 @@
-/**
- * A metric's fields with their defaults resolved (game-workloads §3.1, decision 32). The one place that knows what an
- * absent or zero field means. Pure.
- */
+/** Applies defaults to a metric. Absent and zero fields are interpreted only here. */
 
 import type { Metric } from '../../crds/metric.ts';
 import { parseDurationMs } from './duration.ts';
 
-/** An error is asked again after this where no interval says otherwise. */
+/** Retry delay after an error if the metric has no interval. */
 const ERROR_RETRY_MS = 10_000;
 
-/** No metric is asked more often than this, whatever its interval says. */
 const MIN_INTERVAL_MS = 100;
 
-/** Errors in a row that a metric with an end tolerates. */
+/** Consecutive errors that a one-shot or counted metric tolerates. */
 const DEFAULT_ERROR_LIMIT = 4;
 
 /**
- * - `one-shot`: the first measurement that is no error is the verdict.
- * - `counted`: `count` measurements that are no errors.
- * - `poll`: until a limit is reached.
+ * - `one-shot`: the first non-error measurement is the result.
+ * - `counted`: takes `count` non-error measurements.
+ * - `poll`: measures until a limit is reached.
  */
 type MetricMode = 'one-shot' | 'counted' | 'poll';
 
-/** Limits are counts that are still tolerated; Infinity where nothing ends the metric. */
+/** Each limit is the highest tolerated count. Infinity means no limit. */
 export interface MetricRules {
   mode: MetricMode;
   count: number;
-  /** Between measurements; after an error without an interval 10 s. */
+  /** Delay between measurements. Defaults to ERROR_RETRY_MS. */
   intervalMs: number;
   initialDelayMs: number;
   failureLimit: number;
   inconclusiveLimit: number;
   consecutiveErrorLimit: number;
-  /** Successes that end the metric, in all and in a row. */
+  /** Total and consecutive successes that complete the metric. */
   successes: number;
   consecutiveSuccesses: number;
 }
 
-/** The rules a metric plays by. */
 export function metricRules(metric: Metric): MetricRules {
   const mode = metricMode(metric);
   const isPoll = mode === 'poll';
@@ -60,7 +55,7 @@ function metricMode({ count = 0, interval }: Metric): MetricMode {
   return count === 0 ? 'poll' : 'counted';
 }
 
-/** 0 means "the first failure fails" where the metric has an end, and "failures never end it" in a poll. */
+/** A limit of 0 means unlimited for a polling metric. For other metrics it means that the first failure is final. */
 function failureLimit(metric: Metric, mode: MetricMode): number {
   if (mode === 'one-shot') return 0;
   if (mode === 'poll') return metric.failureLimit || Number.POSITIVE_INFINITY;

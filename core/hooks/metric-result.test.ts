@@ -1,4 +1,3 @@
-/** Rows 79 to 84 of game-workloads §6 with decision 32, and the truth tables of progressive-delivery §2.7. */
 import { describe, expect, it } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { MetricResult } from '../../crds/hook-run.ts';
@@ -17,7 +16,7 @@ function measured(letter: Letter): FinishedMeasurement {
   return { phase: LETTERS[letter], startedAt: at, finishedAt: at };
 }
 
-/** Applies measurements such as "F E S" and tells after how many the result was terminal. */
+/** Applies measurements such as "F E S". `endedAfter` is how many it took to reach a terminal phase. */
 function apply(metric: Metric, letters: string): { result: MetricResult; endedAfter: number | undefined } {
   let result: MetricResult | undefined;
   let endedAfter: number | undefined;
@@ -29,40 +28,46 @@ function apply(metric: Metric, letters: string): { result: MetricResult; endedAf
 }
 
 const poll = { interval: '1s' };
-const table: [row: string, metric: Partial<Metric>, letters: string, phase: HookPhase, endedAfter?: number][] = [
-  ['79: a one-shot check that is false fails', { failureLimit: 0 }, 'F', 'Failed', 1],
-  ['79: also with count 1', { count: 1 }, 'F', 'Failed', 1],
-  ['79: also where a failure would be tolerated', { count: 1, failureLimit: 1 }, 'F', 'Failed', 1],
-  ['80: a one-shot error is retried', {}, 'E E E E', 'Running'],
-  ['80: the fifth error in a row is Error', {}, 'E E E E E', 'Error', 5],
-  ['80: an error does not use up the one shot', {}, 'E E S', 'Successful', 3],
-  ['80: nor does it turn a failure into a success', {}, 'E E F', 'Failed', 3],
-  ['81: count 3, failureLimit 2, F F F', { ...poll, count: 3, failureLimit: 2 }, 'F F F', 'Failed', 3],
-  ['81: count 3, failureLimit 1, F F', { ...poll, count: 3, failureLimit: 1 }, 'F F', 'Failed', 2],
-  ['82: successfulLimit 1, F E F S', { ...poll, successfulLimit: 1 }, 'F E F S', 'Successful', 4],
-  ['83: consecutiveSuccessfulLimit 2, S F S S', { ...poll, consecutiveSuccessfulLimit: 2 }, 'S F S S', 'Successful', 4],
-  ['83: an error breaks the row', { ...poll, consecutiveSuccessfulLimit: 2 }, 'S E S S', 'Successful', 4],
-  ['84: consecutiveErrorLimit 1, E F E E', { ...poll, consecutiveErrorLimit: 1 }, 'E F E E', 'Error', 4],
-  ['a poll has no error limit of its own', poll, 'E E E E E E E', 'Running'],
+const table: [title: string, metric: Partial<Metric>, letters: string, phase: HookPhase, endedAfter?: number][] = [
+  ['a one-shot check that is false fails', { failureLimit: 0 }, 'F', 'Failed', 1],
+  ['count 1 fails on the first failure', { count: 1 }, 'F', 'Failed', 1],
+  ['count 1 ignores failureLimit', { count: 1, failureLimit: 1 }, 'F', 'Failed', 1],
+  ['a one-shot error is retried', {}, 'E E E E', 'Running'],
+  ['the fifth error in a row is Error', {}, 'E E E E E', 'Error', 5],
+  ['a one-shot check can succeed after errors', {}, 'E E S', 'Successful', 3],
+  ['a one-shot check can fail after errors', {}, 'E E F', 'Failed', 3],
+  ['count 3, failureLimit 2, F F F', { ...poll, count: 3, failureLimit: 2 }, 'F F F', 'Failed', 3],
+  ['count 3, failureLimit 1, F F', { ...poll, count: 3, failureLimit: 1 }, 'F F', 'Failed', 2],
+  ['successfulLimit 1, F E F S', { ...poll, successfulLimit: 1 }, 'F E F S', 'Successful', 4],
+  ['consecutiveSuccessfulLimit 2, S F S S', { ...poll, consecutiveSuccessfulLimit: 2 }, 'S F S S', 'Successful', 4],
+  ['an error resets consecutive successes', { ...poll, consecutiveSuccessfulLimit: 2 }, 'S E S S', 'Successful', 4],
+  ['consecutiveErrorLimit 1, E F E E', { ...poll, consecutiveErrorLimit: 1 }, 'E F E E', 'Error', 4],
+  ['a poll has no default error limit', poll, 'E E E E E E E', 'Running'],
   ['a poll with failureLimit 2 fails at the third failure', { ...poll, failureLimit: 2 }, 'F S F F', 'Failed', 4],
-  ['a poll with failureLimit 0 goes on', { ...poll, failureLimit: 0 }, 'F F F', 'Running'],
+  ['a poll with failureLimit 0 keeps running', { ...poll, failureLimit: 0 }, 'F F F', 'Running'],
   ['counted with limit 0 fails at the first failure', { ...poll, count: 2, failureLimit: 0 }, 'S F', 'Failed', 2],
   ['counted: errors do not count', { ...poll, count: 2 }, 'E E E S', 'Running'],
-  ['counted: ends with its count', { ...poll, count: 2 }, 'S E S', 'Successful', 3],
+  ['counted: ends when count is reached', { ...poll, count: 2 }, 'S E S', 'Successful', 3],
   ['counted: tolerated failures', { ...poll, count: 3, failureLimit: 2 }, 'F S F', 'Successful', 3],
   ['counted: the fifth error in a row', { ...poll, count: 2 }, 'S E E E E E', 'Error', 6],
   ['counted: too few successes', { ...poll, count: 2, failureLimit: 1, successfulLimit: 2 }, 'S F', 'Inconclusive', 2],
-  ['counted: early end', { ...poll, count: 5, successfulLimit: 2 }, 'S S', 'Successful', 2],
-  ['L8: inconclusive, default limit', poll, 'I', 'Inconclusive', 1],
-  ['L6: inconclusiveLimit 2', { ...poll, inconclusiveLimit: 2 }, 'I I I', 'Inconclusive', 3],
-  ['L7: inconclusiveLimit 3', { ...poll, inconclusiveLimit: 3 }, 'I I I', 'Running'],
+  ['counted: ends early at successfulLimit', { ...poll, count: 5, successfulLimit: 2 }, 'S S', 'Successful', 2],
+  ['inconclusive, default limit', poll, 'I', 'Inconclusive', 1],
+  ['inconclusiveLimit 2', { ...poll, inconclusiveLimit: 2 }, 'I I I', 'Inconclusive', 3],
+  ['inconclusiveLimit 3', { ...poll, inconclusiveLimit: 3 }, 'I I I', 'Running'],
   ['one-shot inconclusive', { inconclusiveLimit: 1 }, 'I', 'Inconclusive', 1],
-  ['L31: a terminal result never changes', {}, 'S F E I', 'Successful', 1],
-  ['the failure comes first in the order', { ...poll, failureLimit: 1, successfulLimit: 1 }, 'F F', 'Failed', 2],
+  ['a terminal result never changes', {}, 'S F E I', 'Successful', 1],
+  [
+    'failureLimit applies when successfulLimit is set',
+    { ...poll, failureLimit: 1, successfulLimit: 1 },
+    'F F',
+    'Failed',
+    2,
+  ],
 ];
 
 describe('a metric', () => {
-  it.each(table)('%s', (_row, fields, letters, phase, endedAfter) => {
+  it.each(table)('%s', (_title, fields, letters, phase, endedAfter) => {
     const { result, endedAfter: ended } = apply(metricOf(fields), letters);
     expect([result.phase, ended]).toEqual([phase, endedAfter]);
   });
@@ -72,20 +77,20 @@ describe('a metric', () => {
     expect([result.measurements?.length, result.failed, result.count]).toEqual([10, 25, 25]);
   });
 
-  it('keeps all of the last measurement, of those before it the beginning', () => {
-    const answer = { ...measured('F'), value: 'v'.repeat(1024), message: 'm'.repeat(512) };
-    const first = applyMeasurement(metricOf(poll), undefined, answer);
-    const { measurements = [] } = applyMeasurement(metricOf(poll), first, answer);
+  it('truncates all measurements except the latest', () => {
+    const measurement = { ...measured('F'), value: 'v'.repeat(1024), message: 'm'.repeat(512) };
+    const first = applyMeasurement(metricOf(poll), undefined, measurement);
+    const { measurements = [] } = applyMeasurement(metricOf(poll), first, measurement);
     expect(measurements.map(({ value = '', message = '' }) => [value.length, message.length])).toEqual([
       [64, 128],
       [1024, 512],
     ]);
   });
 
-  it('says why it ended', () => {
+  it('reports why it ended', () => {
     const metric = metricOf();
     let result: MetricResult | undefined;
-    for (let made = 0; made < 5; made += 1) {
+    for (let index = 0; index < 5; index += 1) {
       result = applyMeasurement(metric, result, { ...measured('E'), message: 'connection refused' });
     }
     expect(result?.message).toBe('could not be measured 5 times in a row: connection refused');

@@ -1,7 +1,4 @@
-/**
- * The reducer: what a metric's result becomes with one more measurement (game-workloads §3.2, decision 32). Pure; a
- * terminal result never changes, and only measurements that are no errors count towards `count`.
- */
+/** Folds measurements into a metric's result. A terminal result never changes. Errors do not count toward `count`. */
 
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { Measurement, MetricResult } from '../../crds/hook-run.ts';
@@ -10,24 +7,24 @@ import { cutText } from '../util/truncate.ts';
 import { type MetricRules, metricRules } from './metric-defaults.ts';
 import { isTerminal } from './phases.ts';
 
-/** The newest measurements stay in the object, the counters know of all. */
+/** How many recent measurements the status retains. The counters cover all measurements. */
 export const KEPT_MEASUREMENTS = 10;
-/** Of those before the last one as much as a table shows: 64 metrics of ten long answers each would not fit into an object. */
+/** Older measurements are truncated: 64 metrics with ten long responses each would exceed the object size limit. */
 const EARLIER_VALUE_LENGTH = 64;
 const EARLIER_MESSAGE_LENGTH = 128;
 
-/** A measurement that has been made. Times are ISO 8601. */
+/** Timestamps are ISO 8601. */
 export interface FinishedMeasurement extends Measurement {
   phase: 'Successful' | 'Failed' | 'Inconclusive' | 'Error';
   startedAt: string;
   finishedAt: string;
 }
 
-/** A measurement that goes on outside, such as a Job: to be looked at again at `resumeAt`. It counts once it has finished. */
+/** An asynchronous measurement, such as a Job. It is polled again at `resumeAt` and counted only when it finishes. */
 export interface OpenMeasurement extends Measurement {
   phase: 'Running';
   message: string;
-  /** When what is measured is known to have begun. */
+  /** Set once the measured operation is known to have started. */
   startedAt?: string;
   resumeAt: string;
 }
@@ -39,20 +36,20 @@ type Counters = Required<
   >
 >;
 
-/** `result` (undefined: nothing measured yet) with one more measurement. */
+/** Adds a finished measurement. `result` is undefined for the first one. */
 export function applyMeasurement(
   metric: Metric,
   result: MetricResult | undefined,
   measurement: FinishedMeasurement,
 ): MetricResult {
   if (result !== undefined && isTerminal(result.phase)) return result;
-  const counters = count(result, measurement.phase);
-  const { phase, message } = judge(metricRules(metric), counters, measurement);
+  const counters = updateCounters(result, measurement.phase);
+  const { phase, message } = computePhase(metricRules(metric), counters, measurement);
   const measurements = keptMeasurements([...finishedMeasurements(result), measurement]);
   return { name: metric.name, phase, ...counters, ...(message !== undefined && { message }), measurements };
 }
 
-/** `result` with a measurement that goes on, in place of what was known of it before. */
+/** Records a running measurement, replacing its previous entry. */
 export function holdMeasurement(
   metric: Metric,
   result: MetricResult | undefined,
@@ -63,13 +60,13 @@ export function holdMeasurement(
   return { ...result, name: metric.name, phase: 'Running', message: measurement.message, measurements };
 }
 
-/** The newest of them, the oldest first. */
+/** Returns the most recent measurements, oldest first. */
 export function keptMeasurements(measurements: readonly Measurement[]): Measurement[] {
   const kept = measurements.slice(-KEPT_MEASUREMENTS);
-  return kept.map((measurement, index) => (index === kept.length - 1 ? measurement : shortened(measurement)));
+  return kept.map((measurement, index) => (index === kept.length - 1 ? measurement : truncateMeasurement(measurement)));
 }
 
-function shortened({ value, message, ...measurement }: Measurement): Measurement {
+function truncateMeasurement({ value, message, ...measurement }: Measurement): Measurement {
   return {
     ...measurement,
     ...(message !== undefined && { message: cutText(message, EARLIER_MESSAGE_LENGTH) }),
@@ -77,23 +74,21 @@ function shortened({ value, message, ...measurement }: Measurement): Measurement
   };
 }
 
-/** The measurements of `result` that have an end. */
 export function finishedMeasurements(result: MetricResult | undefined): Measurement[] {
   return (result?.measurements ?? []).filter(({ finishedAt }) => finishedAt !== undefined);
 }
 
-/** The measurement of `result` that goes on. */
 export function openMeasurement({ measurements }: Pick<MetricResult, 'measurements'>): Measurement | undefined {
   const last = measurements?.at(-1);
   return last !== undefined && last.finishedAt === undefined && last.resumeAt !== undefined ? last : undefined;
 }
 
-/** Measurements made in all, errors included; it only ever grows, so it tells which of two results is further. */
+/** Includes errors. The total is monotonic, so it shows which of two results is newer. */
 export function measurementsMade({ count = 0, error = 0 }: MetricResult): number {
   return count + error;
 }
 
-function count(result: Partial<MetricResult> = {}, phase: FinishedMeasurement['phase']): Counters {
+function updateCounters(result: Partial<MetricResult> = {}, phase: FinishedMeasurement['phase']): Counters {
   const isError = phase === 'Error';
   return {
     count: (result.count ?? 0) + (isError ? 0 : 1),
@@ -106,37 +101,38 @@ function count(result: Partial<MetricResult> = {}, phase: FinishedMeasurement['p
   };
 }
 
-interface Judgement {
+interface PhaseResult {
   phase: HookPhase;
   message?: string;
 }
 
-/** The first rule that matches decides, in the order of game-workloads §3.2. */
-function judge(rules: MetricRules, counters: Counters, last: FinishedMeasurement): Judgement {
+/** Order matters: the first matching rule decides the phase. */
+function computePhase(rules: MetricRules, counters: Counters, last: FinishedMeasurement): PhaseResult {
   const { failed, inconclusive, successful, consecutiveError, consecutiveSuccessful } = counters;
-  if (failed > rules.failureLimit) return end('Failed', times(failed, 'failed'), last);
+  if (failed > rules.failureLimit) return terminalResult('Failed', formatTimes(failed, 'failed'), last);
   if (successful >= rules.successes) return { phase: 'Successful' };
-  if (inconclusive > rules.inconclusiveLimit) return end('Inconclusive', times(inconclusive, 'was inconclusive'), last);
+  if (inconclusive > rules.inconclusiveLimit)
+    return terminalResult('Inconclusive', formatTimes(inconclusive, 'was inconclusive'), last);
   if (consecutiveError > rules.consecutiveErrorLimit) {
-    const row = consecutiveError === 1 ? '' : ' in a row';
-    return end('Error', `${times(consecutiveError, 'could not be measured')}${row}`, last);
+    const suffix = consecutiveError === 1 ? '' : ' in a row';
+    return terminalResult('Error', `${formatTimes(consecutiveError, 'could not be measured')}${suffix}`, last);
   }
   if (consecutiveSuccessful >= rules.consecutiveSuccesses) return { phase: 'Successful' };
   if (counters.count >= rules.count) return countReached(rules, counters);
   return { phase: 'Running' };
 }
 
-/** A counted metric that asks for successes and did not get them has not succeeded. */
-function countReached(rules: MetricRules, { count, successful }: Counters): Judgement {
-  const asksForSuccesses = Number.isFinite(rules.successes) || Number.isFinite(rules.consecutiveSuccesses);
-  if (rules.mode !== 'counted' || !asksForSuccesses) return { phase: 'Successful' };
+/** A counted metric that misses its required successes is Inconclusive. */
+function countReached(rules: MetricRules, { count, successful }: Counters): PhaseResult {
+  const requiresSuccesses = Number.isFinite(rules.successes) || Number.isFinite(rules.consecutiveSuccesses);
+  if (rules.mode !== 'counted' || !requiresSuccesses) return { phase: 'Successful' };
   return { phase: 'Inconclusive', message: `measured ${count} times with ${successful} successes, too few` };
 }
 
-function end(phase: HookPhase, what: string, { message }: FinishedMeasurement): Judgement {
-  return { phase, message: message === undefined || message === '' ? what : `${what}: ${message}` };
+function terminalResult(phase: HookPhase, summary: string, { message }: FinishedMeasurement): PhaseResult {
+  return { phase, message: message === undefined || message === '' ? summary : `${summary}: ${message}` };
 }
 
-function times(count: number, what: string): string {
-  return count === 1 ? what : `${what} ${count} times`;
+function formatTimes(count: number, summary: string): string {
+  return count === 1 ? summary : `${summary} ${count} times`;
 }

@@ -1,18 +1,17 @@
-/** Names of HookRuns. They only need to be unique and readable; what a run is for stands in its labels. Pure. */
+/** HookRun names only need to be unique and readable. Labels identify the purpose of a run. */
 
 import { shortHash } from '../util/hash.ts';
 
 /** Object names are DNS subdomains. */
 const MAX_NAME_LENGTH = 253;
 
-/** Which gate of a pod a run opens. */
 export type GateType = 'predelete' | 'preinplace' | 'postinplace';
 
 export interface CanaryRunName {
   updateRevision: string;
   stepIndex: number;
   templateName: string;
-  /** 1 at first, one more with each retry. */
+  /** Starts at 1 and increases with each retry. */
   attempt: number;
 }
 
@@ -22,22 +21,22 @@ export interface GateRunName {
   /** Instance id of a GameDeployment's pod, ordinal of a GameStatefulSet's. */
   instanceId: string;
   templateName: string;
-  /** As the pod's mark has it (protocol §3). */
+  /** Taken from the pod's move annotation. */
   attempt: number | string;
 }
 
-/** `canary-<updateRevision>-<index>-<template>`, from the second attempt on with `-<attempt>`. */
+/** `canary-<updateRevision>-<index>-<template>`. Retries append `-<attempt>`. */
 export function canaryRunName({ updateRevision, stepIndex, templateName, attempt }: CanaryRunName): string {
   const parts = ['canary', updateRevision, stepIndex, templateName];
   return fitName(attempt > 1 ? [...parts, attempt] : parts);
 }
 
-/** `<gate>-<podRevision>-<id>-<template>-<attempt>`. */
+/** `<hook type>-<podRevision>-<id>-<template>-<attempt>`. */
 export function gateRunName({ gate, podRevision, instanceId, templateName, attempt }: GateRunName): string {
   return fitName([gate, podRevision, instanceId, templateName, attempt]);
 }
 
-/** A name that is too long keeps its beginning and ends in a hash of the whole, so that two of them stay two. */
+/** Truncates an overlong name and appends a hash of the full name to keep it unique. */
 function fitName(parts: readonly (string | number)[]): string {
   const name = parts.join('-').toLowerCase();
   if (name.length <= MAX_NAME_LENGTH) return name;

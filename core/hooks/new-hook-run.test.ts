@@ -6,7 +6,7 @@ import { canaryRunName, gateRunName } from './names.ts';
 import { buildHookRun } from './new-hook-run.ts';
 
 describe('arguments', () => {
-  it('112: template a (no value), b=1; given a=x, c=y, PodName=p', () => {
+  it('merges defaults, step arguments and built-ins, and drops undeclared arguments', () => {
     const declared = [{ name: 'a' }, { name: 'b', value: '1' }];
     const given = [
       { name: 'a', value: 'x' },
@@ -23,11 +23,11 @@ describe('arguments', () => {
     });
   });
 
-  it('113: template a without a value, nothing given', () => {
+  it('reports an argument without a value as unresolved', () => {
     expect(resolveArguments([{ name: 'a' }], [])).toEqual({ resolved: false, unresolved: ['a'], dropped: [] });
   });
 
-  it('an empty value is a value, and a fact of the pod wins', () => {
+  it('accepts empty values and gives built-ins precedence', () => {
     const declared = [{ name: 'a' }, { name: 'PodIP' }];
     const given = [
       { name: 'a', value: '' },
@@ -41,14 +41,14 @@ describe('arguments', () => {
     });
   });
 
-  it('47: the facts of a pod name each container; an address it does not have is left out', () => {
+  it('lists each container and omits an unassigned IP', () => {
     const pod: Pod = {
       metadata: { name: 'p', namespace: 'ns' },
       spec: { containers: [{ name: 'game' }, { name: 'log' }] },
       status: { hostIP: '10.0.0.2' },
     };
-    const facts = podArguments(pod, ['log']).map(({ name, value }) => `${name}=${value}`);
-    expect(facts).toEqual([
+    const args = podArguments(pod, ['log']).map(({ name, value }) => `${name}=${value}`);
+    expect(args).toEqual([
       ...['PodName=p', 'PodNamespace=ns', 'HostIP=10.0.0.2'],
       ...['PodContainer[0]=game', 'PodContainer[1]=log', 'ModifiedContainer[0]=log'],
     ]);
@@ -57,23 +57,28 @@ describe('arguments', () => {
 
 describe('names', () => {
   const canary = { updateRevision: 'lobby-6f7', stepIndex: 1, templateName: 'drain', attempt: 1 };
-  const gate = { gate: 'predelete', podRevision: 'lobby-6f7', instanceId: 'x2k9p', templateName: 'drain' } as const;
-  it('of a canary step, with the attempt from the second on', () => {
+  const lifecycleHook = {
+    gate: 'predelete',
+    podRevision: 'lobby-6f7',
+    instanceId: 'x2k9p',
+    templateName: 'drain',
+  } as const;
+  it('appends the attempt to a canary run only on retries', () => {
     expect(canaryRunName(canary)).toBe('canary-lobby-6f7-1-drain');
     expect(canaryRunName({ ...canary, attempt: 2 })).toBe('canary-lobby-6f7-1-drain-2');
   });
-  it('of a gate, with the attempt', () => {
-    expect(gateRunName({ ...gate, attempt: '812' })).toBe('predelete-lobby-6f7-x2k9p-drain-812');
+  it('always appends the attempt to a lifecycle hook run', () => {
+    expect(gateRunName({ ...lifecycleHook, attempt: '812' })).toBe('predelete-lobby-6f7-x2k9p-drain-812');
   });
-  it('too long: cut, still two names, still DNS', () => {
-    const names = [1, 2].map((attempt) => gateRunName({ ...gate, templateName: 't'.repeat(253), attempt }));
+  it('truncates long names to distinct, valid DNS names', () => {
+    const names = [1, 2].map((attempt) => gateRunName({ ...lifecycleHook, templateName: 't'.repeat(253), attempt }));
     expect(names[0]).not.toBe(names[1]);
     for (const name of names) expect(name).toMatch(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/);
     expect(Math.max(...names.map(({ length }) => length))).toBeLessThanOrEqual(253);
   });
 });
 
-describe('the HookRun of a template', () => {
+describe('buildHookRun', () => {
   const template = (spec: Partial<HookTemplateSpec> = {}): HookTemplate => ({
     apiVersion: 'tkex.tencent.com/v1alpha1',
     kind: 'HookTemplate',
@@ -86,7 +91,7 @@ describe('the HookRun of a template', () => {
     metadata: { name: 'lobby', namespace: 'default', uid: 'owner' },
   };
 
-  it('of a gate carries labels that bind it to one pod and attempt', () => {
+  it('labels a lifecycle hook run with its pod and attempt', () => {
     const built = buildHookRun({
       template: template({ args: [{ name: 'PodIP' }], policy: 'Ordered', activeDeadlineSeconds: 60 }),
       step: { templateName: 'drain', args: [{ name: 'c', value: 'y' }], activeDeadlineSeconds: 5 },
@@ -131,7 +136,7 @@ describe('the HookRun of a template', () => {
     });
   });
 
-  it('of a canary step carries step and revision', () => {
+  it('labels a canary run with its step and revision', () => {
     const purpose = { type: 'canary', revision: 'r2', stepIndex: 3, attempt: 2 } as const;
     const built = buildHookRun({ template: template(), step: { templateName: 'drain' }, owner, purpose });
     expect('hookRun' in built && built.hookRun.metadata.labels).toEqual({
@@ -142,19 +147,19 @@ describe('the HookRun of a template', () => {
     });
   });
 
-  it('is not made while an argument is open', () => {
+  it('builds nothing if an argument is unresolved', () => {
     const purpose = { type: 'canary', revision: 'r2', stepIndex: 3, attempt: 1 } as const;
-    const open = template({ args: [{ name: 'PodIP' }, { name: 'room' }] });
-    expect(buildHookRun({ template: open, step: { templateName: 'drain' }, owner, purpose })).toEqual({
+    const unresolvedTemplate = template({ args: [{ name: 'PodIP' }, { name: 'room' }] });
+    expect(buildHookRun({ template: unresolvedTemplate, step: { templateName: 'drain' }, owner, purpose })).toEqual({
       unresolved: ['PodIP', 'room'],
       message: 'HookTemplate drain: spec.args PodIP, room have no value.',
     });
   });
 
-  it('of a canary step leaves out a declared fact of a pod that no metric asks for', () => {
+  it('omits unused built-in arguments from a canary run', () => {
     const purpose = { type: 'canary', revision: 'r2', stepIndex: 3, attempt: 1 } as const;
-    const idle = template({ args: [{ name: 'PodName' }, { name: 'PodIP', value: '10.0.0.1' }] });
-    const built = buildHookRun({ template: idle, step: { templateName: 'drain' }, owner, purpose });
+    const withUnusedArgument = template({ args: [{ name: 'PodName' }, { name: 'PodIP', value: '10.0.0.1' }] });
+    const built = buildHookRun({ template: withUnusedArgument, step: { templateName: 'drain' }, owner, purpose });
     expect('hookRun' in built && built.hookRun.spec.args).toEqual([{ name: 'PodIP', value: '10.0.0.1' }]);
   });
 });

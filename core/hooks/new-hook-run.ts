@@ -1,4 +1,4 @@
-/** Makes the HookRun that a template, its arguments and a purpose ask for. Plain data to be created; nothing is created here. */
+/** Builds a HookRun manifest from a HookTemplate. */
 
 import { API_VERSION, HOOK_RUN } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -16,32 +16,32 @@ import {
 import { describeUnresolved, type GivenArgument, isBuiltInArgument, resolveArguments } from './arguments.ts';
 import { canaryRunName, type GateType, gateRunName } from './names.ts';
 
-/** Names of arguments that the template does not declare, comma separated: the run says so in its message (decision 35). */
+/** Comma-separated arguments that the template does not declare. The run reports them in its status message. */
 export const DROPPED_ARGUMENTS_ANNOTATION = 'holdfast.dev/dropped-arguments';
 
 /** Values of the label `hookrun-type`. */
 export type HookRunType = 'canary-step' | 'pre-delete-step' | 'pre-inplace-step' | 'post-inplace-step';
 
-/** What a run is for: it decides its name and labels. */
+/** Determines the name and labels of a run. `gate` denotes a lifecycle hook. */
 export type HookRunPurpose =
   | { type: 'canary'; revision: string; stepIndex: number; attempt: number }
   | { type: 'gate'; gate: GateType; podRevision: string; instanceId: string; podUid: string; attempt: number | string };
 
 export interface HookRunOrder {
   template: HookTemplate;
-  /** The hook step or gate of the workload's spec. */
+  /** The canary step or lifecycle hook from the workload spec. */
   step: HookStep;
-  /** The workload: it becomes the controller, so that its runs are collected with it. */
+  /** The workload. It is set as the controller owner, so its runs are garbage collected with it. */
   owner: KubernetesObject & { metadata: { uid?: string } };
   purpose: HookRunPurpose;
-  /** Facts of the pod, by `podArguments`; none for a canary step. */
+  /** From `podArguments`. Absent for a canary step. */
   builtIns?: readonly GivenArgument[];
 }
 
-/** Either the object to POST, or one sentence that says which argument is open. */
+/** The object to create, or the unresolved arguments that prevent it. */
 export type BuiltHookRun = { hookRun: HookRun; dropped: string[] } | { unresolved: string[]; message: string };
 
-/** As the label of a run tells which gate it is of. */
+/** The `hookrun-type` label value for each lifecycle hook. */
 export const GATE_RUN_TYPES: Readonly<Record<GateType, HookRunType>> = {
   predelete: 'pre-delete-step',
   preinplace: 'pre-inplace-step',
@@ -54,9 +54,9 @@ export function gateTypeOf({ metadata }: HookRun): GateType | undefined {
   return (Object.keys(GATE_RUN_TYPES) as GateType[]).find((gate) => GATE_RUN_TYPES[gate] === type);
 }
 
-/** The HookRun to create. Times of the step win over those of the template (decision 33). */
+/** The step's deadline and TTL override those of the template. */
 export function buildHookRun({ template, step, owner, purpose, builtIns = [] }: HookRunOrder): BuiltHookRun {
-  const declared = (template.spec.args ?? []).filter((argument) => !isIdle(template, purpose, argument));
+  const declared = (template.spec.args ?? []).filter((argument) => !isUnusedBuiltIn(template, purpose, argument));
   const resolution = resolveArguments(declared, step.args ?? [], builtIns);
   if (!resolution.resolved) {
     const { unresolved } = resolution;
@@ -67,10 +67,10 @@ export function buildHookRun({ template, step, owner, purpose, builtIns = [] }: 
 }
 
 /**
- * A canary step has no pod: a fact of the pod that the template declares, but no metric asks for, is left out, so that one
- * template serves gates and steps alike. One that is asked for stays unresolved.
+ * A canary step has no pod. Omitting built-in arguments that no metric references lets one template serve both
+ * lifecycle hooks and canary steps. A referenced built-in stays unresolved.
  */
-function isIdle({ spec }: HookTemplate, purpose: HookRunPurpose, { name, value }: HookArgument): boolean {
+function isUnusedBuiltIn({ spec }: HookTemplate, purpose: HookRunPurpose, { name, value }: HookArgument): boolean {
   if (purpose.type !== 'canary' || value !== undefined || !isBuiltInArgument(name)) return false;
   const tags = JSON.stringify(spec.metrics).split('{{').slice(1);
   return !tags.some((tag) => tag.split('}}')[0]?.trim() === `args.${name}`);
@@ -95,7 +95,7 @@ function assemble({ template, step, owner, purpose }: HookRunOrder, args: GivenA
     metadata: {
       name: hookRunName(purpose, template.metadata.name),
       namespace: owner.metadata.namespace,
-      labels: labelsOf(purpose),
+      labels: buildLabels(purpose),
       ...(dropped.length > 0 && { annotations: { [DROPPED_ARGUMENTS_ANNOTATION]: dropped.join(',') } }),
       ownerReferences: [controllerReference(owner)],
     },
@@ -109,7 +109,7 @@ function assemble({ template, step, owner, purpose }: HookRunOrder, args: GivenA
   };
 }
 
-function labelsOf(purpose: HookRunPurpose): Record<string, string> {
+function buildLabels(purpose: HookRunPurpose): Record<string, string> {
   if (purpose.type === 'canary') {
     return {
       [HOOK_RUN_TYPE_LABEL]: 'canary-step',

@@ -1,4 +1,4 @@
-/** What can be the name of an object: nothing else may become part of a path to the API server. Pure. */
+/** Validates object names before they are used in an API server request path. */
 
 const NAME = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
 

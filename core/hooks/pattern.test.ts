@@ -4,7 +4,7 @@ import { compilePattern, matchesPattern, PatternError } from './pattern.ts';
 
 const matches = (pattern: string, text: string): boolean => matchesPattern(compilePattern(pattern), text, () => {});
 
-describe('a pattern and a text', () => {
+describe('matchesPattern', () => {
   const table: [pattern: string, text: string, want: boolean][] = [
     ['', 'anything', true],
     ['b', 'abc', true],
@@ -69,7 +69,7 @@ describe('a pattern and a text', () => {
   });
 });
 
-describe('what is no pattern', () => {
+describe('invalid patterns', () => {
   const table: [pattern: string, part: string][] = [
     ['(a', 'missing closing )'],
     ['a)', 'unexpected )'],
@@ -106,7 +106,7 @@ describe('what is no pattern', () => {
   });
 });
 
-describe('work', () => {
+describe('work limits', () => {
   const stepsOf = (pattern: string, text: string): number => {
     let steps = 0;
     matchesPattern(compilePattern(pattern), text, (more) => {
@@ -116,7 +116,7 @@ describe('work', () => {
   };
 
   it.each(['(a+)+$', '(a|aa)+$', '(a*)*b', '^(([a-z])+.)+[A-Z]([a-z])+$', '(x+x+)+y'])(
-    '%s grows with the text, not faster',
+    '%s takes linear work',
     (pattern) => {
       const letter = pattern.includes('x') ? 'x' : 'a';
       const [short, long] = [
@@ -151,35 +151,35 @@ describe('work', () => {
     expect([0, 1, 2, 3, 4, 5].filter((n) => matches(`^(a{400})${count}$`, 'a'.repeat(400 * n)))).toEqual(want);
   });
 
-  it('what one character takes is told as a whole, also of a short text', () => {
+  it('charges for every active state, even on a short text', () => {
     expect(stepsOf('(a?){1000}b', 'a')).toBeGreaterThan(2_000);
     expect(stepsOf('(a?){1000}b', 'a'.repeat(10))).toBeGreaterThan(20_000);
   });
 
-  it('a pattern has a length', () => {
+  it('limits the pattern length', () => {
     expect(matches(`^${'a'.repeat(4095)}`, 'a'.repeat(4095))).toBe(true);
     expect(() => compilePattern(`^${'a'.repeat(4096)}`)).toThrow(PatternError);
     expect(() => compilePattern('{1'.repeat(500_000))).toThrow('longer than 4096 characters');
   });
 
-  it('ends when whoever counts it throws', () => {
-    const spend = () => {
+  it('aborts when the charge callback throws', () => {
+    const charge = () => {
       throw new Error('enough');
     };
-    expect(() => matchesPattern(compilePattern('(a|b)*c'), 'ab'.repeat(10_000), spend)).toThrow('enough');
+    expect(() => matchesPattern(compilePattern('(a|b)*c'), 'ab'.repeat(10_000), charge)).toThrow('enough');
   });
 });
 
 describe('fuzz', () => {
-  /** Only what both engines read alike, without `$` and `^` in odd places. */
+  /** Only syntax with the same meaning in RE2 and JavaScript. */
   const pieces = ['a', 'b', 'c', '.', '[ab]', '[^a]', '\\w', '\\d', 'a*', 'b+', 'c?', 'a{1,2}', '|', '^', '$', '\\b'];
   const letters = ['a', 'b', 'c', '1', ' ', '\n'];
 
-  it.each([1, 2, 3])('answers as the engine of JavaScript does (seed %i)', (seed) => {
+  it.each([1, 2, 3])('agrees with RegExp (seed %i)', (seed) => {
     const random = new Random(seed);
     const pick = (items: readonly string[]) => random.pick(items) as string;
-    const text = (items: readonly string[], most: number) =>
-      Array.from({ length: random.below(most) }, () => pick(items)).join('');
+    const text = (items: readonly string[], maxLength: number) =>
+      Array.from({ length: random.below(maxLength) }, () => pick(items)).join('');
     for (let round = 0; round < 5_000; round += 1) {
       const part = () => text(pieces, 4);
       const pattern = random.chance(0.5) ? part() : `${part()}(${part()})${pick(['', '*', '+', '?', '{2}'])}${part()}`;
@@ -192,7 +192,7 @@ describe('fuzz', () => {
     }
   });
 
-  it.each([4, 5])('random text throws nothing but its own error (seed %i)', (seed) => {
+  it.each([4, 5])('throws only PatternError for random input (seed %i)', (seed) => {
     const random = new Random(seed);
     const characters = Array.from('ab01()[]{}*+?|\\^$.-:,<>!=PpQEdDxUims\u0000😀');
     for (let round = 0; round < 20_000; round += 1) {

@@ -1,4 +1,4 @@
-/** What holds of every metric, run and order of measurements; the walks are seeded. */
+/** Seeded property tests over random metrics, runs and measurement orders. */
 import { describe, expect, it } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
@@ -11,15 +11,15 @@ import { planMeasurements, resultOf } from './schedule.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const PHASES = ['Successful', 'Failed', 'Error', 'Inconclusive'] as const;
-type Made = (typeof PHASES)[number];
+type MeasurementPhase = (typeof PHASES)[number];
 const ROUNDS = 3_000;
 
-const measured = (phase: Made, second = 0): FinishedMeasurement => {
+const measured = (phase: MeasurementPhase, second = 0): FinishedMeasurement => {
   const at = new Date(START + second * 1000).toISOString();
   return { phase, startedAt: at, finishedAt: at };
 };
 
-function someMetric(random: Random, name = 'm'): Metric {
+function randomMetric(random: Random, name = 'm'): Metric {
   const some = (limit: number) => (random.chance(0.5) ? random.below(limit) : undefined);
   const count = some(6);
   return {
@@ -29,55 +29,58 @@ function someMetric(random: Random, name = 'm'): Metric {
   };
 }
 
-const somePhases = (random: Random, most: number): Made[] =>
-  Array.from({ length: random.below(most) }, () => random.pick(PHASES) as Made);
+const randomPhases = (random: Random, maxLength: number): MeasurementPhase[] =>
+  Array.from({ length: random.below(maxLength) }, () => random.pick(PHASES) as MeasurementPhase);
 
 /** The results after each measurement. */
-function walk(metric: Metric, phases: readonly Made[]): MetricResult[] {
+function simulateMetric(metric: Metric, phases: readonly MeasurementPhase[]): MetricResult[] {
   const results: MetricResult[] = [];
   for (const phase of phases) results.push(applyMeasurement(metric, results.at(-1), measured(phase)));
   return results;
 }
 
 describe.each([1, 2, 3])('every metric (seed %i)', (seed) => {
-  it('keeps its verdict, whatever is measured later', () => {
+  it('never changes a terminal result', () => {
     const random = new Random(seed);
-    let verdicts = 0;
+    let terminalCount = 0;
     for (let round = 0; round < ROUNDS; round += 1) {
-      const results = walk(someMetric(random), somePhases(random, 20));
+      const results = simulateMetric(randomMetric(random), randomPhases(random, 20));
       const first = results.find(({ phase }) => isTerminal(phase));
       if (first === undefined) continue;
-      verdicts += 1;
+      terminalCount += 1;
       expect(results.at(-1)).toEqual(first);
     }
-    expect(verdicts).toBeGreaterThan(ROUNDS / 2);
+    expect(terminalCount).toBeGreaterThan(ROUNDS / 2);
   });
 
-  it('counts what was measured, and keeps the last ten', () => {
+  it('counts all measurements and keeps the last ten', () => {
     const random = new Random(seed);
     for (let round = 0; round < ROUNDS; round += 1) {
-      const phases = somePhases(random, 20);
-      for (const [index, result] of walk({ ...someMetric(random), count: 0, interval: '1s' }, phases).entries()) {
+      const phases = randomPhases(random, 20);
+      for (const [index, result] of simulateMetric(
+        { ...randomMetric(random), count: 0, interval: '1s' },
+        phases,
+      ).entries()) {
         if (isTerminal(result.phase)) break;
-        const made = phases.slice(0, index + 1);
-        const number = (phase: Made) => made.filter((each) => each === phase).length;
+        const taken = phases.slice(0, index + 1);
+        const number = (phase: MeasurementPhase) => taken.filter((each) => each === phase).length;
         expect(result).toMatchObject({
           ...{ successful: number('Successful'), failed: number('Failed'), error: number('Error') },
-          ...{ inconclusive: number('Inconclusive'), count: made.length - number('Error') },
+          ...{ inconclusive: number('Inconclusive'), count: taken.length - number('Error') },
         });
-        expect(result.measurements?.map(({ phase }) => phase)).toEqual(made.slice(-10));
+        expect(result.measurements?.map(({ phase }) => phase)).toEqual(taken.slice(-10));
       }
     }
   });
 
-  it('is made no worse by one more success, unless that was the last its count allows', () => {
+  it('never gets a worse phase from a success, unless it exhausts count', () => {
     const worstFirst: HookPhase[] = ['Failed', 'Error', 'Inconclusive', 'Running', 'Successful'];
     const random = new Random(seed);
     for (let round = 0; round < ROUNDS; round += 1) {
-      const metric = someMetric(random);
-      const phases = somePhases(random, 12);
-      const before = walk(metric, phases).at(-1);
-      const after = walk(metric, [...phases, 'Successful']).at(-1) as MetricResult;
+      const metric = randomMetric(random);
+      const phases = randomPhases(random, 12);
+      const before = simulateMetric(metric, phases).at(-1);
+      const after = simulateMetric(metric, [...phases, 'Successful']).at(-1) as MetricResult;
       if (before?.phase === 'Running' && after.phase === 'Inconclusive') {
         expect([after.count, after.message]).toEqual([metric.count, expect.stringContaining('too few')]);
       } else {
@@ -86,15 +89,15 @@ describe.each([1, 2, 3])('every metric (seed %i)', (seed) => {
     }
   });
 
-  it('stays a success where something before it had been a success, too', () => {
+  it('stays successful if any measurement is replaced by a success', () => {
     const random = new Random(seed);
     for (let round = 0; round < ROUNDS; round += 1) {
-      const metric = someMetric(random);
-      const phases = somePhases(random, 12);
+      const metric = randomMetric(random);
+      const phases = randomPhases(random, 12);
       if (phases.length === 0) continue;
       const better = phases.with(random.below(phases.length), 'Successful');
-      const [worse, good] = [walk(metric, phases), walk(metric, better)];
-      // An error is not counted: what replaces it may use up the count.
+      const [worse, good] = [simulateMetric(metric, phases), simulateMetric(metric, better)];
+      // Errors are not counted, so replacing one may exhaust count earlier.
       if (metric.count !== undefined && metric.count > 0 && phases.includes('Error')) continue;
       const end = worse.findIndex(({ phase }) => isTerminal(phase));
       if (end < 0 || worse[end]?.phase !== 'Successful') continue;
@@ -103,13 +106,13 @@ describe.each([1, 2, 3])('every metric (seed %i)', (seed) => {
   });
 });
 
-function someRun(random: Random): HookRunSpec {
-  const metrics = Array.from({ length: 1 + random.below(4) }, (_, index) => someMetric(random, `m${index}`));
+function randomRun(random: Random): HookRunSpec {
+  const metrics = Array.from({ length: 1 + random.below(4) }, (_, index) => randomMetric(random, `m${index}`));
   return { metrics, policy: random.chance(0.3) ? 'Ordered' : 'Parallel' };
 }
 
-/** One round after the other, each measuring what is due, until the run ends or the rounds are over. */
-function rounds(
+/** Measures the due metrics once per second, until the run ends or 15 rounds have passed. */
+function simulateRun(
   spec: HookRunSpec,
   random: Random,
   between: (status: HookRunStatus) => HookRunStatus = (status) => status,
@@ -118,39 +121,39 @@ function rounds(
   let status = beginRun(undefined, START);
   for (let second = 0; second < 15 && !isTerminal(status.phase); second += 1) {
     const { due } = planMeasurements(spec, status, START + second * 1000);
-    const made = new Map(due.map((metric) => [metric, measured(random.pick(PHASES) as Made, second)]));
-    for (const metric of order(due)) status = addMeasurement(status, metric, made.get(metric) as FinishedMeasurement);
+    const taken = new Map(due.map((metric) => [metric, measured(random.pick(PHASES) as MeasurementPhase, second)]));
+    for (const metric of order(due)) status = addMeasurement(status, metric, taken.get(metric) as FinishedMeasurement);
     status = between(settleRun(spec, status, START + second * 1000));
   }
   return status;
 }
 
-/** Without the order in which metrics came first. */
+/** Sorts metric results by name for comparison. */
 const sorted = (status: HookRunStatus) => ({
   ...status,
   metricResults: status.metricResults?.toSorted((a, b) => a.name.localeCompare(b.name)),
 });
 
 describe.each([4, 5, 6])('every run (seed %i)', (seed) => {
-  const each = (check: (spec: HookRunSpec, walkSeed: number) => void) => {
+  const each = (check: (spec: HookRunSpec, runSeed: number) => void) => {
     const random = new Random(seed);
-    for (let round = 0; round < 1_000; round += 1) check(someRun(random), random.below(1e9));
+    for (let round = 0; round < 1_000; round += 1) check(randomRun(random), random.below(1e9));
   };
 
-  it('ends the same, in whichever order the metrics of a round come back', () => {
-    each((spec, walkSeed) => {
-      const shuffling = new Random(walkSeed + 1);
+  it('has the same result for any completion order within a round', () => {
+    each((spec, runSeed) => {
+      const shuffling = new Random(runSeed + 1);
       const shuffled = (due: Metric[]) => due.toSorted(() => shuffling.next() - 0.5);
-      const straight = rounds(spec, new Random(walkSeed));
-      expect(sorted(rounds(spec, new Random(walkSeed), undefined, shuffled))).toEqual(sorted(straight));
+      const straight = simulateRun(spec, new Random(runSeed));
+      expect(sorted(simulateRun(spec, new Random(runSeed), undefined, shuffled))).toEqual(sorted(straight));
     });
   });
 
-  it('39: ends the same, wherever it is taken up again from what was told', () => {
-    each((spec, walkSeed) => {
-      const dying = new Random(walkSeed + 1);
+  it('has the same result when resumed from a heartbeat at any point', () => {
+    each((spec, runSeed) => {
+      const crashes = new Random(runSeed + 1);
       const resumed = (status: HookRunStatus) =>
-        dying.chance(0.5) && !isTerminal(status.phase)
+        crashes.chance(0.5) && !isTerminal(status.phase)
           ? takeUp(
               beginRun(undefined, START + 99_000),
               JSON.parse(JSON.stringify(briefStatus(status))) as HookRunStatus,
@@ -161,15 +164,15 @@ describe.each([4, 5, 6])('every run (seed %i)', (seed) => {
         message,
         metricResults.map(({ measurements: _, ...counters }) => counters),
       ];
-      expect(phasesOf(rounds(spec, new Random(walkSeed), resumed))).toEqual(
-        phasesOf(rounds(spec, new Random(walkSeed))),
+      expect(phasesOf(simulateRun(spec, new Random(runSeed), resumed))).toEqual(
+        phasesOf(simulateRun(spec, new Random(runSeed))),
       );
     });
   });
 
-  it('keeps its verdict, and is successful only if all its metrics are', () => {
-    each((spec, walkSeed) => {
-      const status = rounds(spec, new Random(walkSeed));
+  it('never changes a terminal phase, and succeeds only if all metrics do', () => {
+    each((spec, runSeed) => {
+      const status = simulateRun(spec, new Random(runSeed));
       const phases = spec.metrics.map(({ name }) => resultOf(status, name)?.phase);
       expect(status.phase === 'Successful').toBe(phases.every((phase) => phase === 'Successful'));
       if (!isTerminal(status.phase)) return;
@@ -179,9 +182,9 @@ describe.each([4, 5, 6])('every run (seed %i)', (seed) => {
     });
   });
 
-  it('that is terminated ends at once, and not well unless it had', () => {
-    each((spec, walkSeed) => {
-      const status = rounds(spec, new Random(walkSeed));
+  it('ends immediately on terminate, and is successful only if it already was', () => {
+    each((spec, runSeed) => {
+      const status = simulateRun(spec, new Random(runSeed));
       const ended = settleRun({ ...spec, terminate: true }, status, START + 20_000);
       expect(isTerminal(ended.phase)).toBe(true);
       expect(ended.phase === 'Successful').toBe(status.phase === 'Successful');

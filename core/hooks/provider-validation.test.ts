@@ -1,4 +1,3 @@
-/** Every field of a provider that can be wrong, each named with its path before anything is asked. */
 import { describe, expect, it } from 'vitest';
 import type { HookArgument } from '../../crds/hook-template.ts';
 import type { JobProvider, MetricProvider } from '../../crds/provider.ts';
@@ -18,7 +17,7 @@ const job = (container: object, spec: object = {}): MetricProvider => ({
   } as JobProvider,
 });
 
-describe('what is right has no problem', () => {
+describe('accepts valid providers', () => {
   it.each<[string, MetricProvider]>([
     [
       'a web check by POST',
@@ -41,20 +40,20 @@ describe('what is right has no problem', () => {
       },
     ],
     ['a Job with arguments', job({ args: ['--to', '{{ args.a }}'], env: [{ name: 'A', value: '{{ args.a }}' }] })],
-    ['a Job whose other texts look like arguments', job({ image: '{{ x }}' })],
+    ['a Job with template syntax in a non-templated field', job({ image: '{{ x }}' })],
   ])('%s', (_name, provider) => {
     expect(problemsOf(provider, [POD, { name: 'a', value: 'http://v' }])).toEqual([]);
   });
 });
 
-describe('what is wrong is named', () => {
+describe('reports the path of an invalid field', () => {
   const field = (path: string, fn: 'get' | 'patch' = 'patch') => ({
     kubernetes: { function: fn, fields: [{ path, value: 'v' }] },
   });
   it.each<[string, MetricProvider, string, string]>([
     ['no URL', { web: { url: '' } }, 'web.url', 'A URL is needed.'],
     ['another scheme', { web: { url: 'file:///etc/passwd' } }, 'web.url', 'not a valid http or https URL'],
-    ['a port that is none', { web: { url: 'http://g:99999/' } }, 'web.url', 'not a valid http or https URL'],
+    ['an out-of-range port', { web: { url: 'http://g:99999/' } }, 'web.url', 'not a valid http or https URL'],
     [
       'a header',
       { web: { url: 'http://g', headers: [{ key: 'X Y', value: 'v' }] } },
@@ -62,21 +61,26 @@ describe('what is wrong is named', () => {
       '"X Y" cannot be',
     ],
     [
-      'a value in two lines',
+      'a multi-line header value',
       { web: { url: 'http://g', headers: [{ key: 'X', value: 'a\nb' }] } },
       'web.headers[0].value',
       'cannot hold line breaks',
     ],
-    ['no port', { prometheus: { address: 'http://[::1', query: 'up' } }, 'prometheus.address', 'not a valid http'],
+    [
+      'a malformed IPv6 address',
+      { prometheus: { address: 'http://[::1', query: 'up' } },
+      'prometheus.address',
+      'not a valid http',
+    ],
     ['no host', { web: { url: 'http:///x' } }, 'web.url', 'not a valid http or https URL'],
-    ['W14: a body of a GET', { web: { url: 'http://g', body: 'x' } }, 'web.body', 'A GET has no body.'],
+    ['a body of a GET', { web: { url: 'http://g', body: 'x' } }, 'web.body', 'A GET has no body.'],
     [
       'a body with a bad tag',
       { web: { url: 'http://g', method: 'PUT', body: '{{ x }}' } },
       'web.body',
       'not of the form',
     ],
-    ['a path into nothing', { web: { url: 'http://g', method: 'HEAD', jsonPath: '{$}' } }, 'web.jsonPath', 'no body'],
+    ['a JSONPath with HEAD', { web: { url: 'http://g', method: 'HEAD', jsonPath: '{$}' } }, 'web.jsonPath', 'no body'],
     ['a redirect', { web: { url: 'http://g', expectedStatuses: [302] } }, 'web.expectedStatuses', 'redirect'],
     ['a JSONPath', { web: { url: 'http://g', jsonPath: '{$.a' } }, 'web.jsonPath', 'not closed'],
     ['a CA', { web: { url: 'http://g', tls: { caSecret: badSecret } } }, 'web.tls.caSecret.name', 'name of a Secret'],
@@ -113,14 +117,14 @@ describe('what is wrong is named', () => {
       'between 0 and 600',
     ],
     ['no fields', { kubernetes: { function: 'get', fields: [] } }, 'kubernetes.fields', 'At least one field'],
-    ['a spec to write', field('spec.nodeName'), 'kubernetes.fields[0].path', 'patch may write metadata'],
+    ['a patch of the spec', field('spec.nodeName'), 'kubernetes.fields[0].path', 'patch may write metadata'],
     [
-      'a key of ours',
+      'a reserved annotation',
       field('metadata.annotations.holdfast.dev/move'),
       'kubernetes.fields[0].path',
       'belongs to Holdfast',
     ],
-    ['a label of ours', field('metadata.labels.controller-revision-hash'), 'kubernetes.fields[0].path', 'belongs to'],
+    ['a reserved label', field('metadata.labels.controller-revision-hash'), 'kubernetes.fields[0].path', 'belongs to'],
     [
       'a key with a quote',
       field('metadata.annotations.a"b'),
@@ -129,7 +133,7 @@ describe('what is wrong is named', () => {
     ],
     ['a path with braces', field('status.phase}{', 'get'), 'kubernetes.fields[0].path', 'not the path of one field'],
     [
-      'a path to many',
+      'a wildcard path',
       field('status.conditions[*].type', 'get'),
       'kubernetes.fields[0].path',
       'not the path of one field',
@@ -137,7 +141,7 @@ describe('what is wrong is named', () => {
     ['a long path', field('a'.repeat(4097), 'get'), 'kubernetes.fields[0].path', 'longer than 4096 characters'],
     ['a deep path', field(`a${'[?(@'.repeat(1000)}`, 'get'), 'kubernetes.fields[0].path', 'is not closed'],
     [
-      'filters in filters',
+      'deeply nested filters',
       field(`a${'[?(@.a'.repeat(500)}${')]'.repeat(500)}`, 'get'),
       'kubernetes.fields[0].path',
       'nested too deeply',
@@ -150,7 +154,7 @@ describe('what is wrong is named', () => {
       'argument b has no value',
     ],
     [
-      'a Job that vanishes',
+      'a Job with its own TTL',
       job({}, { ttlSecondsAfterFinished: 1 }),
       'job.spec.ttlSecondsAfterFinished',
       'kept as long as',
@@ -162,7 +166,7 @@ describe('what is wrong is named', () => {
   });
 
   it.each(['{{ args.a }}/x', 'http://{{ args.a }}:8080', 'http{{ args.a }}://game', 'https://g{{ args.a }}:8/'])(
-    'the URL %s may become one, and is judged when its arguments are known',
+    'defers validation of the URL %s until its arguments are known',
     (url) => {
       const metrics = [{ name: 'm', provider: { web: { url } } }];
       expect(validateHookTemplate({ metrics, args: [{ name: 'a' }] })).toEqual([]);
@@ -172,12 +176,12 @@ describe('what is wrong is named', () => {
     },
   );
 
-  it.each(['ftp://{{ args.a }}', 'game/{{ args.a }}'])('the URL %s never becomes one', (url) => {
+  it.each(['ftp://{{ args.a }}', 'game/{{ args.a }}'])('rejects the URL %s regardless of its arguments', (url) => {
     const metrics = [{ name: 'm', provider: { web: { url } } }];
     expect(validateHookTemplate({ metrics, args: [{ name: 'a' }] })).toMatchObject([{ path: `${PROVIDER}.web.url` }]);
   });
 
-  it('a run must be told whom the provider kubernetes asks for; a template need not', () => {
+  it('requires PodName for the kubernetes provider in a run but not in a template', () => {
     const provider = field('metadata.name', 'get');
     expect(problemsOf(provider, [])).toEqual([
       { kind: 'Invalid', path: `${PROVIDER}.kubernetes`, message: expect.stringContaining('argument PodName') },
@@ -185,7 +189,7 @@ describe('what is wrong is named', () => {
     expect(validateHookTemplate({ metrics: [{ name: 'm', provider }] })).toEqual([]);
   });
 
-  it('a template must declare what a Job asks for', () => {
+  it('requires a template to declare the arguments of its Job', () => {
     const metrics = [{ name: 'm', provider: job({ env: [{ name: 'A', value: '{{ args.room }}' }] }) }];
     expect(validateHookTemplate({ metrics })).toMatchObject([
       { path: `${PROVIDER}.job.spec.template.spec.containers[0].env[0].value` },

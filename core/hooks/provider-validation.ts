@@ -1,4 +1,4 @@
-/** What is wrong with the provider of a metric, beyond what its schema can say. Pure. */
+/** Provider validation that the CRD schema cannot express. */
 
 import type { Metric } from '../../crds/metric.ts';
 import type {
@@ -17,12 +17,12 @@ import { mapJobTexts } from './job-spec.ts';
 import { parseJsonPath } from './json-path.ts';
 import { isObjectName } from './object-name.ts';
 
-interface Checking extends Knowledge {
+interface ValidationContext extends Knowledge {
   path: string;
-  complain: Complain;
+  report: Complain;
 }
 
-type Check<P> = (provider: P, checking: Checking) => void;
+type Check<P> = (provider: P, context: ValidationContext) => void;
 
 const MAX_TIMEOUT_SECONDS = 600;
 const HTTP_URL = /^https?:\/\/[^/?#]/i;
@@ -34,122 +34,121 @@ const CHECKS: { [Name in keyof MetricProvider]-?: Check<NonNullable<MetricProvid
   prometheus: checkPrometheus,
   kubernetes: checkKubernetes,
   job: checkJob,
-  exec: (_exec, { path, complain }) => complain(path, 'The provider exec is not implemented.', 'NotImplemented'),
+  exec: (_exec, { path, report }) => report(path, 'The provider exec is not implemented.', 'NotImplemented'),
 };
 
-/** Complains about the provider of `metric`, which stands at `path`. */
-export function checkProvider(metric: Metric, path: string, complain: Complain, knowledge: Knowledge): void {
+/** `path` is the field path of `metric.provider`. */
+export function checkProvider(metric: Metric, path: string, report: Complain, argumentContext: Knowledge): void {
   const provider = metric.provider ?? {};
-  const given = (Object.keys(CHECKS) as (keyof MetricProvider)[]).filter((name) => provider[name] !== undefined);
-  const [name] = given;
-  if (given.length !== 1 || name === undefined) {
-    complain(path, `Exactly one provider is needed, not ${given.length}.`);
+  const configured = (Object.keys(CHECKS) as (keyof MetricProvider)[]).filter((name) => provider[name] !== undefined);
+  const [name] = configured;
+  if (configured.length !== 1 || name === undefined) {
+    report(path, `Exactly one provider is needed, not ${configured.length}.`);
     return;
   }
   const check = CHECKS[name] as Check<unknown>;
-  check(provider[name], { path: `${path}.${name}`, complain, ...knowledge });
+  check(provider[name], { path: `${path}.${name}`, report, ...argumentContext });
 }
 
-function checkWeb(web: WebProvider, checking: Checking): void {
-  const { path, complain } = checking;
+function checkWeb(web: WebProvider, context: ValidationContext): void {
+  const { path, report } = context;
   const { url = '', headers = [], method = 'GET', body, jsonPath, expectedStatuses, timeoutSeconds, tls } = web;
-  checkUrl(url, { ...checking, path: `${path}.url` });
+  checkUrl(url, { ...context, path: `${path}.url` });
   for (const [index, header] of headers.entries())
-    checkHeader(header, { ...checking, path: `${path}.headers[${index}]` });
-  if (body !== undefined) checkTemplate(body, { ...checking, path: `${path}.body` });
-  if (body !== undefined && (method === 'GET' || method === 'HEAD'))
-    complain(`${path}.body`, `A ${method} has no body.`);
-  if (jsonPath && method === 'HEAD') complain(`${path}.jsonPath`, 'The answer to a HEAD has no body to look at.');
-  if (jsonPath) attempt(`${path}.jsonPath`, complain, () => parseJsonPath(jsonPath));
+    checkHeader(header, { ...context, path: `${path}.headers[${index}]` });
+  if (body !== undefined) checkTemplate(body, { ...context, path: `${path}.body` });
+  if (body !== undefined && (method === 'GET' || method === 'HEAD')) report(`${path}.body`, `A ${method} has no body.`);
+  if (jsonPath && method === 'HEAD') report(`${path}.jsonPath`, 'A HEAD response has no body.');
+  if (jsonPath) attempt(`${path}.jsonPath`, report, () => parseJsonPath(jsonPath));
   if (expectedStatuses?.some((status) => status >= 300 && status <= 399) === true) {
-    complain(`${path}.expectedStatuses`, 'A redirect is followed, it cannot be expected.');
+    report(`${path}.expectedStatuses`, 'A redirect is followed, it cannot be expected.');
   }
-  checkTimeout(timeoutSeconds, path, complain);
-  checkTls(tls, path, complain);
+  checkTimeout(timeoutSeconds, path, report);
+  checkTls(tls, path, report);
 }
 
-function checkHeader({ key, value, valueFrom }: WebHeader, checking: Checking): void {
-  const { path, complain } = checking;
-  if (!HEADER_NAME.test(key)) complain(`${path}.key`, `${JSON.stringify(key)} cannot be the name of a header.`);
-  const known = value === undefined ? undefined : checkTemplate(value, { ...checking, path: `${path}.value` });
-  if (known !== undefined && CONTROL.test(known)) {
-    complain(`${path}.value`, 'A header cannot hold line breaks or other control characters.');
+function checkHeader({ key, value, valueFrom }: WebHeader, context: ValidationContext): void {
+  const { path, report } = context;
+  if (!HEADER_NAME.test(key)) report(`${path}.key`, `${JSON.stringify(key)} cannot be the name of a header.`);
+  const rendered = value === undefined ? undefined : checkTemplate(value, { ...context, path: `${path}.value` });
+  if (rendered !== undefined && CONTROL.test(rendered)) {
+    report(`${path}.value`, 'A header cannot hold line breaks or other control characters.');
   }
-  checkSecret(valueFrom?.secretKeyRef, `${path}.valueFrom.secretKeyRef`, complain);
+  checkSecret(valueFrom?.secretKeyRef, `${path}.valueFrom.secretKeyRef`, report);
 }
 
-function checkPrometheus(prometheus: PrometheusProvider, checking: Checking): void {
-  const { path, complain } = checking;
+function checkPrometheus(prometheus: PrometheusProvider, context: ValidationContext): void {
+  const { path, report } = context;
   const { address = '', query = '', timeoutSeconds, bearerTokenSecret, basicAuth, tls } = prometheus;
-  checkUrl(address, { ...checking, path: `${path}.address` });
-  if (query === '') complain(`${path}.query`, 'A query is needed.');
-  checkTemplate(query, { ...checking, path: `${path}.query` });
-  checkSecret(bearerTokenSecret, `${path}.bearerTokenSecret`, complain);
-  checkSecret(basicAuth?.username, `${path}.basicAuth.username`, complain);
-  checkSecret(basicAuth?.password, `${path}.basicAuth.password`, complain);
-  checkTimeout(timeoutSeconds, path, complain);
-  checkTls(tls, path, complain);
+  checkUrl(address, { ...context, path: `${path}.address` });
+  if (query === '') report(`${path}.query`, 'A query is needed.');
+  checkTemplate(query, { ...context, path: `${path}.query` });
+  checkSecret(bearerTokenSecret, `${path}.bearerTokenSecret`, report);
+  checkSecret(basicAuth?.username, `${path}.basicAuth.username`, report);
+  checkSecret(basicAuth?.password, `${path}.basicAuth.password`, report);
+  checkTimeout(timeoutSeconds, path, report);
+  checkTls(tls, path, report);
 }
 
 function checkKubernetes(
   { function: verb, fields = [] }: KubernetesProvider,
-  { path, complain, args }: Checking,
+  { path, report, args }: ValidationContext,
 ): void {
-  if (fields.length === 0) complain(`${path}.fields`, 'At least one field is needed.');
+  if (fields.length === 0) report(`${path}.fields`, 'At least one field is needed.');
   if (args !== undefined && !args.get('PodName')) {
-    complain(path, 'The argument PodName, the name of the object to ask for, has no value.');
+    report(path, 'The argument PodName, which names the target object, has no value.');
   }
   const parse = verb === 'patch' ? parsePatchPath : parseFieldPath;
   for (const [index, field] of fields.entries()) {
-    attempt(`${path}.fields[${index}].path`, complain, () => parse(field.path ?? ''));
+    attempt(`${path}.fields[${index}].path`, report, () => parse(field.path ?? ''));
   }
 }
 
-function checkJob({ spec }: JobProvider, checking: Checking): void {
-  const { path, complain } = checking;
+function checkJob({ spec }: JobProvider, context: ValidationContext): void {
+  const { path, report } = context;
   if (spec.ttlSecondsAfterFinished !== undefined) {
-    const why = 'The Job is kept as long as its HookRun; set ttlSecondsAfterFinished of the HookTemplate.';
-    complain(`${path}.spec.ttlSecondsAfterFinished`, why);
+    const message = 'The Job is kept as long as its HookRun; set ttlSecondsAfterFinished of the HookTemplate.';
+    report(`${path}.spec.ttlSecondsAfterFinished`, message);
   }
-  mapJobTexts(spec, (below, text) => {
-    checkTemplate(text, { ...checking, path: `${path}.spec.${below}` });
+  mapJobTexts(spec, (subpath, text) => {
+    checkTemplate(text, { ...context, path: `${path}.spec.${subpath}` });
     return text;
   });
 }
 
-/** While arguments are open only its beginning can be wrong. */
-function checkUrl(url: string, checking: Checking): void {
-  const known = checkTemplate(url, checking);
+/** Checks only the URL prefix if argument values are unknown. */
+function checkUrl(url: string, context: ValidationContext): void {
+  const rendered = checkTemplate(url, context);
   const [start = ''] = url.split('{{', 1);
-  const isRight = known === undefined ? mayBecomeUrl(start) : HTTP_URL.test(known) && URL.canParse(known);
-  if (isRight) return;
-  checking.complain(checking.path, url === '' ? 'A URL is needed.' : 'This is not a valid http or https URL.');
+  const isValid = rendered === undefined ? isUrlPrefix(start) : HTTP_URL.test(rendered) && URL.canParse(rendered);
+  if (isValid) return;
+  context.report(context.path, url === '' ? 'A URL is needed.' : 'This is not a valid http or https URL.');
 }
 
-function mayBecomeUrl(start: string): boolean {
+function isUrlPrefix(start: string): boolean {
   const isPart = ['http://', 'https://'].some((scheme) => scheme.startsWith(start.toLowerCase()));
   return isPart || HTTP_URL.test(start);
 }
 
-/** The text with its arguments, where they are known. */
-function checkTemplate(text: string, { path, complain, fill }: Checking): string | undefined {
-  let known: string | undefined;
-  attempt(path, complain, () => {
-    known = fill(path, text);
+/** Returns the rendered string, or undefined if it cannot be rendered. */
+function checkTemplate(text: string, { path, report, fill }: ValidationContext): string | undefined {
+  let rendered: string | undefined;
+  attempt(path, report, () => {
+    rendered = fill(path, text);
   });
-  return known;
+  return rendered;
 }
 
-function checkTls(tls: ProviderTls | undefined, path: string, complain: Complain): void {
-  checkSecret(tls?.caSecret, `${path}.tls.caSecret`, complain);
+function checkTls(tls: ProviderTls | undefined, path: string, report: Complain): void {
+  checkSecret(tls?.caSecret, `${path}.tls.caSecret`, report);
 }
 
-function checkSecret(key: SecretKey | undefined, path: string, complain: Complain): void {
+function checkSecret(key: SecretKey | undefined, path: string, report: Complain): void {
   if (key === undefined || isObjectName(key.name ?? '')) return;
-  complain(`${path}.name`, `${JSON.stringify(key.name)} cannot be the name of a Secret.`);
+  report(`${path}.name`, `${JSON.stringify(key.name)} cannot be the name of a Secret.`);
 }
 
-function checkTimeout(seconds: number | undefined, path: string, complain: Complain): void {
+function checkTimeout(seconds: number | undefined, path: string, report: Complain): void {
   if (seconds === undefined || (seconds >= 0 && seconds <= MAX_TIMEOUT_SECONDS)) return;
-  complain(`${path}.timeoutSeconds`, `Must be between 0 and ${MAX_TIMEOUT_SECONDS}.`);
+  report(`${path}.timeoutSeconds`, `Must be between 0 and ${MAX_TIMEOUT_SECONDS}.`);
 }

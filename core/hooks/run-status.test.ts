@@ -1,4 +1,3 @@
-/** Rows 86 to 89 of game-workloads §6 with decisions 33, 34 and 39. */
 import { describe, expect, it } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRunSpec, HookRunStatus } from '../../crds/hook-run.ts';
@@ -21,7 +20,7 @@ function measured(letter: Letter, atMs = START): FinishedMeasurement {
   return { phase: LETTERS[letter], startedAt: at, finishedAt: at };
 }
 
-describe('86: the phase of a run', () => {
+describe('the phase of a run', () => {
   const table: [phases: (HookPhase | undefined)[], want: HookPhase][] = [
     [['Successful', 'Failed'], 'Failed'],
     [['Running', 'Failed'], 'Running'],
@@ -42,10 +41,10 @@ const spec = (fields: Partial<HookRunSpec> = {}, ...metrics: Partial<Metric>[]):
   metrics: metrics.map((metric, index) => metricOf({ name: `m${index}`, ...metric })),
   ...fields,
 });
-/** A run after these measurements, settled. */
-const runWith = (run: HookRunSpec, made: [name: string, letter: Letter][], nowMs = START): HookRunStatus => {
+/** Returns the status after applying these measurements and calling settleRun. */
+const runWith = (run: HookRunSpec, measurements: [name: string, letter: Letter][], nowMs = START): HookRunStatus => {
   let status = beginRun(undefined, START);
-  for (const [name, letter] of made) {
+  for (const [name, letter] of measurements) {
     const metric = run.metrics.find((candidate) => candidate.name === name) as Metric;
     status = addMeasurement(status, metric, measured(letter, nowMs));
   }
@@ -56,20 +55,20 @@ const phases = (status: HookRunStatus) => [
   ...(status.metricResults ?? []).map(({ name, phase }) => `${name} ${phase}`),
 ];
 
-describe('a run ends', () => {
-  it('87: Ordered, the first fails: the rest are Skipped and the run ends', () => {
+describe('run completion', () => {
+  it('Ordered, the first fails: the rest are Skipped and the run ends', () => {
     const status = runWith(spec({ policy: 'Ordered' }, {}, {}), [['m0', 'F']]);
     expect(phases(status)).toEqual(['Failed', 'm0 Failed', 'm1 Skipped']);
     expect(status.message).toBe('metric m0 failed');
     expect(status.finishedAt).toBe('2026-01-01T00:00:00.000Z');
   });
 
-  it('88: terminate before anything was measured is Terminated, its metrics Skipped', () => {
+  it('terminate before anything was measured is Terminated, its metrics Skipped', () => {
     const status = runWith(spec({ terminate: true }, {}, {}), []);
     expect(phases(status)).toEqual(['Terminated', 'm0 Skipped', 'm1 Skipped']);
   });
 
-  it('terminate stops what runs and keeps what ended', () => {
+  it('terminate stops running metrics and keeps finished results', () => {
     const run = spec({ terminate: true }, {}, { interval: '1s' }, {});
     expect(
       phases(
@@ -87,7 +86,7 @@ describe('a run ends', () => {
 });
 
 describe('a run of parallel metrics', () => {
-  it('Parallel: a broken metric stops the others', () => {
+  it('a failed metric stops the others', () => {
     const run = spec({}, {}, { interval: '1s' }, { initialDelay: '1h' });
     expect(
       phases(
@@ -126,7 +125,7 @@ describe('a run of parallel metrics', () => {
     expect(outcomes).toEqual(Array(3).fill(['Failed', 'metric m1 failed', 'Successful', 'Failed', 'Terminated']));
   });
 
-  it('33: past activeDeadlineSeconds it is Error (report 21)', () => {
+  it('ends with Error after activeDeadlineSeconds', () => {
     const run = spec({ activeDeadlineSeconds: 60 }, { interval: '1s' }, { initialDelay: '1h' });
     expect(runWith(run, [['m0', 'F']], START + 59_000).phase).toBe('Running');
     const status = runWith(run, [['m0', 'F']], START + 60_000);
@@ -135,14 +134,14 @@ describe('a run of parallel metrics', () => {
   });
 });
 
-describe('a run is taken up again', () => {
-  it('drops a measurement that a death cut short, and keeps the rest', () => {
-    const cut = { phase: 'Running' as const, startedAt: '2026-01-01T00:00:01Z' };
+describe('resuming a run', () => {
+  it('drops only the measurement that a crash interrupted', () => {
+    const interrupted = { phase: 'Running' as const, startedAt: '2026-01-01T00:00:01Z' };
     const status = beginRun(
       {
         phase: 'Running',
         startedAt: '2026-01-01T00:00:00Z',
-        metricResults: [{ name: 'm0', phase: 'Running', count: 1, measurements: [measured('S'), cut] }],
+        metricResults: [{ name: 'm0', phase: 'Running', count: 1, measurements: [measured('S'), interrupted] }],
       },
       START + 5000,
     );
@@ -150,7 +149,7 @@ describe('a run is taken up again', () => {
     expect(status.startedAt).toBe('2026-01-01T00:00:00Z');
   });
 
-  it('39: of two copies the further one counts, a terminal one before all', () => {
+  it('prefers a terminal status, then the one with more measurements', () => {
     const run = spec({}, { interval: '1s' });
     const [one, two] = [
       runWith(run, [['m0', 'F']]),
@@ -166,7 +165,7 @@ describe('a run is taken up again', () => {
   });
 });
 
-describe('39: a run is taken up again with what a heartbeat told', () => {
+describe('resuming from heartbeat details', () => {
   const run = spec({}, { interval: '1s' });
   const statusAfter = (letters: string) => {
     let status = beginRun(undefined, START);
@@ -180,56 +179,56 @@ describe('39: a run is taken up again with what a heartbeat told', () => {
       ?.measurements?.map(({ phase }) => phase[0])
       .join('');
 
-  it('that is further: its counters, and the measurements that only the object still has', () => {
-    const taken = takeUp(statusAfter('F E F'), briefStatus(statusAfter('F E F E F S')));
-    expect([resultOf(taken, 'm0')?.count, phasesOf(taken)]).toEqual([4, 'FEFS']);
+  it('combines newer heartbeat counters with stored measurements', () => {
+    const merged = takeUp(statusAfter('F E F'), briefStatus(statusAfter('F E F E F S')));
+    expect([resultOf(merged, 'm0')?.count, phasesOf(merged)]).toEqual([4, 'FEFS']);
   });
 
-  it('that overlaps: none is there twice', () => {
+  it('deduplicates overlapping measurements', () => {
     expect(phasesOf(takeUp(statusAfter('F E F'), statusAfter('F E F S')))).toBe('FEFS');
   });
 
-  it('at most the last ten', () => {
+  it('keeps the last ten measurements', () => {
     expect(
       phasesOf(takeUp(statusAfter(Array(10).fill('E').join(' ')), briefStatus(statusAfter('E E E E E E E E E E F')))),
     ).toBe('EEEEEEEEEF');
   });
 
-  it('that is not: as the object says', () => {
+  it('keeps the stored status if the heartbeat is stale or missing', () => {
     const stored = statusAfter('F E F S');
     expect([takeUp(stored, briefStatus(statusAfter('F'))), takeUp(stored, undefined)]).toEqual([stored, stored]);
   });
 });
 
-it('the largest run fits into an object of the API server, whatever it was answered', () => {
+it('keeps the largest possible status within the object size limit', () => {
   const metrics = Array.from({ length: 64 }, () => ({ interval: '1s', failureLimit: 99 }));
   const run = spec({}, ...metrics);
-  const answer = { ...measured('F'), value: '大'.repeat(1024), message: '厅'.repeat(512) };
+  const measurement = { ...measured('F'), value: '大'.repeat(1024), message: '厅'.repeat(512) };
   let status = beginRun(undefined, START);
   for (let round = 0; round < 12; round += 1) {
-    for (const metric of run.metrics) status = addMeasurement(status, metric, answer);
+    for (const metric of run.metrics) status = addMeasurement(status, metric, measurement);
   }
   expect(Buffer.byteLength(JSON.stringify(status))).toBeLessThan(1_000_000);
 });
 
-describe('89: what is measured when', () => {
+describe('planMeasurements', () => {
   const at = (seconds: number) => START + seconds * 1000;
-  const plan = (run: HookRunSpec, made: [name: string, letter: Letter, second: number][], second: number) => {
+  const plan = (run: HookRunSpec, measurements: [name: string, letter: Letter, second: number][], second: number) => {
     let status = beginRun(undefined, START);
-    for (const [name, letter, made_at] of made) {
+    for (const [name, letter, finishedAt] of measurements) {
       const metric = run.metrics.find((candidate) => candidate.name === name) as Metric;
-      status = addMeasurement(status, metric, measured(letter, at(made_at)));
+      status = addMeasurement(status, metric, measured(letter, at(finishedAt)));
     }
     const { due, nextAtMs } = planMeasurements(run, status, at(second));
     return [due.map(({ name }) => name).join(), nextAtMs === undefined ? undefined : (nextAtMs - START) / 1000];
   };
   const table: [string, HookRunSpec, [string, Letter, number][], number, [string, number | undefined]][] = [
     ['interval 30 s, finished at 1 s', spec({}, { interval: '30s' }), [['m0', 'F', 1]], 2, ['', 31]],
-    ['the same when it is time', spec({}, { interval: '30s' }), [['m0', 'F', 1]], 31, ['m0', undefined]],
+    ['interval 30 s, now due', spec({}, { interval: '30s' }), [['m0', 'F', 1]], 31, ['m0', undefined]],
     ['an error without interval', spec({}, {}), [['m0', 'E', 1]], 2, ['', 11]],
     ['an error with interval', spec({}, { interval: '30s' }), [['m0', 'E', 1]], 2, ['', 31]],
     ['initialDelay 1 s', spec({}, { initialDelay: '1s' }), [], 0, ['', 1]],
-    ['Parallel: all that is due', spec({}, {}, {}), [], 0, ['m0,m1', undefined]],
+    ['Parallel: all due metrics', spec({}, {}, {}), [], 0, ['m0,m1', undefined]],
     ['Ordered: one after the other', spec({ policy: 'Ordered' }, {}, {}), [], 0, ['m0', undefined]],
     ['Ordered: the next once one ended', spec({ policy: 'Ordered' }, {}, {}), [['m0', 'S', 1]], 1, ['m1', undefined]],
     ['nothing left', spec({}, {}), [['m0', 'S', 1]], 2, ['', undefined]],
@@ -244,7 +243,7 @@ describe('89: what is measured when', () => {
       ['', 7],
     ],
   ];
-  it.each(table)('%s', (_title, run, made, second, want) => {
-    expect(plan(run, made, second)).toEqual(want);
+  it.each(table)('%s', (_title, run, measurements, second, want) => {
+    expect(plan(run, measurements, second)).toEqual(want);
   });
 });

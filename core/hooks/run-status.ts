@@ -1,7 +1,4 @@
-/**
- * A whole run: how it begins or is taken up again, how measurements enter it, and when it has ended (decisions 33, 34,
- * 39). Pure; every function returns a new status.
- */
+/** HookRun status transitions: start, resume, record measurements and finish. No function mutates its input. */
 
 import type { HookRunSpec, HookRunStatus, Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
@@ -20,12 +17,12 @@ import { isBroken, isTerminal, runPhase } from './phases.ts';
 import { deadlineMs, resultOf } from './schedule.ts';
 import { tellingResult } from './summary.ts';
 
-/** Messages are for people and for conditions; the apiserver's bound is far above. */
+/** Keeps messages readable in conditions. The API server's limit is much higher. */
 const MAX_MESSAGE_LENGTH = 1024;
 
 /**
- * The status of a run that is to be worked on: started, and without measurements that a death cut short. One that goes on
- * outside is looked at again.
+ * Starts or resumes a run. Drops measurements that a crash interrupted, but keeps asynchronous ones so they are polled
+ * again.
  */
 export function beginRun(status: HookRunStatus | undefined, nowMs: number): HookRunStatus {
   const metricResults = status?.metricResults?.map((result) => ({
@@ -35,24 +32,23 @@ export function beginRun(status: HookRunStatus | undefined, nowMs: number): Hook
   return {
     ...status,
     phase: status?.phase === undefined || status.phase === 'Pending' ? 'Running' : status.phase,
-    startedAt: status?.startedAt ?? toTime(nowMs),
+    startedAt: status?.startedAt ?? toTimestamp(nowMs),
     ...(metricResults !== undefined && { metricResults }),
   };
 }
 
-/** `status` with the measurement of one metric. */
-export function addMeasurement(status: HookRunStatus, metric: Metric, made: FinishedMeasurement): HookRunStatus {
-  return replaceResult(status, applyMeasurement(metric, resultOf(status, metric.name), made));
+export function addMeasurement(status: HookRunStatus, metric: Metric, measurement: FinishedMeasurement): HookRunStatus {
+  return replaceResult(status, applyMeasurement(metric, resultOf(status, metric.name), measurement));
 }
 
-/** `status` with a measurement of one metric that goes on outside. */
-export function addOpenMeasurement(status: HookRunStatus, metric: Metric, open: OpenMeasurement): HookRunStatus {
-  return replaceResult(status, holdMeasurement(metric, resultOf(status, metric.name), open));
+/** Records an asynchronous measurement that has not finished. */
+export function addOpenMeasurement(status: HookRunStatus, metric: Metric, running: OpenMeasurement): HookRunStatus {
+  return replaceResult(status, holdMeasurement(metric, resultOf(status, metric.name), running));
 }
 
 /**
- * Ends what has to end: the metrics that are left after one broke or after `terminate`, those past the deadline, and
- * the run itself once all have ended. To be called after every round of measurements and before the next.
+ * Stops the remaining metrics after a metric failure, `spec.terminate` or the deadline. Finishes the run once all
+ * metrics have ended. Call it between rounds of measurements.
  */
 export function settleRun(spec: HookRunSpec, status: HookRunStatus, nowMs: number): HookRunStatus {
   if (isTerminal(status.phase)) return status;
@@ -67,43 +63,46 @@ export function settleRun(spec: HookRunSpec, status: HookRunStatus, nowMs: numbe
     ...settled,
     phase,
     ...(message !== undefined && { message: cutText(message, MAX_MESSAGE_LENGTH) }),
-    ...(isTerminal(phase) && { finishedAt: toTime(nowMs) }),
+    ...(isTerminal(phase) && { finishedAt: toTimestamp(nowMs) }),
   };
 }
 
-/** A run that cannot be worked on at all. */
+/** Ends a run that cannot be executed with phase Error. */
 export function refuseRun(status: HookRunStatus | undefined, message: string, nowMs: number): HookRunStatus {
-  const at = toTime(nowMs);
+  const at = toTimestamp(nowMs);
   const startedAt = status?.startedAt ?? at;
   return { ...status, phase: 'Error', message: cutText(message, MAX_MESSAGE_LENGTH), startedAt, finishedAt: at };
 }
 
 /**
- * Does `status` know more than another copy of it? A verdict that stands is never replaced, a verdict beats none, else
- * more measurements count: a process that slept and wakes up with an old copy must not undo what was counted meanwhile.
+ * Compares two copies of a status. A terminal status is never replaced and supersedes a non-terminal one. Otherwise the
+ * copy with more measurements is newer. This stops a stalled worker from overwriting progress with its stale copy.
  */
-export function isFurther(status: HookRunStatus, than: HookRunStatus | undefined): boolean {
-  if (than === undefined) return true;
-  if (isTerminal(than.phase)) return false;
-  return isTerminal(status.phase) || progress(status) > progress(than);
+export function isFurther(status: HookRunStatus, other: HookRunStatus | undefined): boolean {
+  if (other === undefined) return true;
+  if (isTerminal(other.phase)) return false;
+  return isTerminal(status.phase) || progress(status) > progress(other);
 }
 
 /**
- * Where to go on with two copies of a run: the one that is further, with the measurements that only the other one still has. A
- * heartbeat brings the last measurement of each metric, the object those before it.
+ * Returns the status to resume from, which is the newer of the two. A heartbeat carries only the last measurement of
+ * each metric, so earlier ones come from the stored status.
  */
-export function takeUp(stored: HookRunStatus, told: HookRunStatus | undefined): HookRunStatus {
-  if (told === undefined || !isFurther(told, stored)) return stored;
-  const metricResults = told.metricResults?.map((result) => {
+export function takeUp(stored: HookRunStatus, heartbeat: HookRunStatus | undefined): HookRunStatus {
+  if (heartbeat === undefined || !isFurther(heartbeat, stored)) return stored;
+  const metricResults = heartbeat.metricResults?.map((result) => {
     const { measurements = [] } = result;
-    const isTold = ({ finishedAt }: Measurement) => measurements.some((made) => made.finishedAt === finishedAt);
-    const before = finishedMeasurements(resultOf(stored, result.name)).filter((made) => !isTold(made));
+    const isInHeartbeat = ({ finishedAt }: Measurement) =>
+      measurements.some((measurement) => measurement.finishedAt === finishedAt);
+    const before = finishedMeasurements(resultOf(stored, result.name)).filter(
+      (measurement) => !isInHeartbeat(measurement),
+    );
     return { ...result, measurements: keptMeasurements([...before, ...measurements]) };
   });
-  return { ...told, ...(metricResults !== undefined && { metricResults }) };
+  return { ...heartbeat, ...(metricResults !== undefined && { metricResults }) };
 }
 
-/** What must be known to go on counting: each metric with its last measurement only. Small enough for a heartbeat. */
+/** Keeps the counters and each metric's last measurement, so that the status fits in heartbeat details. */
 export function briefStatus(status: HookRunStatus): HookRunStatus {
   const metricResults = status.metricResults?.map((result) => ({
     ...result,
@@ -113,17 +112,17 @@ export function briefStatus(status: HookRunStatus): HookRunStatus {
 }
 
 function progress(status: HookRunStatus): number {
-  const made = (status.metricResults ?? []).reduce((sum, result) => sum + measurementsMade(result), 0);
-  return status.startedAt === undefined ? made : made + 1;
+  const total = (status.metricResults ?? []).reduce((sum, result) => sum + measurementsMade(result), 0);
+  return status.startedAt === undefined ? total : total + 1;
 }
 
-/** Why metrics that have not ended are ended now. */
+/** The phase and message to give unfinished metrics. */
 type Stop = { phase: 'Terminated' | 'Error'; whenUnstarted: 'Skipped' | 'Error'; message: string };
 
 function stopReason(spec: HookRunSpec, status: HookRunStatus, nowMs: number): Stop | undefined {
-  const broken = spec.metrics.find(({ name }) => isBroken(resultOf(status, name)?.phase));
-  if (broken !== undefined) return stopQuietly(`stopped because metric ${broken.name} ended`);
-  if (spec.terminate === true) return stopQuietly('stopped by spec.terminate');
+  const failed = spec.metrics.find(({ name }) => isBroken(resultOf(status, name)?.phase));
+  if (failed !== undefined) return terminateWith(`stopped because metric ${failed.name} ended`);
+  if (spec.terminate === true) return terminateWith('stopped by spec.terminate');
   const { activeDeadlineSeconds } = spec;
   const startedAtMs = Date.parse(status.startedAt ?? '');
   if (!(nowMs >= deadlineMs(spec, startedAtMs))) return undefined;
@@ -131,7 +130,7 @@ function stopReason(spec: HookRunSpec, status: HookRunStatus, nowMs: number): St
   return { phase: 'Error', whenUnstarted: 'Error', message };
 }
 
-function stopQuietly(message: string): Stop {
+function terminateWith(message: string): Stop {
   return { phase: 'Terminated', whenUnstarted: 'Skipped', message };
 }
 
@@ -152,20 +151,20 @@ function replaceResult(status: HookRunStatus, result: MetricResult): HookRunStat
   return { ...status, metricResults };
 }
 
-/** What the first metric that is not a success has to say. */
+/** Describes the first unsuccessful metric. */
 function runMessage(spec: HookRunSpec, status: HookRunStatus): string | undefined {
-  const telling = tellingResult(spec, status);
-  if (telling === undefined) return undefined;
-  if (telling.phase === 'Successful') return '';
-  return `metric ${telling.name} ${telling.message ?? progressOf(telling)}`;
+  const primary = tellingResult(spec, status);
+  if (primary === undefined) return undefined;
+  if (primary.phase === 'Successful') return '';
+  return `metric ${primary.name} ${primary.message ?? describeProgress(primary)}`;
 }
 
-function progressOf({ measurements = [], ...result }: MetricResult): string {
+function describeProgress({ measurements = [], ...result }: MetricResult): string {
   const last = measurements.at(-1);
-  const why = last?.message ? `: ${last.message}` : '';
-  return `was measured ${measurementsMade(result as MetricResult)} times, last ${last?.phase ?? 'unknown'}${why}`;
+  const detail = last?.message ? `: ${last.message}` : '';
+  return `was measured ${measurementsMade(result as MetricResult)} times, last ${last?.phase ?? 'unknown'}${detail}`;
 }
 
-function toTime(ms: number): string {
+function toTimestamp(ms: number): string {
   return new Date(ms).toISOString();
 }

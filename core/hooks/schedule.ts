@@ -1,4 +1,4 @@
-/** When each metric of a run is measured next (game-workloads §3.2, scheduling). Pure: the clock is handed in. */
+/** Schedules the measurements of a HookRun. */
 
 import type { HookRun, HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
@@ -6,21 +6,23 @@ import { expiresAtMs } from './expiry.ts';
 import { metricRules } from './metric-defaults.ts';
 import { isTerminal } from './phases.ts';
 
-/** What is due so long and not done has nobody who does it. A status is written every 10 s. */
-const LEFT_ALONE_MS = 60_000;
+/** Work overdue by this long suggests that no workflow is running. An active run writes its status every 10 s. */
+const OVERDUE_MS = 60_000;
 
-/** `due` is to be measured now, side by side; `nextAtMs` is when to look again otherwise: a metric is due, or the deadline. */
+/**
+ * `due` metrics are measured now, concurrently. `nextAtMs` is the next due time or the deadline, whichever is earlier.
+ */
 export interface MeasurementPlan {
   due: Metric[];
   nextAtMs: number | undefined;
 }
 
-/** What to measure. Ordered: only the first metric that has not ended; otherwise all of them. */
+/** With the Ordered policy, only the first unfinished metric is eligible. */
 export function planMeasurements(spec: HookRunSpec, status: HookRunStatus, nowMs: number): MeasurementPlan {
-  const open = spec.metrics
+  const unfinished = spec.metrics
     .map((metric) => ({ metric, result: resultOf(status, metric.name) }))
     .filter(({ result }) => !isTerminal(result?.phase));
-  const candidates = spec.policy === 'Ordered' ? open.slice(0, 1) : open;
+  const candidates = spec.policy === 'Ordered' ? unfinished.slice(0, 1) : unfinished;
   const startedAtMs = Date.parse(status.startedAt ?? '') || nowMs;
   const timed = candidates.map(({ metric, result }) => ({ metric, dueMs: dueAtMs(metric, result, startedAtMs) }));
   const later = [...timed.map(({ dueMs }) => dueMs), deadlineMs(spec, startedAtMs)].filter(
@@ -28,16 +30,16 @@ export function planMeasurements(spec: HookRunSpec, status: HookRunStatus, nowMs
   );
   return {
     due: timed.filter(({ dueMs }) => dueMs <= nowMs).map(({ metric }) => metric),
-    nextAtMs: open.length > 0 && later.length > 0 ? Math.min(...later) : undefined,
+    nextAtMs: unfinished.length > 0 && later.length > 0 ? Math.min(...later) : undefined,
   };
 }
 
-/** When a run that began then has taken too long. */
+/** Returns the deadline in epoch milliseconds, or Infinity if there is none. */
 export function deadlineMs({ activeDeadlineSeconds }: HookRunSpec, startedAtMs: number): number {
   return startedAtMs + (activeDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
 }
 
-/** Epoch milliseconds at which a metric that has not ended is to be measured. */
+/** Returns the next measurement time of an unfinished metric, in epoch milliseconds. */
 function dueAtMs(metric: Metric, result: MetricResult | undefined, startedAtMs: number): number {
   const { initialDelayMs, intervalMs } = metricRules(metric);
   const last = result?.measurements?.at(-1);
@@ -48,20 +50,19 @@ function dueAtMs(metric: Metric, result: MetricResult | undefined, startedAtMs: 
 }
 
 /**
- * Does it look as if no workflow worked on this run? It has not begun, its next measurement is long due, its time to be deleted
- * has passed; or it is to be terminated and was not yet.
+ * Reports whether the run appears to have no workflow: it has not started, its termination is pending, or a
+ * measurement, its deadline or its deletion is overdue.
  */
 export function isLeftAlone(run: Pick<HookRun, 'metadata' | 'spec' | 'status'>, nowMs: number): boolean {
   const { spec, status } = run;
   const expiresAt = expiresAtMs(run);
-  if (isTerminal(status?.phase)) return expiresAt !== undefined && nowMs > expiresAt + LEFT_ALONE_MS;
+  if (isTerminal(status?.phase)) return expiresAt !== undefined && nowMs > expiresAt + OVERDUE_MS;
   if (status?.startedAt === undefined || spec.terminate === true) return true;
-  const shouldBeDoneMs = nowMs - LEFT_ALONE_MS;
-  if (shouldBeDoneMs > deadlineMs(spec, Date.parse(status.startedAt))) return true;
-  return planMeasurements(spec, status, shouldBeDoneMs).due.length > 0;
+  const cutoffMs = nowMs - OVERDUE_MS;
+  if (cutoffMs > deadlineMs(spec, Date.parse(status.startedAt))) return true;
+  return planMeasurements(spec, status, cutoffMs).due.length > 0;
 }
 
-/** The result of one metric, if there is one. */
 export function resultOf(status: HookRunStatus, metricName: string): MetricResult | undefined {
   return status.metricResults?.find(({ name }) => name === metricName);
 }

@@ -1,18 +1,18 @@
-/** A run at a glance, for `kubectl get` and `holdfast get`: the metric that matters, its value, when it is asked next. Pure. */
+/** The summary fields that `kubectl get` and `holdfast get` print: metric, value and next measurement time. */
 
 import type { HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import { cutText } from '../util/truncate.ts';
 import { isBroken, isTerminal } from './phases.ts';
 import { planMeasurements, resultOf } from './schedule.ts';
 
-/** A column of a table. */
+/** Fits a table column. */
 const MAX_VALUE_LENGTH = 64;
 
 export type HookRunSummary = Pick<HookRunStatus, 'metric' | 'value' | 'nextMeasurementAt'>;
 
 /**
- * The result that tells most of the run: the first that is broken, else the first that is no success yet, else the last. undefined
- * while nothing was measured.
+ * Returns the first result in a failure phase, else the first unsuccessful one, else the last. Undefined if nothing was
+ * measured.
  */
 export function tellingResult(spec: HookRunSpec, status: HookRunStatus): MetricResult | undefined {
   const results = spec.metrics.flatMap(({ name }) => resultOf(status, name) ?? []);
@@ -23,15 +23,15 @@ export function tellingResult(spec: HookRunSpec, status: HookRunStatus): MetricR
   );
 }
 
-/** `status` with its summary as of now. */
+/** Returns `status` with its summary fields recomputed. */
 export function summarize(spec: HookRunSpec, status: HookRunStatus, nowMs: number): HookRunStatus {
-  const { metric: _metric, value: _value, nextMeasurementAt: _next, ...facts } = status;
-  const telling = tellingResult(spec, facts);
-  const value = telling?.measurements?.findLast((made) => made.value !== undefined)?.value;
-  const nextAtMs = isTerminal(facts.phase) ? undefined : nextMeasurementMs(spec, facts, nowMs);
+  const { metric: _metric, value: _value, nextMeasurementAt: _next, ...base } = status;
+  const primary = tellingResult(spec, base);
+  const value = primary?.measurements?.findLast((measurement) => measurement.value !== undefined)?.value;
+  const nextAtMs = isTerminal(base.phase) ? undefined : nextMeasurementMs(spec, base, nowMs);
   return {
-    ...facts,
-    ...(telling !== undefined && { metric: telling.name }),
+    ...base,
+    ...(primary !== undefined && { metric: primary.name }),
     ...(value !== undefined && { value: cutText(value, MAX_VALUE_LENGTH) }),
     ...(nextAtMs !== undefined && { nextMeasurementAt: new Date(nextAtMs).toISOString() }),
   };

@@ -1,9 +1,8 @@
-/** Searching in texts: the same answers as the engine's own search, also where a text repeats itself. */
 import { expect, it } from 'vitest';
 import { Random } from '../../test/model/random.ts';
 import { containsText, replaceText } from './text-search.ts';
 
-it.each([1, 2, 3])('finds and replaces as the engine does (seed %i)', (seed) => {
+it.each([1, 2, 3])('agrees with includes and replaceAll (seed %i)', (seed) => {
   const random = new Random(seed);
   const letters = (length: number) => Array.from({ length }, () => (random.chance(0.9) ? 'a' : 'b')).join('');
   for (let round = 0; round < 300; round += 1) {
@@ -18,11 +17,11 @@ it.each([1, 2, 3])('finds and replaces as the engine does (seed %i)', (seed) => 
   }
 });
 
-it('what lies over another find is not found', () => {
+it('skips overlapping matches', () => {
   expect(replaceText('a'.repeat(250), 'a'.repeat(100), '*')).toBe(`**${'a'.repeat(50)}`);
 });
 
-it('a text that repeats itself takes no longer than another one', () => {
+it('handles repetitive input in linear time', () => {
   const part = `ab${'a'.repeat(500_000)}`;
   expect(containsText('a'.repeat(1_000_000), part)).toBe(false);
   expect(replaceText('a'.repeat(1_000_000), part, '*')).toHaveLength(1_000_000);

@@ -1,19 +1,19 @@
 /**
- * Where a text holds another one, in time that grows with their lengths. The engine's own search compares again and again what
- * repeats itself: a megabyte of one letter and a long text of that letter with another one in it take it minutes. Pure.
+ * Linear-time substring search. The native search can take minutes for a long repetitive substring in a megabyte of
+ * repetitive text.
  */
 
-/** So short a text is found fast enough, however it repeats itself. */
-const SHORT = 64;
+/** The native search is fast enough for any substring up to this length. */
+const MAX_NATIVE_LENGTH = 64;
 
 export function containsText(text: string, part: string): boolean {
-  if (part.length <= SHORT) return text.includes(part);
+  if (part.length <= MAX_NATIVE_LENGTH) return text.includes(part);
   return !findText(text, part).next().done;
 }
 
-/** `text` with `replacement` in place of each `part`, which is not empty. */
+/** Replaces every occurrence of `part`, which must not be empty. */
 export function replaceText(text: string, part: string, replacement: string): string {
-  if (part.length <= SHORT) return text.replaceAll(part, () => replacement);
+  if (part.length <= MAX_NATIVE_LENGTH) return text.replaceAll(part, () => replacement);
   const pieces: string[] = [];
   let start = 0;
   for (const at of findText(text, part)) {
@@ -23,30 +23,30 @@ export function replaceText(text: string, part: string, replacement: string): st
   return [...pieces, text.slice(start)].join(replacement);
 }
 
-/** Where each begins that does not lie over the one before, as Knuth, Morris and Pratt search: no character is read twice. */
+/** Yields the offsets of non-overlapping matches, using Knuth-Morris-Pratt. */
 function* findText(text: string, part: string): Generator<number> {
-  const again = restarts(part);
+  const prefixTable = buildPrefixTable(part);
   let matched = 0;
   for (let at = 0; at < text.length; at += 1) {
-    matched = nextMatch(part, again, matched, text.charCodeAt(at));
+    matched = nextMatch(part, prefixTable, matched, text.charCodeAt(at));
     if (matched < part.length) continue;
     yield at + 1 - part.length;
     matched = 0;
   }
 }
 
-/** How much of `part` is matched, where so much of it was before this character. */
-function nextMatch(part: string, again: Int32Array, before: number, character: number): number {
+/** Returns the matched prefix length after consuming `character`. */
+function nextMatch(part: string, prefixTable: Int32Array, before: number, character: number): number {
   let matched = before;
-  while (matched > 0 && part.charCodeAt(matched) !== character) matched = again[matched - 1] as number;
+  while (matched > 0 && part.charCodeAt(matched) !== character) matched = prefixTable[matched - 1] as number;
   return part.charCodeAt(matched) === character ? matched + 1 : 0;
 }
 
-/** For each beginning of `part`, by its last place: how long an end of it is a beginning, too. */
-function restarts(part: string): Int32Array {
-  const again = new Int32Array(part.length);
+/** For each prefix of `part`, computes the length of its longest proper suffix that is also a prefix. */
+function buildPrefixTable(part: string): Int32Array {
+  const prefixTable = new Int32Array(part.length);
   for (let at = 1; at < part.length; at += 1) {
-    again[at] = nextMatch(part, again, again[at - 1] as number, part.charCodeAt(at));
+    prefixTable[at] = nextMatch(part, prefixTable, prefixTable[at - 1] as number, part.charCodeAt(at));
   }
-  return again;
+  return prefixTable;
 }

@@ -13,7 +13,7 @@ const run = (metric: Partial<Metric>, fields: Partial<HookRunSpec> = {}): HookRu
 });
 
 describe('a HookRun', () => {
-  it('that existing users wrote has no problem', () => {
+  it('accepts a typical BCS manifest', () => {
     const metric = {
       count: 3,
       interval: '60s',
@@ -26,16 +26,26 @@ describe('a HookRun', () => {
 
   const table: [title: string, spec: HookRunSpec, path: string, message: string][] = [
     ['no metrics', { metrics: [] }, 'spec.metrics', 'At least one metric'],
-    ['two of one name', { metrics: [...run({}).metrics, ...run({}).metrics] }, 'spec.metrics[1].name', 'given twice'],
+    [
+      'duplicate metric names',
+      { metrics: [...run({}).metrics, ...run({}).metrics] },
+      'spec.metrics[1].name',
+      'given twice',
+    ],
     ['interval', run({ interval: '5x' }), 'spec.metrics[0].interval', '"5x" is not a duration'],
     ['initialDelay', run({ initialDelay: '-5s' }), 'spec.metrics[0].initialDelay', '"-5s" is not a duration'],
     ['longer than a year', run({ interval: '8761h' }), 'spec.metrics[0].interval', 'not be longer than a year'],
-    ['no date at all', run({ initialDelay: `${'9'.repeat(60)}h` }), 'spec.metrics[0].initialDelay', 'a year'],
+    [
+      'a delay beyond the Date range',
+      run({ initialDelay: `${'9'.repeat(60)}h` }),
+      'spec.metrics[0].initialDelay',
+      'a year',
+    ],
     ['count without interval', run({ count: 2 }), 'spec.metrics[0].interval', 'needs an interval'],
     ['limit above count', run({ count: 1, failureLimit: 2 }), 'spec.metrics[0].failureLimit', 'Cannot exceed count 1'],
     ['negative limit', run({ failureLimit: -1 }), 'spec.metrics[0].failureLimit', 'at least 0'],
     [
-      'zero in a row',
+      'zero consecutiveSuccessfulLimit',
       run({ consecutiveSuccessfulLimit: 0 }),
       'spec.metrics[0].consecutiveSuccessfulLimit',
       'at least 1',
@@ -44,7 +54,7 @@ describe('a HookRun', () => {
     ['unknown variable', run({ failureCondition: 'x' }), 'spec.metrics[0].failureCondition', 'X is not defined'],
     ['no provider', run({ provider: {} }), 'spec.metrics[0].provider', 'Exactly one provider is needed, not 0.'],
     ['two providers', run({ provider: { ...web(), exec: {} } }), 'spec.metrics[0].provider', 'not 2.'],
-    ['open argument', run({}, { args: [{ name: 'a' }] }), 'spec.args[0].value', 'The argument a has no value.'],
+    ['unresolved argument', run({}, { args: [{ name: 'a' }] }), 'spec.args[0].value', 'The argument a has no value.'],
     [
       'unknown argument',
       run({ provider: web({ url: 'http://{{args.a}}' }) }),
@@ -66,7 +76,7 @@ describe('a HookRun', () => {
     expect(problems).toEqual([{ kind: 'Invalid', path, message: expect.stringContaining(message) }]);
   });
 
-  it('with the provider exec is not implemented', () => {
+  it('reports the exec provider as not implemented', () => {
     const problems = validateHookRun(run({ provider: { exec: {} } }));
     const path = 'spec.metrics[0].provider.exec';
     const message = 'The provider exec is not implemented.';
@@ -77,7 +87,7 @@ describe('a HookRun', () => {
 
 describe('a HookTemplate', () => {
   const metrics = [{ name: 'm', provider: web({ url: 'http://{{ args.PodIP }}/{{ args.room }}' }) }];
-  it('may leave arguments open, but must declare those that are no facts of a pod', () => {
+  it('may omit argument values, but must declare all arguments except built-ins', () => {
     expect(validateHookTemplate({ metrics, args: [{ name: 'room' }] })).toEqual([]);
     expect(validateHookTemplate({ metrics })).toEqual([
       {
@@ -92,7 +102,7 @@ describe('a HookTemplate', () => {
 it.each([
   ['HookTemplate', validateHookTemplate],
   ['HookRun', validateHookRun],
-])('a fault of ours while a %s is checked is a problem, and no throw', (_kind, validate) => {
-  const message = 'It could not be checked: a fault of Holdfast: TypeError.';
+])('reports an internal error while validating a %s instead of throwing', (_kind, validate) => {
+  const message = 'Validation failed: internal error: TypeError.';
   expect(validate({ metrics: [null as never] })).toEqual([{ kind: 'Invalid', path: 'spec', message }]);
 });

@@ -1,27 +1,27 @@
-/** How much work one evaluation may take. Everything that takes time in proportion to its data asks here first. */
+/** The work limit of one evaluation. Every operation whose cost depends on its input must charge this budget. */
 
 import { EvaluationError } from './errors.ts';
 import { LIMITS } from './syntax.ts';
 
-/** Reading so many characters costs as much as visiting one node. */
+/** One step is the cost of visiting one syntax tree node. */
 const CHARACTERS_PER_STEP = 64;
 
-/** Where an operator stands, and what its work is taken from. */
+/** The source column of an operator and the budget it charges. */
 export interface Place {
   column: number;
   budget: Budget;
 }
 
 export class Budget {
-  #left: number = LIMITS.steps;
+  #remaining: number = LIMITS.steps;
 
-  /** @throws EvaluationError at `column` when more is asked for than is left. */
+  /** @throws EvaluationError at `column` if the budget is exhausted. */
   spend(steps: number, column: number): void {
-    this.#left -= steps;
-    if (this.#left < 0) throw new EvaluationError('the expression takes too many steps', column);
+    this.#remaining -= steps;
+    if (this.#remaining < 0) throw new EvaluationError('the expression takes too many steps', column);
   }
 
-  /** @throws EvaluationError as above. */
+  /** @throws EvaluationError at `column` if the budget is exhausted. */
   spendOnText(characters: number, column: number): void {
     this.spend(Math.ceil(characters / CHARACTERS_PER_STEP), column);
   }

@@ -1,28 +1,25 @@
-/**
- * The only errors the expression language throws. Each points at a column so that a person can find the fault in the
- * line they wrote.
- */
+/** The only errors that the expression language throws. */
 
 /**
- * Base of both: `column` counts from 1 in the source text. The sentence tells types and sizes, never a value that was measured, nor
- * any part of one: it goes into histories and events.
+ * `column` is the 1-based source position. Messages end up in workflow histories and events, so they may include types
+ * and sizes but no part of a measured value.
  */
 export class ExpressionError extends Error {
   override readonly name: string = 'ExpressionError';
   readonly column: number;
 
-  constructor(sentence: string, column: number) {
-    super(`${sentence} (column ${column})`);
+  constructor(message: string, column: number) {
+    super(`${message} (column ${column})`);
     this.column = column;
   }
 }
 
-/** The text is not an expression of the language, or is larger than the language allows. */
+/** The source is malformed or exceeds a size limit. */
 export class ExpressionSyntaxError extends ExpressionError {
   override readonly name = 'ExpressionSyntaxError';
 }
 
-/** The text is an expression, but it has no value for these inputs: types do not fit, something is missing, too much work. */
+/** A valid expression failed on its input: a type mismatch, missing data or an exhausted budget. */
 export class EvaluationError extends ExpressionError {
   override readonly name = 'EvaluationError';
 }

@@ -1,6 +1,6 @@
 /**
- * Tree to value. Works on plain data only: properties are own properties, nothing is ever called but the language's own
- * functions, and the work is bounded.
+ * Evaluates a syntax tree within a work budget. Reads only own properties of plain data and calls only built-in
+ * functions.
  */
 
 import { compilePattern, matchesPattern, type Pattern, PatternError } from '../pattern.ts';
@@ -12,13 +12,10 @@ import { isInRange, item, property, slice } from './lists.ts';
 import { applyBinary } from './operators.ts';
 import type { Expression, Value } from './syntax.ts';
 
-/** Following a pattern for so many steps costs as much as visiting one node. */
+/** Matcher steps that cost as much as visiting one node. */
 const PATTERN_STEPS_PER_STEP = 32;
 
-/**
- * The value of an expression for these variables.
- * @throws EvaluationError when types do not fit, a part is missing or the work exceeds the limits.
- */
+/** @throws EvaluationError on a type mismatch, missing data or an exceeded limit. */
 export function evaluate(expression: Expression, variables: Readonly<Record<string, Value>>): Value {
   return new Evaluation(variables).value(expression);
 }
@@ -29,7 +26,7 @@ class Evaluation {
   readonly #variables: Readonly<Record<string, Value>>;
   readonly #budget = new Budget();
   readonly #patterns = new Map<string, Pattern>();
-  /** What `#` stands for, the innermost last. */
+  /** Stack of values bound to `#`, innermost last. */
   readonly #elements: Value[] = [];
 
   constructor(variables: Readonly<Record<string, Value>>) {
@@ -58,7 +55,12 @@ class Evaluation {
       case 'index':
         return item(this.value(node.target), this.value(node.index), node.column);
       case 'slice':
-        return slice(this.value(node.target), this.#optional(node.from), this.#optional(node.to), this.#placeOf(node));
+        return slice(
+          this.value(node.target),
+          this.#optional(node.from),
+          this.#optional(node.to),
+          this.#contextFor(node),
+        );
       case 'call':
         return this.#call(node);
       case 'iteration':
@@ -66,7 +68,7 @@ class Evaluation {
     }
   }
 
-  #placeOf({ column }: Expression): Place {
+  #contextFor({ column }: Expression): Place {
     return { column, budget: this.#budget };
   }
 
@@ -98,7 +100,7 @@ class Evaluation {
     if (operator === 'in' && right.type === 'binary' && right.operator === '..') {
       return isInRange(this.value(left), this.value(right.left), this.value(right.right), right.column);
     }
-    return applyBinary(operator, this.value(left), this.value(right), this.#placeOf(node));
+    return applyBinary(operator, this.value(left), this.value(right), this.#contextFor(node));
   }
 
   #matches({ left, right, column }: Node<'binary'>): boolean {
@@ -106,12 +108,12 @@ class Evaluation {
     if (typeof text !== 'string' || typeof source !== 'string') {
       throw new EvaluationError(`matches needs two strings, not ${typeName(text)} and ${typeName(source)}`, column);
     }
-    const pattern = this.#patterns.get(source) ?? this.#readPattern(source, right.column);
+    const pattern = this.#patterns.get(source) ?? this.#compilePattern(source, right.column);
     return matchesPattern(pattern, text, (steps) => this.#budget.spend(steps / PATTERN_STEPS_PER_STEP, column));
   }
 
-  /** Reading a pattern may take as long as looking through a page of text, and longer where it has many parts. */
-  #readPattern(source: string, column: number): Pattern {
+  /** Charges for compilation, which also bounds the size of the #patterns cache. */
+  #compilePattern(source: string, column: number): Pattern {
     this.#budget.spend(100 + source.length, column);
     try {
       const pattern = compilePattern(source);
@@ -119,8 +121,8 @@ class Evaluation {
       this.#patterns.set(source, pattern);
       return pattern;
     } catch (error) {
-      // It was computed, or its faults had been found before: what is wrong with it would tell of what was measured.
-      if (error instanceof PatternError) throw new EvaluationError('the computed pattern is not understood', column);
+      // The parser has validated literal patterns, so this one is computed. Its error could leak the measured value.
+      if (error instanceof PatternError) throw new EvaluationError('the computed pattern is invalid', column);
       throw error;
     }
   }
@@ -137,10 +139,10 @@ class Evaluation {
   }
 
   #call(node: Node<'call'>): Value {
-    const given = node.arguments.map((each) => this.value(each));
-    const [first] = given;
+    const args = node.arguments.map((each) => this.value(each));
+    const [first] = args;
     if (typeof first === 'string') this.#budget.spendOnText(first.length, node.column);
-    const outcome = callFunction(node.name, given);
+    const outcome = callFunction(node.name, args);
     if ('problem' in outcome) throw new EvaluationError(outcome.problem, node.column);
     return outcome.value;
   }
@@ -151,14 +153,14 @@ class Evaluation {
       throw new EvaluationError(`${node.name} needs a list, not ${typeName(list)}`, node.column);
     }
     const { predicate } = node;
-    const holds = (element: Value) => this.#within(element, () => this.#boolean(predicate, node.name));
-    const compute = (element: Value) => this.#within(element, () => this.value(predicate));
-    return iterate(node.name, list, holds, compute);
+    const test = (element: Value) => this.#withElement(element, () => this.#boolean(predicate, node.name));
+    const compute = (element: Value) => this.#withElement(element, () => this.value(predicate));
+    return iterate(node.name, list, test, compute);
   }
 
-  #within<Result>(element: Value, evaluateThere: () => Result): Result {
+  #withElement<Result>(element: Value, callback: () => Result): Result {
     this.#elements.push(element);
-    const result = evaluateThere();
+    const result = callback();
     this.#elements.pop();
     return result;
   }

@@ -8,14 +8,14 @@ function run(source: string, result: Value = null): Value {
   return evaluate(parseExpression(source, ['result']), { result });
 }
 
-function failure(source: string, result: Value = null): ExpressionError {
+function captureError(source: string, result: Value = null): ExpressionError {
   try {
     run(source, result);
   } catch (error) {
     if (error instanceof ExpressionError) return error;
     throw error;
   }
-  throw new Error(`${source} has a value`);
+  throw new Error(`${source} did not throw`);
 }
 
 describe('values', () => {
@@ -80,7 +80,7 @@ describe('values', () => {
   });
 });
 
-describe('texts and patterns', () => {
+describe('strings and patterns', () => {
   const table: [source: string, result: Value, want: Value][] = [
     ['result matches "^v\\\\d+$"', 'v12', true],
     ['result matches `^v\\d+$`', 'v12', true],
@@ -141,7 +141,7 @@ describe('lists', () => {
   });
 });
 
-describe('what is missing, and numbers that are none', () => {
+describe('nil, NaN and infinity', () => {
   const table: [source: string, result: Value, want: Value][] = [
     ['result.a ?? 5', {}, 5],
     ['result.a ?? 5', { a: 0 }, 0],
@@ -168,7 +168,7 @@ describe('what is missing, and numbers that are none', () => {
   });
 });
 
-describe('what has no value names the place', () => {
+describe('evaluation errors report their column', () => {
   const table: [source: string, result: Value, column: number, part: string][] = [
     ['result > 30', '45', 8, 'asInt'],
     ['result == 45', '45', 8, 'asInt'],
@@ -181,21 +181,21 @@ describe('what has no value names the place', () => {
     ['not result', 'yes', 5, 'not needs true or false'],
     ['result ? 1 : 2', 1, 1, 'true or false'],
     ['-result', 'a', 1, '- needs a number'],
-    ['result[0] > 1', [], 7, 'there is no such item: the list has 0'],
+    ['result[0] > 1', [], 7, 'index out of range for a list of length 0'],
     ['result[0.5]', [1], 7, 'whole number'],
     ['result[0]', 'abc', 7, 'a string cannot be indexed'],
     ['1[result]', 'abc', 2, 'a number has no member of that name'],
     ['result.length', 'abc', 7, 'a string has no member length'],
     ['result.length', [1], 7, 'a list has no member length'],
     ['result.a.b', {}, 9, 'nil has no member b'],
-    ['asInt(result)', '3.5', 1, 'asInt cannot read a text of 3 characters as a whole number, use asFloat'],
-    ['asInt(result)', 'many', 1, 'asInt cannot read a text of 4 characters as a whole number ('],
-    ['asInt(result)', '', 1, 'asInt cannot read an empty text as a whole number'],
-    ['asInt(result)', '9007199254740993', 1, 'asInt cannot hold so large a number exactly, use asFloat'],
+    ['asInt(result)', '3.5', 1, 'asInt cannot read a string of 3 characters as a whole number, use asFloat'],
+    ['asInt(result)', 'many', 1, 'asInt cannot read a string of 4 characters as a whole number ('],
+    ['asInt(result)', '', 1, 'asInt cannot read an empty string as a whole number'],
+    ['asInt(result)', '9007199254740993', 1, 'asInt cannot represent a number this large exactly, use asFloat'],
     ['asInt(result)', { a: 1 }, 1, 'an object'],
     ['asInt(1 / 0)', null, 1, 'exactly'],
-    ['asFloat(result)', '0x10', 1, 'asFloat cannot read a text of 4 characters as a number'],
-    ['asFloat(result)', 'x', 1, 'a text of 1 character as'],
+    ['asFloat(result)', '0x10', 1, 'asFloat cannot read a string of 4 characters as a number'],
+    ['asFloat(result)', 'x', 1, 'a string of 1 character as'],
     ['len(result)', 5, 1, 'a number'],
     ['5 % 0', null, 3, 'not zero'],
     ['5.5 % 2', null, 5, 'whole numbers'],
@@ -203,7 +203,7 @@ describe('what has no value names the place', () => {
     ['result contains 1', 'a', 8, 'two strings'],
     ['result in "abc"', 'a', 8, 'use contains'],
     ['result matches 1', 'a', 8, 'two strings'],
-    ['result matches "a" + "("', 'a', 20, 'the computed pattern is not understood'],
+    ['result matches "a" + "("', 'a', 20, 'the computed pattern is invalid'],
     ['any(1..60, {"x" matches "(a{1000}){4}" + result[#:]})', 'b'.repeat(60), 40, 'too many steps'],
     ['1 .. "3"', null, 3, 'two whole numbers'],
     ['1..20000', null, 2, 'more than 10000 numbers'],
@@ -219,29 +219,29 @@ describe('what has no value names the place', () => {
     ['asInt(result)', '99999999999999999999', 1, 'exactly'],
   ];
   it.each(table)('%s with %j', (source, result, column, part) => {
-    const error = failure(source, result);
+    const error = captureError(source, result);
     expect(error).toBeInstanceOf(EvaluationError);
     expect([error.column, error.message]).toEqual([column, expect.stringContaining(part)]);
   });
 
-  it('a text that grows without bound', () => {
-    const error = failure('result + result + result', 'x'.repeat(1_000_000));
+  it('rejects an oversized concatenation', () => {
+    const error = captureError('result + result + result', 'x'.repeat(1_000_000));
     expect(error.message).toContain('too long');
   });
 
-  it('a pattern that is longer than an expression, and a class that tests too much', () => {
-    expect(failure('"a" matches result', 'a'.repeat(4097)).message).toContain('the computed pattern is not understood');
+  it('rejects an oversized computed pattern and a match that exceeds the budget', () => {
+    expect(captureError('"a" matches result', 'a'.repeat(4097)).message).toContain('the computed pattern is invalid');
     const letters = 'result matches "^[^abcdefghijklmnopqrstuvwxyz]*$"';
-    expect(failure(letters, '1'.repeat(1_000_000)).message).toContain('too many steps');
+    expect(captureError(letters, '1'.repeat(1_000_000)).message).toContain('too many steps');
   });
 
-  it('values nested too deeply to be compared', () => {
+  it('rejects comparison of deeply nested values', () => {
     const nest = () => JSON.parse(`${'['.repeat(5000)}1${']'.repeat(5000)}`) as Value;
-    expect(failure('result.a == result.b', { a: nest(), b: nest() }).message).toContain('too deeply');
+    expect(captureError('result.a == result.b', { a: nest(), b: nest() }).message).toContain('too deeply');
   });
 });
 
-describe('what is no expression', () => {
+describe('syntax errors', () => {
   const table: [source: string, column: number, part: string][] = [
     ['', 1, 'empty'],
     ['   ', 1, 'empty'],
@@ -277,7 +277,7 @@ describe('what is no expression', () => {
     ['result[1:2:3]', 11, '] is missing'],
     ['result.&&', 8, 'a name must follow the dot'],
     ['default(result)', 1, 'takes 2 arguments, not 1'],
-    ['result == 9007199254740993', 11, 'cannot be held exactly'],
+    ['result == 9007199254740993', 11, 'cannot be represented exactly'],
     ['0x_', 1, 'not a number'],
     ['`abc', 1, 'not closed'],
     ['result not > 1', 8, 'not is not expected here'],
@@ -289,7 +289,7 @@ describe('what is no expression', () => {
   it.each(table.map(([source, ...rest]) => [source.slice(0, 24), source, ...rest] as const))(
     '%s',
     (_title, source, column, part) => {
-      const error = failure(source);
+      const error = captureError(source);
       expect(error).toBeInstanceOf(ExpressionSyntaxError);
       expect(error.message).toContain(part);
       expect(error.column).toBe(column);

@@ -1,28 +1,28 @@
-/** What `all`, `any`, `one`, `none`, `filter`, `map` and `count` make of a list. */
+/** The list functions that take a predicate. */
 
 import type { Iteration, Value } from './syntax.ts';
 
-/** `holds` and `compute` evaluate the predicate for one element; both may throw, which ends the whole evaluation. */
+/** `test` and `compute` evaluate the predicate for one element. An error in either aborts the evaluation. */
 export function iterate(
   name: Iteration,
   list: readonly Value[],
-  holds: (element: Value) => boolean,
+  test: (element: Value) => boolean,
   compute: (element: Value) => Value,
 ): Value {
   switch (name) {
     case 'all':
-      return list.every(holds);
+      return list.every(test);
     case 'any':
-      return list.some(holds);
+      return list.some(test);
     case 'none':
-      return !list.some(holds);
+      return !list.some(test);
     case 'one':
-      return list.filter(holds).length === 1;
+      return list.filter(test).length === 1;
     case 'filter':
-      return list.filter(holds);
+      return list.filter(test);
     case 'map':
       return list.map(compute);
     case 'count':
-      return list.filter(holds).length;
+      return list.filter(test).length;
   }
 }

@@ -1,27 +1,30 @@
-/** Getting at the parts of a value: members, items, slices, ranges. Own properties of plain data only. */
+/** Member access, indexing, slices and ranges. Reads only own properties. */
 
 import type { Place } from './budget.ts';
 import { EvaluationError } from './errors.ts';
 import { typeName } from './functions.ts';
 import { LIMITS, type Value } from './syntax.ts';
 
-/** An own property; a key that is not there is nil, as in the existing operators. */
+/** Returns an own property. A missing key yields nil, as in the BCS operators. */
 export function property(target: Value, key: string, column: number): Value {
-  return member(target, key, key, column);
+  return getMember(target, key, key, column);
 }
 
-/** `title` is what may be told of the key: one that was computed may be part of what was measured. */
-function member(target: Value, key: string, title: string, column: number): Value {
+/** `label` replaces the key in errors, because a computed key may contain measured data. */
+function getMember(target: Value, key: string, label: string, column: number): Value {
   if (target === null || typeof target !== 'object' || Array.isArray(target)) {
-    throw new EvaluationError(`${typeName(target)} has no member ${title}`, column);
+    throw new EvaluationError(`${typeName(target)} has no member ${label}`, column);
   }
   return (Object.hasOwn(target, key) ? target[key] : undefined) ?? null;
 }
 
-/** `list[0]`, `list[-1]` (from the end), `object["key"]`. Outside a list is an error: no data is not a value. */
+/**
+ * `list[0]`, `list[-1]` (from the end) or `object["key"]`. An out-of-range index is an error, so missing data cannot
+ * pass a check.
+ */
 export function item(target: Value, index: Value, column: number): Value {
   if (!Array.isArray(target)) {
-    if (typeof index === 'string') return member(target, index, 'of that name', column);
+    if (typeof index === 'string') return getMember(target, index, 'of that name', column);
     throw new EvaluationError(`${typeName(target)} cannot be indexed with ${typeName(index)}`, column);
   }
   if (typeof index !== 'number' || !Number.isInteger(index)) {
@@ -29,12 +32,12 @@ export function item(target: Value, index: Value, column: number): Value {
   }
   const value = target[index < 0 ? target.length + index : index];
   if (value === undefined) {
-    throw new EvaluationError(`there is no such item: the list has ${target.length}`, column);
+    throw new EvaluationError(`index out of range for a list of length ${target.length}`, column);
   }
   return value;
 }
 
-/** `target[from:to]` of a list or of a string's characters; as far as there are any, negative from the end. */
+/** `target[from:to]` for a list or string. Bounds are clamped, and negative bounds count from the end. */
 export function slice(target: Value, from: Value, to: Value, { budget, column }: Place): Value {
   const [first, last] = [bound(from, 0, column), bound(to, Number.MAX_SAFE_INTEGER, column)];
   if (Array.isArray(target)) {
@@ -43,18 +46,18 @@ export function slice(target: Value, from: Value, to: Value, { budget, column }:
     return part;
   }
   if (typeof target !== 'string') throw new EvaluationError(`${typeName(target)} cannot be sliced`, column);
-  // Characters are not code units: a text is taken apart to be cut, which costs as much as so many items.
+  // Slicing by code point converts the whole string to an array, so charge for every character.
   budget.spend(target.length, column);
   return Array.from(target).slice(first, last).join('');
 }
 
-function bound(value: Value, whenAbsent: number, column: number): number {
-  if (value === null) return whenAbsent;
+function bound(value: Value, fallback: number, column: number): number {
+  if (value === null) return fallback;
   if (typeof value === 'number' && Number.isInteger(value)) return value;
   throw new EvaluationError(`a slice is bounded by whole numbers, not ${typeName(value)}`, column);
 }
 
-/** `first..last`, both included; none where the first is above the last. */
+/** `first..last`, inclusive. Empty if `first` is greater than `last`. */
 export function makeRange(first: Value, last: Value, { budget, column }: Place): number[] {
   const [from, to] = rangeBounds(first, last, column);
   const length = Math.max(to - from + 1, 0);
@@ -65,7 +68,7 @@ export function makeRange(first: Value, last: Value, { budget, column }: Place):
   return Array.from({ length }, (_, index) => from + index);
 }
 
-/** `value in first..last` without making the list. */
+/** `value in first..last` without allocating the list. */
 export function isInRange(value: Value, first: Value, last: Value, column: number): boolean {
   const [from, to] = rangeBounds(first, last, column);
   if (typeof value !== 'number') {

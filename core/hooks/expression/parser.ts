@@ -1,6 +1,4 @@
-/**
- * Text to tree: a Pratt parser. Decides what is an expression and refuses names nobody defined; computes nothing.
- */
+/** A Pratt parser for conditions. Rejects undefined variables and functions. */
 
 import { compilePattern, PATTERN_LIMITS, type Pattern, PatternError } from '../pattern.ts';
 import { ExpressionSyntaxError } from './errors.ts';
@@ -26,8 +24,8 @@ const CONSTANTS: ReadonlyMap<string, boolean | null> = new Map([
 ]);
 
 /**
- * The tree of `source`, in which only the given variables may appear.
- * @throws ExpressionSyntaxError for everything else; never another error.
+ * Parses `source`, which may reference only `variables`.
+ * @throws ExpressionSyntaxError
  */
 export function parseExpression(source: string, variables: readonly string[]): Expression {
   const parser = new Parser(tokenize(source), new Set(variables));
@@ -37,12 +35,12 @@ export function parseExpression(source: string, variables: readonly string[]): E
 class Parser {
   readonly #tokens: Token[];
   readonly #variables: ReadonlySet<string>;
-  #at = 0;
+  #position = 0;
   #depth = 0;
   #nodes = 0;
   #patternParts = 0;
-  /** How many predicates are around this place: `#` has a meaning only inside one. */
-  #predicates = 0;
+  /** `#` is valid only inside a predicate. */
+  #predicateDepth = 0;
 
   constructor(tokens: Token[], variables: ReadonlySet<string>) {
     this.#tokens = tokens;
@@ -56,7 +54,7 @@ class Parser {
     return expression;
   }
 
-  /** An expression whose operators all bind tighter than `power`. */
+  /** Parses an expression whose operators all bind tighter than `power`. */
   #parse(power: number): Expression {
     this.#depth += 1;
     if (this.#depth > LIMITS.depth) {
@@ -81,7 +79,7 @@ class Parser {
     if (token.type === 'name') return this.#parseName(token.value, column);
     const parsed = token.type === 'operator' ? this.#parsePrefixOperator(token.value, column) : undefined;
     if (parsed !== undefined) return parsed;
-    this.#at -= 1;
+    this.#position -= 1;
     throw this.#unexpected();
   }
 
@@ -100,17 +98,20 @@ class Parser {
       case '#':
         return this.#element(column);
       case '.':
-        this.#at -= 1;
+        this.#position -= 1;
         return this.#parseAccess(this.#element(column));
       default:
         return undefined;
     }
   }
 
-  /** `#`, and what a dot without anything before it belongs to. */
+  /** The current item: `#`, or the implicit target of a leading dot. */
   #element(column: number): Expression {
-    if (this.#predicates === 0) {
-      throw new ExpressionSyntaxError('an item is named outside the predicate of all, any, filter …', column);
+    if (this.#predicateDepth === 0) {
+      throw new ExpressionSyntaxError(
+        'the current item is referenced outside the predicate of all, any, filter …',
+        column,
+      );
     }
     return this.#node({ type: 'element', column });
   }
@@ -133,23 +134,23 @@ class Parser {
       const known = [...FUNCTION_ARITIES.keys(), ...ITERATIONS].join(', ');
       throw new ExpressionSyntaxError(`there is no function ${name}, only ${known}`, column);
     }
-    const given = this.#parseItems(')');
-    if (given.length !== arity) {
-      const wanted = arity === 1 ? '1 argument' : `${arity} arguments`;
-      throw new ExpressionSyntaxError(`${name} takes ${wanted}, not ${given.length}`, column);
+    const args = this.#parseItems(')');
+    if (args.length !== arity) {
+      const expected = arity === 1 ? '1 argument' : `${arity} arguments`;
+      throw new ExpressionSyntaxError(`${name} takes ${expected}, not ${args.length}`, column);
     }
-    return this.#node({ type: 'call', name, arguments: given, column });
+    return this.#node({ type: 'call', name, arguments: args, column });
   }
 
-  /** `all(list, {# > 1})`; the braces may be left out. */
+  /** `all(list, {# > 1})`. The braces are optional. */
   #parseIteration(name: Iteration, column: number): Expression {
     if (this.#accept(')')) throw new ExpressionSyntaxError(`${name} takes a list and a predicate`, column);
     const list = this.#parse(0);
     if (!this.#accept(',')) throw this.#unexpected(`${name} takes a list and a predicate, a comma is missing`);
     const isBraced = this.#accept('{');
-    this.#predicates += 1;
+    this.#predicateDepth += 1;
     const predicate = this.#parse(0);
-    this.#predicates -= 1;
+    this.#predicateDepth -= 1;
     if (isBraced) this.#expect('}');
     this.#expect(')');
     return this.#node({ type: 'iteration', name, list, predicate, column });
@@ -170,7 +171,7 @@ class Parser {
     return items;
   }
 
-  /** `left` continued by what follows it, or undefined when that binds no tighter than `power`. */
+  /** Extends `left` with the next operator. Returns undefined if that operator binds no tighter than `power`. */
   #parseInfix(left: Expression, power: number): Expression | undefined {
     const token = this.#peek();
     if (token.type !== 'operator') return undefined;
@@ -178,10 +179,10 @@ class Parser {
     if (token.value === '[') return this.#parseBrackets(left);
     if (token.value === '?') return power < CONDITIONAL_POWER ? this.#parseConditional(left) : undefined;
     const isNegated = this.#isNegationAhead();
-    const operator = String(isNegated ? this.#tokens[this.#at + 1]?.value : token.value) as BinaryOperator;
+    const operator = String(isNegated ? this.#tokens[this.#position + 1]?.value : token.value) as BinaryOperator;
     const binding = BINDING_POWERS.get(operator);
     if (binding === undefined || binding <= power) return undefined;
-    this.#at += isNegated ? 2 : 1;
+    this.#position += isNegated ? 2 : 1;
     const right = this.#parse(operator === '**' ? binding - 1 : binding);
     if (operator === 'matches') this.#checkPattern(right);
     const { column } = token;
@@ -189,23 +190,23 @@ class Parser {
     return isNegated ? this.#node({ type: 'unary', operator: '!', operand: node, column }) : node;
   }
 
-  /** All patterns together may have as many parts as one: each of them is read before each measurement. */
+  /** All literal patterns share one size limit, because all are compiled for every measurement. */
   #checkPattern(node: Expression): void {
     if (node.type !== 'literal' || typeof node.value !== 'string') return;
-    this.#patternParts += readPattern(node.value, node.column).parts;
+    this.#patternParts += compileLiteralPattern(node.value, node.column).parts;
     if (this.#patternParts <= PATTERN_LIMITS.parts) return;
     throw new ExpressionSyntaxError(`the patterns have more than ${PATTERN_LIMITS.parts} parts together`, node.column);
   }
 
   #isNegationAhead(): boolean {
-    const [token, following] = [this.#peek(), this.#tokens[this.#at + 1]];
+    const [token, following] = [this.#peek(), this.#tokens[this.#position + 1]];
     return token.value === 'not' && following?.type === 'operator' && NEGATABLE.has(following.value);
   }
 
   #parseAccess(target: Expression): Expression {
     const { column, value } = this.#next();
     const key = this.#next();
-    // Words such as `in` are names behind a dot.
+    // Keywords such as `in` are valid member names.
     const isName = key.type === 'name' || (key.type === 'operator' && key.isWord);
     if (!isName) throw new ExpressionSyntaxError('a name must follow the dot', key.column);
     return this.#node({ type: 'member', target, key: String(key.value), isOptional: value === '?.', column });
@@ -239,14 +240,14 @@ class Parser {
   }
 
   #peek(): Token {
-    return this.#tokens[this.#at] as Token;
+    return this.#tokens[this.#position] as Token;
   }
 
-  /** The token at hand; the end is never passed. */
+  /** Consumes one token. Throws at the end of input. */
   #next(): Token {
     const token = this.#peek();
     if (token.type === 'end') throw this.#unexpected();
-    this.#at += 1;
+    this.#position += 1;
     return token;
   }
 
@@ -256,24 +257,24 @@ class Parser {
   }
 
   #accept(operator: string): boolean {
-    const isHere = this.#isAhead(operator);
-    if (isHere) this.#at += 1;
-    return isHere;
+    const isNext = this.#isAhead(operator);
+    if (isNext) this.#position += 1;
+    return isNext;
   }
 
   #expect(operator: string): void {
     if (!this.#accept(operator)) throw this.#unexpected(`${operator} is missing`);
   }
 
-  #unexpected(wanted?: string): ExpressionSyntaxError {
+  #unexpected(expected?: string): ExpressionSyntaxError {
     const token = this.#peek();
     const found = token.type === 'end' ? 'the expression ends too early' : `${describe(token)} is not expected here`;
-    return new ExpressionSyntaxError(wanted === undefined ? found : `${wanted}: ${found}`, token.column);
+    return new ExpressionSyntaxError(expected === undefined ? found : `${expected}: ${found}`, token.column);
   }
 }
 
-/** A pattern that is written down is read at once, so that its faults are found before anything is measured. */
-function readPattern(source: string, column: number): Pattern {
+/** Compiles at parse time so that validation reports an invalid pattern before any measurement. */
+function compileLiteralPattern(source: string, column: number): Pattern {
   try {
     return compilePattern(source);
   } catch (error) {

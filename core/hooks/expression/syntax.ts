@@ -1,14 +1,11 @@
-/**
- * What the expression language is made of: its tree, its limits and its operators. Data only. docs/hooks.md is its grammar for
- * people.
- */
+/** The syntax tree, limits and operators of the expression language. See docs/reference/expressions.md. */
 
-/** Plain data: what a provider measured and what an expression computes. `null` is written `nil`. */
+/** A measured or computed value. `null` is written `nil` in expressions. */
 export type Value = number | string | boolean | null | Value[] | { [key: string]: Value };
 
 /**
- * Hard bounds; each has an error that names it. `steps` bounds the work of one evaluation, lists and texts that are made on the
- * way included; `listLength` the list that a range makes, `textLength` the string that `+` makes.
+ * `steps` limits the work of one evaluation, including intermediate lists and strings. `listLength` limits ranges.
+ * `textLength` limits string concatenation.
  */
 export const LIMITS = {
   sourceLength: 4096,
@@ -44,7 +41,7 @@ export type BinaryOperator =
   | '**'
   | '??';
 
-/** What a function does with a list and a predicate. */
+/** Functions that take a list and a predicate. */
 export type Iteration = 'all' | 'any' | 'one' | 'none' | 'filter' | 'map' | 'count';
 
 export const ITERATIONS: ReadonlySet<string> = new Set<Iteration>([
@@ -57,24 +54,24 @@ export const ITERATIONS: ReadonlySet<string> = new Set<Iteration>([
   'count',
 ]);
 
-/** One node of the tree. `column` is where the part that can fail begins: for an operator, the operator itself. */
+/** A syntax tree node. Errors are reported at `column`, which for an operator is the position of the operator token. */
 export type Expression =
   | { type: 'literal'; value: number | string | boolean | null; column: number }
   | { type: 'list'; items: Expression[]; column: number }
   | { type: 'name'; name: string; column: number }
-  /** `#`: the item that the innermost predicate judges. */
+  /** `#`: the current item of the innermost predicate. */
   | { type: 'element'; column: number }
   | { type: 'unary'; operator: UnaryOperator; operand: Expression; column: number }
   | { type: 'binary'; operator: BinaryOperator; left: Expression; right: Expression; column: number }
   | { type: 'conditional'; test: Expression; then: Expression; otherwise: Expression; column: number }
-  /** `isOptional`: `?.`, which finds nil in nil. */
+  /** `isOptional` means `?.`, which yields nil for a nil target. */
   | { type: 'member'; target: Expression; key: string; isOptional: boolean; column: number }
   | { type: 'index'; target: Expression; index: Expression; column: number }
   | { type: 'slice'; target: Expression; from?: Expression; to?: Expression; column: number }
   | { type: 'call'; name: string; arguments: Expression[]; column: number }
   | { type: 'iteration'; name: Iteration; list: Expression; predicate: Expression; column: number };
 
-/** How tightly each binary operator binds; a higher number binds tighter. */
+/** Operator precedence. Higher binds tighter. */
 export const BINDING_POWERS: ReadonlyMap<string, number> = new Map<BinaryOperator, number>([
   ['or', 10],
   ['and', 15],
@@ -99,17 +96,19 @@ export const BINDING_POWERS: ReadonlyMap<string, number> = new Map<BinaryOperato
   ['??', 110],
 ]);
 
-/** Operators that may be turned round by a `not` before them: `x not in list`. */
+/** Operators that accept a `not` prefix, as in `x not in list`. */
 export const NEGATABLE: ReadonlySet<string> = new Set(['in', 'contains', 'startsWith', 'endsWith', 'matches']);
 
-/** The conditional `a ? b : c` binds loosest of all. */
+/** `a ? b : c` has the lowest precedence. */
 export const CONDITIONAL_POWER = 5;
 
 /**
- * The word `not` takes a whole comparison (`not result == "x"`); the sign `!` takes one operand, as in C. For booleans
- * both readings of `not a == b` agree, so conditions that the existing operators accept keep their meaning.
+ * `not` applies to a whole comparison (`not result == "x"`), while `!` applies to one operand. For booleans both parses
+ * of `not a == b` agree, so conditions that the BCS operators accept keep their meaning.
  */
 export const NOT_POWER = 17;
 
-/** Signs bind tighter than every operator but `??`, also than `**`: `-2 ** 2` is 4, as the existing operators have it. */
+/**
+ * Unary `!`, `-` and `+` bind tighter than all binary operators except `??`. `-2 ** 2` is 4, as in the BCS operators.
+ */
 export const SIGN_POWER = 100;

@@ -1,6 +1,4 @@
-/**
- * Turns an expression's text into tokens. Knows the shape of words, numbers and strings; knows nothing of grammar.
- */
+/** The lexer of the expression language. */
 
 import { ExpressionSyntaxError } from './errors.ts';
 import { LIMITS } from './syntax.ts';
@@ -9,18 +7,21 @@ export type Token =
   | { type: 'number'; value: number; column: number }
   | { type: 'string'; value: string; column: number }
   | { type: 'name'; value: string; column: number }
-  /** Operators and punctuation; `&&`, `||` come as `and`, `or`; words such as `in` come as their own text. */
+  /**
+   * Operators and punctuation. `&&` and `||` are normalized to `and` and `or`. `isWord` is set for keywords such as
+   * `in`.
+   */
   | { type: 'operator'; value: string; isWord: boolean; column: number }
   | { type: 'end'; value: ''; column: number };
 
-const OPERATOR_WORDS: ReadonlySet<string> = new Set([
+const KEYWORDS: ReadonlySet<string> = new Set([
   ...['and', 'or', 'not', 'in', 'contains', 'startsWith', 'endsWith', 'matches'],
 ]);
-// `?.` begins no conditional whose first value is .5
+// The lookahead makes `a?.5:1` a conditional instead of an optional member access.
 const SYMBOL = /(?:\*\*|==|!=|<=|>=|&&|\|\||\.\.|\?\?|\?\.(?!\d)|[-+*/%<>!?:.,()[\]{}#])/y;
-const BLANK = /[ \t\r\n]+/y;
+const WHITESPACE = /[ \t\r\n]+/y;
 const WORD = /[A-Za-z_][A-Za-z0-9_]*/y;
-// The dot of `1..3` is the range's.
+// The lookahead leaves the dots of `1..3` for the range operator.
 const NUMBER =
   /0[xX][\da-fA-F_]+|0[oO][0-7_]+|0[bB][01_]+|(?:\d[\d_]*(?:\.(?!\.)[\d_]*)?|\.\d[\d_]*)(?:[eE][+-]?\d+)?/y;
 const STRING = /"(?:[^"\\\n]|\\[^\n])*"|'(?:[^'\\\n]|\\[^\n])*'|`[^`]*`/y;
@@ -37,61 +38,62 @@ const SYMBOL_NAMES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * All tokens of `source`, ended by one of type `end`.
- * @throws ExpressionSyntaxError when the source is longer than 4096 characters or holds something that is no token.
+ * Returns the tokens of `source`, followed by an `end` token.
+ * @throws ExpressionSyntaxError if the source is too long or contains an invalid token.
  */
 export function tokenize(source: string): Token[] {
   if (source.length > LIMITS.sourceLength) {
     throw new ExpressionSyntaxError(`the expression is longer than ${LIMITS.sourceLength} characters`, 1);
   }
   const tokens: Token[] = [];
-  let at = skipBlank(source, 0);
-  while (at < source.length) {
-    const { token, end } = readToken(source, at);
+  let offset = skipWhitespace(source, 0);
+  while (offset < source.length) {
+    const { token, end } = readToken(source, offset);
     tokens.push(token);
-    at = skipBlank(source, end);
+    offset = skipWhitespace(source, end);
   }
   tokens.push({ type: 'end', value: '', column: source.length + 1 });
   return tokens;
 }
 
-function readToken(source: string, at: number): { token: Token; end: number } {
-  const column = at + 1;
-  const number = match(NUMBER, source, at);
-  if (number !== undefined) return { token: numberToken(number, column), end: at + number.length };
-  const word = match(WORD, source, at);
-  if (word !== undefined) return { token: wordToken(word, column), end: at + word.length };
-  const text = match(STRING, source, at);
-  if (text !== undefined) return { token: stringToken(text, column), end: at + text.length };
-  const symbol = match(SYMBOL, source, at);
-  if (symbol === undefined) throw unreadable(source, at);
+function readToken(source: string, offset: number): { token: Token; end: number } {
+  const column = offset + 1;
+  const number = match(NUMBER, source, offset);
+  if (number !== undefined) return { token: numberToken(number, column), end: offset + number.length };
+  const word = match(WORD, source, offset);
+  if (word !== undefined) return { token: wordToken(word, column), end: offset + word.length };
+  const text = match(STRING, source, offset);
+  if (text !== undefined) return { token: stringToken(text, column), end: offset + text.length };
+  const symbol = match(SYMBOL, source, offset);
+  if (symbol === undefined) throw invalidTokenError(source, offset);
   const value = SYMBOL_NAMES.get(symbol) ?? symbol;
-  return { token: { type: 'operator', value, isWord: false, column }, end: at + symbol.length };
+  return { token: { type: 'operator', value, isWord: false, column }, end: offset + symbol.length };
 }
 
-function unreadable(source: string, at: number): ExpressionSyntaxError {
-  const character = String.fromCodePoint(source.codePointAt(at) ?? 0);
+function invalidTokenError(source: string, offset: number): ExpressionSyntaxError {
+  const character = String.fromCodePoint(source.codePointAt(offset) ?? 0);
   const isQuote = ['"', "'", '`'].includes(character);
-  const sentence = isQuote ? 'the string is not closed' : `'${character}' is not part of the language`;
-  return new ExpressionSyntaxError(sentence, at + 1);
+  const message = isQuote ? 'the string is not closed' : `'${character}' is not part of the language`;
+  return new ExpressionSyntaxError(message, offset + 1);
 }
 
-/** Beyond 2^53 the number would become its neighbour; what is written is what is compared with. */
+/** Rejects integer literals beyond 2^53, which would be rounded silently. */
 function numberToken(text: string, column: number): Token {
   const value = Number(text.replaceAll('_', ''));
   const isInexact = Number.isInteger(value) && !Number.isSafeInteger(value) && !/[.eE]/.test(text);
   if (Number.isNaN(value)) throw new ExpressionSyntaxError(`${text} is not a number`, column);
-  if (isInexact) throw new ExpressionSyntaxError(`${text} cannot be held exactly, compare it as a string`, column);
+  if (isInexact)
+    throw new ExpressionSyntaxError(`${text} cannot be represented exactly, compare it as a string`, column);
   return { type: 'number', value, column };
 }
 
 function wordToken(word: string, column: number): Token {
-  return OPERATOR_WORDS.has(word)
+  return KEYWORDS.has(word)
     ? { type: 'operator', value: word, isWord: true, column }
     : { type: 'name', value: word, column };
 }
 
-/** Between backquotes nothing is an escape. */
+/** Backquoted strings are raw. */
 function stringToken(text: string, column: number): Token {
   const inner = text.slice(1, -1);
   return { type: 'string', value: text.startsWith('`') ? inner : readEscapes(inner, column), column };
@@ -108,11 +110,11 @@ function readEscapes(text: string, column: number): string {
   });
 }
 
-function skipBlank(source: string, at: number): number {
-  return at + (match(BLANK, source, at)?.length ?? 0);
+function skipWhitespace(source: string, offset: number): number {
+  return offset + (match(WHITESPACE, source, offset)?.length ?? 0);
 }
 
-function match(pattern: RegExp, source: string, at: number): string | undefined {
-  pattern.lastIndex = at;
+function match(pattern: RegExp, source: string, offset: number): string | undefined {
+  pattern.lastIndex = offset;
   return pattern.exec(source)?.[0];
 }

@@ -1,4 +1,4 @@
-/** The import rule of the design, proven on files that break it and on files that may do what they do. */
+/** Runs the layering rules of .oxlintrc.json against allowed and forbidden sample files. */
 import { execFile } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,8 +11,8 @@ interface Case {
   name: string;
   file: string;
   code: string;
-  /** Part of the diagnostic; absent where the line is allowed. */
-  refused?: string;
+  /** A substring of the expected diagnostic. Absent if the code is allowed. */
+  rejected?: string;
 }
 
 const value = (path: string) => `import { x } from '${path}';\nexport const y = x;\n`;
@@ -22,115 +22,120 @@ const PACKAGE_FOR_WORKFLOWS = 'workflows must not import Node built-ins or packa
 
 const CASES: readonly Case[] = [
   {
-    name: 'crds know no rules',
+    name: 'crds imports core',
     file: 'crds/a.ts',
     code: value('../core/pods.ts'),
-    refused: 'must not import other layers',
+    rejected: 'must not import other layers',
   },
   { name: 'crds use zod', file: 'crds/b.ts', code: value('zod') },
   {
-    name: 'core runs no code of crds',
+    name: 'core imports values from crds',
     file: 'core/a.ts',
     code: value('../crds/pod.ts'),
-    refused: 'only types from crds',
+    rejected: 'only types from crds',
   },
-  { name: 'core takes types of crds', file: 'core/b.ts', code: type('../crds/pod.ts') },
-  { name: 'core takes the constants of the API group', file: 'core/c.ts', code: value('../crds/api.ts') },
-  { name: 'core uses no Node built-in', file: 'core/d.ts', code: value('node:fs'), refused: PACKAGE_FOR_CORE },
-  { name: 'core uses no package', file: 'core/e.ts', code: value('zod'), refused: PACKAGE_FOR_CORE },
+  { name: 'core imports types from crds', file: 'core/b.ts', code: type('../crds/pod.ts') },
+  { name: 'core imports the API group constants', file: 'core/c.ts', code: value('../crds/api.ts') },
+  { name: 'core imports a Node built-in', file: 'core/d.ts', code: value('node:fs'), rejected: PACKAGE_FOR_CORE },
+  { name: 'core imports an unlisted package', file: 'core/e.ts', code: value('zod'), rejected: PACKAGE_FOR_CORE },
   {
-    name: 'core knows no client',
+    name: 'core imports the Kubernetes client',
     file: 'core/f.ts',
     code: type('../kubernetes/client.ts'),
-    refused: 'other than crds',
+    rejected: 'other than crds',
   },
   {
-    name: 'core two folders deep',
+    name: 'core imports workers from a subfolder',
     file: 'core/g/h/a.ts',
     code: value('../../../workers/a.ts'),
-    refused: 'other than crds',
+    rejected: 'other than crds',
   },
   { name: 'core imports an allow-listed library', file: 'core/k.ts', code: value('re2js') },
   {
     name: 'core imports a similarly named library',
     file: 'core/l.ts',
     code: value('re2js-extra'),
-    refused: PACKAGE_FOR_CORE,
+    rejected: PACKAGE_FOR_CORE,
   },
-  { name: 'core imports a scoped package', file: 'core/m.ts', code: value('@scope/re2js'), refused: PACKAGE_FOR_CORE },
+  { name: 'core imports a scoped package', file: 'core/m.ts', code: value('@scope/re2js'), rejected: PACKAGE_FOR_CORE },
   { name: 'core imports a sibling file', file: 'core/n.ts', code: value('./a/b.ts') },
   { name: 'core imports crds types from a subfolder', file: 'core/g/h/b.ts', code: type('../../../crds/pod.ts') },
   { name: 'core imports core', file: 'core/plan/a.ts', code: value('../pods.ts') },
   {
-    name: 'core has no clock',
+    name: 'core calls Date.now',
     file: 'core/i.ts',
     code: 'export const t = Date.now();\n',
-    refused: 'must not read the clock',
+    rejected: 'must not read the clock',
   },
   {
-    name: 'core has no dice',
+    name: 'core calls Math.random',
     file: 'core/j.ts',
     code: 'export const t = Math.random();\n',
-    refused: 'must be deterministic',
+    rejected: 'must be deterministic',
   },
   {
-    name: 'workflows run no activity',
+    name: 'workflows import activity code',
     file: 'workflows/a.ts',
     code: value('../activities/a.ts'),
-    refused: 'only types',
+    rejected: 'only types',
   },
-  { name: 'workflows name activities', file: 'workflows/b.ts', code: type('../activities/types.ts') },
+  { name: 'workflows import activity types', file: 'workflows/b.ts', code: type('../activities/types.ts') },
   { name: 'workflows use core', file: 'workflows/c.ts', code: value('../core/rollout/advance.ts') },
   { name: 'workflows use Temporal', file: 'workflows/d.ts', code: value('@temporalio/workflow') },
-  { name: 'workflows use no zod', file: 'workflows/e.ts', code: value('zod'), refused: PACKAGE_FOR_WORKFLOWS },
-  { name: 'workflows use no Node', file: 'workflows/f.ts', code: value('node:os'), refused: PACKAGE_FOR_WORKFLOWS },
+  { name: 'workflows import zod', file: 'workflows/e.ts', code: value('zod'), rejected: PACKAGE_FOR_WORKFLOWS },
   {
-    name: 'workflows use no client',
-    file: 'workflows/g.ts',
-    code: value('@temporalio/client'),
-    refused: PACKAGE_FOR_WORKFLOWS,
+    name: 'workflows import a Node built-in',
+    file: 'workflows/f.ts',
+    code: value('node:os'),
+    rejected: PACKAGE_FOR_WORKFLOWS,
   },
   {
-    name: 'workflows know no API',
+    name: 'workflows import the Temporal client',
+    file: 'workflows/g.ts',
+    code: value('@temporalio/client'),
+    rejected: PACKAGE_FOR_WORKFLOWS,
+  },
+  {
+    name: 'workflows import the Kubernetes client',
     file: 'workflows/h.ts',
     code: type('../kubernetes/client.ts'),
-    refused: 'import only core',
+    rejected: 'import only core',
   },
   { name: 'activities use the client', file: 'activities/a.ts', code: value('../kubernetes/client.ts') },
   {
-    name: 'activities know no worker',
+    name: 'activities import workers',
     file: 'activities/b.ts',
     code: type('../workers/a.ts'),
-    refused: 'Inject other dependencies',
+    rejected: 'Inject other dependencies',
   },
   {
-    name: 'activities run no workflow',
+    name: 'activities import workflow code',
     file: 'activities/c.ts',
     code: value('../workflows/a.ts'),
-    refused: 'only types',
+    rejected: 'only types',
   },
   {
-    name: 'the client knows no rules',
+    name: 'kubernetes imports core',
     file: 'kubernetes/a.ts',
     code: value('../core/pods.ts'),
-    refused: 'other than crds',
+    rejected: 'other than crds',
   },
   {
-    name: 'workers know no test',
+    name: 'workers import test code',
     file: 'workers/a.ts',
     code: value('../test/support/a.ts'),
-    refused: 'CLI or test code',
+    rejected: 'CLI or test code',
   },
-  { name: 'the CLI knows no devstack', file: 'cli/a.ts', code: value('../devstack/stack.ts'), refused: 'test code' },
+  { name: 'cli imports devstack', file: 'cli/a.ts', code: value('../devstack/stack.ts'), rejected: 'test code' },
   {
-    name: 'activities read no setting',
+    name: 'activities read process.env',
     file: 'activities/d.ts',
     code: 'export const p = process.env.P;\n',
-    refused: 'env',
+    rejected: 'env',
   },
-  { name: 'workers read settings', file: 'workers/b.ts', code: 'export const p = process.env.P;\n' },
+  { name: 'workers read process.env', file: 'workers/b.ts', code: 'export const p = process.env.P;\n' },
   {
-    name: 'a unit test stands apart from the rule',
+    name: 'a unit test imports packages and test support',
     file: 'core/a.test.ts',
     code: `${value('vitest')}import '../test/support/eventually.ts';\n`,
   },
@@ -155,24 +160,24 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Ends with 1 when it found something, which here it should. */
+/** Ignores the exit code, because oxlint exits with 1 on the expected findings. */
 function lint(cwd: string): Promise<string> {
   return new Promise((resolve) => {
     execFile(join(ROOT, 'node_modules', '.bin', 'oxlint'), ['--format=json'], { cwd }, (_, stdout) => resolve(stdout));
   });
 }
 
-const foundIn = (file: string): string[] =>
+const diagnosticsFor = (file: string): string[] =>
   report.diagnostics.filter(({ filename }) => filename === file).map(({ message, help }) => `${message} ${help ?? ''}`);
 
-describe('what the import rule refuses', () => {
-  test.each(CASES.filter(({ refused }) => refused !== undefined))('$name', ({ file, refused }) => {
-    expect(foundIn(file)).toEqual([expect.stringContaining(refused ?? '')]);
+describe('forbidden', () => {
+  test.each(CASES.filter(({ rejected }) => rejected !== undefined))('$name', ({ file, rejected }) => {
+    expect(diagnosticsFor(file)).toEqual([expect.stringContaining(rejected ?? '')]);
   });
 });
 
-describe('what the import rule allows', () => {
-  test.each(CASES.filter(({ refused }) => refused === undefined))('$name', ({ file }) => {
-    expect(foundIn(file)).toEqual([]);
+describe('allowed', () => {
+  test.each(CASES.filter(({ rejected }) => rejected === undefined))('$name', ({ file }) => {
+    expect(diagnosticsFor(file)).toEqual([]);
   });
 });
