@@ -1,4 +1,4 @@
-/** Workflow ids as people type them (design §4). */
+/** Workflow ids. Users type them, so they must not change. */
 
 export interface ObjectKey {
   kind: string;

@@ -1,4 +1,4 @@
-/** Every workflow that a Holdfast worker runs; the entry of the workflow bundle. */
+/** Entry point of the workflow bundle. The exported names are the workflow types and must not change. */
 import { withoutIdleStacks } from './promise-stacks.ts';
 
 export { doorbell } from './dispatcher/dispatcher.ts';

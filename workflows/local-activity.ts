@@ -1,20 +1,20 @@
 /**
- * Short bookkeeping beside the workflow, as a local activity: a marker in the history instead of six events and a way through
- * the server's queues (docs/adr/0018). Never for what moves pods: only an activity that heartbeats learns that it was given to
- * somebody else.
+ * Short calls run as local activities, which add one history event instead of six and skip the task queue
+ * (docs/adr/0018). Pod writes never do: only a heartbeating activity learns that another attempt has replaced it.
  */
 import { CancellationScope, TemporalFailure } from '@temporalio/workflow';
 
-/** A message waits until it is over: no longer than a person would notice. Where it is not enough, an activity of its own is tried. */
+/** Signals wait while a local activity runs, so the timeout is short. Slower calls fall back to a regular activity. */
 export const BESIDE = { startToCloseTimeout: '5 seconds', retry: { maximumAttempts: 1 } } as const;
 
 /**
- * `remote` is tried where `beside` fails: it is seen, tried again and waited for like any other. Both must be safe to repeat. The failure
- * of a local activity is an ActivityFailure when it happens, and its bare cause when its marker is replayed: neither may be told apart.
+ * Calls `local`, and `remote` if that fails. Both must be idempotent.
+ * A failed local activity throws an ActivityFailure when it runs, but only the cause on replay. Catching their common
+ * base class keeps the workflow deterministic.
  */
-export async function doBeside<T>(beside: () => Promise<T>, remote: () => Promise<T>): Promise<T> {
+export async function doBeside<T>(local: () => Promise<T>, remote: () => Promise<T>): Promise<T> {
   try {
-    return await beside();
+    return await local();
   } catch (error) {
     if (!(error instanceof TemporalFailure) || CancellationScope.current().consideredCancelled) throw error;
     return await remote();

@@ -1,10 +1,11 @@
-/** Shapes of messages as they arrive: any client may send anything, and a wrong shape must not block a run. */
+/**
+ * Validates incoming messages. Any Temporal client can send any payload, and a bad one must not fail the workflow task.
+ */
 import type { HumanMessage } from '../core/rollout/types.ts';
 import type { Allow, Blocked, Finished, Progressed, Reached, Revise, Supersede, Wake } from './messages.ts';
 
-const WORDS_KEPT = 200;
-/** The longest name of a pod. */
-const NAME_KEPT = 253;
+const MAX_TEXT_LENGTH = 200;
+const MAX_POD_NAME_LENGTH = 253;
 
 type Fields = Record<string, unknown>;
 
@@ -48,11 +49,11 @@ export const isRevise = (value: unknown): value is Revise =>
 const areSteps = ({ steps, stepsHash }: Fields) =>
   Array.isArray(steps) && steps.every(isFields) && typeof stepsHash === 'string';
 
-/** Whole seconds: no timer could be set to anything else. */
+/** A timer needs a positive integer. */
 const isDeadline = (value: unknown) =>
   value === undefined || value === null || (Number.isSafeInteger(value) && Number(value) > 0);
 
-/** What a person sent, cut to what fits a line; a sentence where it cannot be understood. */
+/** Returns the input with long texts truncated, or an error message. */
 export function readHumanMessage(value: unknown): HumanMessage | string {
   if (value === undefined || value === null) return {};
   if (!isFields(value)) return 'The message must be an object such as {"step":1,"by":"ana","reason":"looks good"}';
@@ -60,13 +61,13 @@ export function readHumanMessage(value: unknown): HumanMessage | string {
   if (step !== undefined && !Number.isInteger(step))
     return `The step must be a whole number, not ${JSON.stringify(step)}`;
   if (pod !== undefined && typeof pod !== 'string') return `The pod must be a name, not ${JSON.stringify(pod)}`;
-  const words = {
-    ...wordsOf('by', by),
-    ...wordsOf('reason', reason),
-    ...(pod === undefined ? {} : { pod: pod.slice(0, NAME_KEPT) }),
+  const input = {
+    ...textField('by', by),
+    ...textField('reason', reason),
+    ...(pod === undefined ? {} : { pod: pod.slice(0, MAX_POD_NAME_LENGTH) }),
   };
-  return step === undefined ? words : { ...words, step: Number(step) };
+  return step === undefined ? input : { ...input, step: Number(step) };
 }
 
-const wordsOf = (name: 'by' | 'reason', value: unknown): Pick<HumanMessage, typeof name> =>
-  value === undefined || value === null ? {} : { [name]: String(value).slice(0, WORDS_KEPT) };
+const textField = (name: 'by' | 'reason', value: unknown): Pick<HumanMessage, typeof name> =>
+  value === undefined || value === null ? {} : { [name]: String(value).slice(0, MAX_TEXT_LENGTH) };

@@ -1,4 +1,4 @@
-/** Every message that workflows take, and the shapes that travel: one definition each, with what it is for. */
+/** Signal and update definitions. Their names and payload fields must not change. */
 
 import { defineSignal, defineUpdate } from '@temporalio/workflow';
 import type { HumanMessage, HumanVerb, RolloutView, Step } from '../core/rollout/types.ts';
@@ -7,17 +7,17 @@ import type { IntOrString } from '../crds/kubernetes.ts';
 
 export { HUMAN_VERBS, type HumanVerb } from '../core/rollout/types.ts';
 
-/** The doorbell: something about the object changed. Never data (design §3). */
+/** Dispatcher to workflow: a reconcile request. It carries no object state. */
 export interface Wake {
   uid: string;
   generation?: number;
   reason: string;
 }
 
-/** Rollout to workload. `sequence` grows by one with each; `reached` and `blocked` echo it. */
+/** Rollout to workload. `sequence` increases with each signal, and `reached` and `blocked` echo it. */
 export interface Allow {
   uid: string;
-  /** Number of the rollout that speaks; an older rollout is ignored. */
+  /** The rollout number. Signals from older rollouts are ignored. */
   number: number;
   sequence: number;
   allowance: Allowance;
@@ -31,12 +31,12 @@ export interface Reached {
   observedGeneration: number;
   /** Resolved against replicas; above 0 a rollout without steps stays open. */
   partition: number;
-  /** As it stands in the spec, where it keeps no pod for now and holds on: the rollout stays open, too. */
+  /** The partition in the spec, if it resolves to 0 but still keeps the rollout open. */
   heldBy?: IntOrString;
   counts: Counts;
 }
 
-/** Workload to rollout: nothing moves, and why. */
+/** Workload to rollout: why pods cannot be updated. An empty reason clears it. */
 export interface Blocked {
   number: number;
   sequence: number;
@@ -45,32 +45,32 @@ export interface Blocked {
   message: string;
 }
 
-/** Workload to rollout: more pods are updated or available than before; the deadline counts anew (decision 17). */
+/** Workload to rollout: more pods are updated or available, so the progress deadline restarts. */
 export interface Progressed {
   number: number;
-  /** Milliseconds from now in which more progress is not told. */
+  /** No further `progressed` signal is sent for this long. */
   goodForMs: number;
-  /** The spec allows more than what was reached. */
+  /** The spec's partition was lowered after it was reached. */
   isReopened?: true;
 }
 
-/** Workload to rollout: the spec's rollout fields changed without a new template (decisions 7, 12, 13, 17). */
+/** Workload to rollout: rollout fields of the spec changed, but not the template. */
 export interface Revise {
   steps?: Step[];
   stepsHash?: string;
   /** Value of `spec.updateStrategy.paused`. */
   pausedByUser: boolean;
-  /** True where `paused` was seen to change from true to false. */
+  /** `paused` changed from true to false. */
   pauseLifted?: boolean;
-  /** The pause that was written into the spec (decision 9) and is lifted there. */
+  /** The pause that Holdfast wrote to the spec and the user then cleared. */
   liftedPause?: { step: number; startedAtMs: number };
   /** Value of the annotation `holdfast.dev/resume`. */
   resumeToken?: string;
-  /** Value of `spec.progressDeadlineSeconds`; null: none is given. Absent: not said. */
+  /** Value of `spec.progressDeadlineSeconds`. Null if unset, absent if unchanged. */
   progressDeadlineSeconds?: number | null;
 }
 
-/** The workload tells the running rollout that another template took its place. */
+/** Workload to rollout: the template changed again. */
 export interface Supersede {
   /** Number of the rollout that follows. */
   number: number;
@@ -79,7 +79,7 @@ export interface Supersede {
   rolledBack: boolean;
 }
 
-/** A HookRun of a hook step has its verdict. */
+/** HookRun to rollout: the hook of a canary step finished. */
 export interface Finished {
   hookRun: string;
   phase: string;
@@ -95,7 +95,7 @@ export const revise = defineSignal<[Revise]>('revise');
 export const supersede = defineSignal<[Supersede]>('supersede');
 export const finished = defineSignal<[Finished]>('finished');
 
-/** The signal of a human verb: any Temporal CLI can send it, nothing is answered. */
-export const humanSignal = (verb: HumanVerb) => defineSignal<[HumanMessage?]>(verb);
-/** The update of a human verb: answers what happened, or a refusal with its reason. */
-export const humanUpdate = (verb: HumanVerb) => defineUpdate<string, [HumanMessage?]>(verb);
+/** A user command as a signal, which has no response. */
+export const humanSignal = (command: HumanVerb) => defineSignal<[HumanMessage?]>(command);
+/** A user command as an update, which returns the result or fails with the reason. */
+export const humanUpdate = (command: HumanVerb) => defineUpdate<string, [HumanMessage?]>(command);

@@ -1,13 +1,13 @@
 /**
- * The SDK keeps a stack trace of every promise of a workflow, for the query `__stack_trace`: half of the processor time of a workflow
- * task (docs/adr/0023). It takes them from errors without a message, by whatever `Error` is in the sandbox.
+ * The SDK captures a stack trace for every workflow promise, for the `__stack_trace` query. That takes half the CPU
+ * time of a workflow task (docs/adr/0023). It gets the traces from `new Error()` without arguments.
  */
 
-/** An `Error` whose instances have no stack where they have no message; all others are as ever. */
+/** Wraps `Error` so that `new Error()` without arguments captures no stack. Other errors are unaffected. */
 export const withoutIdleStacks = (errors: ErrorConstructor): ErrorConstructor =>
   new Proxy(errors, {
-    construct(target, given: unknown[], maker: NewableFunction): object {
-      const isIdle = given.length === 0 && maker.prototype === target.prototype;
-      return isIdle ? Object.create(target.prototype) : (Reflect.construct(target, given, maker) as object);
+    construct(target, args: unknown[], newTarget: NewableFunction): object {
+      const isStackCapture = args.length === 0 && newTarget.prototype === target.prototype;
+      return isStackCapture ? Object.create(target.prototype) : (Reflect.construct(target, args, newTarget) as object);
     },
   });

@@ -1,4 +1,4 @@
-/** Search attributes of Holdfast's workflows. They must be registered before a worker starts: an unknown one blocks a run. */
+/** Search attributes must be registered before a worker starts, because an unknown one fails the workflow task. */
 import { defineSearchAttributeKey, SearchAttributeType } from '@temporalio/common';
 
 export const workloadAttribute = defineSearchAttributeKey('HoldfastWorkload', SearchAttributeType.KEYWORD);
@@ -6,7 +6,7 @@ export const phaseAttribute = defineSearchAttributeKey('HoldfastPhase', SearchAt
 export const stepAttribute = defineSearchAttributeKey('HoldfastStep', SearchAttributeType.INT);
 export const pausedAttribute = defineSearchAttributeKey('HoldfastPaused', SearchAttributeType.BOOL);
 
-/** What to register, by the names that `temporal operator search-attribute create` and `--search-attribute` take. */
+/** Types are spelled as `temporal operator search-attribute create` expects them. */
 export const SEARCH_ATTRIBUTES = [
   { name: workloadAttribute.name, type: 'Keyword' },
   { name: phaseAttribute.name, type: 'Keyword' },

@@ -1,6 +1,6 @@
 /**
- * Carries a rollout as far as the facts in its state allow: part by part, step by step (game-workloads §2.2, R4, R5).
- * Changes the draft it is given; every change of a rollout ends with `settle`.
+ * Advances a rollout through its steps as far as its state allows. The functions mutate the state they are given. Every
+ * change to a rollout ends with `advance`.
  */
 import { allowanceOf, isSameAllowance } from './allowance.ts';
 import { goBack } from './exit-steps.ts';
@@ -13,7 +13,7 @@ import { viewOf } from './view.ts';
 
 const NEXT_PART: Record<Part, Part | undefined> = { partition: 'hook', hook: 'pause', pause: undefined };
 
-/** Goes on while parts are done, then brings allowance, clock and view in line with where that led. */
+/** Passes all completed step parts, then updates the allowance, the progress deadline and the view. */
 export function settle(state: RolloutState, nowMs: number): void {
   do {
     syncAllowance(state, nowMs);
@@ -23,7 +23,7 @@ export function settle(state: RolloutState, nowMs: number): void {
   syncView(state, nowMs);
 }
 
-/** Moves to the beginning of a part; what was waited for before is forgotten. */
+/** Moves to the start of a step part and clears the previous part's pause and hook. */
 export function enter(state: RolloutState, stepIndex: number, part: Part, nowMs: number): void {
   if (stepIndex !== state.stepIndex || part === 'partition') resetClock(state);
   state.stepIndex = stepIndex;
@@ -33,28 +33,28 @@ export function enter(state: RolloutState, stepIndex: number, part: Part, nowMs:
   delete state.hook;
 }
 
-/** Leaves the current part for the next one of this step, or for the next step. */
+/** Moves to the next part of this step, or to the next step. */
 export function leavePart(state: RolloutState, nowMs: number): void {
   const next = NEXT_PART[state.part];
   if (next) enter(state, state.stepIndex, next, nowMs);
   else enter(state, state.stepIndex + 1, 'partition', nowMs);
 }
 
-/** Name of the current wait for pods in the step log. */
+/** Step log name of the current wait for pods. */
 function partitionEntry(state: RolloutState): string {
   const step = currentStep(state);
   if (step) return `partition ${step.partition}`;
   return state.steps.length === 0 && !state.rolledBack ? 'all pods that the spec allows' : 'all pods';
 }
 
-/** Name of the current pause in the step log. */
+/** Step log name of the current pause. */
 export function pauseEntry(state: RolloutState): string {
   if (state.pause?.reason === 'PausedByStepBasedHook') return 'pause after the failed hook';
   const seconds = currentStep(state)?.pause?.durationSeconds;
   return seconds === undefined ? 'pause until resumed' : `pause ${seconds} s`;
 }
 
-/** True where the current part was done and the rollout stands at another one now. */
+/** Returns true if the current part was complete and the rollout moved on. */
 function passPart(state: RolloutState, nowMs: number): boolean {
   const step = currentStep(state);
   if (!step) return finish(state, nowMs);
@@ -83,12 +83,16 @@ function isPartitionDone(state: RolloutState, nowMs: number): boolean {
 
 function isHookDone(state: RolloutState, nowMs: number): boolean {
   const hook = state.hook ?? wantHook(state, nowMs);
-  if (hook.status === 'failed' && !state.pause) takeFailure(state, hook, nowMs);
+  if (hook.status === 'failed' && !state.pause) handleHookFailure(state, hook, nowMs);
   return hook.status === 'successful';
 }
 
-/** A step may say that its hook decides: then nobody is waited for. */
-function takeFailure(state: RolloutState, { message = 'its hook did not succeed' }: StepHook, nowMs: number): void {
+/** Aborts if the step has `onFailure: abort`. Otherwise pauses for the user. */
+function handleHookFailure(
+  state: RolloutState,
+  { message = 'its hook did not succeed' }: StepHook,
+  nowMs: number,
+): void {
   if (currentStep(state)?.onFailure === 'abort') {
     const because = `${message} at step ${state.stepIndex}`;
     goBack(state, { by: 'onFailure: abort', reason: because }, nowMs, because);
@@ -98,7 +102,7 @@ function takeFailure(state: RolloutState, { message = 'its hook did not succeed'
   ensureEntry(state, pauseEntry(state), nowMs);
 }
 
-/** A pause begins when the partition of before is reached, and ends by its clock or by a person. */
+/** A pause starts once the current partition is reached. It ends after its duration or on `resume`. */
 function isPauseDone(state: RolloutState, { durationSeconds }: { durationSeconds?: number }, nowMs: number): boolean {
   if (!state.pause) {
     if (state.reached) beginPause(state, durationSeconds, nowMs);
@@ -110,14 +114,13 @@ function isPauseDone(state: RolloutState, { durationSeconds }: { durationSeconds
   return true;
 }
 
-/** Starts the pause of the current step; a duration is in seconds. */
 export function beginPause(state: RolloutState, durationSeconds: number | undefined, nowMs: number): void {
   state.pause = { reason: 'PausedByCanaryPauseStep', startedAtMs: nowMs };
   if (durationSeconds !== undefined) state.pause.endsAtMs = nowMs + durationSeconds * 1000;
   ensureEntry(state, pauseEntry(state), nowMs);
 }
 
-/** Completed when the last answer says that no pod has to stay old (decision 15). Never "passes" to another part. */
+/** Completes the rollout once the workload reports that no pod has to stay at an old revision. */
 function finish(state: RolloutState, nowMs: number): false {
   ensureEntry(state, partitionEntry(state), nowMs);
   if (state.reached?.partition === 0) {
@@ -127,7 +130,7 @@ function finish(state: RolloutState, nowMs: number): false {
   return false;
 }
 
-/** A changed allowance voids the answer to the one before. */
+/** A new allowance invalidates the `reached` signal for the previous one. */
 function syncAllowance(state: RolloutState, nowMs: number): void {
   const allowance = allowanceOf(state);
   if (isSameAllowance(allowance, state.allowance)) return;
@@ -137,7 +140,7 @@ function syncAllowance(state: RolloutState, nowMs: number): void {
   delete state.reached;
 }
 
-/** The workload shows the view; a run that was replaced has nothing more to show. */
+/** The workload copies the view into its status. A superseded rollout no longer sends it. */
 function syncView(state: RolloutState, nowMs: number): void {
   const view = viewOf(state);
   if (JSON.stringify(view) === JSON.stringify(state.view)) return;
@@ -145,15 +148,15 @@ function syncView(state: RolloutState, nowMs: number): void {
   if (!state.closed || state.closed.outcome === 'Completed') tellAgain(state, nowMs);
 }
 
-/** One more message to the workload. A number that was never sent is used again. */
+/** Schedules another `allow` signal, unless one is already waiting to be sent. */
 export function tellAgain(state: RolloutState, nowMs: number): void {
   if (state.sentSequence === state.sequence) state.sequence = nextSequence(state, nowMs);
 }
 
 /**
- * The number after the last one. A run that somebody resets forgets how far it had counted, and the workload hears only what is
- * newer than the last it heard: so the clock counts (decision 18).
+ * The workload ignores sequence numbers at or below the last one it received. Deriving them from the clock keeps them
+ * increasing after `temporal workflow reset`, which would rewind a counter.
  */
-function nextSequence({ rulesVersion, sequence }: RolloutState, nowMs: number): number {
-  return rulesVersion < 2 ? sequence + 1 : Math.max(sequence + 1, nowMs);
+function nextSequence({ sequence }: RolloutState, nowMs: number): number {
+  return Math.max(sequence + 1, nowMs);
 }

@@ -1,4 +1,4 @@
-/** How far pods may move at a step. The counting itself belongs to the planner. */
+/** Computes the allowance for the current step. The planner resolves it to pod counts. */
 import type { Allowance } from '../workload/plan/types.ts';
 import { isPaused, type RolloutState } from './state.ts';
 import type { Step } from './types.ts';
@@ -7,8 +7,8 @@ import type { Step } from './types.ts';
 const ALL_OLD = '100%';
 
 /**
- * Partition in force at `index` (game-workloads §2.2): that of the nearest step at or before it; none yet: nothing
- * moves; all steps done: 0; no steps at all: what the spec says.
+ * The partition of the nearest step at or before `index`. Before the first such step no pod is updated, and after the
+ * last step all are. A rollout without steps uses the partition in the spec.
  */
 export function effectivePartition(steps: Step[], index: number): Allowance['partition'] {
   if (steps.length === 0) return 'spec';
@@ -17,13 +17,12 @@ export function effectivePartition(steps: Step[], index: number): Allowance['par
   return nearest?.partition ?? ALL_OLD;
 }
 
-/** The allowance that the state asks for. An aborted rollout lets all pods go back under the normal budget (decision 16). */
+/** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
 export function allowanceOf(state: RolloutState): Allowance {
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
   const partition = state.rolledBack ? 0 : effectivePartition(state.steps, state.stepIndex);
   return { revision: state.toRevision, partition, paused: isPaused(state) };
 }
 
-/** Compares allowances by value. */
 export const isSameAllowance = (left: Allowance, right: Allowance): boolean =>
   left.revision === right.revision && left.partition === right.partition && left.paused === right.paused;

@@ -1,4 +1,4 @@
-/** Commands of `holdfast` and of Temporal's CLI as messages print them: to be pasted as they stand. */
+/** Formats `holdfast` and `temporal` commands that users can paste from status messages. */
 
 interface Named {
   kind: string;
@@ -7,40 +7,41 @@ interface Named {
 
 const DEFAULT_NAMESPACE = 'default';
 
-/** What is kept of a Temporal namespace: nothing where commands look there by themselves. */
+/** Omits the default namespace, which commands need not name. */
 export const namedNamespace = (temporalNamespace?: string): { temporalNamespace?: string } =>
   temporalNamespace === undefined || temporalNamespace === DEFAULT_NAMESPACE ? {} : { temporalNamespace };
 
-/** The flag that names a Temporal namespace, where one has to. */
 function namespaceFlags(flag: string, namespace?: string): string[] {
   const { temporalNamespace } = namedNamespace(namespace);
   return temporalNamespace === undefined ? [] : [`${flag} ${temporalNamespace}`];
 }
 
-/** Goes before other flags of `holdfastCommand`. */
+/** Pass these to `holdfastCommand` before other flags. */
 export const inTemporalNamespace = (namespace?: string): string[] => namespaceFlags('--temporal-namespace', namespace);
 
 /** `temporal workflow describe -w gamedeployment/games/lobby --namespace staging` */
 export const temporalCommand = (
-  verb: string,
+  command: string,
   workflowId: string,
   namespace: string | undefined,
   ...flags: string[]
 ): string =>
-  [`temporal workflow ${verb} -w ${workflowId}`, ...namespaceFlags('--namespace', namespace), ...flags].join(' ');
+  [`temporal workflow ${command} -w ${workflowId}`, ...namespaceFlags('--namespace', namespace), ...flags].join(' ');
 
 /** `holdfast retry gamedeployment/lobby -n games --pod lobby-x7k2p` */
-export const holdfastCommand = (verb: string, { kind, metadata }: Named, ...flags: string[]): string =>
-  [`holdfast ${verb} ${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace ?? 'default'}`, ...flags].join(' ');
+export const holdfastCommand = (command: string, { kind, metadata }: Named, ...flags: string[]): string =>
+  [`holdfast ${command} ${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace ?? 'default'}`, ...flags].join(
+    ' ',
+  );
 
 export interface SignalOptions {
   step?: number;
-  /** Where the workflow runs; absent: `default`. */
+  /** Defaults to `default`. */
   temporalNamespace?: string;
 }
 
 /** `temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input '{"step":1}'` */
-export function signalText(workflowId: string, verb: string, { step, temporalNamespace }: SignalOptions): string {
+export function signalText(workflowId: string, command: string, { step, temporalNamespace }: SignalOptions): string {
   const input = step === undefined ? [] : [`--input '{"step":${step}}'`];
-  return temporalCommand('signal', workflowId, temporalNamespace, `--name ${verb}`, ...input);
+  return temporalCommand('signal', workflowId, temporalNamespace, `--name ${command}`, ...input);
 }

@@ -1,6 +1,6 @@
 /**
- * What people may do with a rollout, and why it is refused (design §4, decisions 7, 10, 16).
- * Pure: the caller asks once and gets both the new state and the sentence that is true from then on.
+ * Applies the user commands: pause, resume, skip, retry, abort and promote. command-rejections.ts decides when each is
+ * valid.
  */
 import { enter, leavePart, pauseEntry, settle } from './advance.ts';
 import { refuse } from './command-rejections.ts';
@@ -13,18 +13,18 @@ import { sentenceOf } from './view.ts';
 
 export type HumanAnswer = { state: RolloutState; answer: string } | { refusal: string };
 
-/** Applies a verb at once. The answer says what was done and what the rollout waits for now. */
-export function applyHuman(state: RolloutState, verb: HumanVerb, message: HumanMessage, nowMs: number): HumanAnswer {
-  const refusal = refuse(state, verb, message, nowMs);
+/** Returns the new state, and a response that describes what was done and what the rollout now waits for. */
+export function applyHuman(state: RolloutState, command: HumanVerb, message: HumanMessage, nowMs: number): HumanAnswer {
+  const refusal = refuse(state, command, message, nowMs);
   if (refusal !== undefined) return { refusal };
   const draft = copyState(state);
   draft.messages += 1;
-  const done = ACTS[verb](draft, message, nowMs);
+  const done = HANDLERS[command](draft, message, nowMs);
   settle(draft, nowMs);
   return { state: draft, answer: done === undefined ? sentenceOf(draft) : `${done}. ${sentenceOf(draft)}` };
 }
 
-/** A message that changes nothing is remembered and shown: nobody reads a signal's answer. */
+/** A signal has no response, so a rejected one is recorded for the Temporal UI. */
 export function noteRefusal(state: RolloutState, text: string, nowMs: number): RolloutState {
   const draft = copyState(state);
   draft.messages += 1;
@@ -32,10 +32,10 @@ export function noteRefusal(state: RolloutState, text: string, nowMs: number): R
   return draft;
 }
 
-/** Answers what was done, where what the rollout waits for from then on does not say it. */
-type HumanAct = (draft: RolloutState, message: HumanMessage, nowMs: number) => string | undefined;
+/** Returns a description of what was done, unless the rollout's new status message already covers it. */
+type CommandHandler = (draft: RolloutState, message: HumanMessage, nowMs: number) => string | undefined;
 
-const ACTS: Record<HumanVerb, HumanAct> = { pause, resume, skip, retry, abort, promote };
+const HANDLERS: Record<HumanVerb, CommandHandler> = { pause, resume, skip, retry, abort, promote };
 
 function pause(draft: RolloutState, message: HumanMessage, nowMs: number): undefined {
   const { by, reason } = message;
@@ -43,7 +43,7 @@ function pause(draft: RolloutState, message: HumanMessage, nowMs: number): undef
   openEntry(draft, holdEntry(draft.hold), nowMs, message);
 }
 
-/** Ends the pause of a person first: the pause of the step below it keeps its clock and needs a resume of its own. */
+/** Ends a `pause` command first. A pause step that is also active keeps its timer and needs its own `resume`. */
 export function resume(draft: RolloutState, message: HumanMessage, nowMs: number): string {
   draft.resumedAtMs = nowMs;
   if (draft.hold) {
@@ -86,18 +86,18 @@ function retry(draft: RolloutState, message: HumanMessage, nowMs: number): strin
   closeEntry(draft, pauseEntry(draft), 'retried', nowMs, message);
   delete draft.pause;
   const { attempt } = wantHook(draft, nowMs);
-  return `The hook ${currentStep(draft)?.hook?.templateName} of step ${draft.stepIndex} runs again, attempt ${attempt}`;
+  return `Retrying hook ${currentStep(draft)?.hook?.templateName} of step ${draft.stepIndex}, attempt ${attempt}`;
 }
 
-/** The gates of pods belong to the workload: it hears the same word. */
-function forward(draft: RolloutState, verb: 'retry' | 'skip', message: HumanMessage): string {
-  draft.forwards.push({ verb, message });
-  const whose = message.pod === undefined ? '' : ` of pod ${message.pod}`;
-  return `Told the workload to ${verb} the gates${whose} that failed, if any did`;
+/** The workload workflow owns lifecycle hooks, so commands about them are forwarded to it. */
+function forward(draft: RolloutState, command: 'retry' | 'skip', message: HumanMessage): string {
+  draft.forwards.push({ verb: command, message });
+  const ofPod = message.pod === undefined ? '' : ` of pod ${message.pod}`;
+  return `Forwarded to the workload: ${command} any failed lifecycle hooks${ofPod}`;
 }
 
 function restart(draft: RolloutState, message: HumanMessage, nowMs: number): string {
-  // What was open tells who aborted.
+  // Closed without `message`, so that the open entry keeps the name of the user who aborted.
   closeAllEntries(draft, 'retried', nowMs);
   openEntry(draft, 'start again', nowMs, message);
   closeEntry(draft, 'start again', 'done', nowMs);
@@ -114,5 +114,5 @@ function abort(draft: RolloutState, message: HumanMessage, nowMs: number): undef
 function promote(draft: RolloutState, message: HumanMessage, nowMs: number): string {
   leaveSteps(draft, 'promoted', message, nowMs);
   enter(draft, draft.steps.length, 'partition', nowMs);
-  return 'Promoted: all remaining steps are passed';
+  return 'Promoted: all remaining steps are skipped';
 }

@@ -1,15 +1,14 @@
-/** The page that people read in the Temporal UI while a rollout runs: markdown, made from the state alone. */
+/** Renders the rollout's "current details" in the Temporal UI as Markdown. */
 import { currentStep, isoSeconds, type RolloutState } from './state.ts';
 import type { Step, StepLogEntry } from './types.ts';
 import { phaseOf, resumeCommand, sentenceOf } from './view.ts';
 
-const ENTRIES_SHOWN = 40;
+const MAX_LOG_ROWS = 40;
 
-/** Bounded markdown: what it waits for, the command that goes on, the steps, what happened, what was ignored. */
 export function detailsOf(state: RolloutState): string {
   return [
     `**${state.workload}** rollout ${state.number}: ${state.fromRevision} → ${state.toRevision}`,
-    `**${phaseOf(state)}**: ${cell(sentenceOf(state))}.`,
+    `**${phaseOf(state)}**: ${escapeCell(sentenceOf(state))}.`,
     ...blockedLines(state),
     ...commandLines(state),
     stepTable(state),
@@ -20,46 +19,46 @@ export function detailsOf(state: RolloutState): string {
 
 function blockedLines({ blocked, view }: RolloutState): string[] {
   const lines = blocked
-    ? [`Nothing moves since ${isoSeconds(blocked.sinceMs)}: ${cell(blocked.message)} (${blocked.reason}).`]
+    ? [`Blocked since ${isoSeconds(blocked.sinceMs)}: ${escapeCell(blocked.message)} (${blocked.reason}).`]
     : [];
-  return view.blocked ? [...lines, `${cell(view.blocked.message)} (${view.blocked.reason}).`] : lines;
+  return view.blocked ? [...lines, `${escapeCell(view.blocked.message)} (${view.blocked.reason}).`] : lines;
 }
 
-/** The exact command for the present situation, with its step: nobody acts on another step than the one looked at. */
+/** Each command names the step, so that it is rejected if the rollout has moved on since the user read the page. */
 function commandLines(state: RolloutState): string[] {
   if (state.closed) return [];
   const command = resumeCommand(state);
-  const named = (verb: string) => `\`${command.replace('--name resume', `--name ${verb}`)}\``;
-  if (state.aborted) return [`To start again: ${named('retry')}`];
-  if (state.hold) return [`To resume: ${named('resume')}`];
+  const commandFor = (name: string) => `\`${command.replace('--name resume', `--name ${name}`)}\``;
+  if (state.aborted) return [`To start again: ${commandFor('retry')}`];
+  if (state.hold) return [`To resume: ${commandFor('resume')}`];
   if (state.pause?.reason === 'PausedByStepBasedHook')
-    return [`To run the hook again: ${named('retry')}`, `To pass it: ${named('skip')}`];
-  if (state.pause) return [`To resume: ${named('resume')}`];
-  return [`To pause: ${named('pause')}`, `To abort: ${named('abort')}`];
+    return [`To run the hook again: ${commandFor('retry')}`, `To skip it: ${commandFor('skip')}`];
+  if (state.pause) return [`To resume: ${commandFor('resume')}`];
+  return [`To pause: ${commandFor('pause')}`, `To abort: ${commandFor('abort')}`];
 }
 
 function stepTable(state: RolloutState): string {
-  const rows = state.steps.map((step, index) => `| ${index} | ${stepWords(step)} | ${stepStanding(state, index)} |`);
-  const last = `| ${state.steps.length} | all pods | ${stepStanding(state, state.steps.length)} |`;
-  return ['| step | what | |', '|---|---|---|', ...rows, last].join('\n');
+  const rows = state.steps.map((step, index) => `| ${index} | ${describeStep(step)} | ${stepStatus(state, index)} |`);
+  const last = `| ${state.steps.length} | all pods | ${stepStatus(state, state.steps.length)} |`;
+  return ['| step | action | |', '|---|---|---|', ...rows, last].join('\n');
 }
 
-function stepWords({ partition, hook, pause }: Step): string {
-  const words = [];
-  if (partition !== undefined) words.push(`partition ${partition}`);
-  if (hook) words.push(`hook ${cell(hook.templateName)}`);
-  if (pause) words.push(pause.durationSeconds === undefined ? 'pause' : `pause ${pause.durationSeconds} s`);
-  return words.join(', ');
+function describeStep({ partition, hook, pause }: Step): string {
+  const parts = [];
+  if (partition !== undefined) parts.push(`partition ${partition}`);
+  if (hook) parts.push(`hook ${escapeCell(hook.templateName)}`);
+  if (pause) parts.push(pause.durationSeconds === undefined ? 'pause' : `pause ${pause.durationSeconds} s`);
+  return parts.join(', ');
 }
 
-function stepStanding(state: RolloutState, index: number): string {
+function stepStatus(state: RolloutState, index: number): string {
   if (index < state.stepIndex || state.closed?.outcome === 'Completed') return 'done';
   if (index > state.stepIndex) return '';
   return currentStep(state) && !state.aborted ? `**now** (${state.part})` : '**now**';
 }
 
 function logTable(log: StepLogEntry[]): string {
-  const rows = log.slice(-ENTRIES_SHOWN).map((entry) => {
+  const rows = log.slice(-MAX_LOG_ROWS).map((entry) => {
     const fields = [
       entry.step,
       entry.what,
@@ -69,10 +68,10 @@ function logTable(log: StepLogEntry[]): string {
       entry.by ?? '',
       entry.reason ?? '',
     ];
-    return `| ${fields.map((field) => cell(String(field)).slice(0, 120)).join(' | ')} |`;
+    return `| ${fields.map((field) => escapeCell(String(field)).slice(0, 120)).join(' | ')} |`;
   });
   return [
-    '| step | what | began | ended | outcome | by (as claimed) | reason |',
+    '| step | action | started | ended | outcome | by (unverified) | reason |',
     '|---|---|---|---|---|---|---|',
     ...rows,
   ].join('\n');
@@ -80,8 +79,8 @@ function logTable(log: StepLogEntry[]): string {
 
 function noticeLines({ notices }: RolloutState): string[] {
   if (notices.length === 0) return [];
-  return [['Ignored:', ...notices.map(({ atMs, text }) => `- ${isoSeconds(atMs)} ${cell(text)}`)].join('\n')];
+  return [['Ignored:', ...notices.map(({ atMs, text }) => `- ${isoSeconds(atMs)} ${escapeCell(text)}`)].join('\n')];
 }
 
-/** Text of others cannot break the table or the page. */
-const cell = (text: string) => text.replace(/[\r\n]+/g, ' ').replace(/[|<>]/g, (sign) => `\\${sign}`);
+/** Keeps user-supplied text from breaking the table or injecting HTML. */
+const escapeCell = (text: string) => text.replace(/[\r\n]+/g, ' ').replace(/[|<>]/g, (sign) => `\\${sign}`);

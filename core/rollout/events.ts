@@ -1,6 +1,6 @@
 /**
- * What the workload and the hooks tell a rollout, and what its own calls bring back. Pure: a new state each time.
- * Whatever is about another rollout, another allowance or another HookRun is ignored.
+ * Reducers for signals from the workload and hook workflows, and for the results of the rollout's own activities. Each
+ * returns a new state. Events for another rollout, allowance or HookRun are ignored.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import { settle } from './advance.ts';
@@ -9,42 +9,46 @@ import { resetClock } from './progress-deadline.ts';
 import { copyState, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';
 
-/** After this many failures to reach the workload's workflow (about ten minutes) the rollout ends: nobody is there to obey it. */
-const DELIVERY_FAILURES_ALLOWED = 14;
+/** The rollout ends after this many failures to signal the workload workflow (about ten minutes). */
+const MAX_DELIVERY_FAILURES = 14;
 const DELIVERY_RETRY_MAX_MS = 60_000;
 
 type Change = (draft: RolloutState) => void;
 
-/** One change of a rollout, carried as far as it leads. A closed rollout does not change any more. */
-function change(state: RolloutState, nowMs: number, act: Change): RolloutState {
+/** Applies a change to a copy of the state and advances it. A closed rollout ignores the change. */
+function change(state: RolloutState, nowMs: number, mutate: Change): RolloutState {
   const draft = copyState(state);
-  if (!state.closed) act(draft);
+  if (!state.closed) mutate(draft);
   settle(draft, nowMs);
   return draft;
 }
 
-/** The present allowance and none before it: view changes alone do not make an answer stale. */
-function isAnswer(state: RolloutState, { number, sequence }: { number: number; sequence: number }): boolean {
+/** Accepts every sequence number that carried the current allowance, since some signals change only the view. */
+function isForCurrentAllowance(
+  state: RolloutState,
+  { number, sequence }: { number: number; sequence: number },
+): boolean {
   return number === state.number && sequence >= state.allowanceSequence && sequence <= state.sentSequence;
 }
 
 /**
- * The workload goes by a word of this run that this run does not know: a workflow task sent it that was lost (docs/adr/0018). It is
- * told again, under a number that outbids that word's.
+ * The workload can echo a sequence number that is not in this run's history: a local activity sent it from a workflow
+ * task that then failed (docs/adr/0018). If so, schedules the allowance again under a higher number and returns true.
  */
-function isOfLostTask(draft: RolloutState, message: { number: number; sequence: number }, nowMs: number): boolean {
-  const { rulesVersion, number, sequence } = draft;
-  if (rulesVersion < 5 || message.number !== number || message.sequence <= sequence) return false;
+function resendIfSequenceUnknown(
+  draft: RolloutState,
+  message: { number: number; sequence: number },
+  nowMs: number,
+): boolean {
+  const { number, sequence } = draft;
+  if (message.number !== number || message.sequence <= sequence) return false;
   draft.sequence = Math.max(message.sequence + 1, nowMs);
   draft.allowanceSequence = draft.sequence;
   delete draft.reached;
   return true;
 }
 
-/**
- * The workload has done all that the allowance permits; `partition` is the resolved one, `heldBy` that of the spec where it keeps no pod
- * and holds on.
- */
+/** The workload has completed everything that the allowance permits. See `Reached` in workflows/messages.ts. */
 export function applyReached(
   state: RolloutState,
   reached: { number: number; sequence: number; partition: number; heldBy?: IntOrString },
@@ -52,18 +56,17 @@ export function applyReached(
 ): RolloutState {
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
-    if (isOfLostTask(draft, reached, nowMs) || !isAnswer(draft, reached)) return;
-    const isHeld = draft.rulesVersion >= 6 && reached.heldBy !== undefined;
-    draft.reached = { partition: isHeld ? reached.heldBy! : reached.partition };
-    if (draft.rulesVersion >= 6) resetClock(draft);
+    if (resendIfSequenceUnknown(draft, reached, nowMs) || !isForCurrentAllowance(draft, reached)) return;
+    draft.reached = { partition: reached.heldBy ?? reached.partition };
+    resetClock(draft);
     delete draft.blocked;
     if (draft.aborted) closeEntry(draft, `back to ${draft.fromRevision}`, 'done', nowMs);
   });
 }
 
 /**
- * More pods are at the target or in service than ever before: the deadline counts from now on, and not before `goodForMs` are over.
- * `isReopened`: what was reached is no longer all that the spec allows.
+ * Restarts the progress deadline, which stays stopped for `goodForMs`. `isReopened` means that the spec's partition was
+ * lowered after it was reached.
  */
 export function applyProgressed(
   state: RolloutState,
@@ -72,15 +75,15 @@ export function applyProgressed(
 ): RolloutState {
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
-    if (draft.rulesVersion < 6 || number !== draft.number) return;
+    if (number !== draft.number) return;
     resetClock(draft, goodForMs);
     if (isReopened === true) delete draft.reached;
   });
 }
 
 /**
- * Nothing moves, and why; an empty reason says that it moves again. Told once per change, so it holds across allowances
- * until something else is said.
+ * Records why the workload is blocked. An empty reason clears it. The workload signals only changes, so the value stays
+ * valid across allowances.
  */
 export function applyBlocked(
   state: RolloutState,
@@ -89,8 +92,8 @@ export function applyBlocked(
 ): RolloutState {
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
-    // What blocks pods is said once, under whatever word.
-    isOfLostTask(draft, blocked, nowMs);
+    // The blocker is sent only once, so it applies whatever its sequence number.
+    resendIfSequenceUnknown(draft, blocked, nowMs);
     if (blocked.number !== draft.number) return;
     const { reason, message } = blocked;
     const sinceMs = draft.blocked?.reason === reason ? draft.blocked.sinceMs : nowMs;
@@ -99,7 +102,7 @@ export function applyBlocked(
   });
 }
 
-/** A HookRun has its verdict. One that comes before the run's name is known waits for the name. */
+/** A HookRun finished. If the activity that creates it has not returned its name yet, the result is kept until then. */
 export function applyFinished(
   state: RolloutState,
   finished: { hookRun: string; phase: string; message?: string },
@@ -114,7 +117,7 @@ export function applyFinished(
   });
 }
 
-/** Another template took the place of this one, or the stable one came back (decision 12). */
+/** The template changed again, possibly back to the stable revision. */
 export function applySupersede(
   state: RolloutState,
   by: { number: number; revision: string; rolledBack: boolean },
@@ -124,19 +127,19 @@ export function applySupersede(
     draft.messages += 1;
     if (by.number <= draft.number) return;
     const outcome = by.rolledBack ? 'RolledBack' : draft.aborted ? 'Aborted' : 'Superseded';
-    closeAllEntries(draft, 'superseded', nowMs, { reason: whatCame(by) });
+    closeAllEntries(draft, 'superseded', nowMs, { reason: supersedeReason(by) });
     dropHook(draft);
     draft.closed = { outcome, atMs: nowMs };
   });
 }
 
-/** Without a revision it is the object that went, or that another one has the name of. */
-function whatCame({ revision, rolledBack }: { revision: string; rolledBack: boolean }): string {
-  if (revision === '') return 'its object is gone';
+/** An empty revision means that the workload was deleted or recreated. */
+function supersedeReason({ revision, rolledBack }: { revision: string; rolledBack: boolean }): string {
+  if (revision === '') return 'the workload was deleted';
   return `the template is ${revision} ${rolledBack ? 'again' : 'now'}`;
 }
 
-/** Time passed: pauses end and deadlines are seen. Also sends again what could not be delivered. */
+/** Handles elapsed time: timed pauses, the progress deadline and delivery retries. */
 export function applyTick(state: RolloutState, nowMs: number): RolloutState {
   const draft = copyState(state);
   if (draft.delivery && nowMs >= draft.delivery.retryAtMs)
@@ -145,31 +148,28 @@ export function applyTick(state: RolloutState, nowMs: number): RolloutState {
   return draft;
 }
 
-/** The allowance with this number is on its way. */
 export function applySent(state: RolloutState, sequence: number): RolloutState {
   return { ...state, sentSequence: sequence };
 }
 
-/** The workload's workflow took the allowance. */
 export function applyDelivered(state: RolloutState): RolloutState {
   const { delivery: _, ...rest } = state;
   return rest;
 }
 
-/** The workload's workflow is not there: tries again, less and less often, and ends when it stays away. */
+/** The workload workflow is not running. Retries with backoff, and closes the rollout after too many failures. */
 export function applyUndelivered(state: RolloutState, nowMs: number): RolloutState {
   return change(state, nowMs, (draft) => {
     const failures = (draft.delivery?.failures ?? 0) + 1;
     draft.delivery = { failures, retryAtMs: nowMs + Math.min(DELIVERY_RETRY_MAX_MS, 1000 * 2 ** (failures - 1)) };
-    if (failures < DELIVERY_FAILURES_ALLOWED) return;
-    const reason = `no workflow ${draft.workload} is there to carry it out`;
+    if (failures < MAX_DELIVERY_FAILURES) return;
+    const reason = `workflow ${draft.workload} is not running`;
     closeAllEntries(draft, 'superseded', nowMs, { reason });
     dropHook(draft);
     draft.closed = { outcome: draft.aborted ? 'Aborted' : 'Superseded', atMs: nowMs };
   });
 }
 
-/** The creation of a HookRun is on its way. */
 export function applyHookRequested(state: RolloutState): RolloutState {
   const draft = copyState(state);
   if (draft.hook) draft.hook.status = 'creating';
@@ -177,29 +177,31 @@ export function applyHookRequested(state: RolloutState): RolloutState {
   return draft;
 }
 
-/** The HookRun exists, or cannot be created. A run that nobody waits for any more is terminated. */
+/** Handles the result of creating a HookRun. If the rollout has left that step, the HookRun is terminated. */
 export function applyHookRun(
   state: RolloutState,
-  asked: { stepIndex: number; attempt: number },
-  answer: { hookRun: string; phase?: string; message?: string } | { blocked: string; message: string },
+  request: { stepIndex: number; attempt: number },
+  result: { hookRun: string; phase?: string; message?: string } | { blocked: string; message: string },
   nowMs: number,
 ): RolloutState {
   const draft = copyState(state);
   draft.callsInFlight -= 1;
   const isWanted =
-    draft.hook?.status === 'creating' && draft.hook.attempt === asked.attempt && draft.stepIndex === asked.stepIndex;
-  if ('blocked' in answer) {
-    if (isWanted) failHook(draft, answer.message, nowMs);
+    draft.hook?.status === 'creating' &&
+    draft.hook.attempt === request.attempt &&
+    draft.stepIndex === request.stepIndex;
+  if ('blocked' in result) {
+    if (isWanted) failHook(draft, result.message, nowMs);
   } else if (isWanted) {
-    takeHookRun(draft, answer, nowMs);
+    recordHookRun(draft, result, nowMs);
   } else {
-    draft.unwantedHookRuns.push(answer.hookRun);
+    draft.unwantedHookRuns.push(result.hookRun);
   }
   settle(draft, nowMs);
   return draft;
 }
 
-function takeHookRun(
+function recordHookRun(
   draft: RolloutState,
   run: { hookRun: string; phase?: string; message?: string },
   nowMs: number,
@@ -211,21 +213,20 @@ function takeHookRun(
   else if (run.phase !== undefined) judgeHook(draft, run.phase, run.message, nowMs);
 }
 
-/** The termination of an unwanted HookRun is on its way. */
 export function applyCancelRequested(state: RolloutState, hookRun: string): RolloutState {
   const unwantedHookRuns = state.unwantedHookRuns.filter((name) => name !== hookRun);
   return { ...state, unwantedHookRuns, callsInFlight: state.callsInFlight + 1 };
 }
 
-/** A call that brings nothing back has ended; a sentence says what went wrong, if anything. */
-export function applyCallEnded(state: RolloutState, nowMs: number, trouble?: string): RolloutState {
+/** Handles the end of an activity that has no result. */
+export function applyCallEnded(state: RolloutState, nowMs: number, error?: string): RolloutState {
   const draft = copyState(state);
   draft.callsInFlight -= 1;
-  if (trouble) addNotice(draft, trouble, nowMs);
+  if (error) addNotice(draft, error, nowMs);
   return draft;
 }
 
-/** The workload heard a person's word about its gates. */
+/** Removes the first command from the queue of commands for the workload. */
 export function applyForwarded(state: RolloutState): RolloutState {
   return { ...state, forwards: state.forwards.slice(1) };
 }

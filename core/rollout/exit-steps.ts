@@ -1,10 +1,10 @@
-/** The steps are left before they are done: by an abort, or by passing all that remain. Changes the draft it is given. */
+/** Leaves the steps early, on abort or promote. Mutates the draft. */
 import { dropHook } from './hook-step.ts';
 import type { RolloutState } from './state.ts';
 import { closeAllEntries, openEntry } from './step-log.ts';
 import type { HumanMessage } from './types.ts';
 
-/** Nothing of the present step holds any more. */
+/** Ends the current step's hook and pauses. */
 export function leaveSteps(
   draft: RolloutState,
   outcome: 'aborted' | 'promoted',
@@ -17,7 +17,7 @@ export function leaveSteps(
   delete draft.pause;
 }
 
-/** All pods go back; `because` where no person said so. */
+/** `because` is set if a failed hook, not a user, aborts the rollout. */
 export function goBack(draft: RolloutState, message: HumanMessage, nowMs: number, because?: string): void {
   leaveSteps(draft, 'aborted', message, nowMs);
   draft.aborted = { atMs: nowMs, ...(because === undefined ? {} : { because }) };

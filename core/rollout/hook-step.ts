@@ -1,8 +1,8 @@
-/** The hook of a step: one HookRun per attempt, and what its verdict means. Changes the draft it is given. */
+/** Tracks the hook of a canary step, with one HookRun per attempt. Mutates the state. */
 import type { RolloutState, StepHook } from './state.ts';
 import { closeEntry, openEntry } from './step-log.ts';
 
-/** The words of a HookRun that ended; any phase but these is still on its way. */
+/** All terminal phases except Successful. */
 const FAILED_PHASES: ReadonlySet<string> = new Set([
   'Failed',
   'Error',
@@ -18,7 +18,7 @@ export function hookEntry(state: RolloutState, attempt: number): string {
   return attempt === 1 ? `hook ${name}` : `hook ${name}, attempt ${attempt}`;
 }
 
-/** Asks for a run of the current step's hook; an attempt's number is never used twice in a rollout. */
+/** Requests a HookRun for the current step. Attempt numbers are never reused, because they are part of its name. */
 export function wantHook(state: RolloutState, nowMs: number): StepHook {
   const attempt = (state.hookAttempts[state.stepIndex] ?? 0) + 1;
   state.hookAttempts[state.stepIndex] = attempt;
@@ -27,14 +27,14 @@ export function wantHook(state: RolloutState, nowMs: number): StepHook {
   return state.hook;
 }
 
-/** Nobody waits for the current hook any more; a run that is on its way is terminated. */
+/** Stops waiting for the current hook, and terminates its HookRun if that is running. */
 export function dropHook(state: RolloutState): void {
   const { hook } = state;
   if (hook?.status === 'running' && hook.hookRun) state.unwantedHookRuns.push(hook.hookRun);
   delete state.hook;
 }
 
-/** Records a verdict; phases on the way change nothing. */
+/** Ignores phases that are not terminal. */
 export function judgeHook(state: RolloutState, phase: string, message: string | undefined, nowMs: number): void {
   const { hook } = state;
   if (!hook || hook.status === 'successful' || hook.status === 'failed') return;
@@ -48,10 +48,10 @@ export function judgeHook(state: RolloutState, phase: string, message: string | 
   failHook(state, message ? `${run} is ${phase}: ${message}` : `${run} is ${phase}`, nowMs);
 }
 
-/** The hook cannot be created or did not succeed: the step will pause with this sentence. */
-export function failHook(state: RolloutState, sentence: string, nowMs: number): void {
+/** The HookRun could not be created or did not succeed. */
+export function failHook(state: RolloutState, message: string, nowMs: number): void {
   if (!state.hook) return;
   state.hook.status = 'failed';
-  state.hook.message = sentence.slice(0, 500);
+  state.hook.message = message.slice(0, 500);
   closeEntry(state, hookEntry(state, state.hook.attempt), 'failed', nowMs, { reason: state.hook.message });
 }

@@ -1,4 +1,4 @@
-/** The first state of a rollout, new or found again after its run was lost (decision 18). */
+/** Builds the initial state of a new rollout, or of one that replaces a terminated workflow run. */
 
 import { beginPause, enter, settle } from './advance.ts';
 import { allowanceOf } from './allowance.ts';
@@ -7,25 +7,24 @@ import { limitMsOf } from './progress-deadline.ts';
 import { currentStep, type RolloutStart, type RolloutState } from './state.ts';
 import { holdEntry, openEntry } from './step-log.ts';
 import type { ResumePoint, RolloutView, Step } from './types.ts';
+import { viewOf } from './view.ts';
 
 /**
- * Builds the state and goes as far as it can; the first allowance is not sent yet. A resume annotation that is there already
- * was meant for a rollout before this one, or has acted in a run that was lost: it does not act again.
+ * A resume annotation that already exists counts as consumed: it was meant for an earlier rollout or has already been
+ * applied.
  */
 export function begin(start: RolloutStart, nowMs: number): RolloutState {
-  const state = blank(start, nowMs);
+  const state = emptyState(start, nowMs);
   state.allowance = allowanceOf(state);
-  if (start.resumeAt) takeUp(state, start.resumeAt, nowMs);
+  if (start.resumeAt) restorePosition(state, start.resumeAt, nowMs);
   settle(state, nowMs);
   state.allowanceSequence = state.sequence;
   return state;
 }
 
-function blank(start: RolloutStart, nowMs: number): RolloutState {
+function emptyState(start: RolloutStart, nowMs: number): RolloutState {
   const { rulesVersion, workload, number, fromRevision, toRevision, rolledBack, steps, stepsHash } = start;
   const stepIndex = rolledBack ? steps.length : Math.min(start.resumeAt?.stepIndex ?? 0, steps.length);
-  // A run that takes over a lost one, or was reset, speaks under the same number: its messages must be newer than all before.
-  const first = start.resumeAt || rulesVersion >= 2 ? nowMs : 1;
   return {
     rulesVersion,
     workload,
@@ -43,9 +42,10 @@ function blank(start: RolloutStart, nowMs: number): RolloutState {
     partSinceMs: nowMs,
     allowance: { revision: '', partition: '100%', paused: true },
     view: {} as RolloutView,
-    sequence: first,
-    allowanceSequence: first,
-    sentSequence: first - 1,
+    // A replacement run keeps the rollout number, so its sequence numbers must exceed those of the previous run.
+    sequence: nowMs,
+    allowanceSequence: nowMs,
+    sentSequence: nowMs - 1,
     ...(start.pausedByUser ? { userPausedSinceMs: nowMs } : {}),
     consumedTokens: start.resumeToken ? [start.resumeToken] : [],
     hookAttempts: {},
@@ -60,18 +60,17 @@ function blank(start: RolloutStart, nowMs: number): RolloutState {
 }
 
 /**
- * Stays where the lost run stood. A step that was at its pause, or is nothing else, is paused again at once, a timed one with its
- * whole time; one whose hook had failed waits for a person as it did. Any other step is held until a person resumes it, and then
- * done as if it were new, so that nothing is skipped.
+ * Restores the position of a terminated run. A pause starts again with its full duration, and a failed hook waits for
+ * the user as before. Any other step is held until `resume` and then repeated, so that nothing is skipped.
  */
-function takeUp(state: RolloutState, at: ResumePoint, nowMs: number): void {
+function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): void {
   const step = currentStep(state);
   if (at.aborted) {
     state.aborted = { atMs: nowMs };
     openEntry(state, `back to ${state.fromRevision}`, nowMs);
   } else if (at.paused && at.pausedBy === 'PausedByStepBasedHook' && step?.hook) {
     enter(state, state.stepIndex, 'hook', nowMs);
-    rememberFailure(state, at);
+    restoreHookFailure(state, at);
   } else if (at.paused && step?.pause && (at.pausedBy === 'PausedByCanaryPauseStep' || isOnlyPause(step))) {
     enter(state, state.stepIndex, 'pause', nowMs);
     beginPause(state, step.pause.durationSeconds, nowMs);
@@ -80,19 +79,26 @@ function takeUp(state: RolloutState, at: ResumePoint, nowMs: number): void {
   }
 }
 
-/** The step pauses because of it; how it failed, only its HookRun knows. */
-function rememberFailure(state: RolloutState, { hookRun, hookAttempt: attempt = 1 }: ResumePoint): void {
+/** The original failure message is only available on the HookRun. */
+function restoreHookFailure(state: RolloutState, { hookRun, hookAttempt: attempt = 1 }: ResumePoint): void {
   const run = hookRun === undefined ? 'its HookRun' : `HookRun ${hookRun}`;
-  const message = `${run} did not succeed, before the run of this rollout was lost`;
+  const message = `${run} did not succeed before the previous workflow run was lost`;
   state.hookAttempts[state.stepIndex] = attempt;
   state.hook = { attempt, status: 'failed', ...(hookRun === undefined ? {} : { hookRun }), message };
 }
 
 function hold(state: RolloutState, { pausedBy }: ResumePoint, nowMs: number): void {
   const isLoss = pausedBy === 'PausedByUser' ? {} : { isLoss: true as const };
-  const reason = pausedBy === 'PausedByUser' ? 'it was paused when its run was lost' : 'its run was lost';
+  const reason =
+    pausedBy === 'PausedByUser' ? 'it was paused when its workflow run was lost' : 'its workflow run was lost';
   state.hold = { startedAtMs: nowMs, ...isLoss, reason };
   openEntry(state, holdEntry(state.hold), nowMs, { by: 'holdfast', reason });
 }
 
 const isOnlyPause = ({ partition, hook }: Step): boolean => partition === undefined && hook === undefined;
+
+/**
+ * Restores the state after continue-as-new. The view is rebuilt because an earlier release may have worded its message
+ * differently. That would count as a change and send a signal that is not in the history.
+ */
+export const restoreRolloutState = (carried: RolloutState): RolloutState => ({ ...carried, view: viewOf(carried) });

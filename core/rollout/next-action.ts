@@ -1,4 +1,4 @@
-/** What has to be carried out for a rollout right now: one thing at a time, read off its state. Pure. */
+/** Derives from the state the next action that the rollout workflow has to perform. */
 import type { Allowance } from '../workload/plan/types.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
 import { currentStep, partitionPath, type RolloutState } from './state.ts';
@@ -10,12 +10,12 @@ export type Want =
   | { act: 'cancel-hook-run'; hookRun: string }
   | { act: 'create-hook-run'; stepIndex: number; attempt: number; stepsHash: string; template: string }
   | { act: 'close'; result: RolloutResult }
-  /** Nothing to do until a message comes, the step's own time is over, or the alarm rings. */
+  /** Wait for a message, the step timer or `retry`. */
   | { act: 'wait'; alarm?: Wait };
 
 /**
- * A stretch of time for a timer: until `untilMs`, or without an end. One with the same key is the same stretch: its timer
- * goes on. The summary is what people read in the Timeline.
+ * Describes a timer. It keeps running while `key` is unchanged. Without `untilMs` it has no deadline. `summary` labels
+ * it in the Temporal UI timeline.
  */
 export interface Wait {
   key: string;
@@ -23,10 +23,10 @@ export interface Wait {
   summary: string;
 }
 
-/** The next thing to do, the most urgent first: the workload hears of a changed allowance before anything else. */
+/** A changed allowance comes first, because it may have to stop pod updates. */
 export function wants(state: RolloutState, nowMs: number): Want {
   const { delivery } = state;
-  if (mustTell(state)) {
+  if (mustSendAllowance(state)) {
     if (delivery && nowMs < delivery.retryAtMs) return { act: 'wait', alarm: retryWait(state, delivery.retryAtMs) };
     return { act: 'allow', sequence: state.sequence, allowance: state.allowance, view: state.view };
   }
@@ -35,23 +35,22 @@ export function wants(state: RolloutState, nowMs: number): Want {
   const [hookRun] = state.unwantedHookRuns;
   if (hookRun) return { act: 'cancel-hook-run', hookRun };
   if (state.closed) return state.callsInFlight > 0 ? { act: 'wait' } : { act: 'close', result: resultOf(state) };
-  return createOf(state) ?? { act: 'wait' };
+  return createHookRunAction(state) ?? { act: 'wait' };
 }
 
-/** A run that was replaced says nothing more: the workload listens to its successor. */
-function mustTell(state: RolloutState): boolean {
-  const isHeard = !state.closed || state.closed.outcome === 'Completed';
-  return isHeard && (state.sequence > state.sentSequence || state.delivery !== undefined);
+/** A superseded rollout sends nothing, because the workload follows its successor. */
+function mustSendAllowance(state: RolloutState): boolean {
+  const isCurrent = !state.closed || state.closed.outcome === 'Completed';
+  return isCurrent && (state.sequence > state.sentSequence || state.delivery !== undefined);
 }
 
-function createOf(state: RolloutState): Want | undefined {
+function createHookRunAction(state: RolloutState): Want | undefined {
   const template = currentStep(state)?.hook?.templateName;
   if (state.hook?.status !== 'wanted' || state.hold || template === undefined) return undefined;
   const { stepIndex, stepsHash } = state;
   return { act: 'create-hook-run', stepIndex, attempt: state.hook.attempt, stepsHash, template };
 }
 
-/** The run's result; times are ISO 8601. */
 function resultOf(state: RolloutState): RolloutResult {
   const { number, fromRevision, toRevision, startedAtMs, closed, log } = state;
   const iso = (ms: number) => new Date(ms).toISOString();
@@ -70,15 +69,15 @@ function resultOf(state: RolloutState): RolloutResult {
 const retryWait = (state: RolloutState, untilMs: number): Wait => ({
   key: `delivery ${state.delivery?.failures}`,
   untilMs,
-  summary: `no workflow ${state.workload} is there; tells it again`,
+  summary: `workflow ${state.workload} is not running; retry the signal`,
 });
 
-/** The one timer of the present step: until a pause's end, a partition's deadline, or without an end; none when it is over. */
+/** The timer for the current step. It fires at the end of a timed pause or at the progress deadline. */
 export function stepWait(state: RolloutState): Wait | undefined {
   if (state.closed) return undefined;
   const key = `${state.stepIndex} ${state.part} ${state.partSinceMs} ${waitKind(state)}`;
   const untilMs = state.hold ? undefined : (state.pause?.endsAtMs ?? exceedsAtMs(state));
-  return { key, summary: summaryOf(state), ...(untilMs === undefined ? {} : { untilMs }) };
+  return { key, summary: timerSummary(state), ...(untilMs === undefined ? {} : { untilMs }) };
 }
 
 function waitKind(state: RolloutState): string {
@@ -88,23 +87,22 @@ function waitKind(state: RolloutState): string {
   return state.hook ? `hook ${state.hook.attempt}` : 'pods';
 }
 
-/** A few words, for the bar of a timer. */
-function summaryOf(state: RolloutState): string {
+function timerSummary(state: RolloutState): string {
   const at = currentStep(state) ? `step ${state.stepIndex}: ` : '';
   if (state.aborted) return `aborted at step ${state.stepIndex}: back to ${state.fromRevision}`;
-  if (state.hold?.isLoss) return `${at}held since its run was lost`;
-  if (state.hold) return `${at}paused by ${state.hold.by ?? 'a message'}`.slice(0, 200);
+  if (state.hold?.isLoss) return `${at}held because its workflow run was lost`;
+  if (state.hold) return `${at}paused by ${state.hold.by ?? 'a command'}`.slice(0, 200);
   if (state.pause?.reason === 'PausedByStepBasedHook') return `${at}paused, its hook failed`;
   if (state.pause)
     return state.pause.endsAtMs === undefined ? `${at}paused until resumed` : `${at}pause ${secondsOf(state)} s`;
   if (state.part === 'hook') return `${at}hook ${currentStep(state)?.hook?.templateName}`;
   if (state.part === 'pause') return `${at}before the pause`;
-  return `${at}${podsOf(state)}`;
+  return `${at}${describePartition(state)}`;
 }
 
 const secondsOf = (state: RolloutState) => currentStep(state)?.pause?.durationSeconds;
 
-function podsOf(state: RolloutState): string {
+function describePartition(state: RolloutState): string {
   const { partition } = state.allowance;
   if (partition === 'spec') return `as far as ${partitionPath(state)} allows`;
   return partition === 0 ? 'all pods' : `partition ${partition}`;

@@ -1,7 +1,7 @@
-/** The progress deadline (decision 17): time spent waiting for pods without progress, and without pauses, hooks and gates. */
+/** Implements `progressDeadlineSeconds`. Only time spent waiting for pods counts, not pauses or hooks. */
 import { currentStep, isHalted, type RolloutState } from './state.ts';
 
-/** Reasons of the workload for which nobody can blame the pods. */
+/** Blockers that are not caused by slow or broken pods. */
 const CLOCK_STOPS_FOR: ReadonlySet<string> = new Set([
   'GateWaiting',
   'GateFailed',
@@ -10,14 +10,13 @@ const CLOCK_STOPS_FOR: ReadonlySet<string> = new Set([
   'WaitsForDeletion',
 ]);
 
-/** Pods stand before a gate that nobody can be asked at: what is missing has to be given. */
+/** A lifecycle hook cannot start until the user fixes its configuration. */
 const HOOK_CANNOT_RUN: ReadonlySet<string> = new Set([
   'HookTemplateMissing',
   'HookArgumentUnresolved',
   'NotImplemented',
 ]);
 
-/** True while the rollout waits for pods to move. */
 function waitsForPods(state: RolloutState): boolean {
   if (isHalted(state) || state.pause || state.reached || state.part === 'hook') return false;
   const step = currentStep(state);
@@ -25,14 +24,14 @@ function waitsForPods(state: RolloutState): boolean {
 }
 
 /**
- * Counts what has passed since the last look and decides whether the clock runs on; also without a deadline, since one may
- * be given later. Changes the draft.
+ * Adds the elapsed time and decides whether the clock keeps running. It also runs without a deadline, because the user
+ * may set one later.
  */
 export function runClock(state: RolloutState, nowMs: number): void {
   const { clock } = state;
   clock.spentMs = spentMs(state, nowMs);
   delete clock.runningSinceMs;
-  if (!waitsForPods(state) || isExcused(state)) return;
+  if (!waitsForPods(state) || isStoppedByUserOrHook(state)) return;
   clock.runningSinceMs = nowMs;
   if (clock.limitMs !== undefined && clock.spentMs >= clock.limitMs) clock.exceededAtMs ??= nowMs;
 }
@@ -40,38 +39,35 @@ export function runClock(state: RolloutState, nowMs: number): void {
 const spentMs = ({ clock }: RolloutState, nowMs: number): number =>
   clock.spentMs + Math.max(0, nowMs - (clock.runningSinceMs ?? nowMs));
 
-/** Progress is told this many times in the time of one deadline at most: each telling costs both workflows a task. */
-const TIMES_PER_DEADLINE = 10;
+/** Limits `progressed` signals per deadline, since each costs a task in both workflows. */
+const MAX_SIGNALS_PER_DEADLINE = 10;
 
-/** For how long after progress no more of it is told, and the clock stands still. */
-export const restMsOf = (limitMs: number): number => limitMs / TIMES_PER_DEADLINE;
+/** The minimum time between two `progressed` signals. The clock does not count it. */
+export const restMsOf = (limitMs: number): number => limitMs / MAX_SIGNALS_PER_DEADLINE;
 
-/** The clock's limit for a deadline in seconds; undefined where there is none. */
 export const limitMsOf = (seconds: number | null | undefined): number | undefined =>
   typeof seconds === 'number' ? seconds * 1000 : undefined;
 
-/** Another deadline, in seconds; null: none any more. What was waited already counts against it. Changes the draft. */
+/** Sets a new deadline, or removes it for null. Time already spent counts against the new one. */
 export function changeLimit(state: RolloutState, seconds: number | null, nowMs: number): void {
   const { clock } = state;
   clock.limitMs = limitMsOf(seconds);
-  // The rest after the last progress was a part of the deadline of before.
-  if (state.rulesVersion >= 6) clock.spentMs = Math.max(clock.spentMs, -restMsOf(clock.limitMs ?? 0));
+  // A negative `spentMs` is the signal interval of the old deadline. Cap it at that of the new one.
+  clock.spentMs = Math.max(clock.spentMs, -restMsOf(clock.limitMs ?? 0));
   if (clock.limitMs === undefined || spentMs(state, nowMs) < clock.limitMs) delete clock.exceededAtMs;
 }
 
-/** The user or a gate stops the pods. */
-function isExcused(state: RolloutState): boolean {
-  const { rulesVersion, userPausedSinceMs, blocked: { reason = '' } = {} } = state;
-  const isBeforeGate = rulesVersion >= 4 && HOOK_CANNOT_RUN.has(reason);
-  return userPausedSinceMs !== undefined || CLOCK_STOPS_FOR.has(reason) || isBeforeGate;
+function isStoppedByUserOrHook(state: RolloutState): boolean {
+  const { userPausedSinceMs, blocked: { reason = '' } = {} } = state;
+  return userPausedSinceMs !== undefined || CLOCK_STOPS_FOR.has(reason) || HOOK_CANNOT_RUN.has(reason);
 }
 
-/** A new step, and progress, get the whole time again; it does not count before `restMs` have passed. */
-export function resetClock(state: RolloutState, restMs = 0): void {
-  state.clock = { limitMs: state.clock.limitMs, spentMs: -restMs };
+/** Restarts the deadline at a new step or on progress. Counting starts after `delayMs`. */
+export function resetClock(state: RolloutState, delayMs = 0): void {
+  state.clock = { limitMs: state.clock.limitMs, spentMs: -delayMs };
 }
 
-/** When the running clock will be exceeded; undefined where it stands still, has no limit or is exceeded already. */
+/** Returns undefined if the clock is stopped, has no limit or has already exceeded it. */
 export function exceedsAtMs({ clock }: RolloutState): number | undefined {
   if (clock.limitMs === undefined || clock.runningSinceMs === undefined || clock.exceededAtMs !== undefined) return;
   return clock.runningSinceMs + clock.limitMs - clock.spentMs;

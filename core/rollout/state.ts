@@ -1,49 +1,43 @@
-/**
- * Everything one rollout remembers: one plain JSON object, passed whole to continue-as-new.
- * Holds the shape and the questions asked of it; how it changes stands in the modules beside.
- */
+/** The state of a rollout. It is plain JSON and is passed whole to continue-as-new, so field names must not change. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { Allowance } from '../workload/plan/types.ts';
 import type { HumanMessage, PauseReason, ResumePoint, RolloutPhase, RolloutView, Step, StepLogEntry } from './types.ts';
 
 /**
- * Behaviour of the step machine. A change of behaviour gets a new number, and old runs keep theirs (design §4).
- * 2: the numbers of allowances follow the clock, see `nextSequence`. 3: the summary is written beside the workflow (docs/adr/0018).
- * 4: sentences name the partition as the kind's spec has it; hooks that cannot be asked stop the progress clock.
- * 5: the workload is told beside the workflow (docs/adr/0018); a sentence within a sentence has no full stop.
- * 6: the deadline counts from the last progress; a partition that keeps no pod for now is named.
+ * The rollout workflow version, stored in each run as `rulesVersion`. A run keeps its version to the end. 6 is the
+ * oldest released version.
  */
 export const RULES_VERSION = 6;
 
-/** The parts of one step, in the order in which they are done (decision 14). Past the last step there is only `partition`. */
+/** The parts of a step, in execution order. After the last step there is only `partition`. */
 export type Part = 'partition' | 'hook' | 'pause';
 
-/** The hook of the current step. `wanted`: to be created; `creating`: asked for, its name is not known yet. */
+/** The current step's hook. `wanted`: its HookRun has yet to be created. `creating`: the activity is running. */
 export interface StepHook {
   attempt: number;
   status: 'wanted' | 'creating' | 'running' | 'successful' | 'failed';
   hookRun?: string;
-  /** Why it failed, one sentence. */
+  /** Why it failed. */
   message?: string;
 }
 
-/** A pause that the rollout itself began. `endsAtMs` absent: waits for a person. */
+/** A pause caused by a step. Without `endsAtMs` it lasts until `resume`. */
 interface StepPause {
   reason: Extract<PauseReason, 'PausedByCanaryPauseStep' | 'PausedByStepBasedHook'>;
   startedAtMs: number;
   endsAtMs?: number;
 }
 
-/** A pause that a person ordered by message, or has to end; it lies above whatever the steps do. */
+/** A pause outside the steps, normally from the `pause` command. It takes precedence over the current step. */
 interface Hold {
   startedAtMs: number;
-  /** Nobody ordered it: the run was lost. */
+  /** Set if the cause is a lost workflow run instead of a command. */
   isLoss?: true;
   by?: string;
   reason?: string;
 }
 
-/** Counts the time spent waiting for pods at one step (decision 17). Absent limit: never exceeded. */
+/** Time spent waiting for pods. `limitMs` is absent if there is no progress deadline. */
 interface ProgressClock {
   limitMs?: number;
   spentMs: number;
@@ -53,35 +47,35 @@ interface ProgressClock {
 
 export interface RolloutStart {
   rulesVersion: number;
-  /** Workload id as people type it, for sentences and commands. */
+  /** Workflow id of the workload. */
   workload: string;
   number: number;
   fromRevision: string;
   toRevision: string;
-  /** Goes back to the stable revision: no steps, everything at once under the normal budget (decision 12). */
+  /** A return to the stable revision. It skips the steps but respects `maxUnavailable`. */
   rolledBack: boolean;
   steps: Step[];
   stepsHash: string;
   pausedByUser: boolean;
   resumeToken?: string;
   progressDeadlineSeconds?: number;
-  /** The Temporal namespace of the run; absent: `default`. */
+  /** Defaults to `default`. */
   temporalNamespace?: string;
-  /** A rollout that lost its run: continue at this step, paused where it was (decision 18). */
+  /** Set if this run replaces a terminated one. */
   resumeAt?: ResumePoint;
 }
 
 export interface RolloutState {
   rulesVersion: number;
   workload: string;
-  /** The Temporal namespace that commands have to name; absent where it is `default`, or a run of before began. */
+  /** For printed commands. Absent for `default`. */
   temporalNamespace?: string;
   number: number;
   fromRevision: string;
   toRevision: string;
   rolledBack: boolean;
   startedAtMs: number;
-  /** Since when this attempt moves pods to the target; absent where its beginning was lost with the run before. */
+  /** When this attempt started to update pods. Unknown if this run replaces a terminated one. */
   movesSinceMs?: number;
   steps: Step[];
   stepsHash: string;
@@ -93,69 +87,68 @@ export interface RolloutState {
 
   allowance: Allowance;
   view: RolloutView;
-  /** Number of the newest allowance; answers to older ones are about something else. */
+  /** Sequence number of the latest `allow` signal. */
   sequence: number;
-  /** First number that carried the present allowance: later ones changed the view only. */
+  /** The first sequence number that carried the current allowance. Later ones changed only the view. */
   allowanceSequence: number;
   sentSequence: number;
-  /** Answer of the workload to the present allowance. */
+  /** Set once the workload has reached the current allowance. */
   reached?: { partition: IntOrString };
   blocked?: { reason: string; message: string; sinceMs: number };
-  /** The workload's workflow could not be told. */
+  /** Set while signals to the workload workflow fail. */
   delivery?: { failures: number; retryAtMs: number };
 
   pause?: StepPause;
   hold?: Hold;
-  /** Since when `spec.updateStrategy.paused` is true: that stops the pods (in the planner), not the clocks of the steps. */
+  /** When `spec.updateStrategy.paused` became true. It stops pod updates in the planner, but not step timers. */
   userPausedSinceMs?: number;
-  /** When the last pause was ended: a second resume of the same moment opens nothing. */
+  /** Time of the last `resume`, to detect concurrent ones. */
   resumedAtMs?: number;
   consumedTokens: string[];
 
   hook?: StepHook;
-  /** Attempts made per step index, over the whole rollout: each names a HookRun of its own. */
+  /** Attempts per step index over the whole rollout. */
   hookAttempts: Record<string, number>;
-  /** HookRuns that nobody waits for any more. */
+  /** HookRuns to terminate. */
   unwantedHookRuns: string[];
-  /** A verdict that arrived before the name of its HookRun was known. */
+  /** A HookRun result that arrived before the HookRun's name was known. */
   earlyVerdict?: { hookRun: string; phase: string; message?: string };
-  /** Calls on their way; the rollout does not close and does not continue as new over them. */
+  /** Running activities. The workflow waits for them before it closes or continues as new. */
   callsInFlight: number;
-  /** Words of people that the workload has to hear: retry or skip of its failed gates. */
+  /** Commands about lifecycle hooks that have yet to be forwarded to the workload. */
   forwards: { verb: 'retry' | 'skip'; message: HumanMessage }[];
 
   clock: ProgressClock;
-  /** `because`: one clause, where a failed hook and no person did it. */
+  /** `because` is set if a failed hook aborted the rollout. */
   aborted?: { atMs: number; because?: string };
   closed?: { outcome: Extract<RolloutPhase, 'Completed' | 'RolledBack' | 'Superseded' | 'Aborted'>; atMs: number };
   log: StepLogEntry[];
-  /** What was ignored and why, newest last: shown in the current details. */
+  /** Ignored messages for the Temporal UI, newest last. */
   notices: { atMs: number; text: string }[];
-  /** Messages taken by this run; bounds the history. */
+  /** Signals and updates received by this run. Triggers continue-as-new. */
   messages: number;
 }
 
-/** A deep copy: the state is plain JSON by contract. */
 export const copyState = (state: RolloutState): RolloutState => JSON.parse(JSON.stringify(state)) as RolloutState;
 
 /** Undefined once all steps are done. */
 export const currentStep = (state: RolloutState): Step | undefined => state.steps[state.stepIndex];
 
-/** Paused by the rollout or by a message; a person's `paused: true` in the spec is not ours to say. */
+/** Excludes `spec.updateStrategy.paused`, which the planner reads directly. */
 export const isPaused = (state: RolloutState): boolean => state.hold !== undefined || state.pause !== undefined;
 
-/** No step is carried on: a person holds it, or it is over. */
+/** True if the rollout must not advance through its steps. */
 export const isHalted = (state: RolloutState): boolean =>
   state.hold !== undefined || state.aborted !== undefined || state.closed !== undefined;
 
-/** What `holdfast.dev/resume` must hold to end the pause of this step (decision 7). */
+/** The value of `holdfast.dev/resume` that resumes the current step. */
 export const resumeToken = (state: RolloutState): string => `${state.toRevision}/${state.stepIndex}`;
 
-/** The field of the spec that keeps pods old. Runs of before name that of a GameDeployment to their end: what is shown is told. */
-export const partitionPath = ({ rulesVersion, workload }: Pick<RolloutState, 'rulesVersion' | 'workload'>): string => {
-  const isOfSet = rulesVersion >= 4 && workload.startsWith('gamestatefulset/');
-  return `spec.updateStrategy.${isOfSet ? 'rollingUpdate.' : ''}partition`;
+/** Path of the partition field, which differs between the two kinds. */
+export const partitionPath = ({ workload }: Pick<RolloutState, 'workload'>): string => {
+  const isStatefulSet = workload.startsWith('gamestatefulset/');
+  return `spec.updateStrategy.${isStatefulSet ? 'rollingUpdate.' : ''}partition`;
 };
 
-/** ISO 8601 without fractions, for people. */
+/** ISO 8601 without fractional seconds. */
 export const isoSeconds = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

@@ -1,10 +1,14 @@
-/** The story of a rollout: opens and closes entries of the step log. Changes the draft it is given. */
+/**
+ * Opens and closes entries of the step log. Mutates the state.
+ * Entry names (`what`) must not be reworded: open entries of a running workflow are found by name, and scripts read the
+ * names from JSON output.
+ */
 import type { RolloutState } from './state.ts';
 import type { HumanMessage, StepLogEntry } from './types.ts';
 
-/** A script may pause and resume for days: beyond this many entries the oldest but the first are dropped. */
-const ENTRIES_KEPT = 400;
-const NOTICES_KEPT = 8;
+/** A script may pause and resume for days. Beyond this limit the oldest entries are dropped, except the first. */
+const MAX_ENTRIES = 400;
+const MAX_NOTICES = 8;
 
 type Outcome = NonNullable<StepLogEntry['outcome']>;
 
@@ -12,8 +16,8 @@ const iso = (ms: number) => new Date(ms).toISOString();
 
 /** Adds an open entry for the current step. */
 export function openEntry(state: RolloutState, what: string, nowMs: number, message: HumanMessage = {}): void {
-  if (state.log.length >= ENTRIES_KEPT) state.log.splice(1, 1);
-  state.log.push({ step: state.stepIndex, what, startedAt: iso(nowMs), ...saidBy(message) });
+  if (state.log.length >= MAX_ENTRIES) state.log.splice(1, 1);
+  state.log.push({ step: state.stepIndex, what, startedAt: iso(nowMs), ...attribution(message) });
 }
 
 /** Adds an open entry unless the same one is open already. */
@@ -21,7 +25,7 @@ export function ensureEntry(state: RolloutState, what: string, nowMs: number): v
   if (!findOpen(state, what)) openEntry(state, what, nowMs);
 }
 
-/** Ends the open entry named `what`; nothing happens where there is none. */
+/** Does nothing if no entry named `what` is open. */
 export function closeEntry(
   state: RolloutState,
   what: string,
@@ -33,7 +37,6 @@ export function closeEntry(
   if (entry) end(entry, outcome, nowMs, message);
 }
 
-/** Ends whatever is open: the rollout leaves its steps. */
 export function closeAllEntries(
   state: RolloutState,
   outcome: Outcome,
@@ -43,9 +46,8 @@ export function closeAllEntries(
   for (const entry of state.log) if (!entry.endedAt) end(entry, outcome, nowMs, message);
 }
 
-/** Keeps the newest sentences about what was ignored. */
 export function addNotice(state: RolloutState, text: string, nowMs: number): void {
-  state.notices = [...state.notices, { atMs: nowMs, text: text.slice(0, 300) }].slice(-NOTICES_KEPT);
+  state.notices = [...state.notices, { atMs: nowMs, text: text.slice(0, 300) }].slice(-MAX_NOTICES);
 }
 
 function findOpen(state: RolloutState, what: string): StepLogEntry | undefined {
@@ -53,13 +55,12 @@ function findOpen(state: RolloutState, what: string): StepLogEntry | undefined {
 }
 
 function end(entry: StepLogEntry, outcome: Outcome, nowMs: number, message: HumanMessage): void {
-  Object.assign(entry, { endedAt: iso(nowMs), outcome, ...saidBy(message) });
+  Object.assign(entry, { endedAt: iso(nowMs), outcome, ...attribution(message) });
 }
 
-function saidBy({ by, reason }: HumanMessage): { by?: string; reason?: string } {
+function attribution({ by, reason }: HumanMessage): { by?: string; reason?: string } {
   return { ...(by === undefined ? {} : { by }), ...(reason === undefined ? {} : { reason }) };
 }
 
-/** Name of what holds a rollout above its steps. */
 export const holdEntry = ({ isLoss }: NonNullable<RolloutState['hold']>): string =>
   isLoss ? 'hold after the run was lost' : 'pause by message';

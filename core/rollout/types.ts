@@ -1,25 +1,25 @@
-/** The words of one rollout: steps, state, messages, results. Pure data, plain JSON: it is carried through continue-as-new. */
+/** Rollout types that appear in workflow payloads. Field names must not change. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 
-/** One canary step without hook arguments: those may hold secrets and stay in the object. */
+/** A canary step without its hook arguments, which may contain secrets. */
 export interface Step {
   partition?: IntOrString;
-  /** `durationSeconds` absent: waits for a person. */
+  /** Without `durationSeconds` the pause lasts until `resume`. */
   pause?: { durationSeconds?: number };
   hook?: { templateName: string };
-  /** What a hook does that failed; absent means pause. */
+  /** What happens if the hook fails. Defaults to `pause`. */
   onFailure?: 'pause' | 'abort';
 }
 
 export type RolloutPhase = 'Progressing' | 'Paused' | 'Aborted' | 'Completed' | 'RolledBack' | 'Superseded';
 
-/** The verbs of people; each exists as a signal and as an update under the same name (design §4). */
+/** User commands. Each is available as a signal and as an update of the same name. */
 export const HUMAN_VERBS = ['pause', 'resume', 'skip', 'retry', 'abort', 'promote'] as const;
 export type HumanVerb = (typeof HUMAN_VERBS)[number];
 
 /**
- * What a person sends, as signal or as update. `step` guards against acting on another step than the one looked at. With `pod`
- * the word is about hooks of that pod only.
+ * Input of a user command. With `step`, the command is rejected at any other step. With `pod`, it applies only to the
+ * lifecycle hooks of that pod.
  */
 export interface HumanMessage {
   by?: string;
@@ -28,47 +28,46 @@ export interface HumanMessage {
   pod?: string;
 }
 
-/** `PausedByLostRun`: nobody paused it; its run was lost in the middle of a step, and a person says when it goes on. */
+/** `PausedByLostRun`: the workflow run was terminated during a step, and its replacement waits for `resume`. */
 export type PauseReason = 'PausedByCanaryPauseStep' | 'PausedByStepBasedHook' | 'PausedByUser' | 'PausedByLostRun';
 
-/** Where a rollout stood whose run was lost (decision 18). */
+/** The last known position of a rollout whose workflow run was terminated. */
 export interface ResumePoint {
   stepIndex: number;
   paused: boolean;
   aborted: boolean;
-  /** What had paused it, as far as anybody knows. */
   pausedBy?: PauseReason;
-  /** Of a hook that failed. */
+  /** The failed HookRun, if that caused the pause. */
   hookRun?: string;
   hookAttempt?: number;
 }
 
-/** What the workload shows of the rollout in the object's status; travels with every `allow`. */
+/** The part of a rollout that appears in the workload's status. Sent with every `allow` signal. */
 export interface RolloutView {
   number: number;
   phase: RolloutPhase;
   stepIndex: number;
   stepCount: number;
   stepsHash: string;
-  /** The Temporal namespace that commands have to name; absent: `default`. */
+  /** For printed commands. Absent for `default`. */
   temporalNamespace?: string;
-  /** Since when this attempt moves pods to the target, as far as it knows. */
+  /** When this attempt started to update pods, if known. */
   movesSinceMs?: number;
   pause?: { reason: PauseReason; startedAtMs: number; endsAtMs?: number };
-  /** HookRun of the current hook step, and its attempt where it is not the first. */
+  /** The HookRun of the current step. `hookAttempt` is absent for the first attempt. */
   hookRun?: string;
   hookAttempt?: number;
-  /** The step takes longer than the spec allows (decision 17); the rollout goes on trying. */
+  /** The progress deadline is exceeded. The rollout continues. */
   blocked?: { reason: 'ProgressDeadlineExceeded'; message: string; sinceMs: number };
-  /** Where a failed hook aborted the rollout: one clause. */
+  /** Set if a failed hook aborted the rollout. */
   abortedBecause?: string;
-  /** Values of the resume annotation that were acted on, or came too early to be meant (decision 7). */
+  /** Values of the resume annotation that were applied, or that predate this rollout. */
   consumedResume?: string[];
-  /** One sentence: what the rollout waits for, since when, and what would end it. */
+  /** What the rollout waits for, since when, and how to continue. */
   message: string;
 }
 
-/** One entry of the step log; the list is the run's result. Times are ISO 8601. */
+/** An entry of the step log, which is part of the workflow result. Times are ISO 8601. */
 export interface StepLogEntry {
   step: number;
   what: string;

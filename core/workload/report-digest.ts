@@ -1,8 +1,8 @@
-/** Whether a report would say anything new: the facts that a status is made of, in one text. */
+/** A digest of the inputs of the status, used to skip redundant writes. */
 import type { Blocker, Counts } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
-interface Seen {
+interface StatusObservation {
   generation: number;
   counts: Counts;
   partition: number;
@@ -11,11 +11,14 @@ interface Seen {
   hooks?: string;
 }
 
-/** Equal digests mean equal statuses; events that wait make a report due by themselves. */
-export function reportDigest(state: WorkloadState, seen: Seen, isMoving: boolean): string {
+/**
+ * Pending events are not included. The digest is carried through continue-as-new and decides whether an activity runs,
+ * so its format must not change.
+ */
+export function reportDigest(state: WorkloadState, observation: StatusObservation, isMoving: boolean): string {
   const { stableRevision, updateRevision, invalid, rollout, notices, collisionCount, pauseTrouble } = state;
-  const { generation, counts, partition, reached, blockers, hooks } = seen;
-  const facts = { generation, counts, partition, reached, blockers, hooks };
+  const { generation, counts, partition, reached, blockers, hooks } = observation;
+  const observed = { generation, counts, partition, reached, blockers, hooks };
   const own = {
     stableRevision,
     updateRevision,
@@ -24,5 +27,5 @@ export function reportDigest(state: WorkloadState, seen: Seen, isMoving: boolean
     collisionCount,
     trouble: pauseTrouble?.message,
   };
-  return JSON.stringify([own, facts, isMoving, notices]);
+  return JSON.stringify([own, observed, isMoving, notices]);
 }

@@ -1,4 +1,4 @@
-/** Whether a rollout starts, and between which revisions (decision 12). */
+/** Decides whether a template change starts a rollout, and between which revisions. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
 import type { PlanInput } from './plan/types.ts';
@@ -7,11 +7,11 @@ import type { WorkloadState } from './state.ts';
 export interface RolloutChoice {
   fromRevision: string;
   toRevision: string;
-  /** The template is the stable one again: pods come back without steps. */
+  /** The template equals the stable revision again, so the steps are skipped. */
   rolledBack: boolean;
 }
 
-interface Seen {
+interface RevisionObservation {
   updateRevision: string;
   firstCreation: boolean;
   counts: { perRevision: Record<string, number> };
@@ -23,8 +23,8 @@ type Creation = Pick<
 >;
 
 /**
- * There is nothing that could be rolled (decision 12): no pod, not even one on its way out, whose ordinal will be filled again; or
- * only pods of a first creation of which none was ever ready before another template was given.
+ * True if there is nothing to roll out to: no pod is running or terminating, or the template changed before any pod of
+ * the initial creation became ready.
  */
 export function isFirstCreation(creation: Creation): boolean {
   const { workload, pods, hasNeverServed, updateRevision, stableRevision } = creation;
@@ -32,62 +32,61 @@ export function isFirstCreation(creation: Creation): boolean {
   return hasNeverServed === true && updateRevision !== stableRevision && !pods.some(isReady);
 }
 
-/** By the rules of runs before: the update revision becomes stable at once. */
-export const hasNothingToRoll = ({ rollout }: WorkloadState, { firstCreation }: Seen): boolean =>
-  firstCreation && rollout?.isOpen !== true;
-
-/** True where the update revision becomes stable at once: nothing runs that could be rolled. */
-export function isSettledAtOnce(state: WorkloadState, seen: Seen): boolean {
+/** True if the update revision becomes the stable revision without a rollout. */
+export function isSettledAtOnce(state: WorkloadState, observation: RevisionObservation): boolean {
   const { rollout, hasNeverServed = false } = state;
   const isFree = rollout?.isOpen !== true || (hasNeverServed && rollout.rolledBack);
-  return seen.firstCreation && isFree && !wouldLose(state, seen);
+  return observation.firstCreation && isFree && !wouldReplaceValidTemplate(state, observation);
 }
 
-/** No pod could be made at a template that the API refuses: it takes the place of none that was accepted. */
-const wouldLose = ({ stableRevision, invalid, refusedStable }: WorkloadState, { updateRevision }: Seen): boolean =>
+/** No pod can be created from a rejected template, so it must not replace a valid stable revision. */
+const wouldReplaceValidTemplate = (
+  { stableRevision, invalid, refusedStable }: WorkloadState,
+  { updateRevision }: RevisionObservation,
+): boolean =>
   stableRevision !== updateRevision && invalid?.revision === updateRevision && refusedStable !== stableRevision;
 
-/** Takes the template for the stable one. Until a pod is ready that was made for it, another one may take its place. */
-export function settleTemplate(state: WorkloadState, seen: { updateRevision: string; isNew?: true }): void {
-  const { updateRevision, isNew } = seen;
+/** Makes the update revision stable. Until one of its pods is ready, another template can replace it the same way. */
+export function settleTemplate(state: WorkloadState, observation: { updateRevision: string; isNew?: true }): void {
+  const { updateRevision, isNew } = observation;
   if (isNew === true || state.stableRevision !== updateRevision) state.hasNeverServed = true;
   state.stableRevision = updateRevision;
   if (state.invalid?.revision === updateRevision) state.refusedStable = updateRevision;
 }
 
 /**
- * The API is to be asked whether it takes the template before a pod moves to it: also by a workload that lost its state, and
- * again at the next edit where it was refused, since what refused it (a policy, a class) may be gone.
+ * A template is validated by a dry run before any pod is updated to it. A rejected one is validated again at the next
+ * generation, because the cause (such as a policy) may be gone.
  */
 export function isProofDue(
   { proof, invalid }: WorkloadState,
-  seen: { updateRevision: string | null; stableRevision: string; generation: number },
+  observation: { updateRevision: string | null; stableRevision: string; generation: number },
 ): boolean {
-  if (seen.updateRevision === null || seen.updateRevision === seen.stableRevision) return false;
-  if (proof.revision !== seen.updateRevision) return true;
-  return invalid?.revision === seen.updateRevision && proof.generation !== seen.generation;
+  if (observation.updateRevision === null || observation.updateRevision === observation.stableRevision) return false;
+  if (proof.revision !== observation.updateRevision) return true;
+  return invalid?.revision === observation.updateRevision && proof.generation !== observation.generation;
 }
 
 /**
- * It is to be asked once more about a template that it refused, also where that one is stable already, as at a first creation: what
- * is to blame may be another field of the spec, which was edited since, or a policy, which changes no generation: the resync tells.
+ * Also covers a rejected template that is already stable, as on initial creation. The cause may be another spec field
+ * that has since been edited. It may also be a policy, which changes no generation, so each resync validates again.
  */
 export const isRefusalOutdated = (
   { proof, invalid }: WorkloadState,
-  seen: { updateRevision: string | null; generation: number },
+  observation: { updateRevision: string | null; generation: number },
 ): boolean =>
   invalid !== undefined &&
-  invalid.revision === seen.updateRevision &&
-  (proof.generation !== seen.generation || proof.isOutdated === true);
+  invalid.revision === observation.updateRevision &&
+  (proof.generation !== observation.generation || proof.isOutdated === true);
 
-/** null: the rollout that is there, or none, is right. */
-export function chooseRollout(state: WorkloadState, seen: Seen): RolloutChoice | null {
+/** Returns null if no new rollout is needed. */
+export function chooseRollout(state: WorkloadState, observation: RevisionObservation): RolloutChoice | null {
   const { rollout, stableRevision, invalid } = state;
-  const { updateRevision } = seen;
+  const { updateRevision } = observation;
   if (updateRevision === invalid?.revision) return null;
   if (rollout?.isOpen === true && rollout.toRevision === updateRevision) return null;
   const rolledBack = updateRevision === stableRevision;
-  const hasStrays = Object.keys(seen.counts.perRevision).some((revision) => revision !== stableRevision);
-  if (rolledBack && rollout?.isOpen !== true && !hasStrays) return null;
+  const hasOtherRevisions = Object.keys(observation.counts.perRevision).some((revision) => revision !== stableRevision);
+  if (rolledBack && rollout?.isOpen !== true && !hasOtherRevisions) return null;
   return { fromRevision: stableRevision, toRevision: updateRevision, rolledBack };
 }

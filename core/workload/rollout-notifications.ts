@@ -1,6 +1,6 @@
 /**
- * What a workload tells its rollout of an observation, and whether its moves are still allowed. An observation speaks of the
- * allowance under which it was made, never of one that came while it was on its way. Pure.
+ * Decides which signals a workload sends to its rollout after an observation, and whether the planned moves are still
+ * allowed.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { Revision } from '../rollout/spec-changes.ts';
@@ -11,24 +11,27 @@ import { liftedPause } from './spec-pause.ts';
 import type { WorkloadState } from './state.ts';
 import { dated, firstMoments } from './status/blocked-since.ts';
 
-/** The word of the rollout that was in force when an observation was asked for. */
+/**
+ * The allowance in effect when an observation was requested. The plan and the signals refer to this allowance, even if
+ * a newer one arrives in the meantime.
+ */
 export interface Asked {
-  /** Of the rollout; 0 where none was linked, or its number was not known. */
+  /** The rollout number, or 0 if there is no rollout. */
   number: number;
   sequence: number;
   isPaused: boolean;
-  /** The allowance as text, to be compared. */
+  /** Serialized for comparison. */
   allowance: string;
 }
 
 interface Partitions {
   /** Resolved against replicas. */
   partition: number;
-  /** Absent where partitions are told as numbers alone. */
+  /** The values in the spec. */
   asked?: { partition?: IntOrString };
 }
 
-interface Seen extends Partitions {
+interface PlanObservation extends Partitions {
   asOfMs: number;
   reached: boolean;
   counts: Counts;
@@ -37,16 +40,16 @@ interface Seen extends Partitions {
 }
 
 export interface Reached {
-  /** Resolved. */
+  /** Resolved against replicas. */
   partition: number;
-  /** The partition that holds the rollout, as it stands in the spec, where it keeps no pod for now. */
+  /** The partition in the spec, if it resolves to 0 but still keeps the rollout open. */
   heldBy?: IntOrString;
   counts: Counts;
 }
 
 export interface News {
   reached?: Reached;
-  /** Empty texts say that it moves again. */
+  /** Empty strings clear the blocker. */
   blocked?: { reason: string; message: string };
 }
 
@@ -59,111 +62,111 @@ export const askedOf = (state: WorkloadState): Asked => ({
   allowance: allowanceText(state),
 });
 
-/** Identity of the allowance that `reached` answers. */
 const keyOf = ({ number, sequence }: Asked): string => `${number}/${sequence}`;
 
-/** The rollout has been started, and its first word is on its way. */
 export const isAwaited = ({ rollout }: WorkloadState): boolean => rollout?.isOpen === true && rollout.sequence === 0;
 
-/** Missing pods would be made at the revision that is just being left: they wait for that word. */
+/** Until the first allowance arrives, missing pods would be created at the old revision. */
 export const areCreatesEarly = (state: WorkloadState, moves: Move[]): boolean =>
   isAwaited(state) && moves.some(({ act }) => act === 'create');
 
-/** Nobody waits to hear again that this allowance is reached; in a pause nobody waits for it at all. */
-export const isReachedTold = ({ told }: WorkloadState, asked: Asked): boolean =>
-  asked.isPaused || told.reached === keyOf(asked);
+/** A paused rollout does not need `reached`, so it counts as sent. */
+export const isReachedTold = ({ told }: WorkloadState, basis: Asked): boolean =>
+  basis.isPaused || told.reached === keyOf(basis);
 
-/** Moves were planned under the allowance of that moment: under another one they are planned again. */
-export const isStillAllowed = (state: WorkloadState, asked: Asked): boolean => allowanceText(state) === asked.allowance;
+/** If false, the moves must be planned again. */
+export const isStillAllowed = (state: WorkloadState, basis: Asked): boolean => allowanceText(state) === basis.allowance;
 
-/** The allowance of now forbids moves that were planned under the one of then: a wave of them must not go on. */
-export function forbidsMore({ rollout }: WorkloadState, asked: Asked): boolean {
-  const then = JSON.parse(asked.allowance) as Allowance | null;
-  const now = rollout?.allowance ?? null;
-  if (then === null || now === null) return now?.paused === true;
-  if (now.revision !== then.revision) return true;
-  if (now.paused !== then.paused) return now.paused;
-  const areNumbers = typeof now.partition === 'number' && typeof then.partition === 'number';
-  return areNumbers ? now.partition > then.partition : now.partition !== then.partition;
+/** True if the current allowance permits less than the one a wave was planned under. The wave must then stop. */
+export function forbidsMore({ rollout }: WorkloadState, basis: Asked): boolean {
+  const planned = JSON.parse(basis.allowance) as Allowance | null;
+  const current = rollout?.allowance ?? null;
+  if (planned === null || current === null) return current?.paused === true;
+  if (current.revision !== planned.revision) return true;
+  if (current.paused !== planned.paused) return current.paused;
+  const areNumbers = typeof current.partition === 'number' && typeof planned.partition === 'number';
+  return areNumbers ? current.partition > planned.partition : current.partition !== planned.partition;
 }
 
-/** What restarting pods and pods on their way out bring with them, and time alone ends: a rollout hears of it where it lasts. */
-const PASSING: ReadonlySet<Blocker['reason']> = new Set(['PodsNotReady', 'PodTerminating']);
+/** Blockers that every restart or deletion causes for a short time. */
+const TRANSIENT_REASONS: ReadonlySet<Blocker['reason']> = new Set(['PodsNotReady', 'PodTerminating']);
 
-/** Milliseconds for which such a reason must last; each telling costs both workflows a task. */
+/** Transient blockers are signaled only after this time, since each signal costs a task in both workflows. */
 export const PASSES_WITHIN_MS = 10_000;
 
 /**
- * Answers what the rollout has to hear, once per allowance, partition and reason, and remembers it as told. Reasons that pass are
- * told when they have lasted for `passesWithinMs`.
+ * Returns the signals to send and records them as sent. `reached` is sent once per allowance and partition, and
+ * `blocked` once per reason.
  */
-export function takeNews(state: WorkloadState, asked: Asked, seen: Seen, passesWithinMs = 0): News {
+export function takeNews(state: WorkloadState, basis: Asked, observation: PlanObservation, passesWithinMs = 0): News {
   const { told, rollout } = state;
-  told.blockers = blockedKey(seen.blockers);
-  told.since = firstMoments(seen.blockers, told.since, seen.asOfMs);
-  if (rollout !== null && rollout.number !== asked.number) return {};
-  const written = seen.asked?.partition;
-  if (seen.partition > 0 && written !== undefined) told.kept = keptText(state, written);
-  const heldBy = lapsedPartition(state, seen);
-  const partition = heldBy ?? seen.partition;
-  const isReachedNews = seen.reached && (!isReachedTold(state, asked) || told.partition !== partition);
-  if (seen.reached) Object.assign(told, { reached: keyOf(asked), partition, written });
-  if (rollout === null || !rollout.isOpen || asked.sequence === 0) return {};
-  const isStill = seen.moves.length === 0 && !seen.reached;
-  // What waits for a person is told also while other pods move: only so can it be skipped through the rollout.
-  const first = seen.blockers.find(needsPerson) ?? (isStill ? seen.blockers[0] : undefined);
-  const isBrief = first !== undefined && PASSING.has(first.reason) && lastedMs(first, state, seen) < passesWithinMs;
+  told.blockers = blockedKey(observation.blockers);
+  told.since = firstMoments(observation.blockers, told.since, observation.asOfMs);
+  if (rollout !== null && rollout.number !== basis.number) return {};
+  const written = observation.asked?.partition;
+  if (observation.partition > 0 && written !== undefined) told.kept = keptPartitionKey(state, written);
+  const heldBy = partitionHeldAtZero(state, observation);
+  const partition = heldBy ?? observation.partition;
+  const isNewlyReached = observation.reached && (!isReachedTold(state, basis) || told.partition !== partition);
+  if (observation.reached) Object.assign(told, { reached: keyOf(basis), partition, written });
+  if (rollout === null || !rollout.isOpen || basis.sequence === 0) return {};
+  const isStalled = observation.moves.length === 0 && !observation.reached;
+  // A blocker that needs the user is sent even while other pods move, because the rollout rejects `skip` without it.
+  const first = observation.blockers.find(needsPerson) ?? (isStalled ? observation.blockers[0] : undefined);
+  const isBrief =
+    first !== undefined &&
+    TRANSIENT_REASONS.has(first.reason) &&
+    blockedForMs(first, state, observation) < passesWithinMs;
   const { reason, message } = first === undefined || isBrief ? { reason: '', message: '' } : first;
-  const isBlockedNews = reason !== told.blocked;
+  const isBlockerChanged = reason !== told.blocked;
   told.blocked = reason;
   return {
-    ...(isReachedNews && !asked.isPaused ? { reached: reachedNews(seen, heldBy) } : {}),
-    ...(isBlockedNews ? { blocked: { reason, message } } : {}),
+    ...(isNewlyReached && !basis.isPaused ? { reached: reachedSignal(observation, heldBy) } : {}),
+    ...(isBlockerChanged ? { blocked: { reason, message } } : {}),
   };
 }
 
-const reachedNews = ({ partition, counts }: Seen, heldBy: IntOrString | undefined): Reached => ({
+const reachedSignal = ({ partition, counts }: PlanObservation, heldBy: IntOrString | undefined): Reached => ({
   partition,
   ...(heldBy === undefined ? {} : { heldBy }),
   counts,
 });
 
-/** Identity of a partition of the spec under which pods of one rollout were kept. */
-const keptText = ({ rollout }: WorkloadState, written: IntOrString): string => `${rollout?.toRevision} ${written}`;
+const keptPartitionKey = ({ rollout }: WorkloadState, written: IntOrString): string =>
+  `${rollout?.toRevision} ${written}`;
 
 /**
- * A partition of the spec that keeps no pod since the workload was scaled in holds a rollout without steps all the same, or pods that
- * come back would all be new. A percentage that never kept one is none.
+ * Returns the spec's partition if it resolves to 0 only because of a scale-in. It still keeps a rollout without steps
+ * open, or a later scale-out would create only new pods. A percentage that never kept a pod does not count.
  */
-function lapsedPartition(state: WorkloadState, seen: Partitions): IntOrString | undefined {
-  const written = seen.asked?.partition;
-  if (written === undefined || seen.partition > 0) return undefined;
-  return typeof written === 'number' || state.told.kept === keptText(state, written) ? written : undefined;
+function partitionHeldAtZero(state: WorkloadState, observation: Partitions): IntOrString | undefined {
+  const written = observation.asked?.partition;
+  if (written === undefined || observation.partition > 0) return undefined;
+  return typeof written === 'number' || state.told.kept === keptPartitionKey(state, written) ? written : undefined;
 }
 
-/** Since its pods, or the first look that saw it, date it; a node whose clock is ahead dates nothing. */
-function lastedMs(blocker: Blocker, { told }: WorkloadState, { asOfMs }: Seen): number {
+/** A start time in the future (a node clock that is ahead) counts as long ago. */
+function blockedForMs(blocker: Blocker, { told }: WorkloadState, { asOfMs }: PlanObservation): number {
   const { sinceMs = asOfMs } = dated(blocker, told.since ?? {}, asOfMs);
   return sinceMs > asOfMs ? Number.POSITIVE_INFINITY : asOfMs - sinceMs;
 }
 
-/** Identity of what a rollout was told to be reached. */
 export const answeredText = ({ number, allowance }: Asked, partition: IntOrString): string =>
   `${number} ${partition} ${allowance}`;
 
 /**
- * The rollout has something to say to it: it hears for the first time that this allowance is reached, not only that it still is
- * under a word that changed nothing for pods. Remembers that it was asked.
+ * Records the `reached` signal and returns true if it is the first for this allowance and partition. The rollout will
+ * then respond with a new allowance.
  */
-export function isAnswerDue({ told }: WorkloadState, asked: Asked, partition: IntOrString): boolean {
-  const answered = answeredText(asked, partition);
+export function isAnswerDue({ told }: WorkloadState, basis: Asked, partition: IntOrString): boolean {
+  const answered = answeredText(basis, partition);
   const isDue = told.answered !== answered;
   told.answered = answered;
   return isDue;
 }
 
-/** The fields of the spec that a rollout works by. */
-interface SpecSeen {
+/** The spec fields that the rollout depends on. */
+interface ObservedSpec {
   steps: Step[];
   stepsHash: string;
   pausedByUser: boolean;
@@ -171,22 +174,27 @@ interface SpecSeen {
   progressDeadlineSeconds?: number;
 }
 
-/** In one text, to be compared. One without a deadline reads as it did before deadlines were told: open runs know that text. */
-const specText = ({ stepsHash, pausedByUser, resumeToken = '', progressDeadlineSeconds: seconds }: SpecSeen): string =>
+/** Carried through continue-as-new and compared, so the format must not change. */
+const specKey = ({
+  stepsHash,
+  pausedByUser,
+  resumeToken = '',
+  progressDeadlineSeconds: seconds,
+}: ObservedSpec): string =>
   JSON.stringify([stepsHash, pausedByUser, resumeToken, ...(seconds === undefined ? [] : [seconds])]);
 
-/** The rollout was started with this spec: it need not hear it again. */
-export function rememberSpec(state: WorkloadState, spec: SpecSeen): void {
-  if (liftedPause(state) === undefined) state.told.spec = specText(spec);
+/** A rollout that was just started with this spec does not need a `revise` signal. */
+export function rememberSpec(state: WorkloadState, spec: ObservedSpec): void {
+  if (liftedPause(state) === undefined) state.told.spec = specKey(spec);
 }
 
-/** Answers what an open rollout has to hear of the spec, once per change, and remembers it as told. */
-export function takeSpecNews(state: WorkloadState, spec: SpecSeen): Revision | undefined {
+/** Returns the `revise` signal to send if the spec has changed, and records it as sent. */
+export function takeSpecNews(state: WorkloadState, spec: ObservedSpec): Revision | undefined {
   const { rollout, told, pausedByUser } = state;
-  const text = specText(spec);
+  const text = specKey(spec);
   const lifted = liftedPause(state);
-  const isLiftNews = lifted !== undefined && told.lifted !== lifted.mark;
-  if (rollout?.isOpen !== true || (told.spec === text && !isLiftNews)) return undefined;
+  const isNewlyLifted = lifted !== undefined && told.lifted !== lifted.mark;
+  if (rollout?.isOpen !== true || (told.spec === text && !isNewlyLifted)) return undefined;
   const isNew = told.spec === '';
   told.spec = text;
   if (lifted !== undefined) told.lifted = lifted.mark;

@@ -1,4 +1,4 @@
-/** How a workload's state takes in observations, outcomes of moves and words of its rollout. Pure. */
+/** Updates the workload state from allowances, observations and wave results. */
 
 import type { RolloutView } from '../rollout/types.ts';
 import { forgetWords } from './hook-commands.ts';
@@ -6,10 +6,10 @@ import type { Allowance, BackOff, Counts, Issued, Move, Unresolved } from './pla
 import { issuedOf } from './plan/unresolved-writes.ts';
 import type { RolloutLink, WorkloadState } from './state.ts';
 
-const FIRST_BACK_OFF_MS = 10_000;
-const LONGEST_BACK_OFF_MS = 600_000;
-const FIRST_REST_MS = 500;
-const LONGEST_REST_MS = 30_000;
+const INITIAL_BACKOFF_MS = 10_000;
+const MAX_BACKOFF_MS = 600_000;
+const INITIAL_NO_PROGRESS_DELAY_MS = 500;
+const MAX_NO_PROGRESS_DELAY_MS = 30_000;
 
 interface AllowMessage {
   uid: string;
@@ -20,8 +20,8 @@ interface AllowMessage {
 }
 
 /**
- * Takes an allowance of the rollout that this workload listens to, or of a later one. False: an older word, ignored.
- * A completed rollout makes its revision the stable one.
+ * Returns false if the signal is stale or from another rollout. When a rollout completes, its revision becomes the
+ * stable one.
  */
 export function takeAllowance(state: WorkloadState, message: AllowMessage, nowMs: number): boolean {
   const { rollout } = state;
@@ -34,7 +34,7 @@ export function takeAllowance(state: WorkloadState, message: AllowMessage, nowMs
     state.stableRevision = rollout.toRevision;
     rollout.isOpen = false;
   } else if (!rollout.isOpen) {
-    // It had more to hear just when it wanted to end, and goes on.
+    // The rollout received another message before it closed, and continues.
     state.stableRevision = rollout.fromRevision;
     rollout.isOpen = true;
   }
@@ -42,23 +42,24 @@ export function takeAllowance(state: WorkloadState, message: AllowMessage, nowMs
 }
 
 /**
- * Since when pods move there the rollout knows (`sinceMs`), also where this state was lost. Where nobody knows, what failed is
- * forgiven by people, not by the loss.
+ * Records the target revision and when pods started to move to it. Hook failures before that time are ignored. The
+ * rollout's `sinceMs` survives a loss of this state. If neither is available the time is 0, so that losing the state
+ * does not clear a failure.
  */
 export function noteTarget(state: WorkloadState, revision: string, nowMs: number, sinceMs?: number): void {
   const { target } = state.gates;
-  const unknown = target?.revision === revision ? target.sinceMs : nowMs;
-  const next = { revision, sinceMs: sinceMs ?? (target === undefined ? 0 : unknown) };
+  const fallbackMs = target?.revision === revision ? target.sinceMs : nowMs;
+  const next = { revision, sinceMs: sinceMs ?? (target === undefined ? 0 : fallbackMs) };
   if (target?.revision !== revision || target.sinceMs !== next.sinceMs) state.gates = { ...state.gates, target: next };
 }
 
-/** A link made while the run is being started does not know its number yet: number 0 takes the first that fits. */
+/** Number 0 means unknown, and matches the first rollout between the same revisions. */
 function isFrom({ number, fromRevision, toRevision }: RolloutLink, message: AllowMessage): boolean {
   if (number !== 0) return message.number === number;
   return message.allowance.revision === toRevision || message.allowance.revision === fromRevision;
 }
 
-/** The name counts as a pod from the moment its create is sent (protocol §2, rule 5). */
+/** A name counts as a pod from the time its create is sent, so that a stale cache cannot cause a second create. */
 export function issueNames(state: WorkloadState, moves: Move[]): void {
   const known = new Set(state.issued.map(({ pod }) => pod));
   for (const move of moves) {
@@ -66,16 +67,16 @@ export function issueNames(state: WorkloadState, moves: Move[]): void {
   }
 }
 
-const later = (a: string | undefined, b: string): string => (a === undefined || BigInt(a) < BigInt(b) ? b : a);
+const maxVersion = (a: string | undefined, b: string): string => (a === undefined || BigInt(a) < BigInt(b) ? b : a);
 
-/** Raises the fence by what was written. */
+/** Raises the minimum resourceVersions that later observations must have seen. */
 export function raiseFence(state: WorkloadState, written: Record<string, string>): void {
   for (const [resource, version] of Object.entries(written)) {
-    state.fence.written[resource] = later(state.fence.written[resource], version);
+    state.fence.written[resource] = maxVersion(state.fence.written[resource], version);
   }
 }
 
-interface Sight {
+interface ObservedWrites {
   fence: { written: Record<string, string>; gone: string[]; isReset?: true };
   unresolved: Unresolved[];
   issued: Issued[];
@@ -86,105 +87,102 @@ interface Sight {
 }
 
 /**
- * Takes in what an observation has seen and settled. The next one may be made by another process, whose stores must not
- * be older: what was settled on newer facts would be spent a second time (protocol §2, rules 4 and 6).
+ * The next observation may run in another process. Raising the fence keeps it from using an older cache, in which a
+ * resolved write would not appear and the disruption budget would be used twice.
  */
-export function takeSight(state: WorkloadState, sight: Sight): void {
-  const { fence, unresolved, issued } = sight;
+export function takeSight(state: WorkloadState, observation: ObservedWrites): void {
+  const { fence, unresolved, issued } = observation;
   if (fence.isReset === true) state.fence.written = {};
   raiseFence(state, fence.written);
   state.fence.gone = fence.gone;
   Object.assign(state, { unresolved, issued });
-  if (sight.createdInFull === true) state.createdInFull = true;
-  if (sight.counts.ready > 0) delete state.hasNeverServed;
-  forgetWords(state, sight);
+  if (observation.createdInFull === true) state.createdInFull = true;
+  if (observation.counts.ready > 0) delete state.hasNeverServed;
+  forgetWords(state, observation);
 }
 
 interface Outcome {
   unresolved: Unresolved[];
   written: Record<string, string>;
   gone: string[];
-  /** An attempt could not say all that it or the ones before it wrote: only a quorum read can. */
+  /** Some writes are unaccounted for, so the next observation needs a consistent read. */
   quorum: boolean;
   refusal?: string;
 }
 
 const keyOf = ({ act, pod, uid = '' }: Unresolved): string => `${act}/${pod}/${uid}`;
 
-/** An item that was refused before stays one that was: it is tried less often each time. */
+/** Keeps the backoff of a write that was rejected before. */
 function withBackOff(item: Unresolved, before: ReadonlyMap<string, Unresolved>): Unresolved {
   const { backOff } = before.get(keyOf(item)) ?? {};
   return backOff === undefined ? item : { ...item, backOff };
 }
 
-/** Takes in what a wave brought. Items of the wave replace what was open on them; other open items stay. */
+/** The wave's results replace the unresolved writes that it retried. Others stay. */
 export function takeOutcomes(state: WorkloadState, moves: Move[], outcomes: Outcome[]): void {
   const tried = new Set(moves.map((move) => keyOf({ ...move, outcome: 'unknown' })));
   const untouched = state.unresolved.filter((item) => !tried.has(keyOf(item)));
   const before = new Map(state.unresolved.map((item) => [keyOf(item), item]));
-  const open = outcomes.flatMap(({ unresolved }) => unresolved).map((item) => withBackOff(item, before));
-  state.unresolved = [...untouched, ...open];
+  const remaining = outcomes.flatMap(({ unresolved }) => unresolved).map((item) => withBackOff(item, before));
+  state.unresolved = [...untouched, ...remaining];
   state.fence.gone = [...new Set([...state.fence.gone, ...outcomes.flatMap(({ gone }) => gone)])];
   for (const { written } of outcomes) raiseFence(state, written);
   if (outcomes.some(({ quorum }) => quorum)) state.needsQuorum = true;
 }
 
-/** A wave as the rules of waiting see it. */
-interface Effort {
+interface BatchResult {
   done: number;
   unresolved: Unresolved[];
 }
 
 /**
- * What a wave says about waiting: creates that were refused and failed pods that were deleted are tried less and less
- * often (protocol §4). Only what this wave tried counts: other waves do not put off what waits already. Names of a
- * GameDeployment stand for each other, so they wait together; one ordinal does not hold up the others.
+ * Increases the backoff for rejected creates and for replacing Failed pods, counting only what this wave attempted.
+ * GameDeployment pods are interchangeable and share one backoff. Each GameStatefulSet ordinal has its own.
  */
-export function takeEfforts(state: WorkloadState, efforts: Effort[], replacesFailed: number, nowMs: number): void {
-  const refused = new Set(efforts.flatMap(({ unresolved }) => unresolved.filter(isRefusedCreate)).map(keyOf));
-  if (refused.size > 0) state.backOff = longer(state.backOff, nowMs);
+export function takeEfforts(state: WorkloadState, results: BatchResult[], replacesFailed: number, nowMs: number): void {
+  const rejected = new Set(results.flatMap(({ unresolved }) => unresolved.filter(isRejectedCreate)).map(keyOf));
+  if (rejected.size > 0) state.backOff = nextBackoff(state.backOff, nowMs);
   state.unresolved = state.unresolved.map((item) =>
-    refused.has(keyOf(item)) ? { ...item, backOff: longer(item.backOff, nowMs) } : item,
+    rejected.has(keyOf(item)) ? { ...item, backOff: nextBackoff(item.backOff, nowMs) } : item,
   );
-  if (replacesFailed > 0) state.failures = longer(state.failures, nowMs);
-  state.fruitless = efforts.some(({ done }) => done > 0) ? 0 : state.fruitless + 1;
+  if (replacesFailed > 0) state.failures = nextBackoff(state.failures, nowMs);
+  state.fruitless = results.some(({ done }) => done > 0) ? 0 : state.fruitless + 1;
 }
 
-const isRefusedCreate = ({ act, outcome }: Unresolved): boolean => act === 'create' && outcome === 'refused';
+const isRejectedCreate = ({ act, outcome }: Unresolved): boolean => act === 'create' && outcome === 'refused';
 
-function longer(before: BackOff | undefined, nowMs: number): BackOff {
+function nextBackoff(before: BackOff | undefined, nowMs: number): BackOff {
   const { count } = before ?? { count: 0 };
-  return { count: count + 1, untilMs: nowMs + Math.min(FIRST_BACK_OFF_MS * 2 ** count, LONGEST_BACK_OFF_MS) };
+  return { count: count + 1, untilMs: nowMs + Math.min(INITIAL_BACKOFF_MS * 2 ** count, MAX_BACKOFF_MS) };
 }
 
 /**
- * How long to wait before the next look: after one wave without effect not at all (somebody else was faster), then longer
- * and longer, so that a refusal or a store that is not fresh does not spin.
+ * The delay before the next observation. One wave without effect is usually a conflict and gets none. After that the
+ * delay doubles, so that a rejection or a stale cache cannot cause a hot loop.
  */
 export const restMs = ({ fruitless }: Pick<WorkloadState, 'fruitless'>): number =>
-  fruitless < 2 ? 0 : Math.min(FIRST_REST_MS * 2 ** (fruitless - 2), LONGEST_REST_MS);
+  fruitless < 2 ? 0 : Math.min(INITIAL_NO_PROGRESS_DELAY_MS * 2 ** (fruitless - 2), MAX_NO_PROGRESS_DELAY_MS);
 
-/** A create that was refused and has not come about since, whatever its last attempt came to. */
-const isRefusedStill = (item: Unresolved): boolean =>
-  isRefusedCreate(item) || (item.act === 'create' && item.backOff !== undefined);
+/** A create that was rejected once and has not succeeded since. */
+const isStillRejected = (item: Unresolved): boolean =>
+  isRejectedCreate(item) || (item.act === 'create' && item.backOff !== undefined);
 
-interface Calm {
+interface ObservedPods {
   counts: Counts;
   moves: Move[];
-  /** Pods come, go or wait. */
   inTransition: boolean;
 }
 
-/** A pod that Failed is there, is about to be replaced, or its replacement is not in service yet. */
-const isReplacing = ({ counts, moves, inTransition }: Calm): boolean =>
+/** A Failed pod exists, or its replacement is not available yet. */
+const isReplacing = ({ counts, moves, inTransition }: ObservedPods): boolean =>
   inTransition || (counts.failed ?? 0) > 0 || moves.some(({ act }) => act === 'create');
 
 /**
- * All pods are available again: the next failure is answered quickly. Where an update lives by its surge alone that is always so
- * of the replicas: what it tries again and again, a create that is refused or a pod that fails, waits longer and longer all the same.
+ * Resets the backoffs once all replicas are available. During a surge-only update they always are, so a backoff is kept
+ * while its cause persists.
  */
-export function calmDown(state: WorkloadState, seen: Calm): void {
-  if (seen.counts.unavailable > 0) return;
-  if (state.backOff.count > 0 && !state.unresolved.some(isRefusedStill)) state.backOff = { count: 0, untilMs: 0 };
-  if (state.failures.count > 0 && !isReplacing(seen)) state.failures = { count: 0, untilMs: 0 };
+export function calmDown(state: WorkloadState, observation: ObservedPods): void {
+  if (observation.counts.unavailable > 0) return;
+  if (state.backOff.count > 0 && !state.unresolved.some(isStillRejected)) state.backOff = { count: 0, untilMs: 0 };
+  if (state.failures.count > 0 && !isReplacing(observation)) state.failures = { count: 0, untilMs: 0 };
 }

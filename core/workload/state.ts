@@ -1,18 +1,19 @@
-/** What one workload's workflow knows: plain JSON, passed whole to continue-as-new. Every flag a handler sets is in here. */
+/**
+ * The state of a workload workflow, as plain JSON. workflows/workload/carried-state.ts defines how it is passed to
+ * continue-as-new. Nested field names are stored unchanged.
+ */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { RolloutView } from '../rollout/types.ts';
 import type { Allowance, BackOff, GateDecisions, Issued, Unresolved } from './plan/types.ts';
-import type { ProgressMark } from './progress.ts';
-import type { OwnPause } from './spec-pause.ts';
 import type { FirstMoments } from './status/blocked-since.ts';
 
-/** The rollout that this workload listens to. */
+/** The workload's record of its current or last rollout. */
 export interface RolloutLink {
   number: number;
   fromRevision: string;
   toRevision: string;
   rolledBack: boolean;
-  /** False once it said that it is completed. */
+  /** False once the rollout has completed. */
   isOpen: boolean;
   /** Highest sequence of its `allow` messages. */
   sequence: number;
@@ -26,38 +27,56 @@ export interface EventNote {
   message: string;
 }
 
+/** The highest progress under the allowance identified by `of`. */
+export interface ProgressMark {
+  of: string;
+  /** Each pod scores one point when it is updated, one when it is ready and one when it is available. */
+  stages: number;
+  /** No further `progressed` signal is sent before this time. */
+  saidUntilMs: number;
+}
+
+/**
+ * The pause that Holdfast last wrote to the spec. `leaving`: Holdfast is reverting the field, which is not a resume.
+ * `lifted`: the user set it to false. `over`: the user now controls the field, and this pause is not written again.
+ */
+export interface OwnPause {
+  mark: string;
+  standing: 'written' | 'leaving' | 'lifted' | 'over';
+}
+
 export interface WorkloadState {
   uid: string;
   stableRevision: string;
   updateRevision: string;
-  /** `sinceMs`: when it was refused first; absent where an earlier release was told so. */
+  /** The revision that failed dry-run validation, and when it first failed. */
   invalid?: { revision: string; message: string; sinceMs?: number };
-  /** The revision that the API was asked about last (protocol §5), and at which generation. `isOutdated`: a resync came since. */
+  /** The last dry-run validation. A resync sets `isOutdated`. */
   proof: { revision: string; generation: number; isOutdated?: true };
   rollout: RolloutLink | null;
   unresolved: Unresolved[];
   issued: Issued[];
-  /** Of creates that the API refused. */
+  /** Backoff for rejected creates. */
   backOff: BackOff;
-  /** Of deleting Failed pods. */
+  /** Backoff for replacing Failed pods. */
   failures: BackOff;
-  /** Waves in a row that brought nothing about. */
+  /** Consecutive waves in which no write succeeded. */
   fruitless: number;
   gates: GateDecisions;
-  /** No pod was ever ready since the first template was settled: another one is settled as well (decision 12). */
+  /** No pod has been ready yet, so a new template becomes stable without a rollout. */
   hasNeverServed?: true;
-  /** A revision that was settled though the API refuses it: there was none before. */
+  /** A rejected revision that became stable because there was no other. */
   refusedStable?: string;
-  /** All of its pods were seen at one time; a status that says so may have been left out (docs/adr/0018). */
+  /**
+   * All replicas have existed at the same time. Kept here because that status write may have been skipped
+   * (docs/adr/0018).
+   */
   createdInFull?: true;
   fence: { written: Record<string, string>; gone: string[] };
-  /** The next observation must be a quorum read. */
+  /** The next observation must read from the API server instead of the cache. */
   needsQuorum: boolean;
   handled: { generation: number; triggers: string };
-  /**
-   * What was told last, so that it is told once: the allowance whose end was told with its resolved partition, the
-   * blockers that were dealt with, the one the rollout knows of, the spec as it knows it, and the last report.
-   */
+  /** What was last sent to the rollout and written to the status, to avoid duplicates. */
   told: {
     reached: string;
     partition: IntOrString;
@@ -66,43 +85,45 @@ export interface WorkloadState {
     spec: string;
     report: string;
     shown: string;
-    /** Since when there is a blocker of each reason that dates none itself; absent until there was one. */
+    /** When each blocker reason was first observed, for blockers without their own timestamp. */
     since?: FirstMoments;
-    /** The allowance and partition of which the rollout heard that they are reached; absent until there was one. */
+    /** The allowance and partition of the last `reached` signal. */
     answered?: string;
-    /** That partition as it stood in the spec; absent where another one was in force. */
+    /** That partition as written in the spec. Absent if a step's partition applied. */
     written?: IntOrString;
-    /** The revision and the partition of the spec under which pods were kept; absent until some were. */
+    /** The revision and spec partition that last kept pods at an old revision. */
     kept?: string;
-    /** What the rollout knows of its pods' progress; absent where there is no deadline. */
+    /** Absent if there is no progress deadline. */
     progress?: ProgressMark;
-    /** Mark of the pause whose lifting was told; absent until there was one. */
+    /** The mark of the last pause that was signaled as lifted. */
     lifted?: string;
   };
-  /** Of revision names (game-workloads §1.3); absent until there was one. */
+  /** Revision name collisions. */
   collisionCount?: number;
-  /** The user's `paused: true`; one of the engine's own is none. */
+  /** Excludes a `paused: true` that Holdfast wrote. */
   pausedByUser: boolean;
-  /** Of a workload that asks for it (decision 9). */
+  /** Only used with `holdfast.dev/write-paused`. */
   ownPause?: OwnPause;
-  /** The pause could not be written into the spec: why, for which write, and when it is tried again. */
+  /** The last failed write of `spec.updateStrategy.paused`. */
   pauseTrouble?: { write: string; message: string; tries: number; retryAtMs: number };
-  retryGates: boolean;
-  /** Hooks whose `retry` is true in the spec, as it was seen last; absent where an earlier release saw it. */
+  /** The hooks whose `retry` field was true at the last observation. */
   retried?: string[];
-  /** Events that the next report carries. */
+  /** Events to emit with the next status write. */
   events: EventNote[];
-  /** A bell rang or a person spoke since the last look. */
+  /** A reconcile request, allowance or command arrived after the last observation started. */
   isRung: boolean;
-  /** The bell's reason was the resync: whether the rollout's run is there is looked up too. */
+  /** A resync was requested, which also checks that the rollout workflow is running. */
   isResync: boolean;
-  /** Signals of this run; continue-as-new starts again at 0. */
+  /** Signals received by this run. Triggers continue-as-new. */
   signals: number;
-  /** Unknown signals and no-ops, shown in the current details; the last few. */
+  /**
+   * Recent commands and ignored signals, for the Temporal UI. They are part of `reportDigest`, so rewording one can
+   * change a replay and needs a new workflow version.
+   */
   notices: string[];
 }
 
-/** What a rollout that is over said last holds on, but not where another template has been settled without one. */
+/** A completed rollout's last allowance applies until another revision becomes stable without a rollout. */
 export const allowanceInForce = ({
   rollout,
   stableRevision,
@@ -126,7 +147,6 @@ export const newWorkloadState = (): WorkloadState => ({
   handled: { generation: 0, triggers: '' },
   told: { reached: '', partition: 0, blockers: '', blocked: '', spec: '', report: '', shown: '' },
   pausedByUser: false,
-  retryGates: false,
   events: [],
   isRung: false,
   isResync: false,

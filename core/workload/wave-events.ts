@@ -1,24 +1,20 @@
-/**
- * What people hear of a wave, as events of the workload, under the names that the existing operators gave such events (game-workloads
- * §4). Pure.
- */
+/** Builds the Kubernetes events for a wave. Event reasons match those of the BCS operators. */
 import type { Act, Move, Unresolved } from './plan/types.ts';
 import type { EventNote } from './state.ts';
 
-const NAMES_IN_EVENT = 5;
+const MAX_NAMES_PER_EVENT = 5;
 
-/** What came of some of its moves. */
 interface WaveResult {
   done: number;
   unresolved: Unresolved[];
-  /** One sentence of the first refusal. */
+  /** The message of the first rejected write. */
   refusal?: string;
 }
 
-interface Told {
+interface EventRule {
   is: (move: Move) => boolean;
   reason: string;
-  /** Before the names of the pods, and after them. */
+  /** Text before and after the pod names. */
   verb: string;
   after?: string;
 }
@@ -30,13 +26,13 @@ const isAct =
 const isDelete = (move: Move, cause?: 'update' | 'failed'): boolean =>
   move.act === 'delete' && move.force !== true && move.cause === cause;
 const isHot = (move: Move): boolean => 'isHot' in move && move.isHot === true;
-const asksAfterUpdate = (move: Move): boolean => move.act === 'mark' && move.mark.kind === 'updated';
+const startsPostUpdateHook = (move: Move): boolean => move.act === 'mark' && move.mark.kind === 'updated';
 
-const TOLD: readonly Told[] = [
+const EVENT_RULES: readonly EventRule[] = [
   {
     is: (move) => move.act === 'create' && move.claims !== undefined,
     reason: 'SuccessfulCreate',
-    verb: 'Made the missing claims of',
+    verb: 'Created the missing claims of',
   },
   { is: isAct('create'), reason: 'SuccessfulCreate', verb: 'Created' },
   { is: (move) => isDelete(move), reason: 'SuccessfulDelete', verb: 'Deleted' },
@@ -52,50 +48,54 @@ const TOLD: readonly Told[] = [
     verb: 'Deleted',
     after: ', which will not run again',
   },
-  // The blank is theirs.
+  // BCS spells this reason with a space.
   {
     is: (move) => move.act === 'delete' && move.force === true,
     reason: 'SuccessfulForce Delete',
-    verb: 'Deleted by force',
+    verb: 'Force-deleted',
   },
   { is: isAct('adopt'), reason: 'SuccessfulAdopt', verb: 'Adopted' },
-  { is: isAct('release'), reason: 'SuccessfulRelease', verb: 'Let go of' },
-  { is: isAct('close-gate'), reason: 'UpdatingPodInPlace', verb: 'Began to update in place' },
-  { is: isHot, reason: 'SuccessfulUpdatePodHotPatch', verb: 'Gave new images by hot patch to' },
+  { is: isAct('release'), reason: 'SuccessfulRelease', verb: 'Released' },
+  { is: isAct('close-gate'), reason: 'UpdatingPodInPlace', verb: 'Started the in-place update of' },
+  { is: isHot, reason: 'SuccessfulUpdatePodHotPatch', verb: 'Hot-patched the images of' },
   { is: isAct('patch-metadata'), reason: 'SuccessfulUpdatePodInPlace', verb: 'Changed labels and annotations of' },
-  { is: isAct('open-gate'), reason: 'SuccessfulUpdatePodInPlace', verb: 'Took back into service' },
-  { is: (move) => isAct('mark')(move) && !asksAfterUpdate(move), reason: 'HookAsked', verb: 'Asked the hook of' },
-  { is: asksAfterUpdate, reason: 'SuccessfulCreatePostHookRun', verb: 'Asked the hook after the update of' },
+  { is: isAct('open-gate'), reason: 'SuccessfulUpdatePodInPlace', verb: 'Opened the readiness gate of' },
+  {
+    is: (move) => isAct('mark')(move) && !startsPostUpdateHook(move),
+    reason: 'HookAsked',
+    verb: 'Started the lifecycle hook of',
+  },
+  { is: startsPostUpdateHook, reason: 'SuccessfulCreatePostHookRun', verb: 'Started the post-update hook of' },
 ];
 
-/** One event per kind of move and wave, with the first few names (a pod more is a number, not a line), and one of what was refused. */
+/** Returns one event per type of move, listing the first few pods, and at most one warning for rejected writes. */
 export function waveEvents(moves: Move[], results: WaveResult[]): EventNote[] {
-  const refused = results.flatMap((result) => refusalOf(moves, result)).slice(0, 1);
-  if (!results.some(({ done }) => done > 0)) return refused;
-  const open = new Set(results.flatMap(({ unresolved }) => unresolved.map(keyOf)));
-  const settled = moves.filter((move) => !open.has(keyOf(move)));
-  return [...TOLD.flatMap((told) => noteOf(told, settled)), ...refused];
+  const warnings = results.flatMap((result) => rejectionEvent(moves, result)).slice(0, 1);
+  if (!results.some(({ done }) => done > 0)) return warnings;
+  const unresolvedKeys = new Set(results.flatMap(({ unresolved }) => unresolved.map(keyOf)));
+  const settled = moves.filter((move) => !unresolvedKeys.has(keyOf(move)));
+  return [...EVENT_RULES.flatMap((rule) => successEvent(rule, settled)), ...warnings];
 }
 
 const keyOf = ({ act, pod }: Pick<Unresolved, 'act' | 'pod'>): string => `${act}/${pod}`;
 
-function noteOf({ is, reason, verb, after = '' }: Told, moves: Move[]): EventNote[] {
+function successEvent({ is, reason, verb, after = '' }: EventRule, moves: Move[]): EventNote[] {
   const names = moves.filter(is).map(({ pod }) => pod);
   if (names.length === 0) return [];
-  const rest = names.length > NAMES_IN_EVENT ? ` and ${names.length - NAMES_IN_EVENT} more` : '';
+  const rest = names.length > MAX_NAMES_PER_EVENT ? ` and ${names.length - MAX_NAMES_PER_EVENT} more` : '';
   const pods = names.length === 1 ? 'pod' : `${names.length} pods:`;
-  const shown = names.slice(0, NAMES_IN_EVENT).join(', ');
-  return [{ type: 'Normal', reason, message: `${verb} ${pods} ${shown}${rest}${after}` }];
+  const listed = names.slice(0, MAX_NAMES_PER_EVENT).join(', ');
+  return [{ type: 'Normal', reason, message: `${verb} ${pods} ${listed}${rest}${after}` }];
 }
 
-function refusalOf(moves: Move[], { unresolved, refusal }: WaveResult): EventNote[] {
+function rejectionEvent(moves: Move[], { unresolved, refusal }: WaveResult): EventNote[] {
   if (refusal === undefined) return [];
   const item = unresolved.find(({ outcome }) => outcome === 'refused');
   const move = moves.find((each) => item !== undefined && keyOf(each) === keyOf(item));
-  return [{ type: 'Warning', reason: move === undefined ? 'MoveRefused' : reasonOf(move), message: refusal }];
+  return [{ type: 'Warning', reason: move === undefined ? 'MoveRefused' : failureReason(move), message: refusal }];
 }
 
-function reasonOf(move: Move): string {
+function failureReason(move: Move): string {
   switch (move.act) {
     case 'create':
       return 'FailedCreate';
@@ -108,7 +108,7 @@ function reasonOf(move: Move): string {
     case 'open-gate':
       return 'FailedUpdatePodInPlace';
     case 'mark':
-      return asksAfterUpdate(move) ? 'FailedCreatePostHookRun' : 'MoveRefused';
+      return startsPostUpdateHook(move) ? 'FailedCreatePostHookRun' : 'MoveRefused';
     case 'unmark':
     case 'end-hook':
     case 'fence':

@@ -10,7 +10,6 @@ import { afterAll, beforeAll } from 'vitest';
 import { childEnvironment } from '../../devstack/child-environment.ts';
 import { findPorts } from '../../devstack/ports.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
-import { WORKLOAD_RULES } from '../../workflows/workload/version.ts';
 import { HookTarget } from '../integration/hooks/hook-target.ts';
 import { keepHistory } from '../replay/save-history.ts';
 import { assertKept, judgeAuditLog, type Verdict } from '../support/audit/checker.ts';
@@ -24,7 +23,7 @@ import type { GameVariant } from './manifests.ts';
 import { Game } from './workload.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
-const MAIN = resolve(ROOT, 'cli/main.ts');
+const MAIN = 'cli/main.ts';
 /** Two processors and six servers: a controller takes its time to come up. */
 const READY_WITHIN_MS = 90_000;
 const STARTS = 3;
@@ -60,14 +59,18 @@ export class ChaosScene {
     this.client = new Client({ connection, identity: TEST_IDENTITY });
   }
 
-  static async open(): Promise<ChaosScene> {
+  static async open(checkout = ROOT): Promise<ChaosScene> {
     const components = ['kube-apiserver', 'kwok', 'temporal'] as const;
     const [stack, target] = await Promise.all([startDevstack({ components }), HookTarget.open()]);
     target.answer('/age', () => ({ value: 20 }));
     const connection = await Connection.connect({ address: stack.env.TEMPORAL_ADDRESS });
     const scene = new ChaosScene(stack, target, connection);
-    await execute(process.execPath, [MAIN, 'install'], { cwd: ROOT, env: childEnvironment(stack.env) });
+    await scene.install(checkout);
     return scene;
+  }
+
+  async install(checkout = ROOT): Promise<void> {
+    await execute(process.execPath, [MAIN, 'install'], { cwd: checkout, env: childEnvironment(this.stack.env) });
   }
 
   async close(): Promise<void> {
@@ -78,9 +81,9 @@ export class ChaosScene {
   }
 
   /** Starts a controller behind a proxy of its own. */
-  async hire(): Promise<Operator> {
+  async hire(checkout = ROOT): Promise<Operator> {
     const proxy = await startFaultProxy({ target: { kubeconfigPath: this.stack.kubeconfig } });
-    const options = await this.#controllerOptions(proxy);
+    const options = await this.#controllerOptions(proxy, checkout);
     const operator = { proxy, controller: await superviseStart(options), readyUrl: options.readyUrl };
     this.#operators.add(operator);
     return operator;
@@ -92,13 +95,13 @@ export class ChaosScene {
     await operator.proxy.close();
   }
 
-  async #controllerOptions(proxy: FaultProxy): Promise<ControllerOptions> {
+  async #controllerOptions(proxy: FaultProxy, checkout: string): Promise<ControllerOptions> {
     const { controller: port } = await findPorts(['controller']);
     const listen = `127.0.0.1:${port}`;
     return {
       command: process.execPath,
       args: [MAIN, 'controller', '--listen', listen, '--log-level', 'warn', '--identity', TEST_IDENTITY],
-      cwd: ROOT,
+      cwd: checkout,
       env: { ...this.stack.env, KUBECONFIG: proxy.kubeconfigPath },
       readyUrl: `http://${listen}/readyz`,
       readyTimeoutMs: READY_WITHIN_MS,
@@ -150,8 +153,7 @@ export class ChaosScene {
   async keepHistory(workflowId: string, name: string): Promise<void> {
     if (process.env.EXPORT_HISTORIES === undefined) return;
     const json = await this.temporal('workflow', 'show', '--workflow-id', workflowId, '--output', 'json');
-    // Those that runs of other rules have left are kept beside it.
-    keepHistory(`${name}-rules-${WORKLOAD_RULES}`, json);
+    keepHistory(name, json);
   }
 }
 

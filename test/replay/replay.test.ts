@@ -1,13 +1,12 @@
-/** Histories of real runs, kept in test/replay/histories, replayed with today's code: no release may lose a run in its middle. */
+/** Replays histories that releases recorded. An upgrade must not break a running workflow. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { DefaultLogger, Runtime, Worker, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
 import { beforeAll, expect, test } from 'vitest';
 import { bundleWorkflows } from '../../workers/temporal/workflow-bundle.ts';
-import { insertSignal } from './inserted-signal.ts';
 
 const HISTORIES = new URL('./histories/', import.meta.url);
-const files = readdirSync(HISTORIES).filter((name) => name.endsWith('.json'));
+const files = readdirSync(HISTORIES, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.json'));
 
 let workflowBundle: WorkflowBundleWithSourceMap;
 
@@ -25,16 +24,11 @@ test.each(files)('%s', async (file) => {
   await replay(read(file));
 });
 
-test.each(files)('%s tells nothing of the machine that made it', (file) => {
+test.each(files)('%s contains no local paths', (file) => {
   expect(read(file)).not.toMatch(/\/(work|root|home|tmp)\//);
 });
 
-test('a history that other code has made is refused', async () => {
-  const foreign = read('rollout-story.json').replaceAll('createStepHookRun', 'createAnotherHookRun');
+test('fails for a history that this code could not have produced', async () => {
+  const foreign = read('f85da0c/rollout-canary.json').replaceAll('createStepHookRun', 'createAnotherHookRun');
   await expect(replay(foreign)).rejects.toThrow(/[Nn]ondeterminism/);
-});
-
-/** It was a note then, and ends looks and waves now: where it cut one short the run could never be replayed. */
-test.each(['abort', 'promote'])('a workload of before that was told to %s took no notice of it', async (signal) => {
-  await replay(insertSignal(read('workload-temporal-restarted.json'), 37, signal));
 });

@@ -1,10 +1,12 @@
-/** Histories that every later release has to replay, as the temporal CLI shows them. */
-import { writeFileSync } from 'node:fs';
+/** Saves workflow histories, in the JSON format of the temporal CLI, for the replay test. */
+import { mkdirSync, writeFileSync } from 'node:fs';
 
-const HISTORIES = new URL('./histories/', import.meta.url);
+/** Each release has a folder that never changes. At a release, rename this one. */
+const FOLDER = new URL('./histories/unreleased/', import.meta.url);
 
-/** Keeps a history under its name. Stack traces tell where a checkout lies, and no replay reads them. */
-export function keepHistory(name: string, shown: string): void {
-  const history: unknown = JSON.parse(shown, (key, value: unknown) => (key === 'stackTrace' ? '' : value));
-  writeFileSync(new URL(`${name}.json`, HISTORIES), `${JSON.stringify(history)}\n`);
+/** Drops stack traces, which contain local paths and are not needed for replay. */
+export function keepHistory(name: string, json: string): void {
+  const history: unknown = JSON.parse(json, (key, value: unknown) => (key === 'stackTrace' ? '' : value));
+  mkdirSync(FOLDER, { recursive: true });
+  writeFileSync(new URL(`${name}.json`, FOLDER), `${JSON.stringify(history)}\n`);
 }

@@ -1,12 +1,12 @@
 /**
- * Elects the one process that rings the bells (design §7): whoever runs the attempt of the single activity here. Decides
- * nothing else. Its memo holds the cluster's identity.
+ * Leader election: the process that runs this workflow's only activity is the dispatcher. The memo holds the cluster's
+ * identity. The released name of the workflow, activity and task queue is `doorbell`.
  */
 import { ActivityCancellationType, continueAsNew, proxyActivities, setCurrentDetails } from '@temporalio/workflow';
 import { DOORBELL_QUEUE } from '../queues.ts';
 
 export interface DoorbellActivities {
-  /** Returns after some hours, so that the history stays short; another attempt takes over when it does not beat. */
+  /** Returns after some hours to keep the history short. If heartbeats stop, another process gets the next attempt. */
   doorbell(): Promise<void>;
 }
 
@@ -19,7 +19,9 @@ const activities = proxyActivities<DoorbellActivities>({
 });
 
 export async function doorbell(): Promise<void> {
-  setCurrentDetails('The pending activity names the worker that watches the cluster and rings the bells.');
+  setCurrentDetails(
+    'The worker of the pending activity is the leader. It watches the cluster and sends reconcile requests.',
+  );
   await activities.doorbell();
   await continueAsNew<typeof doorbell>();
 }

@@ -1,4 +1,2 @@
-/** The name under which the doorbell workflow runs; for those who start it. */
-
-/** Workflow id of the singleton. */
+/** Workflow id of the leader election. There is one per Temporal namespace. */
 export const DOORBELL_ID = 'holdfast/doorbell';

@@ -1,7 +1,7 @@
 /**
- * One HookRun from its first measurement to its verdict, and to its deletion where it has a time for that: a single activity
- * measures, writes the object's status and resumes from it. The workflow decides only whether to look again, shows how far it is,
- * and tells a rollout that waits for the step.
+ * The workflow of one HookRun, from its first measurement to its result and its expiry. One activity measures, writes
+ * the status and resumes from it after a crash. The workflow restarts that activity when the object changes, and
+ * signals the rollout if the HookRun belongs to a canary step.
  */
 import {
   CancellationScope,
@@ -28,7 +28,7 @@ import { HOOK_QUEUE } from '../queues.ts';
 import { describeGone, describeMeasuring, describeVerdict } from './details.ts';
 import type { HookRunInput } from './start.ts';
 
-/** An attempt lasts half an hour at most, for slow measurements beside others; a dead worker is noticed by its heartbeat. */
+/** An attempt ends by itself after 30 minutes. The heartbeat timeout detects a dead worker. */
 const OPTIONS = {
   taskQueue: HOOK_QUEUE,
   startToCloseTimeout: '35m',
@@ -36,61 +36,61 @@ const OPTIONS = {
   retry: { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '30s' },
 } as const;
 
-/** It has no heartbeat: between its short attempts it is nowhere. */
+/** Attempts are short, so they need no heartbeat. */
 const EXPIRY_OPTIONS = { ...OPTIONS, startToCloseTimeout: '1m', heartbeatTimeout: undefined } as const;
 
-/** Bells, and news to show, are what makes this history grow. */
+/** The history grows with `wake` signals and progress results. */
 const MAX_HISTORY_EVENTS = 2_000;
 
 const { measureHookRun } = proxyActivities<HookActivities>(OPTIONS);
 const { expireHookRun } = proxyActivities<HookActivities>(EXPIRY_OPTIONS);
 
-/** Answers with the verdict; `Gone` where the object was deleted before it had one. */
+/** Returns the result, or `Gone` if the object was deleted before it finished. */
 export async function hookRun(input: HookRunInput): Promise<HookRunGone | HookRunVerdict> {
-  const box = new HookRunBox(input);
-  setHandler(wake, (bell) => box.ring(bell), { description: 'The HookRun changed: look at it again.' });
+  const runner = new HookRunner(input);
+  setHandler(wake, (request) => runner.ring(request), { description: 'Reconcile request: the HookRun changed' });
   setCurrentDetails(describeMeasuring(input));
   for (;;) {
-    if (box.next !== undefined) await continueAsNew<typeof hookRun>(box.next);
-    const outcome = await box.measure();
+    if (runner.next !== undefined) await continueAsNew<typeof hookRun>(runner.next);
+    const outcome = await runner.measure();
     if (outcome === undefined) continue;
-    if (outcome.phase === 'Running') box.show(outcome);
+    if (outcome.phase === 'Running') runner.show(outcome);
     else if (outcome.phase === 'Gone') {
-      await goOnWithAnother(input, outcome);
-      if (box.verdict === undefined) await tellStepGone(input, 'it was deleted before it had a verdict');
+      await continueIfRecreated(input, outcome);
+      if (runner.verdict === undefined) await signalGone(input, 'it was deleted before it finished');
       setCurrentDetails(describeGone(input));
-      if (!box.hasNews) return box.verdict ?? outcome;
+      if (!runner.hasNews) return runner.verdict ?? outcome;
     } else {
-      await tellRollout(input, outcome);
+      await signalResult(input, outcome);
       setCurrentDetails(describeVerdict(input, outcome));
-      box.verdict = outcome;
-      if (!box.hasNews && outcome.deleteAt !== undefined) await expire(input, box);
-      if (!box.hasNews) return outcome;
+      runner.verdict = outcome;
+      if (!runner.hasNews && outcome.deleteAt !== undefined) await expire(input, runner);
+      if (!runner.hasNews) return outcome;
     }
   }
 }
 
-async function expire(input: HookRunInput, box: HookRunBox): Promise<void> {
-  const end = await box.expire();
-  if (end?.phase === 'Gone') await goOnWithAnother(input, end);
+async function expire(input: HookRunInput, runner: HookRunner): Promise<void> {
+  const end = await runner.expire();
+  if (end?.phase === 'Gone') await continueIfRecreated(input, end);
 }
 
-/** Another object under the name of this one is the next run of this workflow. */
-async function goOnWithAnother(input: HookRunInput, { liveUid }: HookRunGone): Promise<void> {
+/** A new HookRun with the same name has the same workflow id, so it becomes the next run. */
+async function continueIfRecreated(input: HookRunInput, { liveUid }: HookRunGone): Promise<void> {
   if (liveUid !== undefined) await continueAsNew<typeof hookRun>({ ...input, uid: liveUid, generation: undefined });
 }
 
-/** The state of one run: what was seen of the object, and the measuring that goes on. */
-class HookRunBox {
+/** Runs the activities and cancels them when the HookRun changes. */
+class HookRunner {
   readonly #input: HookRunInput;
   readonly #maxLength: number;
   #generation: number;
   #scope: CancellationScope | undefined;
-  #shown: ShownProgress = { state: '', untilMs: 0 };
+  #reported: ShownProgress = { state: '', untilMs: 0 };
   verdict: HookRunVerdict | undefined;
-  /** A bell that the measuring has not seen. */
+  /** The object changed after the current activity started. */
   hasNews = false;
-  /** Set when the history has grown long: the next run goes on from the object. */
+  /** Input for continue-as-new, set once the history is too long. */
   next: HookRunInput | undefined;
 
   constructor(input: HookRunInput) {
@@ -99,29 +99,29 @@ class HookRunBox {
     this.#generation = input.generation ?? 1;
   }
 
-  /** A changed, deleted or other object ends the measuring, which then looks again; every other bell is nothing new. */
-  ring(bell: Wake): void {
+  /** Cancels the activity if the object's spec changed, or if it was deleted or recreated. */
+  ring(request: Wake): void {
     const { uid } = this.#input;
-    if (typeof bell?.uid !== 'string') return;
-    const generation = bell.uid === uid ? (bell.generation ?? 0) : 0;
-    const isNews = bell.uid !== uid || generation > this.#generation || bell.reason === 'deleted';
+    if (typeof request?.uid !== 'string') return;
+    const generation = request.uid === uid ? (request.generation ?? 0) : 0;
+    const isChanged = request.uid !== uid || generation > this.#generation || request.reason === 'deleted';
     this.#generation = Math.max(this.#generation, generation);
-    const length = this.#lookAtLength();
-    // A measuring that is cut short makes again what it has not written: only for news, or where bells alone would not end.
-    if (!isNews && length <= 2 * this.#maxLength) return;
+    const length = this.#checkHistoryLength();
+    // Canceling repeats unwritten measurements. Without a change, do it only to keep signals from filling the history.
+    if (!isChanged && length <= 2 * this.#maxLength) return;
     this.hasNews = true;
     this.#scope?.cancel();
   }
 
-  /** What the details show, and what the next measuring need not tell again. */
+  /** Updates the UI. The next activity gets `shown`, so that it returns only for new progress. */
   show({ metrics, shown }: HookRunProgress): void {
-    this.#shown = shown;
+    this.#reported = shown;
     setCurrentDetails(describeMeasuring(this.#input, metrics));
-    this.#lookAtLength();
+    this.#checkHistoryLength();
   }
 
-  /** How long the history is; too long, and the next run goes on once the measuring has come to an end of its own. */
-  #lookAtLength(): number {
+  /** Returns the history length. If it is too long, requests continue-as-new for when the activity returns. */
+  #checkHistoryLength(): number {
     const { historyLength } = workflowInfo();
     if (historyLength > this.#maxLength) this.next = { ...this.#input, generation: this.#generation };
     return historyLength;
@@ -129,20 +129,20 @@ class HookRunBox {
 
   measure(): Promise<HookRunOutcome | undefined> {
     const { namespace, name, uid } = this.#input;
-    const request = { namespace, name, uid, shown: this.#shown };
+    const request = { namespace, name, uid, shown: this.#reported };
     const summary = `measure HookRun ${name}`;
-    return this.#untilNews(() => measureHookRun.executeWithOptions({ ...OPTIONS, summary }, [request]));
+    return this.#runUntilChanged(() => measureHookRun.executeWithOptions({ ...OPTIONS, summary }, [request]));
   }
 
   expire(): Promise<HookRunGone | { phase: 'Kept' } | undefined> {
     const { namespace, name, uid } = this.#input;
-    const summary = `delete HookRun ${name} when its time has come`;
+    const summary = `delete HookRun ${name} when it expires`;
     const options = { ...EXPIRY_OPTIONS, summary };
-    return this.#untilNews(() => expireHookRun.executeWithOptions(options, [{ namespace, name, uid }]));
+    return this.#runUntilChanged(() => expireHookRun.executeWithOptions(options, [{ namespace, name, uid }]));
   }
 
-  /** undefined when a bell ended it: there is something new to look at. */
-  async #untilNews<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
+  /** Returns undefined if a change to the object canceled `work`. */
+  async #runUntilChanged<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
     const scope = new CancellationScope();
     this.#scope = scope;
     this.hasNews = false;
@@ -159,23 +159,23 @@ class HookRunBox {
   }
 }
 
-/** Only a rollout's hook step waits for the message; gates read the HookRun's status. */
-async function tellRollout(input: HookRunInput, verdict: HookRunVerdict): Promise<void> {
-  const { type, name, phase, message, workload } = verdict;
-  if (type !== 'canary-step' || workload === undefined) await tellStepGone(input, 'another HookRun has its name now');
-  else await tell({ ...workload, namespace: input.namespace }, { hookRun: name, phase, message });
+/** Only canary steps need the signal. The planner reads lifecycle hook results from the HookRun status. */
+async function signalResult(input: HookRunInput, result: HookRunVerdict): Promise<void> {
+  const { type, name, phase, message, workload } = result;
+  if (type !== 'canary-step' || workload === undefined) await signalGone(input, 'another HookRun has its name now');
+  else await signalFinished({ ...workload, namespace: input.namespace }, { hookRun: name, phase, message });
 }
 
-/** The run that a step waits for will have no verdict: without this word its rollout would wait for ever. */
-async function tellStepGone({ namespace, name, step }: HookRunInput, message: string): Promise<void> {
-  if (step !== undefined) await tell({ ...step, namespace }, { hookRun: name, phase: 'Gone', message });
+/** Without this signal the rollout would wait forever for a HookRun that no longer exists. */
+async function signalGone({ namespace, name, step }: HookRunInput, message: string): Promise<void> {
+  if (step !== undefined) await signalFinished({ ...step, namespace }, { hookRun: name, phase: 'Gone', message });
 }
 
-async function tell(workload: ObjectKey, news: Finished): Promise<void> {
+async function signalFinished(workload: ObjectKey, message: Finished): Promise<void> {
   try {
-    await getExternalWorkflowHandle(rolloutId(workload)).signal(finished, news);
+    await getExternalWorkflowHandle(rolloutId(workload)).signal(finished, message);
   } catch (error) {
     if (isCancellation(error)) throw error;
-    log.info('no rollout waits for this hook run', { hookRun: news.hookRun });
+    log.info('no rollout is waiting for this HookRun', { hookRun: message.hookRun });
   }
 }

@@ -1,4 +1,4 @@
-/** What a rollout does to the world outside: tells the workload, creates and ends HookRuns, writes the closing summary. */
+/** The rollout's side effects: signals to the workload, creating and terminating HookRuns, and writing the summary. */
 import { getExternalWorkflowHandle, log, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { RolloutActivities } from '../../activities/rollout/types.ts';
 import {
@@ -21,7 +21,7 @@ import { tellWorkflow } from '../signal-workflow.ts';
 import type { RolloutBox } from './handlers.ts';
 import type { RolloutArgs } from './start.ts';
 
-/** Short writes: tried again until they succeed, because a rollout cannot go on without them. */
+/** Retried without limit, because the rollout cannot continue without these writes. */
 const OPTIONS = {
   taskQueue: MOVE_QUEUE,
   startToCloseTimeout: '30s',
@@ -29,95 +29,107 @@ const OPTIONS = {
 } as const;
 
 const activities = proxyActivities<RolloutActivities>(OPTIONS);
-const beside = proxyLocalActivities<Pick<RolloutActivities, 'closeRollout'>>(BESIDE);
+const localActivities = proxyLocalActivities<Pick<RolloutActivities, 'closeRollout'>>(BESIDE);
 
 /**
- * Not what follows from an update: that is in the history only when its workflow task is over, and the workload must not hear of it
- * before. Runs of before send all by the server.
+ * An update is durable only once its workflow task completes. A local activity would signal the workload before that,
+ * so the allowance that follows an update goes through the server.
  */
-function tellsBeside(box: RolloutBox): boolean {
-  const isOfUpdate = box.isAnswered === true;
-  box.isAnswered = false;
-  return box.state.rulesVersion >= 5 && !isOfUpdate;
+function maySignalLocally(context: RolloutBox): boolean {
+  const followsUpdate = context.isAnswered === true;
+  context.isAnswered = false;
+  return !followsUpdate;
 }
 
-type WantOf<A extends Want['act']> = Extract<Want, { act: A }>;
+type ActionOf<A extends Want['act']> = Extract<Want, { act: A }>;
 
-/** Sends the allowance; where nobody is there to take it, the state says when to try again. */
-export async function sendAllow(box: RolloutBox, { key, uid }: RolloutArgs, want: WantOf<'allow'>): Promise<void> {
-  const { sequence, allowance, view } = want;
-  box.state = applySent(box.state, sequence);
+/** Sends the allowance. A failure schedules a retry. */
+export async function sendAllow(
+  context: RolloutBox,
+  { key, uid }: RolloutArgs,
+  action: ActionOf<'allow'>,
+): Promise<void> {
+  const { sequence, allowance, view } = action;
+  context.state = applySent(context.state, sequence);
   try {
-    const word = { uid, number: box.state.number, sequence, allowance, view };
-    await tellWorkflow(workloadId(key), allow, word, { isBeside: tellsBeside(box) });
-    box.state = applyDelivered(box.state);
+    const message = { uid, number: context.state.number, sequence, allowance, view };
+    await tellWorkflow(workloadId(key), allow, message, { isBeside: maySignalLocally(context) });
+    context.state = applyDelivered(context.state);
   } catch (error) {
-    log.warn('the workload could not be told', { sequence, error: sentence(error) });
-    box.state = applyUndelivered(box.state, Date.now());
+    log.warn('could not signal the workload', { sequence, error: rootCauseMessage(error) });
+    context.state = applyUndelivered(context.state, Date.now());
   }
 }
 
-/** A person's word about gates; lost where the workload is not there, as its gates are then. */
-export async function forwardWord(box: RolloutBox, { key }: RolloutArgs, want: WantOf<'forward'>): Promise<void> {
-  box.state = applyForwarded(box.state);
+/** Not retried: if the workload workflow is not running, its hook state is gone too. */
+export async function forwardWord(
+  context: RolloutBox,
+  { key }: RolloutArgs,
+  action: ActionOf<'forward'>,
+): Promise<void> {
+  context.state = applyForwarded(context.state);
   try {
-    await getExternalWorkflowHandle(workloadId(key)).signal(humanSignal(want.verb), withoutStep(want.message));
+    await getExternalWorkflowHandle(workloadId(key)).signal(humanSignal(action.verb), withoutStep(action.message));
   } catch (error) {
-    log.warn(`the workload could not be told to ${want.verb}`, { error: sentence(error) });
+    log.warn(`could not forward ${action.verb} to the workload`, { error: rootCauseMessage(error) });
   }
 }
 
-/** Returns at once: the rollout stays open to messages while the API is down. */
+/** Does not wait for the activity, so that the rollout handles commands while the API server is unavailable. */
 export function createHookRun(
-  box: RolloutBox,
+  context: RolloutBox,
   { key, uid, start }: RolloutArgs,
-  want: WantOf<'create-hook-run'>,
+  action: ActionOf<'create-hook-run'>,
 ): void {
-  const { stepIndex, attempt, stepsHash, template } = want;
-  box.state = applyHookRequested(box.state);
+  const { stepIndex, attempt, stepsHash, template } = action;
+  context.state = applyHookRequested(context.state);
   const summary = `step ${stepIndex}: hook ${template}, attempt ${attempt}`;
   void activities.createStepHookRun
     .executeWithOptions({ ...OPTIONS, summary }, [
       { key, uid, revision: start.toRevision, stepIndex, stepsHash, number: start.number, attempt },
     ])
-    .catch((error: unknown) => ({ blocked: 'HookRunNotCreated', message: sentence(error) }))
-    .then((answer) => {
-      box.state = applyHookRun(box.state, { stepIndex, attempt }, answer, Date.now());
+    .catch((error: unknown) => ({ blocked: 'HookRunNotCreated', message: rootCauseMessage(error) }))
+    .then((result) => {
+      context.state = applyHookRun(context.state, { stepIndex, attempt }, result, Date.now());
     });
 }
 
-/** Returns at once, as above. */
-export function cancelHookRun(box: RolloutBox, { key }: RolloutArgs, { hookRun }: WantOf<'cancel-hook-run'>): void {
-  box.state = applyCancelRequested(box.state, hookRun);
+/** Like `createHookRun`, does not wait for the activity. */
+export function cancelHookRun(
+  context: RolloutBox,
+  { key }: RolloutArgs,
+  { hookRun }: ActionOf<'cancel-hook-run'>,
+): void {
+  context.state = applyCancelRequested(context.state, hookRun);
   void activities.cancelStepHookRun
     .executeWithOptions({ ...OPTIONS, summary: `terminate HookRun ${hookRun}` }, [
       { namespace: key.namespace, hookRun },
     ])
     .then(() => undefined)
-    .catch((error: unknown) => `HookRun ${hookRun} could not be terminated: ${sentence(error)}`)
-    .then((trouble) => {
-      box.state = applyCallEnded(box.state, Date.now(), trouble);
+    .catch((error: unknown) => `HookRun ${hookRun} could not be terminated: ${rootCauseMessage(error)}`)
+    .then((message) => {
+      context.state = applyCallEnded(context.state, Date.now(), message);
     });
 }
 
-/** Writes the summary; the result stands in Temporal either way. */
-export async function closeRollout({ key, uid, start }: RolloutArgs, result: RolloutResult): Promise<void> {
+/** A failure is only logged, because the workflow result has the same data. */
+export async function closeRollout({ key, uid }: RolloutArgs, result: RolloutResult): Promise<void> {
   const request = { key, uid, result };
   const summary = `close: ${result.outcome}`;
   const remote = () => activities.closeRollout.executeWithOptions({ ...OPTIONS, summary }, [request]);
-  const local = () => beside.closeRollout.executeWithOptions({ ...BESIDE, summary }, [request]);
+  const local = () => localActivities.closeRollout.executeWithOptions({ ...BESIDE, summary }, [request]);
   try {
-    await (start.rulesVersion >= 3 ? doBeside(local, remote) : remote());
+    await doBeside(local, remote);
   } catch (error) {
-    log.warn('the summary of the rollout could not be kept', { error: sentence(error) });
+    log.warn('could not write the rollout summary', { error: rootCauseMessage(error) });
   }
 }
 
 /** A workload has no steps. */
-const withoutStep = ({ step: _, ...word }: HumanMessage): HumanMessage => word;
+const withoutStep = ({ step: _, ...message }: HumanMessage): HumanMessage => message;
 
-/** The innermost message: Temporal wraps what an activity threw. */
-function sentence(error: unknown): string {
+/** Temporal wraps the error that an activity threw. */
+function rootCauseMessage(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? sentence(error.cause) : error.message;
+  return error.cause instanceof Error ? rootCauseMessage(error.cause) : error.message;
 }

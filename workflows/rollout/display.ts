@@ -1,22 +1,22 @@
-/** Shows a rollout in Temporal: current details cost nothing, search attributes one event and only when they change. */
+/** Updates the Temporal UI. Current details are free, but an upsert of search attributes adds a history event. */
 import { setCurrentDetails, upsertSearchAttributes } from '@temporalio/workflow';
 import { detailsOf } from '../../core/rollout/details.ts';
 import type { RolloutState } from '../../core/rollout/state.ts';
 import { pausedAttribute, phaseAttribute, stepAttribute, workloadAttribute } from '../search-attributes.ts';
 
-/** Server limit for details: 20,000 bytes; the tail of the log is what goes first. */
+/** The server allows 20,000 bytes. Truncation drops the end of the step log. */
 const DETAILS_MAX_CHARS = 6_500;
 
 export class RolloutDisplay {
-  #shown = '';
+  #lastAttributes = '';
 
   show(state: RolloutState): void {
     setCurrentDetails(detailsOf(state).slice(0, DETAILS_MAX_CHARS));
     const { phase, stepIndex, pause } = state.view;
     const paused = pause !== undefined;
-    const shown = JSON.stringify([phase, stepIndex, paused]);
-    if (shown === this.#shown) return;
-    this.#shown = shown;
+    const attributes = JSON.stringify([phase, stepIndex, paused]);
+    if (attributes === this.#lastAttributes) return;
+    this.#lastAttributes = attributes;
     upsertSearchAttributes([
       { key: workloadAttribute, value: state.workload },
       { key: phaseAttribute, value: phase },

@@ -1,6 +1,6 @@
 /**
- * Every message that a rollout takes. Handlers are synchronous and apply the step machine at once, so that an answer is
- * the truth. What cannot be done, or is not understood, is noted where people look; it never fails the run.
+ * Signal, update and query handlers of the rollout. They are synchronous, so an update's response describes the state
+ * after the command. A rejected or malformed signal is shown in the UI and never fails the workflow.
  */
 import {
   ApplicationFailure,
@@ -33,107 +33,113 @@ import {
 import { blocked, finished, humanSignal, humanUpdate, progressed, reached, revise, supersede } from '../messages.ts';
 import { reportOf, rolloutState } from './query.ts';
 
-/** Holds the one state of a run; whoever changes it replaces it. */
+/** `state` is replaced on every change, never mutated. */
 export interface RolloutBox {
   state: RolloutState;
-  /** An update has changed it, and no word has gone out since. */
+  /** An update changed the state after the last allowance was sent. */
   isAnswered?: boolean;
 }
 
 const DESCRIPTIONS: Record<HumanVerb, string> = {
-  pause: 'Pauses the rollout where it is; {by?, reason?, step?}',
-  resume: 'Ends the present pause; {by?, reason?, step?}, a step that is not the present one is refused',
-  skip: 'Passes the hook or pause of the present step, or failed hooks of pods; {by?, reason?, step?, pod?}',
-  retry:
-    'Runs a failed hook or failed hooks of pods again, or starts an aborted rollout again; {by?, reason?, step?, pod?}',
-  abort: 'Takes all pods back to the stable revision; {by?, reason?, step?}',
-  promote: 'Passes all remaining steps; {by?, reason?, step?}',
+  pause: 'Pauses the rollout; {by?, reason?, step?}',
+  resume: 'Ends the current pause; {by?, reason?, step?}, rejected if step is not the current step',
+  skip: 'Skips the hook or pause of the current step, or failed lifecycle hooks; {by?, reason?, step?, pod?}',
+  retry: 'Runs failed hooks again, or restarts an aborted rollout; {by?, reason?, step?, pod?}',
+  abort: 'Returns all pods to the stable revision; {by?, reason?, step?}',
+  promote: 'Skips all remaining steps; {by?, reason?, step?}',
 };
 
-const KNOWN_VERBS = HUMAN_VERBS.join(', ');
+const KNOWN_COMMANDS = HUMAN_VERBS.join(', ');
 
-/** Sets all handlers; to be called before the first await. */
-export function listen(box: RolloutBox): void {
-  for (const verb of HUMAN_VERBS) listenToPeople(box, verb);
-  listenToWorkflows(box);
-  setHandler(rolloutState, () => reportOf(box.state), { description: 'View, steps and step log of the rollout' });
-  setDefaultSignalHandler((name) => note(box, `unknown signal ${name}: this workflow takes ${KNOWN_VERBS}`));
+/** Call before the first await. */
+export function listen(context: RolloutBox): void {
+  for (const command of HUMAN_VERBS) registerCommand(context, command);
+  registerInternalSignals(context);
+  setHandler(rolloutState, () => reportOf(context.state), { description: 'View, steps and step log of the rollout' });
+  setDefaultSignalHandler((name) =>
+    ignoreMessage(context, `unknown signal ${name}: this workflow takes ${KNOWN_COMMANDS}`),
+  );
   setDefaultUpdateHandler((name) => {
-    throw refused(`unknown update ${name}: this workflow takes ${KNOWN_VERBS}`);
+    throw rejectionFailure(`unknown update ${name}: this workflow takes ${KNOWN_COMMANDS}`);
   });
 }
 
-/** `temporal workflow cancel` is an abort (decision 16): the run stays open for `retry`. */
-export function turnCancelIntoAbort(box: RolloutBox): void {
+/** `temporal workflow cancel` aborts the rollout. The workflow stays open for `retry`. */
+export function turnCancelIntoAbort(context: RolloutBox): void {
   void CancellationScope.current().cancelRequested.catch(() =>
-    signalled(box, 'abort', { by: 'temporal workflow cancel' }),
+    onCommandSignal(context, 'abort', { by: 'temporal workflow cancel' }),
   );
 }
 
-function listenToPeople(box: RolloutBox, verb: HumanVerb): void {
-  const description = DESCRIPTIONS[verb];
-  setHandler(humanSignal(verb), (message) => signalled(box, verb, message), { description });
-  setHandler(humanUpdate(verb), (message) => answered(box, verb, message), {
+function registerCommand(context: RolloutBox, command: HumanVerb): void {
+  const description = DESCRIPTIONS[command];
+  setHandler(humanSignal(command), (message) => onCommandSignal(context, command, message), { description });
+  setHandler(humanUpdate(command), (message) => onCommandUpdate(context, command, message), {
     description,
     validator: (message?: HumanMessage) => {
-      ask(box, verb, message);
+      evaluateCommand(context, command, message);
     },
   });
 }
 
-function listenToWorkflows(box: RolloutBox): void {
-  setHandler(reached, (message: unknown) => take(box, 'reached', message, isReached, applyReached));
-  setHandler(progressed, (message: unknown) => take(box, 'progressed', message, isProgressed, applyProgressed));
-  setHandler(blocked, (message: unknown) => take(box, 'blocked', message, isBlocked, applyBlocked));
-  setHandler(revise, (message: unknown) => take(box, 'revise', message, isRevise, applyRevise));
-  setHandler(supersede, (message: unknown) => take(box, 'supersede', message, isSupersede, applySupersede));
-  setHandler(finished, (message: unknown) => take(box, 'finished', message, isFinished, applyFinished));
+function registerInternalSignals(context: RolloutBox): void {
+  setHandler(reached, (message: unknown) => applyIfValid(context, 'reached', message, isReached, applyReached));
+  setHandler(progressed, (message: unknown) =>
+    applyIfValid(context, 'progressed', message, isProgressed, applyProgressed),
+  );
+  setHandler(blocked, (message: unknown) => applyIfValid(context, 'blocked', message, isBlocked, applyBlocked));
+  setHandler(revise, (message: unknown) => applyIfValid(context, 'revise', message, isRevise, applyRevise));
+  setHandler(supersede, (message: unknown) => applyIfValid(context, 'supersede', message, isSupersede, applySupersede));
+  setHandler(finished, (message: unknown) => applyIfValid(context, 'finished', message, isFinished, applyFinished));
 }
 
-/** A signal has no answer: a refusal goes to the log and the current details. */
-function signalled(box: RolloutBox, verb: HumanVerb, message: unknown): void {
+/** A signal has no response, so a rejection goes to the log and the current details. */
+function onCommandSignal(context: RolloutBox, command: HumanVerb, message: unknown): void {
   try {
-    box.state = ask(box, verb, message).state;
+    context.state = evaluateCommand(context, command, message).state;
   } catch (error) {
     if (!(error instanceof ApplicationFailure)) throw error;
-    note(box, `signal ${verb} was refused: ${error.message}`);
+    ignoreMessage(context, `signal ${command} was rejected: ${error.message}`);
   }
 }
 
-function answered(box: RolloutBox, verb: HumanVerb, message: unknown): string {
-  const { state, answer } = ask(box, verb, message);
-  box.state = state;
-  box.isAnswered = true;
+function onCommandUpdate(context: RolloutBox, command: HumanVerb, message: unknown): string {
+  const { state, answer } = evaluateCommand(context, command, message);
+  context.state = state;
+  context.isAnswered = true;
   return answer;
 }
 
-/** @throws ApplicationFailure with the refusal; this is what the CLI of an update shows. */
-function ask(box: RolloutBox, verb: HumanVerb, message: unknown): { state: RolloutState; answer: string } {
-  const read = readHumanMessage(message);
-  if (typeof read === 'string') throw refused(read);
-  const applied = applyHuman(box.state, verb, read, Date.now());
-  if ('refusal' in applied) throw refused(applied.refusal);
+/** Does not change `context`. @throws ApplicationFailure if the command is rejected. */
+function evaluateCommand(
+  context: RolloutBox,
+  command: HumanVerb,
+  message: unknown,
+): { state: RolloutState; answer: string } {
+  const input = readHumanMessage(message);
+  if (typeof input === 'string') throw rejectionFailure(input);
+  const applied = applyHuman(context.state, command, input, Date.now());
+  if ('refusal' in applied) throw rejectionFailure(applied.refusal);
   return applied;
 }
 
-const refused = (sentence: string) =>
-  ApplicationFailure.create({ message: sentence, type: 'Refused', nonRetryable: true });
+const rejectionFailure = (message: string) =>
+  ApplicationFailure.create({ message, type: 'Refused', nonRetryable: true });
 
 type Apply<T> = (state: RolloutState, message: T, nowMs: number) => RolloutState;
 
-/** Applies what another workflow said; anything of another shape would block the run and is noted instead. */
-function take<T>(
-  box: RolloutBox,
+function applyIfValid<T>(
+  context: RolloutBox,
   name: string,
   message: unknown,
-  is: (value: unknown) => value is T,
+  isValid: (value: unknown) => value is T,
   apply: Apply<T>,
 ): void {
-  if (is(message)) box.state = apply(box.state, message, Date.now());
-  else note(box, `a malformed message ${name} was ignored`);
+  if (isValid(message)) context.state = apply(context.state, message, Date.now());
+  else ignoreMessage(context, `a malformed message ${name} was ignored`);
 }
 
-function note(box: RolloutBox, text: string): void {
+function ignoreMessage(context: RolloutBox, text: string): void {
   log.warn(text);
-  box.state = noteRefusal(box.state, text, Date.now());
+  context.state = noteRefusal(context.state, text, Date.now());
 }

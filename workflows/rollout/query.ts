@@ -1,4 +1,4 @@
-/** What `temporal workflow query --name state` and `holdfast get` read of a rollout. */
+/** The `state` query, used by `temporal workflow query` and `holdfast get`. */
 import { defineQuery } from '@temporalio/workflow';
 import type { RolloutState } from '../../core/rollout/state.ts';
 import type { RolloutView, Step, StepLogEntry } from '../../core/rollout/types.ts';
@@ -10,15 +10,15 @@ export interface RolloutReport {
   view: RolloutView;
   steps: Step[];
   log: StepLogEntry[];
-  /** Why nothing moves, as the workload said; absent while something does. */
+  /** The blocker that the workload last reported. */
   blocked?: { reason: string; message: string; sinceMs: number };
-  /** What was ignored lately, and why. */
+  /** Recently ignored messages. */
   notices: { atMs: number; text: string }[];
 }
 
 export const rolloutState = defineQuery<RolloutReport>('state');
 
-/** The part of the state that people and tools may rely on. */
+/** The public part of the state. */
 export function reportOf(state: RolloutState): RolloutReport {
   const { workload, fromRevision, toRevision, view, steps, log, blocked, notices } = state;
   return { workload, fromRevision, toRevision, view, steps, log, ...(blocked ? { blocked } : {}), notices };

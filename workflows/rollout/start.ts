@@ -1,4 +1,4 @@
-/** How a rollout is started: its one argument, and how it is made from the request of the workload. Pure. */
+/** Builds the input of the rollout workflow. */
 
 import type { StartRolloutRequest } from '../../activities/rollout/types.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
@@ -9,11 +9,10 @@ export interface RolloutArgs {
   key: WorkloadKey;
   uid: string;
   start: RolloutStart;
-  /** State of the run before; only continue-as-new sets it. */
+  /** State of the previous run. Only continue-as-new sets it. */
   carried?: RolloutState;
 }
 
-/** Arguments for `client.workflow.start('rollout', …)`; a rollout started now keeps today's rules to its end. */
 export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest): RolloutArgs {
   const { number, fromRevision, toRevision, rolledBack, resumeAt } = request;
   const { steps, stepsHash, pausedByUser, resumeToken, progressDeadlineSeconds } = spec;
@@ -37,6 +36,6 @@ export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest)
   };
 }
 
-/** One line for the list of runs; `staticSummary` of the start. */
+/** The `staticSummary` shown in the Temporal UI. */
 export const rolloutSummary = ({ start }: RolloutArgs): string =>
   `${start.workload}: ${start.fromRevision} → ${start.toRevision}, rollout ${start.number}`.slice(0, 390);

@@ -1,18 +1,18 @@
-/** A timer of a rollout: as long as the wait is the same, it runs on, so that the Timeline reads as a story. */
+/** A timer that keeps running while its wait is unchanged, so that the UI timeline shows one bar per wait. */
 import { CancellationScope, isCancellation, sleep } from '@temporalio/workflow';
 import type { Wait } from '../../core/rollout/next-action.ts';
 
-/** A wait without an end is a year's timer: it shows in the Timeline, and is begun again if a year passes. */
+/** A wait without a deadline still needs a timer to appear in the timeline. It is restarted after a year. */
 const YEAR_MS = 365 * 24 * 3_600_000;
 
 export class StepTimer {
   #key?: string;
   #endsAtMs = 0;
   #scope?: CancellationScope;
-  /** The timer has fired: the caller looks again at what it waits for. */
+  /** The timer has fired. */
   isDue = false;
 
-  /** Makes sure that a timer runs for this wait, or none. One that ends earlier than asked is kept: it fires and is set anew. */
+  /** Starts, keeps or cancels the timer. One that would fire too early is kept, and set again after it fires. */
   set(wait: Wait | undefined): void {
     if (wait) this.#keep(wait);
     else this.cancel();

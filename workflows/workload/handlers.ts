@@ -1,4 +1,4 @@
-/** Messages that a workload takes. Handlers are synchronous: they change the state, the main loop acts on it. */
+/** Signal and update handlers of the workload. They only change the state, and the reconcile loop acts on it. */
 import {
   ApplicationFailure,
   log,
@@ -19,101 +19,104 @@ import { notice, type WorkloadState } from '../../core/workload/state.ts';
 import { takeAllowance } from '../../core/workload/state-updates.ts';
 import { isAllow, isWake, readHumanMessage } from '../message-validation.ts';
 import { allow, humanSignal, humanUpdate, wake } from '../messages.ts';
-import { abortsHooks } from './patches.ts';
 
-/** The state, and what stops a parked observation or a wave. */
 export interface WorkloadBox {
   state: WorkloadState;
-  /** Set while an observation is parked, or a wave is on its way. */
+  /** Cancels the waiting observation or the running wave, if there is one. */
   interrupt?: () => void;
 }
 
 const DESCRIPTIONS: Record<GateVerb, string> = {
-  retry: 'Asks failed hooks of pods again; {by?, reason?, pod?}',
-  skip: 'Lets pods pass whose hooks failed; {by?, reason?, pod?}',
-  abort: 'Ends hooks that run for pods: they count as failed until retry or skip; {by?, reason?, pod?}',
+  retry: 'Runs failed lifecycle hooks again; {by?, reason?, pod?}',
+  skip: 'Lets pods proceed despite failed lifecycle hooks; {by?, reason?, pod?}',
+  abort: 'Terminates running lifecycle hooks, which count as failed until retry or skip; {by?, reason?, pod?}',
 };
 
-/** Sets all handlers; to be called before the first await. */
-export function listen(box: WorkloadBox): void {
-  setHandler(wake, (message: unknown) => ring(box, message), { description: 'Doorbell: look at the object again' });
-  setHandler(allow, (message: unknown) => permit(box, message), {
-    description: 'The rollout says how far pods may move',
+/** Call before the first await. */
+export function listen(context: WorkloadBox): void {
+  setHandler(wake, (message: unknown) => onWake(context, message), {
+    description: 'Reconcile request: the workload or its pods changed',
   });
-  for (const verb of GATE_VERBS) listenToPeople(box, verb);
-  setDefaultSignalHandler((name) => note(box, `unknown signal ${name}: ${whatIsTaken()}`));
+  setHandler(allow, (message: unknown) => onAllow(context, message), {
+    description: 'Sets how far the rollout allows pods to be updated',
+  });
+  for (const command of GATE_VERBS) registerCommand(context, command);
+  setDefaultSignalHandler((name) => ignoreMessage(context, `unknown signal ${name}: ${usageHint()}`));
   setDefaultUpdateHandler((name) => {
-    throw refused(`unknown update ${name}: ${whatIsTaken()}`);
+    throw rejectionFailure(`unknown update ${name}: ${usageHint()}`);
   });
 }
 
-/** The words of a rollout are often sent to its workload by mistake. */
-const whatIsTaken = (): string =>
+/** Users often send rollout commands to the workload by mistake. */
+const usageHint = (): string =>
   `this workflow takes ${GATE_VERBS.join(', ')} for hooks of pods; what is for its rollout goes to ${workflowInfo().workflowId}/rollout`;
 
-function listenToPeople(box: WorkloadBox, verb: GateVerb): void {
-  const description = DESCRIPTIONS[verb];
-  setHandler(humanSignal(verb), (message) => signalled(box, verb, message), { description });
-  setHandler(humanUpdate(verb), (message) => decide(box, verb, checked(box, verb, message)), {
-    description,
-    validator: (message?: HumanMessage) => {
-      checked(box, verb, message);
-      const idle = refuseIdleWord(box.state, verb);
-      if (idle !== undefined) throw refused(idle);
+function registerCommand(context: WorkloadBox, command: GateVerb): void {
+  const description = DESCRIPTIONS[command];
+  setHandler(humanSignal(command), (message) => onCommandSignal(context, command, message), { description });
+  setHandler(
+    humanUpdate(command),
+    (message) => applyHookCommand(context, command, requireValidCommand(context, command, message)),
+    {
+      description,
+      validator: (message?: HumanMessage) => {
+        requireValidCommand(context, command, message);
+        const rejection = refuseIdleWord(context.state, command);
+        if (rejection !== undefined) throw rejectionFailure(rejection);
+      },
     },
-  });
+  );
 }
 
-/** The message, or one sentence that says why it is not taken. */
-function judged({ state }: WorkloadBox, verb: GateVerb, message: unknown): HumanMessage | string {
-  const read = readHumanMessage(message);
-  return typeof read === 'string' ? read : (refuseGateWord(state, verb, read) ?? read);
+/** Returns the input, or the reason for rejecting it. */
+function validateCommand({ state }: WorkloadBox, command: GateVerb, message: unknown): HumanMessage | string {
+  const input = readHumanMessage(message);
+  return typeof input === 'string' ? input : (refuseGateWord(state, command, input) ?? input);
 }
 
-/** @throws ApplicationFailure with the refusal; this is what the CLI of an update shows. */
-function checked(box: WorkloadBox, verb: GateVerb, message: unknown): HumanMessage {
-  const read = judged(box, verb, message);
-  if (typeof read === 'string') throw refused(read);
-  return read;
+/** @throws ApplicationFailure if the command is rejected. */
+function requireValidCommand(context: WorkloadBox, command: GateVerb, message: unknown): HumanMessage {
+  const input = validateCommand(context, command, message);
+  if (typeof input === 'string') throw rejectionFailure(input);
+  return input;
 }
 
-const refused = (sentence: string) =>
-  ApplicationFailure.create({ message: sentence, type: 'Refused', nonRetryable: true });
+const rejectionFailure = (message: string) =>
+  ApplicationFailure.create({ message, type: 'Refused', nonRetryable: true });
 
-function signalled(box: WorkloadBox, verb: GateVerb, message: unknown): void {
-  const read = judged(box, verb, message);
-  if (verb === 'abort' && !abortsHooks()) note(box, 'signal abort was not taken in that release');
-  else if (typeof read === 'string') note(box, `signal ${verb} was refused: ${read}`);
-  else decide(box, verb, read);
+function onCommandSignal(context: WorkloadBox, command: GateVerb, message: unknown): void {
+  const input = validateCommand(context, command, message);
+  if (typeof input === 'string') ignoreMessage(context, `signal ${command} was refused: ${input}`);
+  else applyHookCommand(context, command, input);
 }
 
-function decide(box: WorkloadBox, verb: GateVerb, message: HumanMessage): string {
-  const answer = takeGateWord(box.state, verb, message, Date.now());
-  stir(box);
-  return answer;
+function applyHookCommand(context: WorkloadBox, command: GateVerb, message: HumanMessage): string {
+  const response = takeGateWord(context.state, command, message, Date.now());
+  reconcileNow(context);
+  return response;
 }
 
-function ring(box: WorkloadBox, message: unknown): void {
-  box.state.signals += 1;
-  box.state.isRung = true;
+function onWake(context: WorkloadBox, message: unknown): void {
+  context.state.signals += 1;
+  context.state.isRung = true;
   if (!isWake(message) || message.reason !== 'resync') return;
-  box.state.isResync = true;
-  box.state.proof.isOutdated = true;
+  context.state.isResync = true;
+  context.state.proof.isOutdated = true;
 }
 
-/** A new allowance stops the observation or the wave: both were made under the old one (design §3). */
-function permit(box: WorkloadBox, message: unknown): void {
-  box.state.signals += 1;
-  if (!isAllow(message)) note(box, 'a malformed message allow was ignored');
-  else if (takeAllowance(box.state, message, Date.now())) stir(box);
+/** A new allowance interrupts the observation or wave, which used the old one. */
+function onAllow(context: WorkloadBox, message: unknown): void {
+  context.state.signals += 1;
+  if (!isAllow(message)) ignoreMessage(context, 'a malformed message allow was ignored');
+  else if (takeAllowance(context.state, message, Date.now())) reconcileNow(context);
 }
 
-function stir(box: WorkloadBox): void {
-  box.state.isRung = true;
-  box.interrupt?.();
+function reconcileNow(context: WorkloadBox): void {
+  context.state.isRung = true;
+  context.interrupt?.();
 }
 
-function note(box: WorkloadBox, text: string): void {
+function ignoreMessage(context: WorkloadBox, text: string): void {
   log.warn(text);
-  notice(box.state, text);
+  notice(context.state, text);
 }

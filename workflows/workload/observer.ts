@@ -1,6 +1,6 @@
 /**
- * How a workload sees the world: beside the workflow where there is something to do or to tell at once, else parked until there
- * is (docs/adr/0018). A look beside it is a marker; a parked one is six events and two ways through the server.
+ * Gets the next observation and its plan. A local activity runs first, because it costs one history event instead of
+ * six. If there is nothing to do yet, a regular activity waits for changes (docs/adr/0018).
  */
 import {
   ActivityCancellationType,
@@ -13,64 +13,63 @@ import type { Observation, ObserveRequest, WorkloadActivities } from '../../acti
 import { BESIDE, doBeside } from '../local-activity.ts';
 import { OBSERVE_QUEUE } from '../queues.ts';
 import type { WorkloadBox } from './handlers.ts';
-import { looksBeside } from './patches.ts';
 
 const { observe } = proxyActivities<WorkloadActivities>({
   taskQueue: OBSERVE_QUEUE,
   startToCloseTimeout: '10 minutes',
   heartbeatTimeout: '10 seconds',
   cancellationType: ActivityCancellationType.TRY_CANCEL,
-  // An outage of the API is over for pods soon after it is over.
+  // A short maximum interval, so that pod updates continue soon after an API server outage.
   retry: { initialInterval: '1 second', maximumInterval: '10 seconds' },
 });
-const beside = proxyLocalActivities<Pick<WorkloadActivities, 'lookNow'>>(BESIDE);
+const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'lookNow'>>(BESIDE);
 
 export class Sight {
-  readonly #box: WorkloadBox;
-  /** Pods are under way: what is to be seen comes with them. */
+  readonly #context: WorkloadBox;
+  /** Pods are in transition, so the next observation skips the local activity and waits. */
   isWaiting = false;
-  /** Since when no look has come to its end. */
-  #cutShortSinceMs: number | undefined;
+  /** Every observation since this time was interrupted. */
+  #interruptedSinceMs: number | undefined;
 
-  constructor(box: WorkloadBox) {
-    this.#box = box;
+  constructor(context: WorkloadBox) {
+    this.#context = context;
   }
 
-  /** Undefined where a message made the look worthless before it was over. */
+  /** Returns undefined if a message interrupted the observation. */
   async look(request: ObserveRequest): Promise<Observation | undefined> {
-    const cutShort = this.#cutShortSinceMs === undefined ? {} : { cutShortSinceMs: this.#cutShortSinceMs };
-    const seen = await this.#see({ ...request, ...cutShort });
-    this.#cutShortSinceMs = seen === undefined ? (this.#cutShortSinceMs ?? Date.now()) : undefined;
-    return seen;
+    const interrupted = this.#interruptedSinceMs === undefined ? {} : { cutShortSinceMs: this.#interruptedSinceMs };
+    const observation = await this.#observeOnce({ ...request, ...interrupted });
+    this.#interruptedSinceMs = observation === undefined ? (this.#interruptedSinceMs ?? Date.now()) : undefined;
+    return observation;
   }
 
-  async #see(request: ObserveRequest): Promise<Observation | undefined> {
-    if (!this.isWaiting && looksBeside()) {
-      const seen = await lookBeside(request);
-      // What came meanwhile would interrupt a parked look.
-      if (seen !== undefined || this.#box.state.isRung) return seen;
+  async #observeOnce(request: ObserveRequest): Promise<Observation | undefined> {
+    if (!this.isWaiting) {
+      const observation = await observeLocally(request);
+      // A message that arrived in the meantime must be handled before waiting.
+      if (observation !== undefined || this.#context.state.isRung) return observation;
     }
-    return await this.#park(request);
+    return await this.#waitForChanges(request);
   }
 
-  async #park(request: ObserveRequest): Promise<Observation | undefined> {
+  async #waitForChanges(request: ObserveRequest): Promise<Observation | undefined> {
     const scope = new CancellationScope();
-    this.#box.interrupt = () => scope.cancel();
+    this.#context.interrupt = () => scope.cancel();
     try {
-      return await scope.run(() => observe.executeWithOptions({ summary: 'look' }, [request]));
+      return await scope.run(() => observe.executeWithOptions({ summary: 'wait for changes' }, [request]));
     } catch (error) {
       if (isCancellation(error) && scope.consideredCancelled && !CancellationScope.current().consideredCancelled)
         return undefined;
       throw error;
     } finally {
-      this.#box.interrupt = undefined;
+      this.#context.interrupt = undefined;
     }
   }
 }
 
-/** One that fails is followed by a parked one, which is tried again. */
-const lookBeside = (request: ObserveRequest): Promise<Observation | undefined> =>
+/** On failure the caller falls back to the regular activity, which has retries. */
+const observeLocally = (request: ObserveRequest): Promise<Observation | undefined> =>
   doBeside(
-    () => beside.lookNow.executeWithOptions({ summary: 'look' }, [request]),
+    () => localActivities.lookNow.executeWithOptions({ summary: 'observe' }, [request]),
     async () => undefined,
   );

@@ -1,27 +1,29 @@
-/** Pods that outlive the object (an orphan delete) are left as if nobody had ever moved them (decision 45). */
+/** After an orphan delete, removes Holdfast's marks from the remaining pods and opens their readiness gates. */
 
 import { ActivityFailure, log, proxyActivities } from '@temporalio/workflow';
 import type { PodActivities } from '../../activities/pods/types.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
 import { MOVE_QUEUE } from '../queues.ts';
 
-/** The name may have another object by then, which waits. Pods that are left are found again by the resync of the doorbell. */
-const RELEASE_WITHIN = '5 minutes';
+/**
+ * Bounded, because a new object with the same name may be waiting. The dispatcher's resync finds any pods that remain.
+ */
+const RELEASE_TIMEOUT = '5 minutes';
 
 const { releasePods } = proxyActivities<PodActivities>({
   taskQueue: MOVE_QUEUE,
   startToCloseTimeout: '60 seconds',
-  scheduleToCloseTimeout: RELEASE_WITHIN,
+  scheduleToCloseTimeout: RELEASE_TIMEOUT,
   heartbeatTimeout: '10 seconds',
   retry: { initialInterval: '1 second', maximumInterval: '10 seconds' },
 });
 
-/** `uid` is empty where this run never knew the object. */
+/** `uid` is empty if this run never observed the object. */
 export async function letGoOfPods(key: WorkloadKey, uid: string): Promise<void> {
   try {
-    await releasePods.executeWithOptions({ summary: 'let go of pods' }, [{ key, uid }]);
+    await releasePods.executeWithOptions({ summary: 'release pods' }, [{ key, uid }]);
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error;
-    log.warn('not all pods could be let go', { error: error.message });
+    log.warn('could not release all pods', { error: error.message });
   }
 }

@@ -1,4 +1,4 @@
-/** What a workload's activities are told of its state: what the planner needs of it, and what a look is about. */
+/** Builds activity requests from the workload state. */
 import type { ObserveRequest, PlanContext, WorkloadKey } from '../../activities/workload/types.ts';
 import { type Asked, isReachedTold } from '../../core/workload/rollout-notifications.ts';
 import { allowanceInForce, type WorkloadState } from '../../core/workload/state.ts';
@@ -7,20 +7,20 @@ export function contextOf(state: WorkloadState): PlanContext {
   const { stableRevision, invalid, unresolved, issued, backOff, failures, gates } = state;
   const stable = stableRevision === '' ? {} : { stableRevision };
   const allowance = allowanceInForce(state);
-  const refused = invalid === undefined ? {} : { invalid };
+  const rejected = invalid === undefined ? {} : { invalid };
   const created = state.createdInFull === true ? { createdInFull: true as const } : {};
   const unserved = state.hasNeverServed === true ? { hasNeverServed: true as const } : {};
-  return { ...stable, allowance, ...refused, unresolved, issued, backOff, failures, gates, ...created, ...unserved };
+  return { ...stable, allowance, ...rejected, unresolved, issued, backOff, failures, gates, ...created, ...unserved };
 }
 
 export function lookRequest(
   key: WorkloadKey,
   state: WorkloadState,
-  asked: Asked,
+  basis: Asked,
   shown: ObserveRequest['shown'],
 ): ObserveRequest {
   const { uid, fence, needsQuorum: quorum, handled, told } = state;
-  const toldReached = isReachedTold(state, asked);
+  const toldReached = isReachedTold(state, basis);
   return {
     key,
     ...(uid === '' ? {} : { uid }),

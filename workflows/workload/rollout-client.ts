@@ -1,4 +1,4 @@
-/** The workload's side of its rollout: starts it, tells it what was reached, what blocks, and what the spec says now. */
+/** Starts, signals and ends a workload's rollout workflow. */
 
 import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
@@ -20,30 +20,32 @@ import { BESIDE, doBeside } from '../local-activity.ts';
 import { blocked, progressed, reached, revise, supersede } from '../messages.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
 import { tellWorkflow } from '../signal-workflow.ts';
-import { isThrifty, looksBeside, tellsProgress } from './patches.ts';
 
-/** Waits for the run before it to close, so it may take a while; it heartbeats. */
+/** The timeout is long because the activity waits for the previous run to close. */
 const { startRollout } = proxyActivities<RolloutActivities>({
   taskQueue: WORKFLOW_QUEUE,
   startToCloseTimeout: '5 minutes',
   heartbeatTimeout: '10 seconds',
 });
-const beside = proxyLocalActivities<Pick<RolloutActivities, 'startRollout'>>(BESIDE);
+const localActivities = proxyLocalActivities<Pick<RolloutActivities, 'startRollout'>>(BESIDE);
 
-/** Sends to the rollout; a run that is not there is looked for at the next resync. */
-async function tell(key: WorkloadKey, state: WorkloadState, send: (id: string) => Promise<void>): Promise<void> {
+/** A failed signal triggers a resync, which restarts the rollout workflow if it is not running. */
+async function signalRollout(
+  key: WorkloadKey,
+  state: WorkloadState,
+  send: (id: string) => Promise<void>,
+): Promise<void> {
   try {
     await send(rolloutId(key));
   } catch (error) {
     notice(state, `rollout ${rolloutId(key)} could not be told: ${error instanceof Error ? error.message : 'unknown'}`);
     state.isResync = true;
     state.isRung = true;
-    // Whoever is there then has not heard it.
-    forgetWhatWasTold(state);
+    resetSentSignals(state);
   }
 }
 
-/** Starts the rollout that the choice asks for, or takes over the one that runs already. */
+/** Starts the chosen rollout, or attaches to it if it is already running. */
 export async function beginRollout(
   key: WorkloadKey,
   state: WorkloadState,
@@ -55,45 +57,41 @@ export async function beginRollout(
   const request: StartRolloutRequest = {
     key,
     uid: state.uid,
-    number: state.rollout === null ? firstNumber() : state.rollout.number + 1,
+    number: (state.rollout?.number ?? 0) + 1,
     ...choice,
     spec: observation.spec,
     ...resumeAt,
   };
   const summary = `start the rollout from ${choice.fromRevision} to ${choice.toRevision}`;
-  // The link stands before the run is started: its first allowance may come before the activity's answer.
+  // Link first: the rollout's first allowance can arrive before the activity returns.
   state.rollout = linkTo(choice, request.number);
   delete state.told.kept;
-  const { number, isNew } = await startOpen(state, request, summary);
+  const { number, isNew } = await startOrReplace(state, request, summary);
   const isLinked = state.rollout.number === number;
   if (!isLinked) state.rollout = linkTo(choice, number);
-  forgetWhatWasTold(state);
-  // A first word under another number was not heard: only what is told of the spec brings it again.
+  resetSentSignals(state);
+  // If the number differs, the first allowance was ignored. The `revise` signal makes the rollout send it again.
   if (isLinked && isNew === true) rememberSpec(state, observation.spec);
 }
 
-/** Runs of before did not know it, and missed a first word that came before the answer. */
-const firstNumber = (): number => (isThrifty() ? 1 : 0);
-
 /**
- * A run that has its result, and is open for us, was never heard to the end: this workload was reset, or nobody was there to
- * hear. The next number goes on in its place.
+ * A run may have completed without this workflow receiving its last allowance, for example after a reset. The next
+ * rollout number then replaces it.
  */
-async function startOpen(state: WorkloadState, request: StartRolloutRequest, summary: string) {
-  const answer = await start(request, summary);
-  if (!answer.isOver || state.rollout?.isOpen !== true) return answer;
-  return await start({ ...request, number: answer.number + 1 }, summary);
+async function startOrReplace(state: WorkloadState, request: StartRolloutRequest, summary: string) {
+  const started = await start(request, summary);
+  if (!started.isOver || state.rollout?.isOpen !== true) return started;
+  return await start({ ...request, number: started.number + 1 }, summary);
 }
 
-/** Short but where a run before it has to close first. */
+/** The local activity is enough unless a previous run has to close first. */
 async function start(request: StartRolloutRequest, summary: string) {
   const remote = () => startRollout.executeWithOptions({ summary }, [request]);
-  if (!isThrifty()) return await remote();
-  return await doBeside(() => beside.startRollout.executeWithOptions({ summary }, [request]), remote);
+  return await doBeside(() => localActivities.startRollout.executeWithOptions({ summary }, [request]), remote);
 }
 
-/** Another run listens now: it is told of the spec again, and answers with its allowance. */
-function forgetWhatWasTold(state: WorkloadState): void {
+/** Makes the next reconcile send all signals again. The rollout responds to `revise` with its allowance. */
+function resetSentSignals(state: WorkloadState): void {
   state.told = { ...state.told, reached: '', blocked: '', spec: '' };
   delete state.told.lifted;
 }
@@ -109,7 +107,6 @@ const linkTo = ({ fromRevision, toRevision, rolledBack }: RolloutChoice, number:
   view: null,
 });
 
-/** As the lost run last said, and paused in any case. */
 function resumePointOf(view: RolloutView | null): ResumePoint {
   const { stepIndex = 0, phase, pause, hookRun, hookAttempt } = view ?? {};
   const pausedBy = pause?.reason ?? 'PausedByLostRun';
@@ -117,61 +114,63 @@ function resumePointOf(view: RolloutView | null): ResumePoint {
   return { stepIndex, paused: true, aborted: phase === 'Aborted', pausedBy, ...hook };
 }
 
-/** A run that somebody terminated is started again at its step, paused (decision 18). */
+/** Restarts a terminated rollout workflow, paused at its last known step. */
 export async function reviveRollout(key: WorkloadKey, state: WorkloadState, spec: RolloutSpec): Promise<void> {
   const link = state.rollout;
   if (link === null || !link.isOpen) return;
   const { number, fromRevision, toRevision, rolledBack, view } = link;
   const resumeAt = resumePointOf(view);
-  const summary = 'look whether the rollout runs';
+  const summary = 'check that the rollout is running';
   const request = { key, uid: state.uid, number, fromRevision, toRevision, rolledBack, spec, resumeAt };
-  const answer = await startOpen(state, request, summary);
-  if (state.rollout !== link || (!answer.restarted && answer.number === number)) return;
-  state.rollout = linkTo(link, answer.number);
-  forgetWhatWasTold(state);
+  const started = await startOrReplace(state, request, summary);
+  if (state.rollout !== link || (!started.restarted && started.number === number)) return;
+  state.rollout = linkTo(link, started.number);
+  resetSentSignals(state);
 }
 
-/** Tells what the rollout must know of the spec, when it changes. */
+/** Sends `revise` if the spec's rollout fields have changed. */
 export async function tellSpec(key: WorkloadKey, state: WorkloadState, { spec }: Observation): Promise<void> {
   const message = takeSpecNews(state, spec);
-  if (message !== undefined) await tell(key, state, (id) => getExternalWorkflowHandle(id).signal(revise, message));
+  if (message !== undefined)
+    await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(revise, message));
 }
 
-/**
- * Tells once per allowance and resolved partition that it is reached, and once per reason what blocks it. Answers whether the
- * rollout has a next word to say at once.
- */
+/** Sends `reached`, `progressed` and `blocked` as needed. Returns true if a new allowance will follow immediately. */
 export async function tellProgress(
   key: WorkloadKey,
   state: WorkloadState,
-  asked: Asked,
+  basis: Asked,
   observation: Observation,
 ): Promise<boolean> {
-  const isBeside = looksBeside();
-  const { asked: _, ...seen } = observation;
-  const news = takeNews(state, asked, tellsProgress() ? observation : seen, isBeside ? PASSES_WITHIN_MS : 0);
-  const echo = { number: asked.number, sequence: asked.sequence, observedGeneration: observation.generation };
-  const { reached: isReached, blocked: why } = news;
-  if (isReached !== undefined)
-    await tell(key, state, (id) => tellWorkflow(id, reached, { ...echo, ...isReached }, { isBeside }));
-  else await tellMore(key, state, asked, observation);
-  if (why !== undefined)
-    await tell(key, state, (id) => getExternalWorkflowHandle(id).signal(blocked, { ...echo, ...why }));
-  return isReached !== undefined && isAnswerDue(state, asked, isReached.heldBy ?? isReached.partition);
+  const signals = takeNews(state, basis, observation, PASSES_WITHIN_MS);
+  const echo = { number: basis.number, sequence: basis.sequence, observedGeneration: observation.generation };
+  const { reached: reachedFields, blocked: blocker } = signals;
+  if (reachedFields !== undefined)
+    await signalRollout(key, state, (id) =>
+      tellWorkflow(id, reached, { ...echo, ...reachedFields }, { isBeside: true }),
+    );
+  else await signalProgressed(key, state, basis, observation);
+  if (blocker !== undefined)
+    await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(blocked, { ...echo, ...blocker }));
+  return reachedFields !== undefined && isAnswerDue(state, basis, reachedFields.heldBy ?? reachedFields.partition);
 }
 
-/** Pods have come further than ever before, or may go further than they might: the rollout's deadline counts from now. */
-async function tellMore(key: WorkloadKey, state: WorkloadState, asked: Asked, observation: Observation): Promise<void> {
-  const progress = tellsProgress() ? takeProgress(state, asked, observation) : undefined;
+async function signalProgressed(
+  key: WorkloadKey,
+  state: WorkloadState,
+  basis: Asked,
+  observation: Observation,
+): Promise<void> {
+  const progress = takeProgress(state, basis, observation);
   if (progress === undefined) return;
-  const message = { number: asked.number, ...progress };
-  await tell(key, state, (id) => getExternalWorkflowHandle(id).signal(progressed, message));
+  const message = { number: basis.number, ...progress };
+  await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(progressed, message));
 }
 
-/** The object is gone or another one has its name: the rollout ends. */
+/** Ends the rollout of a workload that was deleted or recreated. */
 export async function endRollout(key: WorkloadKey, state: WorkloadState): Promise<void> {
   const link = state.rollout;
   if (link === null || !link.isOpen) return;
   const message = { number: link.number + 1, revision: '', rolledBack: false };
-  await tell(key, state, (id) => getExternalWorkflowHandle(id).signal(supersede, message));
+  await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(supersede, message));
 }

@@ -1,4 +1,4 @@
-/** Keeps `spec.updateStrategy.paused` in step with the pauses of the rollout, on workloads that ask for it (decision 9). */
+/** Mirrors canary pauses to `spec.updateStrategy.paused` for workloads with `holdfast.dev/write-paused`. */
 import { ActivityFailure, proxyActivities } from '@temporalio/workflow';
 import type {
   Observation,
@@ -19,9 +19,8 @@ import {
 import type { WorkloadState } from '../../core/workload/state.ts';
 import { raiseFence } from '../../core/workload/state-updates.ts';
 import { MOVE_QUEUE } from '../queues.ts';
-import { writesPauses } from './patches.ts';
 
-/** Pods wait for the next look meanwhile: what does not succeed soon is tried again beside a later one. */
+/** Few attempts, because the reconcile loop waits for this activity. A later reconcile tries again. */
 const { writePaused } = proxyActivities<WorkloadActivities>({
   taskQueue: MOVE_QUEUE,
   startToCloseTimeout: '20 seconds',
@@ -30,16 +29,20 @@ const { writePaused } = proxyActivities<WorkloadActivities>({
 });
 
 /**
- * To be called before the status is written, which waits where the answer is true, for another look: whoever reads there that the
- * rollout is paused, and lifts the pause in the spec, must find it in the spec.
+ * Returns true if the status write must wait for another observation. A script that sees the pause in the status must
+ * also find it in the spec.
  */
-export async function keepSpecPause(key: WorkloadKey, state: WorkloadState, seen: Observation): Promise<boolean> {
-  const write = pauseWriteOf(state, seen.spec);
+export async function keepSpecPause(
+  key: WorkloadKey,
+  state: WorkloadState,
+  observation: Observation,
+): Promise<boolean> {
+  const write = pauseWriteOf(state, observation.spec);
   if (write === null) endPauseTrouble(state);
-  if (write === null || !isPauseWriteDue(state, write, Date.now()) || !writesPauses()) return false;
+  if (write === null || !isPauseWriteDue(state, write, Date.now())) return false;
   sendPauseWrite(state, write);
-  const result = await send({ key, uid: state.uid, generation: seen.generation, write });
-  if (result.refused === undefined) takeResult(state, write, result);
+  const result = await send({ key, uid: state.uid, generation: observation.generation, write });
+  if (result.refused === undefined) recordResult(state, write, result);
   else takePauseTrouble(state, write, result.refused, Date.now());
   return result.refused === undefined;
 }
@@ -50,19 +53,19 @@ async function send(request: WritePausedRequest): Promise<WritePausedResult> {
     return await writePaused.executeWithOptions({ summary }, [request]);
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error;
-    const why = error.cause?.message ?? error.message;
-    return { written: {}, refused: `spec.updateStrategy.paused could not be written: ${why}` };
+    const cause = error.cause?.message ?? error.message;
+    return { written: {}, refused: `spec.updateStrategy.paused could not be written: ${cause}` };
   }
 }
 
 const SUMMARIES: Record<PauseWrite['act'], string> = {
   set: 'set spec.updateStrategy.paused',
-  'take-back': 'take spec.updateStrategy.paused back',
-  forget: 'forget a pause that was lifted',
+  'take-back': 'clear spec.updateStrategy.paused',
+  forget: 'remove the holdfast.dev/paused-at annotation',
 };
 
-/** Whatever came of it, the object is looked at again: it is another one now, or was before. */
-function takeResult(state: WorkloadState, write: PauseWrite, { pausedAt, written }: WritePausedResult): void {
+/** Always reconciles again: either this write or a conflicting one changed the object. */
+function recordResult(state: WorkloadState, write: PauseWrite, { pausedAt, written }: WritePausedResult): void {
   endPauseTrouble(state);
   raiseFence(state, written);
   const isDone = (write.act === 'set') === (pausedAt === write.mark);

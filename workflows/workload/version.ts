@@ -1,14 +1,15 @@
-/** By which rules a workload's run goes; for those who start one. A run keeps them, a continued one takes today's. */
+/** The version of the workload workflow. A run keeps its version, and continue-as-new moves to the current one. */
 
-/** Of the memo: a run tells by it which rules it was started with, without an event of its own. */
+/** The version is stored in the memo, because a `patched()` marker would add two history events to every run. */
 export const RULES_MEMO = 'holdfastRules';
 
-/**
- * 1: as the markers in its history say. 2: knows all that was marked until then, does its short bookkeeping beside the
- * workflow, and writes fewer statuses (docs/adr/0018). 3: writes a status of a wave when the wave is over.
- * 4: looks for what is to be expected at once, and tells its rollout, beside the workflow.
- * 5: tells its rollout of progress, and that a partition holds which keeps no pod; remembers whether a pod has ever served.
- */
+/** 5 is the oldest released version. */
 export const WORKLOAD_RULES = 5;
 
 export const rulesMemo = (): Record<string, number> => ({ [RULES_MEMO]: WORKLOAD_RULES });
+
+/** Throws a plain Error, which fails only the workflow task. The task is retried until a newer worker picks it up. */
+export function assertSupportedVersion(memo: Record<string, unknown> | undefined): void {
+  const version = Number(memo?.[RULES_MEMO]);
+  if (version > WORKLOAD_RULES) throw new Error(`this worker does not support workflow version ${version}`);
+}

@@ -1,6 +1,6 @@
 /**
- * Carries out the moves of one observation: at most 200 items an activity, all activities at once, none abandoned. Another
- * word of the rollout (a pause, an abort) ends the wave early: nothing more is sent, and what was sent is waited for.
+ * Applies the moves of one plan, in parallel activities of at most 200 moves. A stricter allowance (a pause, an abort)
+ * cancels the wave: no further writes are sent, and those in flight are awaited.
  */
 
 import { ActivityCancellationType, ActivityFailure, CancellationScope, proxyActivities } from '@temporalio/workflow';
@@ -15,12 +15,11 @@ import { issueNames, takeEfforts, takeOutcomes } from '../../core/workload/state
 import { waveEvents } from '../../core/workload/wave-events.ts';
 import { MOVE_QUEUE } from '../queues.ts';
 import type { WorkloadBox } from './handlers.ts';
-import { wavesEndEarly } from './patches.ts';
 import { contextOf } from './requests.ts';
 
 const ITEMS_PER_ACTIVITY = 200;
 
-/** A move is never abandoned: what it did must be known before the next plan (protocol §2, rules 3 and 8). */
+/** Cancellation waits for the activity, because the next plan needs the outcome of every write. */
 const moves = proxyActivities<PodActivities>({
   taskQueue: MOVE_QUEUE,
   startToCloseTimeout: '60 seconds',
@@ -46,12 +45,12 @@ const ACTIVITY_OF: Record<Act, MoveActivity> = {
   release: 'adoptPods',
 };
 
-const WORDS: Record<MoveActivity, string> = {
+const SUMMARY_VERBS: Record<MoveActivity, string> = {
   createPods: 'create',
   deletePods: 'delete',
   updatePodsInPlace: 'update in place',
   markPods: 'mark or unmark',
-  adoptPods: 'adopt or let go',
+  adoptPods: 'adopt or release',
 };
 
 interface Batch {
@@ -76,13 +75,11 @@ function batchesOf(items: Move[]): Batch[] {
 
 /** For the Timeline: `update in place 3 pods, partition 2`. */
 const summaryOf = ({ activity, items }: Batch, { partition }: Observation): string =>
-  `${WORDS[activity]} ${items.length} pods${partition > 0 ? `, partition ${partition}` : ''}`;
+  `${SUMMARY_VERBS[activity]} ${items.length} pods${partition > 0 ? `, partition ${partition}` : ''}`;
 
-/** Everything that a move needs to plan again on its own. */
 export interface WaveInput {
   key: WorkloadKey;
   box: WorkloadBox;
-  /** The word of the rollout under which the moves were planned. */
   asked: Asked;
   observation: Observation;
 }
@@ -100,19 +97,18 @@ export async function carryOut({ key, box, asked, observation }: WaveInput): Pro
     asOfMs: observation.asOfMs,
   };
   const scope = new CancellationScope();
-  const mayEnd = wavesEndEarly();
   box.interrupt = () => {
-    if (mayEnd && forbidsMore(state, asked)) scope.cancel();
+    if (forbidsMore(state, asked)) scope.cancel();
   };
   const batches = batchesOf(observation.moves);
   const send = (batch: Batch) =>
     sendBatch(batch, { ...request, items: batch.items, ...siblingsOf(batch, batches) }, observation, scope);
   const results = await scope.run(() => Promise.all(batches.map(send)));
   box.interrupt = undefined;
-  settle(state, observation, results);
+  recordResults(state, observation, results);
 }
 
-/** What the other batches spend at the same time; absent where they spend nothing. */
+/** The disruptive moves of the other batches, which a batch must count if it plans again. */
 function siblingsOf(batch: Batch, batches: Batch[]): Pick<MoveRequest, 'siblings'> {
   const others = batches.filter((each) => each !== batch).flatMap(({ items }) => items.filter(spends));
   return others.length === 0 ? {} : { siblings: others.map((item) => unresolvedItem(item, 'unknown')) };
@@ -128,12 +124,12 @@ async function sendBatch(
     return await moves[batch.activity].executeWithOptions({ summary: summaryOf(batch, observation) }, [request]);
   } catch (error) {
     if (!(error instanceof ActivityFailure && scope.consideredCancelled)) throw error;
-    return unheardOf(batch);
+    return unknownResult(batch);
   }
 }
 
-/** The wave was ended while nobody carried the batch out: an attempt before may have sent anything of it. */
-const unheardOf = ({ items }: Batch): MoveResult => ({
+/** The activity was canceled without a result. An earlier attempt may have sent any of its writes. */
+const unknownResult = ({ items }: Batch): MoveResult => ({
   done: 0,
   moved: 0,
   written: {},
@@ -142,7 +138,7 @@ const unheardOf = ({ items }: Batch): MoveResult => ({
   unresolved: items.map((item) => unresolvedItem(item, 'unknown')),
 });
 
-function settle(state: WorkloadState, observation: Observation, results: MoveResult[]): void {
+function recordResults(state: WorkloadState, observation: Observation, results: MoveResult[]): void {
   takeOutcomes(state, observation.moves, results);
   const isAnyDone = results.some(({ done }) => done > 0);
   takeEfforts(state, results, isAnyDone ? observation.replacesFailed : 0, observation.asOfMs);
