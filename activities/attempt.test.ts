@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { LOOK_BEAT_MS, whileBeating } from './attempt.ts';
+import { OBSERVE_HEARTBEAT_MS, withHeartbeat } from './attempt.ts';
 
 const startAttempt = (everyMs?: number) => {
   const { promise, resolve } = Promise.withResolvers<void>();
   const attempt = { number: 1, signal: new AbortController().signal, heartbeat: vi.fn<() => void>() };
-  const end = whileBeating(attempt, () => promise, everyMs);
+  const end = withHeartbeat(attempt, () => promise, everyMs);
   const finish = async () => {
     resolve();
     await end;
   };
-  return { beats: attempt.heartbeat, end: finish };
+  return { heartbeat: attempt.heartbeat, end: finish };
 };
 
 describe('withHeartbeat', () => {
@@ -17,7 +17,7 @@ describe('withHeartbeat', () => {
   afterEach(() => vi.useRealTimers());
 
   it('sends no heartbeat for a short attempt', async () => {
-    const { beats: heartbeat, end } = startAttempt();
+    const { heartbeat, end } = startAttempt();
     vi.advanceTimersByTime(1_900);
     await end();
     vi.advanceTimersByTime(60_000);
@@ -25,8 +25,8 @@ describe('withHeartbeat', () => {
   });
 
   it('stays within the 10 s heartbeat timeout even if one heartbeat is lost', async () => {
-    for (const everyMs of [undefined, LOOK_BEAT_MS]) {
-      const { beats: heartbeat, end } = startAttempt(everyMs);
+    for (const everyMs of [undefined, OBSERVE_HEARTBEAT_MS]) {
+      const { heartbeat, end } = startAttempt(everyMs);
       vi.advanceTimersByTime(10_000);
       expect(heartbeat.mock.calls.length).toBeGreaterThanOrEqual(2);
       await end();

@@ -11,7 +11,7 @@ export interface Attempt {
   /** Aborted when the attempt is canceled, times out or is rescheduled on another worker. */
   signal: AbortSignal;
   /** True for a local activity, which runs inside a workflow task (docs/adr/0018). */
-  isBeside?: boolean;
+  isLocal?: boolean;
   /** Reports liveness to the server. Cancellation is delivered in the heartbeat response. */
   heartbeat(): void;
 }
@@ -22,7 +22,7 @@ export function currentAttempt(): Attempt {
   return {
     number: context.info.attempt,
     signal: context.cancellationSignal,
-    isBeside: context.info.isLocal,
+    isLocal: context.info.isLocal,
     // Local activities cannot heartbeat, and the SDK logs a warning for every call.
     heartbeat: () => {
       if (!context.info.isLocal) context.heartbeat();
@@ -33,13 +33,17 @@ export function currentAttempt(): Attempt {
 /** Cancellation arrives with a heartbeat, so this interval is the delay that a user notices. */
 const HEARTBEAT_MS = 2_000;
 /** Observations heartbeat less often, because the workflow does not wait for their cancellation. */
-export const LOOK_BEAT_MS = 4_000;
+export const OBSERVE_HEARTBEAT_MS = 4_000;
 
 /**
  * Runs `work` while heartbeating. Every heartbeat costs Temporal a write, so the first one is sent only after a full
  * interval. Most attempts have finished by then.
  */
-export async function whileBeating<T>(attempt: Attempt, work: () => Promise<T>, intervalMs = HEARTBEAT_MS): Promise<T> {
+export async function withHeartbeat<T>(
+  attempt: Attempt,
+  work: () => Promise<T>,
+  intervalMs = HEARTBEAT_MS,
+): Promise<T> {
   const timer = setInterval(() => attempt.heartbeat(), intervalMs);
   try {
     return await work();

@@ -13,8 +13,8 @@ import type { EventRecorder } from '../kubernetes/event-recorder.ts';
 import { hookRuns, hookTemplates, type ResourceType } from '../kubernetes/resource-types.ts';
 import type { StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
-import type { Lanes } from './pods/write-limiter.ts';
-import type { Outcome } from './pods/write-outcome.ts';
+import type { WriteLimiter } from './pods/write-limiter.ts';
+import type { WriteOutcome } from './pods/write-outcome.ts';
 import type { WorkloadKey } from './workload/types.ts';
 
 /** Indexes pods, ControllerRevisions and HookRuns by the UID of their controller. */
@@ -63,7 +63,7 @@ export interface Logger {
 
 /** Metrics for moves and planning. All labels have low cardinality. */
 export interface MoveMetrics {
-  moveEnded(act: string, result: Outcome['result']): void;
+  moveEnded(act: string, result: WriteOutcome['result']): void;
   /** Records one planner run. `succeeded` is false if the planner threw, which indicates a bug. */
   planMade(workload: WorkloadKey, durationMs: number, succeeded: boolean): void;
 }
@@ -80,9 +80,9 @@ export interface Ports {
   /** Returns a unique string, from which new pod names are derived. */
   newSeed: () => string;
   /** Shared by all activities of the process. */
-  lanes: Lanes;
+  limiter: WriteLimiter;
   /** UIDs of new pods whose readiness gates a move attempt in this process will open. The gate opener skips them. */
-  gatesInHand: Set<string>;
+  claimedGates: Set<string>;
   log: Logger;
   metrics: MoveMetrics;
 }

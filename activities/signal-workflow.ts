@@ -1,7 +1,7 @@
 /** Implements `tell`, the local activity with which one workflow signals another (docs/adr/0018). */
 import { currentAttempt } from './attempt.ts';
 
-export interface TellRequest {
+export interface SignalWorkflowRequest {
   workflowId: string;
   signal: string;
   /** The signal's only argument. */
@@ -9,20 +9,20 @@ export interface TellRequest {
 }
 
 /** The Temporal client operation that `tell` needs. */
-export interface Messenger {
+export interface WorkflowSignaler {
   /**
    * Signals the current run of the workflow ID. Sends nothing after `signal` aborts, because the calling workflow then
    * sends the signal itself.
    * @throws Error if there is no such run or Temporal does not respond.
    */
-  signal(request: TellRequest, signal: AbortSignal): Promise<void>;
+  signal(request: SignalWorkflowRequest, signal: AbortSignal): Promise<void>;
 }
 
-export interface MessageActivities {
+export interface SignalActivities {
   /** Signals a workflow. @throws like `WorkflowSignaler.signal`. */
-  tell(request: TellRequest): Promise<void>;
+  tell(request: SignalWorkflowRequest): Promise<void>;
 }
 
-export const createMessageActivities = ({ messenger }: { messenger: Messenger }): MessageActivities => ({
+export const createSignalActivities = ({ messenger }: { messenger: WorkflowSignaler }): SignalActivities => ({
   tell: (request) => messenger.signal(request, currentAttempt().signal),
 });

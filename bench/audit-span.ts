@@ -9,7 +9,7 @@ export interface WriteSpan {
 }
 
 /** Time span of the operator's writes since `sinceMs` to pods named `prefix*`. @throws Error if there are none. */
-export async function podWrites(path: string, prefix: string, sinceMs: number): Promise<WriteSpan> {
+export async function readPodWriteSpan(path: string, prefix: string, sinceMs: number): Promise<WriteSpan> {
   const events = (await readAuditLog(path)).filter(isFromOperator);
   const writes = orderWrites(events).filter(
     ({ resource, key, receivedMs }) =>
@@ -19,12 +19,12 @@ export async function podWrites(path: string, prefix: string, sinceMs: number): 
   return {
     writes: writes.length,
     firstMs: Math.min(...writes.map(({ receivedMs }) => receivedMs)),
-    lastMs: Math.max(...writes.map(({ answeredMs }) => answeredMs)),
+    lastMs: Math.max(...writes.map(({ respondedMs }) => respondedMs)),
   };
 }
 
 /** Time of the first user write since `sinceMs` to a workload named `prefix*`. @throws Error if there is none. */
-export async function firstEdit(path: string, prefix: string, sinceMs: number): Promise<number> {
+export async function readFirstEditTime(path: string, prefix: string, sinceMs: number): Promise<number> {
   const events = (await readAuditLog(path)).filter((event) => !isFromOperator(event));
   const edits = orderWrites(events).filter(
     ({ resource, key, receivedMs }) =>

@@ -11,52 +11,56 @@ import { waitFor } from '../devstack/wait.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import type { ObjectRef } from '../kubernetes/resource-types.ts';
 import { pods as podType } from '../kubernetes/resource-types.ts';
-import { inLanes } from './concurrency.ts';
+import { runConcurrently } from './concurrency.ts';
 
 const NAMESPACE = 'default';
-export const BARE_PODS = { namespace: NAMESPACE, labelSelector: 'bench.holdfast.dev/kind=bare' };
+export const BASELINE_PODS = { namespace: NAMESPACE, labelSelector: 'bench.holdfast.dev/kind=bare' };
 /** Each poll lists all pods, so the interval grows with the pod count to limit API server load. */
 const pollIntervalMs = (pods: number): number => Math.max(500, pods * 2);
 
 /** Returns the elapsed milliseconds. */
-export async function createBare(client: KubernetesClient, count: number, template: Pod): Promise<number> {
-  return inLanes(count, async (index) => {
-    await setGate(client, await createBarePod(client, index, template), 'True');
+export async function createBaselinePods(client: KubernetesClient, count: number, template: Pod): Promise<number> {
+  return runConcurrently(count, async (index) => {
+    await setReadinessGate(client, await createBaselinePod(client, index, template), 'True');
   });
 }
 
 const podName = (index: number): string => `bare-${index}`;
 const podRef = (index: number): ObjectRef => ({ namespace: NAMESPACE, name: podName(index) });
 
-export const createBarePod = (client: KubernetesClient, index: number, template: Pod): Promise<Pod> =>
+export const createBaselinePod = (client: KubernetesClient, index: number, template: Pod): Promise<Pod> =>
   client.create(podType, { ...template, metadata: { ...template.metadata, name: podName(index) } });
 
 /** Returns the elapsed milliseconds. */
-export async function updateBare(client: KubernetesClient, count: number, image: string): Promise<number> {
-  return inLanes(count, async (index) => {
-    await beginBareUpdate(client, index, image);
-    await setGate(client, { metadata: podRef(index) }, 'True');
+export async function updateBaselinePods(client: KubernetesClient, count: number, image: string): Promise<number> {
+  return runConcurrently(count, async (index) => {
+    await beginBaselineUpdate(client, index, image);
+    await setReadinessGate(client, { metadata: podRef(index) }, 'True');
   });
 }
 
 /** Sends the first two writes of an in-place update. */
-export async function beginBareUpdate(client: KubernetesClient, index: number, image: string): Promise<void> {
+export async function beginBaselineUpdate(client: KubernetesClient, index: number, image: string): Promise<void> {
   const ref = podRef(index);
-  await setGate(client, { metadata: ref }, 'False');
+  await setReadinessGate(client, { metadata: ref }, 'False');
   await setImage(client, ref, image);
 }
 
 /** Returns the elapsed milliseconds. */
-export async function deleteBare(client: KubernetesClient, count: number): Promise<number> {
-  return inLanes(count, async (index) => {
+export async function deleteBaselinePods(client: KubernetesClient, count: number): Promise<number> {
+  return runConcurrently(count, async (index) => {
     await client.delete(podType, podRef(index));
   });
 }
 
 /** Waits until no baseline pod exists, including terminating ones. */
-export async function untilBareGone(client: KubernetesClient, count: number, timeoutMs: number): Promise<void> {
+export async function waitForBaselineDeleted(
+  client: KubernetesClient,
+  count: number,
+  timeoutMs: number,
+): Promise<void> {
   const check = async () => {
-    const { items } = await client.list(podType, BARE_PODS);
+    const { items } = await client.list(podType, BASELINE_PODS);
     if (items.length > 0) throw new Error(`${items.length} pods remain`);
     return true;
   };
@@ -70,9 +74,9 @@ async function setImage(client: KubernetesClient, ref: ObjectRef, image: string)
 }
 
 /** Waits for the kubelets to catch up, so that their backlog does not affect the next measurement. */
-export async function untilBareSettled(client: KubernetesClient, count: number, timeoutMs: number): Promise<void> {
+export async function waitForBaselineReady(client: KubernetesClient, count: number, timeoutMs: number): Promise<void> {
   const check = async () => {
-    const { items } = await client.list(podType, BARE_PODS);
+    const { items } = await client.list(podType, BASELINE_PODS);
     const settled = items.filter(isSettled).length;
     if (settled < count) throw new Error(`${settled} of ${count} are ready`);
     return true;
@@ -92,7 +96,7 @@ export function hasStarted(pod: Pod): boolean {
 
 const isSettled = (pod: Pod): boolean => hasStarted(pod) && isConditionTrue(pod, 'Ready');
 
-export async function setGate(
+export async function setReadinessGate(
   client: KubernetesClient,
   { metadata }: Pick<Pod, 'metadata'>,
   status: 'True' | 'False',

@@ -4,7 +4,7 @@
 export const CONCURRENCY = 20;
 
 /** Runs `work` for 0 to `count` - 1 and returns the elapsed milliseconds. @throws the first error from `work`. */
-export async function inLanes(count: number, work: (index: number) => Promise<void>): Promise<number> {
+export async function runConcurrently(count: number, work: (index: number) => Promise<void>): Promise<number> {
   const started = performance.now();
   let next = 0;
   const worker = async () => {

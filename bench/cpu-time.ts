@@ -3,13 +3,13 @@ import { readFile } from 'node:fs/promises';
 import type { Operator } from '../devstack/operator.ts';
 
 /** CPU milliseconds by process name. `bench` is this process, which runs the baselines and polls for progress. */
-export type ProcessorTime = Record<string, number>;
+export type CpuTime = Record<string, number>;
 
 /** /proc reports CPU time in ticks of 1/100 s (USER_HZ). */
 const TICK_MS = 10;
 
 /** Returns the cumulative CPU time of each process. */
-export async function processorTime({ stack, controller }: Operator): Promise<ProcessorTime> {
+export async function readCpuTime({ stack, controller }: Operator): Promise<CpuTime> {
   const servers = stack.running().map(({ name, pid }) => [name, pid] as const);
   const all = [...servers, ['operator', controller.pid] as const, ['bench', process.pid] as const];
   const times = await Promise.all(all.map(async ([name, pid]) => [name, await readProcessCpuMs(pid)] as const));
@@ -17,7 +17,7 @@ export async function processorTime({ stack, controller }: Operator): Promise<Pr
 }
 
 /** CPU time between two samples, divided by `count`. */
-export function timeEach(before: ProcessorTime, after: ProcessorTime, count: number): ProcessorTime {
+export function cpuTimePerUnit(before: CpuTime, after: CpuTime, count: number): CpuTime {
   const perUnit = ([name, ms]: [string, number]) => [name, (ms - (before[name] ?? 0)) / count];
   return Object.fromEntries(Object.entries(after).map(perUnit));
 }
@@ -30,7 +30,7 @@ async function readProcessCpuMs(pid: number | undefined): Promise<number> {
 }
 
 /** Returns the peak (`VmHWM`) or current (`VmRSS`) resident memory of a process. */
-export async function memoryMib(pid: number | undefined, field: 'VmHWM' | 'VmRSS'): Promise<number> {
+export async function readMemoryMib(pid: number | undefined, field: 'VmHWM' | 'VmRSS'): Promise<number> {
   const status = await readFile(`/proc/${pid}/status`, 'utf8');
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1] ?? Number.NaN) / 1024;
 }

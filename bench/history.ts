@@ -1,7 +1,7 @@
 /** Counts a workload's Temporal history events across all workflow runs. */
 import type { Operator } from '../devstack/operator.ts';
 import { rolloutId, workloadId } from '../workflows/ids.ts';
-import type { GameRef } from './workloads.ts';
+import type { BenchWorkloadRef } from './workloads.ts';
 
 export interface HistoryCost {
   /** Events of the workload workflow. */
@@ -17,7 +17,7 @@ export interface HistoryCost {
 const MOVE_ACTIVITIES = new Set(['createPods', 'deletePods', 'updatePodsInPlace', 'markPods', 'adoptPods']);
 
 /** Returns cumulative counts. Use `costBetween` for an interval. */
-export async function historyCost({ temporal }: Operator, { kind, name }: GameRef): Promise<HistoryCost> {
+export async function readHistoryCost({ temporal }: Operator, { kind, name }: BenchWorkloadRef): Promise<HistoryCost> {
   const key = { kind, namespace: 'default', name };
   const workload = await readHistories(temporal, workloadId(key));
   const rollout = await readHistories(temporal, rolloutId(key));

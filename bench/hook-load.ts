@@ -6,8 +6,8 @@ import type { HookRun } from '../crds/hook-run.ts';
 import type { Operator } from '../devstack/operator.ts';
 import { hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
 import { hookRunId } from '../workflows/ids.ts';
-import { inLanes } from './concurrency.ts';
-import { Lateness } from './poll-delay.ts';
+import { runConcurrently } from './concurrency.ts';
+import { PollDelayTracker } from './poll-delay.ts';
 
 const NAMESPACE = 'default';
 const INTERVAL_MS = 1_000;
@@ -15,14 +15,14 @@ const INTERVAL_MS = 1_000;
 const SAMPLE_SIZE = 20;
 
 export class HookTarget {
-  readonly lateness = new Lateness(INTERVAL_MS);
+  readonly delays = new PollDelayTracker(INTERVAL_MS);
   readonly #server: Server;
 
   private constructor() {
     this.#server = createServer(({ url = '' }, response) => {
-      this.lateness.asked(url, performance.now());
+      this.delays.recordRequest(url, performance.now());
       response.setHeader('content-type', 'application/json');
-      response.end('{"players":1}', () => this.lateness.answered(url, performance.now()));
+      response.end('{"players":1}', () => this.delays.recordResponse(url, performance.now()));
     });
     // Closing an idle connection just as the client reuses it would cause a measurement error.
     this.#server.keepAliveTimeout = 120_000;
@@ -44,17 +44,17 @@ export class HookTarget {
   }
 }
 
-export const namesOf = (runs: number): string[] => Array.from({ length: runs }, (_, index) => `poll-${index}`);
+export const buildRunNames = (runs: number): string[] => Array.from({ length: runs }, (_, index) => `poll-${index}`);
 
 /** Creates the HookRuns through the API server, so that the operator's watch is part of the measurement. */
 export async function createRuns({ cluster }: Operator, target: HookTarget, names: readonly string[]): Promise<void> {
-  await inLanes(names.length, async (index) => {
+  await runConcurrently(names.length, async (index) => {
     await cluster.create(hookRuns as ResourceType<HookRun>, buildHookRun(names[index]!, target));
   });
 }
 
 export async function deleteRuns({ cluster }: Operator, names: readonly string[]): Promise<void> {
-  await inLanes(names.length, async (index) => {
+  await runConcurrently(names.length, async (index) => {
     await cluster.delete(hookRuns, { namespace: NAMESPACE, name: names[index]! });
   });
 }

@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Operator } from '../devstack/operator.ts';
 import { waitFor } from '../devstack/wait.ts';
-import { memoryMib, processorTime, timeEach } from './cpu-time.ts';
-import { createRuns, deleteRuns, eventsPerRun, HookTarget, namesOf } from './hook-load.ts';
-import type { LatenessSummary } from './poll-delay.ts';
+import { cpuTimePerUnit, readCpuTime, readMemoryMib } from './cpu-time.ts';
+import { buildRunNames, createRuns, deleteRuns, eventsPerRun, HookTarget } from './hook-load.ts';
+import type { PollDelaySummary } from './poll-delay.ts';
 
 const START_TIMEOUT_MS = 300_000;
 /** Excludes each run's first progress report, which comes after 10 s, from the measurement. */
@@ -15,7 +15,7 @@ export interface HookLoad {
   seconds: number;
   /** Time until every HookRun had polled once. */
   startSeconds: number;
-  lateness: LatenessSummary;
+  lateness: PollDelaySummary;
   /** History events per HookRun. */
   eventsPerHour: number;
   memoryMib: { idle: number; busy: number };
@@ -36,8 +36,8 @@ export async function measureHooks(
   log: (line: string) => void,
 ): Promise<HookLoad> {
   const target = await HookTarget.open();
-  const names = namesOf(hooks);
-  const idle = await memoryMib(operator.controller.pid, 'VmRSS');
+  const names = buildRunNames(hooks);
+  const idle = await readMemoryMib(operator.controller.pid, 'VmRSS');
   const createdAtMs = performance.now();
   log(`creating ${hooks} HookRuns that poll every second`);
   await createRuns(operator, target, names);
@@ -56,16 +56,16 @@ type SteadyState = Pick<HookLoad, 'lateness' | 'eventsPerHour' | 'load'> & { bus
 
 async function measureSteadyState(
   operator: Operator,
-  { lateness }: HookTarget,
+  { delays }: HookTarget,
   names: readonly string[],
   seconds: number,
 ): Promise<SteadyState> {
-  const [events, before] = [await eventsPerRun(operator, names), await processorTime(operator)];
-  lateness.restart();
+  const [events, before] = [await eventsPerRun(operator, names), await readCpuTime(operator)];
+  delays.reset();
   await delay(seconds * 1000);
-  const summary = lateness.summary();
-  const busy = await memoryMib(operator.controller.pid, 'VmRSS');
-  const load = timeEach(before, await processorTime(operator), seconds * 1000);
+  const summary = delays.summary();
+  const busy = await readMemoryMib(operator.controller.pid, 'VmRSS');
+  const load = cpuTimePerUnit(before, await readCpuTime(operator), seconds * 1000);
   const eventsPerHour = ((await eventsPerRun(operator, names)) - events) * (3600 / seconds);
   return {
     lateness: summary,
@@ -75,10 +75,10 @@ async function measureSteadyState(
   };
 }
 
-async function waitForFirstPolls({ lateness }: HookTarget, hooks: number): Promise<void> {
+async function waitForFirstPolls({ delays }: HookTarget, hooks: number): Promise<void> {
   const check = async () => {
-    if (lateness.askers >= hooks) return true;
-    throw new Error(`${lateness.askers} of ${hooks} HookRuns have polled`);
+    if (delays.clientCount >= hooks) return true;
+    throw new Error(`${delays.clientCount} of ${hooks} HookRuns have polled`);
   };
   await waitFor(check, { what: 'the first poll of every HookRun', timeoutMs: START_TIMEOUT_MS, intervalMs: 200 });
 }

@@ -1,14 +1,14 @@
 /** npm run bench: measures the operator's throughput against a baseline, and its CPU, memory and history size. */
 import { availableParallelism } from 'node:os';
-import { interruption } from '../devstack/interruption.ts';
+import { abortOnInterrupt } from '../devstack/interruption.ts';
 import { type Operator, withOperator } from '../devstack/operator.ts';
 import type { ComponentName } from '../devstack/servers.ts';
 import { type BenchArguments, HELP, type Part, readBenchArguments } from './arguments.ts';
 import { measureHooks } from './hooks.ts';
 import { measureSlowRollout, peakMemoryMib } from './measurements.ts';
 import { measurePlanner } from './planner.ts';
-import { type BenchResult, PLANNED_PODS, reportOf } from './report.ts';
-import { AIMS, measureBareTimes, measureGame, measureHerd } from './scale.ts';
+import { type BenchResult, formatBenchReport, PLANNED_PODS } from './report.ts';
+import { measureBaseline, measureGroup, measureWorkload, TARGET_RATIOS } from './scale.ts';
 import type { Speed } from './timing.ts';
 
 const log = (line: string) => console.error(`bench: ${new Date().toISOString().slice(11, 19)} ${line}`);
@@ -38,21 +38,21 @@ async function measureParts(operator: Operator, options: BenchArguments): Promis
 }
 
 async function measureSpeedPart(operator: Operator, { kind, pods }: BenchArguments): Promise<Speed[]> {
-  const baseline = await measureBareTimes(operator, pods, log);
-  const workload = { kind, name: 'fast', pods, maxUnavailable: '100%', aim: AIMS.some } as const;
-  return measureGame(operator, workload, baseline, log);
+  const baseline = await measureBaseline(operator, pods, log);
+  const workload = { kind, name: 'fast', pods, maxUnavailable: '100%', aim: TARGET_RATIOS.some } as const;
+  return measureWorkload(operator, workload, baseline, log);
 }
 
 /** Runs the `large` and `herd` parts, which share one baseline. */
 async function measureScale(operator: Operator, options: BenchArguments): Promise<Pick<Measured, 'speeds' | 'idle'>> {
   const { kind, parts, largePods, workloads, podsEach, idleSeconds } = options;
   const baselinePods = parts.includes('large') ? largePods : workloads * podsEach;
-  const baseline = await measureBareTimes(operator, baselinePods, log);
-  const workload = { kind, name: 'large', pods: largePods, maxUnavailable: '100%', aim: AIMS.many } as const;
-  const large = parts.includes('large') ? await measureGame(operator, workload, baseline, log) : [];
+  const baseline = await measureBaseline(operator, baselinePods, log);
+  const workload = { kind, name: 'large', pods: largePods, maxUnavailable: '100%', aim: TARGET_RATIOS.many } as const;
+  const large = parts.includes('large') ? await measureWorkload(operator, workload, baseline, log) : [];
   if (!parts.includes('herd')) return { speeds: large, idle: null };
   const group = { kind, workloads, podsEach };
-  const many = await measureHerd(operator, { group, idleSeconds, baseline, baselinePods }, log);
+  const many = await measureGroup(operator, { group, idleSeconds, baseline, baselinePods }, log);
   return { speeds: [...large, ...many.speeds], idle: { workloads, ...many.idle } };
 }
 
@@ -75,9 +75,9 @@ async function main(): Promise<void> {
     return;
   }
   const servers = { components: COMPONENTS, nodes: requiredNodes(options), audit: 'metadata' } as const;
-  await withOperator({ ...servers, log, signal: interruption(), userAgent: 'bench' }, async (operator) => {
+  await withOperator({ ...servers, log, signal: abortOnInterrupt(), userAgent: 'bench' }, async (operator) => {
     const result = await measure(operator, options);
-    console.log(options.json ? JSON.stringify(result, undefined, 2) : reportOf(result));
+    console.log(options.json ? JSON.stringify(result, undefined, 2) : formatBenchReport(result));
   });
 }
 

@@ -1,9 +1,16 @@
 /** The slow-rollout benchmark, and helpers shared by all parts. */
 import type { Operator } from '../devstack/operator.ts';
-import { memoryMib } from './cpu-time.ts';
-import { costBetween, type HistoryCost, historyCost } from './history.ts';
+import { readMemoryMib } from './cpu-time.ts';
+import { costBetween, type HistoryCost, readHistoryCost } from './history.ts';
 import type { Change } from './timing.ts';
-import { applyGame, changeImage, type GameOptions, removeGame, slowDown, untilReady } from './workloads.ts';
+import {
+  applyWorkload,
+  type BenchWorkloadOptions,
+  changeImage,
+  removeWorkload,
+  setRestartDelays,
+  waitForReady,
+} from './workloads.ts';
 
 export interface SlowRollout {
   pods: number;
@@ -13,37 +20,41 @@ export interface SlowRollout {
 }
 
 /** Long enough for any part on a slow machine. */
-export const PATIENCE_MS = 1_200_000;
+export const SETTLE_TIMEOUT_MS = 1_200_000;
 
-export const changeOf = (operator: Operator, workload: GameOptions, apply: () => Promise<void>): Change => ({
+export const buildWorkloadChange = (
+  operator: Operator,
+  workload: BenchWorkloadOptions,
+  apply: () => Promise<void>,
+): Change => ({
   prefix: workload.name,
   pods: workload.pods,
-  make: apply,
-  untilSettled: () => untilReady(operator, workload, PATIENCE_MS),
-  cost: () => historyCost(operator, workload),
+  apply,
+  untilSettled: () => waitForReady(operator, workload, SETTLE_TIMEOUT_MS),
+  cost: () => readHistoryCost(operator, workload),
 });
 
 /** Measures the history size of a rollout whose pods have varying restart times, with `maxUnavailable: 10%`. */
 export async function measureSlowRollout(
   operator: Operator,
-  { kind, pods, longestSeconds }: Pick<GameOptions, 'kind' | 'pods'> & { longestSeconds: number },
+  { kind, pods, longestSeconds }: Pick<BenchWorkloadOptions, 'kind' | 'pods'> & { longestSeconds: number },
   log: (line: string) => void,
 ): Promise<SlowRollout> {
-  const workload: GameOptions = { kind, name: 'slow', pods, maxUnavailable: '10%' };
+  const workload: BenchWorkloadOptions = { kind, name: 'slow', pods, maxUnavailable: '10%' };
   log(`slow rollout: creating ${pods} pods`);
-  await applyGame(operator, workload);
-  await untilReady(operator, workload, PATIENCE_MS);
-  await slowDown(operator, workload.name, longestSeconds * 1000);
-  const before = await historyCost(operator, workload);
+  await applyWorkload(operator, workload);
+  await waitForReady(operator, workload, SETTLE_TIMEOUT_MS);
+  await setRestartDelays(operator, workload.name, longestSeconds * 1000);
+  const before = await readHistoryCost(operator, workload);
   log(`slow rollout: updating ${pods} pods that take up to ${longestSeconds} s each`);
   const started = performance.now();
   await changeImage(operator, workload, 'bench/game:2');
-  await untilReady(operator, workload, PATIENCE_MS + (longestSeconds * 1000 * pods) / (pods / 10));
+  await waitForReady(operator, workload, SETTLE_TIMEOUT_MS + (longestSeconds * 1000 * pods) / (pods / 10));
   const tookSeconds = (performance.now() - started) / 1000;
-  const history = costBetween(before, await historyCost(operator, workload));
-  await removeGame(operator, workload, PATIENCE_MS);
+  const history = costBetween(before, await readHistoryCost(operator, workload));
+  await removeWorkload(operator, workload, SETTLE_TIMEOUT_MS);
   return { pods, longestSeconds, tookSeconds, history };
 }
 
 /** Peak resident memory of the controller. Linux only. */
-export const peakMemoryMib = ({ controller }: Operator): Promise<number> => memoryMib(controller.pid, 'VmHWM');
+export const peakMemoryMib = ({ controller }: Operator): Promise<number> => readMemoryMib(controller.pid, 'VmHWM');

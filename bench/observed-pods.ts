@@ -3,13 +3,13 @@
  * conditions, container statuses and annotations that the planner reads, and vary in node and timestamps.
  */
 import { createHash } from 'node:crypto';
-import { patchImagesPatch } from '../core/pods/in-place/patches.ts';
+import { buildImagePatch } from '../core/pods/in-place/patches.ts';
 import { newPod } from '../core/pods/new-pod.ts';
 import { ordinalPodName } from '../core/pods/ordinals.ts';
 import { READINESS_GATE } from '../core/well-known-keys.ts';
 import { isGameStatefulSet } from '../core/workload/kinds.ts';
-import { newPodNames } from '../core/workload/plan/pod-names.ts';
-import type { NodeFacts, Revision } from '../core/workload/plan/types.ts';
+import { generatePodNames } from '../core/workload/plan/pod-names.ts';
+import type { NodeSummary, Revision } from '../core/workload/plan/types.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { Condition, ContainerStatus, Pod } from '../crds/kubernetes.ts';
 
@@ -24,16 +24,16 @@ const digest = (text: string): string => createHash('sha256').update(text).diges
 const uidOf = (text: string): string => digest(text).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5');
 const nodeOf = (index: number): string => `node-${Math.floor(index / PODS_PER_NODE)}`;
 
-export const nodesOf = (count: number): Record<string, NodeFacts> =>
+export const buildReadyNodes = (count: number): Record<string, NodeSummary> =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [nodeOf(index), { ready: true }]));
 
 /** Returns one pod per replica: the first half at `from`, the rest updated in place to `to`. */
-export function observedPods(workload: GameWorkload, from: Revision, to: Revision): Pod[] {
+export function buildObservedPods(workload: GameWorkload, from: Revision, to: Revision): Pod[] {
   const { name } = workload.metadata;
   const { replicas = 1 } = workload.spec;
   const names = isGameStatefulSet(workload)
     ? Array.from({ length: replicas }, (_, ordinal) => ordinalPodName(name, ordinal))
-    : newPodNames(name, replicas, new Set(), 'bench');
+    : generatePodNames(name, replicas, new Set(), 'bench');
   return names.map((pod, index) => {
     const created = toRunningPod(newPod(workload, from, pod), index);
     return index < replicas / 2 ? created : toUpdatedPod(created, { from, to, index });
@@ -103,7 +103,7 @@ function buildContainerStatus(
 /** Applies the operator's image patch and simulates the completed restart. */
 function toUpdatedPod(pod: Pod, { from, to, index }: { from: Revision; to: Revision; index: number }): Pod {
   const readyMs = UPDATED_MS + Math.floor(index / READY_PODS_PER_SECOND) * 1000;
-  const patch = patchImagesPatch(pod, { from: from.template, to }, readyMs - 5_000) as Pick<Pod, 'metadata' | 'spec'>;
+  const patch = buildImagePatch(pod, { from: from.template, to }, readyMs - 5_000) as Pick<Pod, 'metadata' | 'spec'>;
   const present = Object.entries(patch.metadata.annotations ?? {}).filter(([, value]) => value !== null);
   const metadata = {
     ...pod.metadata,

@@ -6,18 +6,18 @@ import pLimit from 'p-limit';
 import type { Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { pods as podType } from '../kubernetes/resource-types.ts';
-import { BARE_PODS, beginBareUpdate, createBarePod, hasStarted, setGate } from './baseline.ts';
-import { CONCURRENCY, inLanes } from './concurrency.ts';
+import { BASELINE_PODS, beginBaselineUpdate, createBaselinePod, hasStarted, setReadinessGate } from './baseline.ts';
+import { CONCURRENCY, runConcurrently } from './concurrency.ts';
 
 /** Returns the milliseconds from the first POST to the last readiness gate patch. */
 export const createPaced = (client: KubernetesClient, count: number, template: Pod): Promise<number> =>
   runPaced(client, { count, image: template.spec.containers[0]?.image }, async (index) => {
-    await createBarePod(client, index, template);
+    await createBaselinePod(client, index, template);
   });
 
 /** Returns the milliseconds from the first write to the last. */
 export const updatePaced = (client: KubernetesClient, count: number, image: string): Promise<number> =>
-  runPaced(client, { count, image }, (index) => beginBareUpdate(client, index, image));
+  runPaced(client, { count, image }, (index) => beginBaselineUpdate(client, index, image));
 
 async function runPaced(
   client: KubernetesClient,
@@ -26,7 +26,7 @@ async function runPaced(
 ): Promise<number> {
   const started = performance.now();
   const isUp = (pod: Pod) => pod.spec.containers[0]?.image === image && hasStarted(pod);
-  await Promise.all([openReadinessGates(client, count, isUp), inLanes(count, begin)]);
+  await Promise.all([openReadinessGates(client, count, isUp), runConcurrently(count, begin)]);
   return performance.now() - started;
 }
 
@@ -39,7 +39,7 @@ async function openReadinessGates(client: KubernetesClient, count: number, isUp:
     if (!opened.has(name) && isUp(pod))
       opened.set(
         name,
-        limit(() => setGate(client, pod, 'True')),
+        limit(() => setReadinessGate(client, pod, 'True')),
       );
     return opened.size < count;
   };
@@ -51,7 +51,7 @@ async function openReadinessGates(client: KubernetesClient, count: number, isUp:
 /** Watches until `onPod` returns false or the server closes the watch. */
 async function watchPods(client: KubernetesClient, onPod: (pod: Pod) => boolean): Promise<void> {
   const { signal } = new AbortController();
-  const events = client.watch(podType, { ...BARE_PODS, sendInitialEvents: true, timeoutSeconds: 300, signal });
+  const events = client.watch(podType, { ...BASELINE_PODS, sendInitialEvents: true, timeoutSeconds: 300, signal });
   for await (const event of events)
     if ((event.type === 'ADDED' || event.type === 'MODIFIED') && !onPod(event.object)) return;
 }

@@ -7,8 +7,8 @@ import type { PlanInput } from '../core/workload/plan/types.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { Pod } from '../crds/kubernetes.ts';
 import { aWorkload, planInput, revision } from '../test/support/fixtures/pods.ts';
-import { aSet } from '../test/support/fixtures/stateful-sets.ts';
-import { nodesOf, observedPods } from './observed-pods.ts';
+import { aGameStatefulSet } from '../test/support/fixtures/stateful-sets.ts';
+import { buildObservedPods, buildReadyNodes } from './observed-pods.ts';
 
 /** CPU milliseconds per plan. */
 export interface PlannerTime {
@@ -30,7 +30,7 @@ export function measurePlanner(count: number): PlannerTime[] {
   const strategy = { type: 'InplaceUpdate' as const };
   const deployment = aWorkload({ replicas: count, updateStrategy: { ...strategy, maxUnavailable: '10%' } });
   const rollingUpdate = { maxUnavailable: '10%' };
-  const statefulSet = aSet({
+  const statefulSet = aGameStatefulSet({
     replicas: count,
     podManagementPolicy: 'Parallel',
     updateStrategy: { ...strategy, rollingUpdate },
@@ -41,11 +41,11 @@ export function measurePlanner(count: number): PlannerTime[] {
 function timePlanner<W extends GameWorkload>(workload: W, plan: (input: PlanInput<W>) => unknown): PlannerTime {
   const { workload: _, ...rest } = planInput({});
   const [from, to] = [revision('r1', 1), revision('r2', 2)];
-  const serializedPods = observedPods(workload, from, to).map((pod) => JSON.stringify(pod));
+  const serializedPods = buildObservedPods(workload, from, to).map((pod) => JSON.stringify(pod));
   const { replicas = 1 } = workload.spec;
   const buildColdInput = (): PlanInput<W> => {
     const pods = serializedPods.map((text) => JSON.parse(text) as Pod);
-    return { ...rest, workload, revisions: [from, to], nodes: nodesOf(replicas), pods };
+    return { ...rest, workload, revisions: [from, to], nodes: buildReadyNodes(replicas), pods };
   };
   const warmInput = buildColdInput();
   const warmMs = medianMs(() => warmInput, plan);

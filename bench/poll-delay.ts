@@ -1,6 +1,6 @@
 /** Tracks poll delay: the time from a response to the same client's next request, minus the poll interval. */
 
-export class Lateness {
+export class PollDelayTracker {
   readonly #intervalMs: number;
   readonly #lastResponseAtMs = new Map<string, number>();
   #delaysMs: number[] = [];
@@ -10,27 +10,27 @@ export class Lateness {
   }
 
   /** Number of clients that have sent at least one request. */
-  get askers(): number {
+  get clientCount(): number {
     return this.#lastResponseAtMs.size;
   }
 
   /** A client's first request has no delay to record. */
-  asked(client: string, nowMs: number): void {
+  recordRequest(client: string, nowMs: number): void {
     const before = this.#lastResponseAtMs.get(client);
     if (before !== undefined) this.#delaysMs.push(nowMs - before - this.#intervalMs);
     this.#lastResponseAtMs.set(client, nowMs);
   }
 
-  answered(client: string, nowMs: number): void {
+  recordResponse(client: string, nowMs: number): void {
     this.#lastResponseAtMs.set(client, nowMs);
   }
 
   /** Discards the recorded delays. */
-  restart(): void {
+  reset(): void {
     this.#delaysMs = [];
   }
 
-  summary(): LatenessSummary {
+  summary(): PollDelaySummary {
     const sorted = this.#delaysMs.toSorted((a, b) => a - b);
     const quantile = (fraction: number) =>
       sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))] ?? Number.NaN;
@@ -38,7 +38,7 @@ export class Lateness {
   }
 }
 
-export interface LatenessSummary {
+export interface PollDelaySummary {
   /** Number of requests measured. */
   questions: number;
   medianMs: number;

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { reportOf } from './report.ts';
+import { formatBenchReport } from './report.ts';
 
 const history = { events: 60, looks: 5, moves: 5, rolloutEvents: 20 };
 const planner = [{ kind: 'GameStatefulSet' as const, againMs: 9.87, freshMs: 12.34 }];
 const measured = { firstWriteMs: 240, readyMs: 4_200, history, processor: { etcd: 5, operator: 7.25 } };
 
 test('reports each measurement with its baseline or limit', () => {
-  const text = reportOf({
+  const text = formatBenchReport({
     processors: 2,
     speeds: [
       {
@@ -49,6 +49,14 @@ test('reports each measurement with its baseline or limit', () => {
 });
 
 test('omits parts that did not run', () => {
-  const text = reportOf({ processors: 2, speeds: [], slow: null, hooks: null, idle: null, planner, peakMemoryMib: 1 });
+  const text = formatBenchReport({
+    processors: 2,
+    speeds: [],
+    slow: null,
+    hooks: null,
+    idle: null,
+    planner,
+    peakMemoryMib: 1,
+  });
   expect(text).not.toMatch(/Slow rollout|HookRuns|Idle|RATIO|PROCESSOR/);
 });

@@ -1,5 +1,5 @@
 /** Formats benchmark results as text, with their baselines and limits. */
-import { table } from '../cli/table.ts';
+import { formatTable } from '../cli/table.ts';
 import type { HookLoad } from './hooks.ts';
 import type { SlowRollout } from './measurements.ts';
 import type { PlannerTime } from './planner.ts';
@@ -21,7 +21,15 @@ export interface BenchResult {
 export const PLANNED_PODS = 10_000;
 
 /** The result has no trailing newline. */
-export function reportOf({ processors, speeds, slow, hooks, idle, planner, peakMemoryMib }: BenchResult): string {
+export function formatBenchReport({
+  processors,
+  speeds,
+  slow,
+  hooks,
+  idle,
+  planner,
+  peakMemoryMib,
+}: BenchResult): string {
   return [
     `${processors} CPUs. BARE is a baseline loop on the same client: 2 writes per create, 3 per update, 1 per delete. ` +
       'PACED delays the last write of a create or update until the kubelet runs the container.',
@@ -44,7 +52,7 @@ function formatSpeedTable(speeds: Speed[]): string {
     ...[`${speed.firstWriteMs} ms`, `${(speed.readyMs / 1000).toFixed(1)} s`, String(speed.writes)],
     `${speed.history.events.toFixed(0)} in ${speed.history.looks.toFixed(0)} observations`,
   ]);
-  return table(HEADINGS, rows);
+  return formatTable(HEADINGS, rows);
 }
 
 /** One column per process, in measurement order. */
@@ -55,7 +63,7 @@ function formatCpuTable(speeds: Speed[]): string {
     const all = times.reduce((sum, ms) => sum + ms, 0);
     return [what, ...[all, ...times].map((ms) => ms.toFixed(1))];
   });
-  return table(['PROCESSOR MS A POD', 'ALL', ...processes.map((name) => name.toUpperCase())], rows);
+  return formatTable(['PROCESSOR MS A POD', 'ALL', ...processes.map((name) => name.toUpperCase())], rows);
 }
 
 function formatSlowRollout({ pods, longestSeconds, tookSeconds, history }: SlowRollout): string {

@@ -1,7 +1,7 @@
 /** Measures the operator's response to one change, using the audit log, Temporal histories and CPU time. */
 import type { Operator } from '../devstack/operator.ts';
-import { firstEdit, podWrites } from './audit-span.ts';
-import { type ProcessorTime, processorTime, timeEach } from './cpu-time.ts';
+import { readFirstEditTime, readPodWriteSpan } from './audit-span.ts';
+import { type CpuTime, cpuTimePerUnit, readCpuTime } from './cpu-time.ts';
 import { costBetween, type HistoryCost } from './history.ts';
 
 export interface Change {
@@ -9,7 +9,7 @@ export interface Change {
   prefix: string;
   /** Number of affected pods. */
   pods: number;
-  make: () => Promise<void>;
+  apply: () => Promise<void>;
   untilSettled: () => Promise<void>;
   /** Returns the cumulative history cost. */
   cost: () => Promise<HistoryCost>;
@@ -26,19 +26,19 @@ interface ChangeTiming {
   writes: number;
   history: HistoryCost;
   /** CPU milliseconds per pod, by process. */
-  processor: ProcessorTime;
+  processor: CpuTime;
 }
 
 async function timeChange(operator: Operator, change: Change): Promise<ChangeTiming> {
   const { auditLogPath } = operator.stack;
-  const [costBefore, cpuBefore] = [await change.cost(), await processorTime(operator)];
+  const [costBefore, cpuBefore] = [await change.cost(), await readCpuTime(operator)];
   const startedAt = Date.now();
-  await change.make();
+  await change.apply();
   await change.untilSettled();
   const readyAt = Date.now();
-  const processor = timeEach(cpuBefore, await processorTime(operator), change.pods);
-  const editedAt = await firstEdit(auditLogPath, change.prefix, startedAt);
-  const { firstMs, lastMs, writes } = await podWrites(auditLogPath, change.prefix, editedAt);
+  const processor = cpuTimePerUnit(cpuBefore, await readCpuTime(operator), change.pods);
+  const editedAt = await readFirstEditTime(auditLogPath, change.prefix, startedAt);
+  const { firstMs, lastMs, writes } = await readPodWriteSpan(auditLogPath, change.prefix, editedAt);
   return {
     spanMs: lastMs - firstMs,
     firstWriteMs: firstMs - editedAt,
@@ -65,10 +65,10 @@ export interface Speed {
   readyMs: number;
   writes: number;
   history: HistoryCost;
-  processor: ProcessorTime;
+  processor: CpuTime;
 }
 
-export interface Compared {
+export interface Comparison {
   what: string;
   pods: number;
   aim: number;
@@ -79,7 +79,7 @@ export interface Compared {
 /** Logs each result immediately, because a full run takes a long time. */
 export async function measureSpeed(
   operator: Operator,
-  comparison: Compared,
+  comparison: Comparison,
   change: Change,
   log: (line: string) => void,
 ): Promise<Speed> {
@@ -89,7 +89,7 @@ export async function measureSpeed(
   return speed;
 }
 
-function computeSpeed({ what, pods, aim, bareMs, pacedMs }: Compared, { spanMs, ...rest }: ChangeTiming): Speed {
+function computeSpeed({ what, pods, aim, bareMs, pacedMs }: Comparison, { spanMs, ...rest }: ChangeTiming): Speed {
   const [bare, operator] = [(pods / bareMs) * 1000, (pods / spanMs) * 1000];
   const paced = pacedMs === undefined ? {} : { paced: (pods / pacedMs) * 1000 };
   return { what, pods, aim, bare, operator, ratio: operator / bare, ...paced, ...rest };

@@ -11,7 +11,7 @@ import type { Pod } from '../crds/kubernetes.ts';
 import type { Operator } from '../devstack/operator.ts';
 import { waitFor } from '../devstack/wait.ts';
 import { gameDeployments, gameStatefulSets, pods as podType, type ResourceType } from '../kubernetes/resource-types.ts';
-import { inLanes } from './concurrency.ts';
+import { runConcurrently } from './concurrency.ts';
 
 const NAMESPACE = 'default';
 const POLL_INTERVAL_MS = 500;
@@ -20,18 +20,18 @@ const spec = (image: string) => ({ containers: [{ name: 'game', image }] });
 export const KINDS = ['gamedeployment', 'gamestatefulset'] as const;
 export type Kind = (typeof KINDS)[number];
 
-export interface GameRef {
+export interface BenchWorkloadRef {
   kind: Kind;
   name: string;
 }
 
-export interface GameOptions extends GameRef {
+export interface BenchWorkloadOptions extends BenchWorkloadRef {
   pods: number;
   maxUnavailable: string;
 }
 
 /** A baseline pod, about the same size as one that the operator creates. */
-export const barePod = (image: string): Pod => ({
+export const buildBaselinePod = (image: string): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: '', namespace: NAMESPACE, labels: { app: 'bare', 'bench.holdfast.dev/kind': 'bare' } },
@@ -43,7 +43,12 @@ export const resourceOf = (kind: Kind): ResourceType<GameWorkload> =>
   (kind === 'gamedeployment' ? gameDeployments : gameStatefulSets) as ResourceType<GameWorkload>;
 
 /** A GameStatefulSet uses the Parallel policy, so that it is comparable to a GameDeployment. */
-export function gameOf({ kind, name, pods, maxUnavailable }: GameOptions): GameDeployment | GameStatefulSet {
+export function buildWorkload({
+  kind,
+  name,
+  pods,
+  maxUnavailable,
+}: BenchWorkloadOptions): GameDeployment | GameStatefulSet {
   const labels = { app: name };
   const object = { apiVersion: 'tkex.tencent.com/v1alpha1', metadata: { name, namespace: NAMESPACE } } as const;
   const template = { metadata: { labels }, spec: spec('bench/game:1') };
@@ -56,24 +61,28 @@ export function gameOf({ kind, name, pods, maxUnavailable }: GameOptions): GameD
   return { ...object, kind: 'GameStatefulSet', spec: { ...common, ...statefulSetFields, updateStrategy } };
 }
 
-export async function applyGame({ stack }: Operator, workload: GameOptions): Promise<void> {
+export async function applyWorkload({ stack }: Operator, workload: BenchWorkloadOptions): Promise<void> {
   const path = join(stack.dir, `${workload.name}.json`);
-  await writeFile(path, JSON.stringify(gameOf(workload)));
+  await writeFile(path, JSON.stringify(buildWorkload(workload)));
   await kubectl(stack, ['apply', '-f', path]);
 }
 
 /** Starts a rollout. */
-export async function changeImage({ stack }: Operator, { kind, name }: GameRef, image: string): Promise<void> {
+export async function changeImage({ stack }: Operator, { kind, name }: BenchWorkloadRef, image: string): Promise<void> {
   const patch = JSON.stringify([{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: image }]);
   await kubectl(stack, ['patch', kind, name, '-n', NAMESPACE, '--type=json', '-p', patch]);
 }
 
-export async function scaleToZero({ stack }: Operator, { kind, name }: GameRef): Promise<void> {
+export async function scaleToZero({ stack }: Operator, { kind, name }: BenchWorkloadRef): Promise<void> {
   await kubectl(stack, ['scale', kind, name, '-n', NAMESPACE, '--replicas=0']);
 }
 
 /** Deletes the workload and waits until its pods are gone, so that the next part starts with an empty cluster. */
-export async function removeGame({ cluster }: Operator, { kind, name }: GameRef, timeoutMs: number): Promise<void> {
+export async function removeWorkload(
+  { cluster }: Operator,
+  { kind, name }: BenchWorkloadRef,
+  timeoutMs: number,
+): Promise<void> {
   const ref = { namespace: NAMESPACE, name };
   await cluster.delete(resourceOf(kind), ref, { propagationPolicy: 'Background' });
   const check = async () => {
@@ -85,7 +94,11 @@ export async function removeGame({ cluster }: Operator, { kind, name }: GameRef,
 }
 
 /** Waits until the workload is Ready at its current generation. */
-export async function untilReady({ cluster }: Operator, { kind, name }: GameRef, timeoutMs: number): Promise<void> {
+export async function waitForReady(
+  { cluster }: Operator,
+  { kind, name }: BenchWorkloadRef,
+  timeoutMs: number,
+): Promise<void> {
   const check = async () => {
     const workload = await cluster.get(resourceOf(kind), { namespace: NAMESPACE, name });
     if (isReady(workload)) return true;
@@ -101,9 +114,9 @@ export function isReady({ metadata, status }: GameWorkload): boolean {
 }
 
 /** Gives each pod a deterministic restart delay between 25% and 100% of `maxDelayMs`. */
-export async function slowDown({ cluster }: Operator, name: string, maxDelayMs: number): Promise<void> {
+export async function setRestartDelays({ cluster }: Operator, name: string, maxDelayMs: number): Promise<void> {
   const { items } = await cluster.list(podType, { namespace: NAMESPACE, labelSelector: `app=${name}` });
-  await inLanes(items.length, async (index) => {
+  await runConcurrently(items.length, async (index) => {
     const delay = Math.round(maxDelayMs * (0.25 + 0.75 * fraction(index)));
     const annotations = { 'holdfast.dev/kwok-restart-delay': String(delay) };
     const ref = { namespace: NAMESPACE, name: items[index]?.metadata.name ?? '' };

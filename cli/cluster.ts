@@ -1,6 +1,6 @@
 /** Creates the Kubernetes client for a command and resolves its default namespace. */
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { CannotStart, sayError } from '../workers/startup-error.ts';
+import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import type { ClusterFlags } from './options.ts';
 
 export interface NamespaceFlags extends ClusterFlags {
@@ -12,7 +12,7 @@ export async function withCluster<T>(
   flags: NamespaceFlags,
   use: (client: KubernetesClient, namespace: string) => Promise<T>,
 ): Promise<T> {
-  const namespace = flags.namespace ?? (await namespaceOfContext(flags));
+  const namespace = flags.namespace ?? (await getContextNamespace(flags));
   const { kubeconfig: kubeconfigPath, context } = flags;
   // Imported lazily, so that --help and --version do not load the HTTP client.
   const { createKubernetesClient } = await import('../kubernetes/client.ts');
@@ -26,17 +26,17 @@ export async function withCluster<T>(
 }
 
 /** Returns the namespace of the kubeconfig context, or `default`, as kubectl does. */
-export async function namespaceOfContext({ kubeconfig, context }: ClusterFlags): Promise<string> {
+export async function getContextNamespace({ kubeconfig, context }: ClusterFlags): Promise<string> {
   const { KubeConfig } = await import('@kubernetes/client-node');
   const config = new KubeConfig();
   try {
     if (kubeconfig === undefined) config.loadFromDefault();
     else config.loadFromFile(kubeconfig);
   } catch (cause) {
-    throw new CannotStart(`The kubeconfig cannot be read: ${sayError(cause)}`, { cause });
+    throw new UserFacingError(`The kubeconfig cannot be read: ${formatErrorLine(cause)}`, { cause });
   }
   const name = context ?? config.getCurrentContext();
   const found = config.getContextObject(name);
-  if (context !== undefined && found === null) throw new CannotStart(`The kubeconfig has no context "${context}"`);
+  if (context !== undefined && found === null) throw new UserFacingError(`The kubeconfig has no context "${context}"`);
   return found?.namespace || 'default';
 }

@@ -1,13 +1,13 @@
 /** Assembles the `holdfast` commands and turns their errors into a message and an exit code. */
 import { Command, CommanderError } from 'commander';
-import { CannotStart, sayError } from '../workers/startup-error.ts';
+import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { readVersion } from '../workers/version.ts';
 import { addControllerCommand } from './controller.ts';
 import { addGetCommand } from './get.ts';
 import { addHistoryCommand } from './history.ts';
 import { addInstallCommand } from './install.ts';
 import { addRollbackCommand } from './rollback.ts';
-import { addVerbCommands } from './rollout-commands.ts';
+import { addRolloutCommands } from './rollout-commands.ts';
 
 const HELP_FOOTER = `
 Exit codes: 0 success, 1 rejected or failed (see standard error), 2 invalid arguments.
@@ -23,7 +23,7 @@ export function buildProgram(): Command {
   addControllerCommand(program);
   addInstallCommand(program);
   addGetCommand(program);
-  addVerbCommands(program);
+  addRolloutCommands(program);
   addHistoryCommand(program);
   addRollbackCommand(program);
   return program;
@@ -45,8 +45,9 @@ export async function runCommand(argv: readonly string[]): Promise<void> {
 function reportFailure(error: unknown): void {
   const text = process.env.HOLDFAST_DEBUG && error instanceof Error ? error.stack : getErrorMessage(error);
   process.stderr.write(`holdfast: ${text}\n`);
-  process.exitCode = error instanceof CannotStart ? error.exitCode : 1;
+  process.exitCode = error instanceof UserFacingError ? error.exitCode : 1;
 }
 
 /** Keeps the line breaks of a UserFacingError, which may list commands to run. */
-const getErrorMessage = (error: unknown): string => (error instanceof CannotStart ? error.message : sayError(error));
+const getErrorMessage = (error: unknown): string =>
+  error instanceof UserFacingError ? error.message : formatErrorLine(error);

@@ -1,7 +1,7 @@
 /** `holdfast controller`: runs the operator and handles process signals and exit codes. */
 import type { Command } from 'commander';
 import { type Flags, readConfig, SETTINGS } from '../workers/config.ts';
-import { CannotStart, sayError } from '../workers/startup-error.ts';
+import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { addClusterOptions, addTemporalOptions } from './options.ts';
 
 export function addControllerCommand(program: Command): void {
@@ -45,10 +45,15 @@ async function runController(flags: Flags): Promise<void> {
   if ((await Promise.race([starting.then(() => 'started'), stopped])) !== 'started') process.exit(0);
   const controller = await starting;
   const stopReason = await Promise.race([controller.failed, stopped]);
-  log.info({ why: stopReason instanceof Error ? sayError(stopReason) : stopReason }, 'holdfast controller is stopping');
+  log.info(
+    { why: stopReason instanceof Error ? formatErrorLine(stopReason) : stopReason },
+    'holdfast controller is stopping',
+  );
   await controller.stop();
   if (stopReason instanceof Error)
-    throw new CannotStart(`A Temporal worker stopped unexpectedly: ${sayError(stopReason)}`, { cause: stopReason });
+    throw new UserFacingError(`A Temporal worker stopped unexpectedly: ${formatErrorLine(stopReason)}`, {
+      cause: stopReason,
+    });
   process.exit(0);
 }
 

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { WorkloadKey } from '../activities/workload/types.ts';
 import { HOOK_RUN } from '../crds/api.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { sayError } from '../workers/startup-error.ts';
+import { formatErrorLine } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { readList } from './lists.ts';
 import {
@@ -12,13 +12,13 @@ import {
   addNamespaceOption,
   addTemporalOptions,
   type TemporalFlags,
-  typedWords,
+  toTargetArgs,
 } from './options.ts';
-import { addOutputOption, type Format, type OutputFlags, printed, readFormat, type Shown } from './output.ts';
-import { readRolloutFacts } from './rollout-data.ts';
-import { rolloutPage } from './rollout-page.ts';
+import { addOutputOption, type CliOutput, type Format, formatOutput, type OutputFlags, readFormat } from './output.ts';
+import { readRolloutOverview } from './rollout-data.ts';
+import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
-import { readTarget } from './targets.ts';
+import { parseTarget } from './targets.ts';
 import { withTemporal } from './temporal.ts';
 
 interface GetFlags extends NamespaceFlags, TemporalFlags, OutputFlags {
@@ -53,13 +53,13 @@ export function addGetCommand(program: Command): void {
     .option('-A, --all-namespaces', 'list objects in all namespaces')
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addOutputOption(command)))).action(
-    (kind: string, name: string | undefined, flags: GetFlags) => get(typedWords(kind, name), flags),
+    (kind: string, name: string | undefined, flags: GetFlags) => get(toTargetArgs(kind, name), flags),
   );
 }
 
 async function get(args: string[], flags: GetFlags): Promise<void> {
   const format = readFormat(flags);
-  const target = readTarget(args);
+  const target = parseTarget(args);
   await withCluster(flags, async (client, namespace) => {
     const scope = flags.allNamespaces === true ? undefined : namespace;
     const { kind, name } = target;
@@ -71,38 +71,38 @@ async function get(args: string[], flags: GetFlags): Promise<void> {
 
 async function showRollout(client: KubernetesClient, key: WorkloadKey, flags: GetFlags, format: Format): Promise<void> {
   await withTemporal(flags, async (temporal) => {
-    const read = async (): Promise<Shown> => {
-      const loaded = await readRolloutFacts(client, temporal, key);
+    const read = async (): Promise<CliOutput> => {
+      const loaded = await readRolloutOverview(client, temporal, key);
       const overview = { ...loaded, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };
       const { metadata, spec, status } = overview.workload;
       const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
       const data = { ...identity, rollout: overview.rollout, revisions: overview.revisions, status };
-      return { text: rolloutPage(overview, Date.now()), data };
+      return { text: renderRollout(overview, Date.now()), data };
     };
     await show(read, flags, format);
   });
 }
 
 /** Prints once, or with `--watch` until interrupted. A read that fails while watching is reported and retried. */
-async function show(read: () => Promise<Shown>, { watch }: GetFlags, format: Format): Promise<void> {
+async function show(read: () => Promise<CliOutput>, { watch }: GetFlags, format: Format): Promise<void> {
   let output = await read();
   if (watch !== true) {
-    process.stdout.write(printed(output, format));
+    process.stdout.write(formatOutput(output, format));
     return;
   }
   const print = process.stdout.isTTY ? createScreenPrinter(format) : createLogPrinter(format);
   for (print(output); ; print(output)) {
     await delay(POLL_INTERVAL_MS);
-    output = await read().catch((error: unknown) => ({ text: `holdfast: ${sayError(error)}`, data: null }));
+    output = await read().catch((error: unknown) => ({ text: `holdfast: ${formatErrorLine(error)}`, data: null }));
   }
 }
 
-type Printer = (next: Shown) => void;
+type Printer = (next: CliOutput) => void;
 
 /** Redraws the terminal on every poll, so that ages stay current. */
 function createScreenPrinter(format: Format): Printer {
   const screen = new Screen();
-  return (next) => screen.show(printed(next, format).replace(/\n$/, ''));
+  return (next) => screen.show(formatOutput(next, format).replace(/\n$/, ''));
 }
 
 /** For files and pipes: appends the output only when it has changed. */
@@ -111,7 +111,7 @@ function createLogPrinter(format: Format): Printer {
   return (next) => {
     // Compare the data, because the text contains ages that change on every poll.
     const current = next.data === null ? next.text : JSON.stringify(next.data);
-    if (current !== last) process.stdout.write(`${last === '' ? '' : '\n'}${printed(next, format)}`);
+    if (current !== last) process.stdout.write(`${last === '' ? '' : '\n'}${formatOutput(next, format)}`);
     last = current;
   };
 }

@@ -1,6 +1,11 @@
 /** Reads a workload's revisions with their pod counts and rollout results. Does not need Temporal. */
 import type { WorkloadKey } from '../activities/workload/types.ts';
-import { findEqualRevision, type RecordedRevision, standingNames, toRevisions } from '../core/revisions/revisions.ts';
+import {
+  findEqualRevision,
+  getReferencedRevisionNames,
+  type RecordedRevision,
+  toRevisions,
+} from '../core/revisions/revisions.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { isControlledBy } from '../core/util/ownership.ts';
 import { ROLLOUT_SUMMARY_ANNOTATION } from '../core/well-known-keys.ts';
@@ -8,7 +13,7 @@ import type { GameWorkload } from '../crds/game-workload.ts';
 import type { ControllerRevision } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { controllerRevisions } from '../kubernetes/resource-types.ts';
-import { CannotStart } from '../workers/startup-error.ts';
+import { UserFacingError } from '../workers/errors.ts';
 import { countRevisions, readWorkload } from './rollout-data.ts';
 
 export interface HistoryEntry extends RecordedRevision {
@@ -25,7 +30,7 @@ export interface History {
   /** The revision that pods run unless a rollout updates them. Undefined if the status names none. */
   stable: HistoryEntry | undefined;
   /** The revision that matches `spec.template`. Undefined if it is not recorded yet. */
-  asked: HistoryEntry | undefined;
+  update: HistoryEntry | undefined;
 }
 
 /** @throws UserFacingError if the workload does not exist. */
@@ -35,10 +40,10 @@ export async function readHistory(client: KubernetesClient, key: WorkloadKey): P
   // Filter by owner, because the labels of older revisions may not match the current selector.
   const { items } = await client.list(controllerRevisions, { namespace });
   const owned = items.filter((revision) => isControlledBy(revision, uid));
-  return historyOf(workload, owned, await countRevisions(client, workload));
+  return buildRevisionHistory(workload, owned, await countRevisions(client, workload));
 }
 
-export function historyOf(
+export function buildRevisionHistory(
   workload: GameWorkload,
   revisions: ControllerRevision[],
   counts: { name: string; pods: number; ready: number }[],
@@ -52,8 +57,8 @@ export function historyOf(
   const { status = {}, spec } = workload;
   const findByName = (name: string | undefined) => entries.find((entry) => entry.name === name);
   const stable = findByName(status.canary?.revision) ?? findByName(status.currentRevision);
-  const update = findEqualRevision(entries, spec.template, standingNames(status)) ?? undefined;
-  return { workload, entries, stable, asked: update };
+  const update = findEqualRevision(entries, spec.template, getReferencedRevisionNames(status)) ?? undefined;
+  return { workload, entries, stable, update };
 }
 
 function parseRolloutResult({ metadata }: ControllerRevision): RolloutResult | undefined {
@@ -65,27 +70,28 @@ function parseRolloutResult({ metadata }: ControllerRevision): RolloutResult | u
 }
 
 /** Formats a workload as on the command line: `gamedeployment/lobby`. */
-export const nameOf = ({ kind, metadata: { name } }: GameWorkload): string => `${kind.toLowerCase()}/${name}`;
+export const formatWorkloadName = ({ kind, metadata: { name } }: GameWorkload): string =>
+  `${kind.toLowerCase()}/${name}`;
 
 /** Returns the values of the ROLE column and of `roles` in JSON output. Empty for an old revision. */
-export function rolesOf({ stable, asked: update }: History, { name, leaving }: HistoryEntry): string[] {
+export function getRevisionRoles({ stable, update }: History, { name, terminating }: HistoryEntry): string[] {
   return [
     ...(name === stable?.name ? ['stable'] : []),
     ...(name === update?.name ? ['update'] : []),
-    ...(leaving === undefined ? [] : ['being deleted']),
+    ...(terminating === undefined ? [] : ['being deleted']),
   ];
 }
 
 /** Example: `2 (lobby-6f7b, stable)`. */
-export function sayEntry(history: History, entry: HistoryEntry): string {
-  return `${entry.number} (${[entry.name, ...rolesOf(history, entry)].join(', ')})`;
+export function formatHistoryEntry(history: History, entry: HistoryEntry): string {
+  return `${entry.number} (${[entry.name, ...getRevisionRoles(history, entry)].join(', ')})`;
 }
 
 /** Finds a revision by number or name. @throws UserFacingError that lists the available revisions. */
 export function findEntry(history: History, wanted: string): HistoryEntry {
   const found = history.entries.find(({ name, number }) => name === wanted || String(number) === wanted);
   if (found !== undefined) return found;
-  const all = history.entries.map((entry) => sayEntry(history, entry)).join(', ');
+  const all = history.entries.map((entry) => formatHistoryEntry(history, entry)).join(', ');
   const hint = all === '' ? 'none is recorded' : `available revisions are ${all}`;
-  throw new CannotStart(`${nameOf(history.workload)} has no revision ${wanted}: ${hint}`);
+  throw new UserFacingError(`${formatWorkloadName(history.workload)} has no revision ${wanted}: ${hint}`);
 }

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { aHistory, inTheMiddle } from '../test/support/fixtures/revision-history.ts';
+import { aHistory, aMidRolloutHistory } from '../test/support/fixtures/revision-history.ts';
 import { findEntry } from './history-data.ts';
-import { historyPage, revisionPage } from './history-page.ts';
+import { renderHistory, renderRevision } from './history-page.ts';
 
 const NOW = Date.parse('2030-01-01T01:00:00Z');
 
 test('lists revisions with pod counts, rollout outcomes and the users who sent commands', () => {
-  expect(historyPage(aHistory(), NOW).text).toBe(
+  expect(renderHistory(aHistory(), NOW).text).toBe(
     `REVISION   NAME      AGE   PODS   READY   ROLE             OUTCOME     BY
 1          lobby-a   60m   0      0
 2          lobby-b   60m   0      0                        Completed   ana, ben
@@ -15,13 +15,13 @@ test('lists revisions with pod counts, rollout outcomes and the users who sent c
 });
 
 test('takes the state of a rollout in progress from the status', () => {
-  const [, first, second] = historyPage(inTheMiddle(), NOW).text.split('\n');
+  const [, first, second] = renderHistory(aMidRolloutHistory(), NOW).text.split('\n');
   expect(first).toMatch(/^1 +lobby-a +60m +2 +2 +stable$/);
   expect(second).toMatch(/^2 +lobby-b +60m +1 +1 +update +Paused at step 1 of 2$/);
 });
 
 test('includes the step log in structured output', () => {
-  const data = historyPage(aHistory(), NOW).data as { revision: number; roles: string[]; rollout: { steps: [] } }[];
+  const data = renderHistory(aHistory(), NOW).data as { revision: number; roles: string[]; rollout: { steps: [] } }[];
   expect(data.map(({ revision, roles, rollout }) => [revision, roles, rollout?.steps.length ?? null])).toEqual([
     [1, [], null],
     [2, [], 3],
@@ -30,12 +30,12 @@ test('includes the step log in structured output', () => {
 });
 
 test('reports a workload without revisions', () => {
-  expect(historyPage(aHistory({ revisions: [] }), NOW).text).toBe('gamedeployment/lobby has no revision yet.');
+  expect(renderHistory(aHistory({ revisions: [] }), NOW).text).toBe('gamedeployment/lobby has no revision yet.');
 });
 
 test('shows the template of a revision in any storage format', () => {
   const history = aHistory();
-  const pages = ['1', '2'].map((wanted) => revisionPage(history, findEntry(history, wanted), false).text);
+  const pages = ['1', '2'].map((wanted) => renderRevision(history, findEntry(history, wanted), false).text);
   const yaml = (image: string) => `metadata:
   labels:
     app: lobby
@@ -47,9 +47,9 @@ spec:
 });
 
 test('shows the diff from a revision to the spec', () => {
-  const history = inTheMiddle();
-  expect(revisionPage(history, findEntry(history, '1'), true).text).toContain(
+  const history = aMidRolloutHistory();
+  expect(renderRevision(history, findEntry(history, '1'), true).text).toContain(
     '     - name: game\n-      image: game:1\n+      image: game:2',
   );
-  expect(revisionPage(history, findEntry(history, '2'), true).text).toContain('The spec has the same template.');
+  expect(renderRevision(history, findEntry(history, '2'), true).text).toContain('The spec has the same template.');
 });

@@ -2,10 +2,10 @@
 import type { Command } from 'commander';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { findEntry, readHistory } from './history-data.ts';
-import { historyPage, revisionPage } from './history-page.ts';
-import { addClusterOptions, addNamespaceOption, addWorkloadArguments, typedWords } from './options.ts';
-import { addOutputOption, type OutputFlags, printed, readFormat } from './output.ts';
-import { readWorkloadTarget } from './targets.ts';
+import { renderHistory, renderRevision } from './history-page.ts';
+import { addClusterOptions, addNamespaceOption, addWorkloadArguments, toTargetArgs } from './options.ts';
+import { addOutputOption, formatOutput, type OutputFlags, readFormat } from './output.ts';
+import { parseWorkloadTarget } from './targets.ts';
 
 interface HistoryFlags extends NamespaceFlags, OutputFlags {
   revision?: string;
@@ -28,18 +28,20 @@ export function addHistoryCommand(program: Command): void {
     .option('--diff', 'with --revision, show the diff from that revision to the current spec.template')
     .addHelpText('after', EXAMPLES);
   addClusterOptions(addNamespaceOption(addOutputOption(command))).action(
-    (kind: string, name: string | undefined, flags: HistoryFlags) => history(typedWords(kind, name), flags),
+    (kind: string, name: string | undefined, flags: HistoryFlags) => history(toTargetArgs(kind, name), flags),
   );
 }
 
 async function history(args: string[], flags: HistoryFlags): Promise<void> {
   const format = readFormat(flags);
-  const target = readWorkloadTarget(args);
+  const target = parseWorkloadTarget(args);
   await withCluster(flags, async (client, namespace) => {
     const found = await readHistory(client, { ...target, namespace });
     const { revision, diff = false } = flags;
     const output =
-      revision === undefined ? historyPage(found, Date.now()) : revisionPage(found, findEntry(found, revision), diff);
-    process.stdout.write(printed(output, format));
+      revision === undefined
+        ? renderHistory(found, Date.now())
+        : renderRevision(found, findEntry(found, revision), diff);
+    process.stdout.write(formatOutput(output, format));
   });
 }

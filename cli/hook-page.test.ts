@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import type { HookRun } from '../crds/hook-run.ts';
-import { hookPage } from './hook-page.ts';
+import { renderHookRun } from './hook-page.ts';
 
 const NOW = Date.parse('2026-01-01T00:01:00Z');
 const run = (status: HookRun['status']) => ({ status }) as HookRun;
 
 test('lists the metrics with their counts, then all measurements, newest first', () => {
-  const page = hookPage(
+  const page = renderHookRun(
     run({
       metricResults: [
         {
@@ -42,5 +42,5 @@ test('lists the metrics with their counts, then all measurements, newest first',
 });
 
 test('is empty before the first measurement', () => {
-  expect(hookPage(run({ phase: 'Running' }), NOW)).toBe('');
+  expect(renderHookRun(run({ phase: 'Running' }), NOW)).toBe('');
 });

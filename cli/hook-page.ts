@@ -1,14 +1,14 @@
 /** Renders the metrics and recent measurements of a HookRun. */
 
-import { measurementsMade } from '../core/hooks/metric-result.ts';
+import { countMeasurements } from '../core/hooks/metric-result.ts';
 import type { HookRun, MetricResult } from '../crds/hook-run.ts';
-import { ageOf, table } from './table.ts';
+import { formatTable, formatTimeSince } from './table.ts';
 
 /** Keeps values and messages short enough to fit on a terminal line with the other columns. */
 const MAX_CELL_LENGTH = 60;
 
 /** Renders a table of metrics and a table of measurements, newest first. Empty before the first measurement. */
-export function hookPage({ status }: HookRun, nowMs: number): string {
+export function renderHookRun({ status }: HookRun, nowMs: number): string {
   const results = status?.metricResults ?? [];
   if (results.length === 0) return '';
   return `${renderMetrics(results)}\n\n${renderMeasurements(results, nowMs)}`;
@@ -17,18 +17,18 @@ export function hookPage({ status }: HookRun, nowMs: number): string {
 function renderMetrics(results: readonly MetricResult[]): string {
   const rows = results.map((result) => {
     const { name, phase, successful = 0, failed = 0, inconclusive = 0, error = 0, message = '' } = result;
-    const counts = [measurementsMade(result), successful, failed, inconclusive, error];
+    const counts = [countMeasurements(result), successful, failed, inconclusive, error];
     return [name, phase, ...counts.map(String), message.slice(0, MAX_CELL_LENGTH)];
   });
-  return table(['METRIC', 'PHASE', 'MEASURED', 'SUCCESSFUL', 'FAILED', 'INCONCLUSIVE', 'ERROR', 'MESSAGE'], rows);
+  return formatTable(['METRIC', 'PHASE', 'MEASURED', 'SUCCESSFUL', 'FAILED', 'INCONCLUSIVE', 'ERROR', 'MESSAGE'], rows);
 }
 
 function renderMeasurements(results: readonly MetricResult[], nowMs: number): string {
   const all = results.flatMap(({ name, measurements = [] }) => measurements.map((each) => ({ name, ...each })));
   const newestFirst = all.toSorted((a, b) => (b.finishedAt ?? '').localeCompare(a.finishedAt ?? ''));
   const rows = newestFirst.map(({ name, phase, finishedAt, value = '', message = '' }) => [
-    ...[ageOf(finishedAt, nowMs), name, phase],
+    ...[formatTimeSince(finishedAt, nowMs), name, phase],
     ...[value.slice(0, MAX_CELL_LENGTH), message.slice(0, MAX_CELL_LENGTH)],
   ]);
-  return table(['AGO', 'METRIC', 'PHASE', 'VALUE', 'MESSAGE'], rows);
+  return formatTable(['AGO', 'METRIC', 'PHASE', 'VALUE', 'MESSAGE'], rows);
 }

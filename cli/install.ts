@@ -13,9 +13,9 @@ import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { customResourceDefinitions, namespaces, type ResourceType } from '../kubernetes/resource-types.ts';
 import { readConfig } from '../workers/config.ts';
-import { CannotStart, sayError } from '../workers/startup-error.ts';
+import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
-import { untilTrue } from './poll.ts';
+import { pollUntilTrue } from './poll.ts';
 
 interface InstallFlags extends ClusterFlags, TemporalFlags {
   deleteProtection?: boolean;
@@ -120,8 +120,8 @@ async function apply(client: KubernetesClient, object: KubernetesObject): Promis
     printLine(`${object.kind} ${object.metadata.name} applied`);
   } catch (cause) {
     const isUnsupported = type.group === ADMISSION && isApiError(cause, 'notFound');
-    const reason = isUnsupported ? '--delete-protection needs Kubernetes 1.30 or newer' : sayError(cause);
-    throw new CannotStart(`${object.kind} ${object.metadata.name} was not applied: ${reason}`, { cause });
+    const reason = isUnsupported ? '--delete-protection needs Kubernetes 1.30 or newer' : formatErrorLine(cause);
+    throw new UserFacingError(`${object.kind} ${object.metadata.name} was not applied: ${reason}`, { cause });
   }
 }
 
@@ -136,8 +136,8 @@ async function waitUntilEstablished(client: KubernetesClient, name: string): Pro
       status?.conditions?.some((condition) => condition.type === 'Established' && condition.status === 'True') === true
     );
   };
-  if (await untilTrue(isEstablished, ESTABLISH_TIMEOUT_MS)) return;
-  throw new CannotStart(
+  if (await pollUntilTrue(isEstablished, ESTABLISH_TIMEOUT_MS)) return;
+  throw new UserFacingError(
     `CRD ${name} is not established after ${ESTABLISH_TIMEOUT_MS / 1000} s: kubectl describe crd ${name}`,
   );
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import { FakeCluster } from '../test/support/fixtures/fake-cluster.ts';
-import { readList, updatedWords } from './lists.ts';
+import { formatUpdatedReplicas, readList } from './lists.ts';
 
 const run = (name: string, status?: HookRun['status']): HookRun => ({
   ...{ apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'HookRun' },
@@ -44,9 +44,9 @@ test('includes the measurements of a named HookRun', async () => {
 
 test('shows an unknown number of updated pods as ? instead of 0', () => {
   const known = { replicas: 3 } as GameWorkload['status'];
-  expect([updatedWords(), updatedWords(known), updatedWords({ ...known!, updatedReplicas: 0 })]).toEqual([
-    '0',
-    '?',
-    '0',
-  ]);
+  expect([
+    formatUpdatedReplicas(),
+    formatUpdatedReplicas(known),
+    formatUpdatedReplicas({ ...known!, updatedReplicas: 0 }),
+  ]).toEqual(['0', '?', '0']);
 });

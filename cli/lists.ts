@@ -1,7 +1,7 @@
 /** Lists the objects of one kind as a table. */
 
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
-import { measurementsMade } from '../core/hooks/metric-result.ts';
+import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
 import { HOOK_RUN } from '../crds/api.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
@@ -9,9 +9,9 @@ import type { HookRun } from '../crds/hook-run.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
-import { CannotStart } from '../workers/startup-error.ts';
-import { hookPage } from './hook-page.ts';
-import { ageOf, table, untilTime } from './table.ts';
+import { UserFacingError } from '../workers/errors.ts';
+import { renderHookRun } from './hook-page.ts';
+import { formatTable, formatTimeSince, formatTimeUntil } from './table.ts';
 import type { Target } from './targets.ts';
 
 /** Lists all objects of the kind, or only the named one. An undefined `namespace` means all namespaces. */
@@ -33,7 +33,7 @@ async function listObjects<T extends KubernetesObject>(
   const { items } = await client.list(type, { namespace, ...(name && { fieldSelector: `metadata.name=${name}` }) });
   const scope = namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
   if (items.length === 0 && name !== undefined) {
-    throw new CannotStart(`There is no ${type.kind.toLowerCase()}/${name} in ${scope}`);
+    throw new UserFacingError(`There is no ${type.kind.toLowerCase()}/${name} in ${scope}`);
   }
   return items;
 }
@@ -43,19 +43,19 @@ type Columns<T> = Readonly<Record<string, (object: T, nowMs: number) => string>>
 const workloadColumns: Columns<GameWorkload> = {
   NAME: ({ metadata }) => metadata.name,
   DESIRED: ({ spec }) => String(spec.replicas ?? 1),
-  UPDATED: ({ status }) => updatedWords(status),
+  UPDATED: ({ status }) => formatUpdatedReplicas(status),
   READY: ({ status }) => String(status?.readyReplicas ?? 0),
   TOTAL: ({ status }) => String(status?.replicas ?? 0),
-  ROLLOUT: rolloutWords,
-  AGE: ({ metadata }, nowMs) => ageOf(metadata.creationTimestamp, nowMs),
+  ROLLOUT: formatRolloutColumn,
+  AGE: ({ metadata }, nowMs) => formatTimeSince(metadata.creationTimestamp, nowMs),
 };
 
 /** Returns `?` if the status omits `updatedReplicas`, which happens when the API server rejected the revision. */
-export const updatedWords = ({ replicas, updatedReplicas }: GameWorkload['status'] = {}): string =>
+export const formatUpdatedReplicas = ({ replicas, updatedReplicas }: GameWorkload['status'] = {}): string =>
   replicas !== undefined && updatedReplicas === undefined ? '?' : String(updatedReplicas ?? 0);
 
 /** Summarizes the rollout for the ROLLOUT column. */
-export function rolloutWords({ spec, status }: GameWorkload): string {
+export function formatRolloutColumn({ spec, status }: GameWorkload): string {
   const conditions = status?.conditions ?? [];
   const stalled = conditions.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
   if (stalled) return stalled.reason ?? 'Stalled';
@@ -73,10 +73,10 @@ const hookRunColumns: Columns<HookRun> = {
   METRIC: ({ status }) => status?.metric ?? '',
   VALUE: ({ status }) => status?.value?.slice(0, 40) ?? '',
   MEASURED: ({ status }) =>
-    String((status?.metricResults ?? []).reduce((sum, each) => sum + measurementsMade(each), 0)),
-  NEXT: ({ status }, nowMs) => untilTime(status?.nextMeasurementAt, nowMs),
+    String((status?.metricResults ?? []).reduce((sum, each) => sum + countMeasurements(each), 0)),
+  NEXT: ({ status }, nowMs) => formatTimeUntil(status?.nextMeasurementAt, nowMs),
   MESSAGE: ({ status }) => status?.message?.slice(0, 80) ?? '',
-  AGE: ({ metadata }, nowMs) => ageOf(metadata.creationTimestamp, nowMs),
+  AGE: ({ metadata }, nowMs) => formatTimeSince(metadata.creationTimestamp, nowMs),
 };
 
 function renderList<T extends KubernetesObject>(items: T[], columns: Columns<T>, namespace: string | undefined) {
@@ -85,11 +85,11 @@ function renderList<T extends KubernetesObject>(items: T[], columns: Columns<T>,
     namespace === undefined ? { NAMESPACE: ({ metadata }: T) => metadata.namespace ?? '', ...columns } : columns;
   const rows = items.map((item) => Object.values(allColumns).map((column) => column(item, nowMs)));
   const emptyMessage = namespace === undefined ? 'None found.' : `None found in namespace ${namespace}.`;
-  return { text: rows.length === 0 ? emptyMessage : table(Object.keys(allColumns), rows), data: items };
+  return { text: rows.length === 0 ? emptyMessage : formatTable(Object.keys(allColumns), rows), data: items };
 }
 
 /** Appends the measurements if a HookRun was requested by name. */
 function appendMeasurements({ text, data }: { text: string; data: HookRun[] }, name: string | undefined) {
-  const pages = name === undefined ? [] : data.map((run) => hookPage(run, Date.now()));
+  const pages = name === undefined ? [] : data.map((run) => renderHookRun(run, Date.now()));
   return { text: [text, ...pages.filter((page) => page !== '')].join('\n\n'), data };
 }

@@ -43,7 +43,7 @@ export function addWorkloadArguments(command: Command): Command {
 }
 
 /** Collects the positional arguments for `parseTarget`. */
-export const typedWords = (kind: string, name: string | undefined): string[] =>
+export const toTargetArgs = (kind: string, name: string | undefined): string[] =>
   name === undefined ? [kind] : [kind, name];
 
 export function addNamespaceOption(command: Command): Command {

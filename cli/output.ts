@@ -1,7 +1,7 @@
 /** The `-o` option: prints the output of a command as a table, JSON or YAML. */
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
-import { CannotStart } from '../workers/startup-error.ts';
+import { UserFacingError } from '../workers/errors.ts';
 
 const FORMATS = ['table', 'json', 'yaml'] as const;
 export type Format = (typeof FORMATS)[number];
@@ -11,7 +11,7 @@ export interface OutputFlags {
 }
 
 /** `text` is printed for `-o table`, and `data` for JSON and YAML. */
-export interface Shown {
+export interface CliOutput {
   text: string;
   data: unknown;
 }
@@ -23,18 +23,18 @@ export const addOutputOption = (command: Command): Command =>
 export function readFormat({ output }: OutputFlags): Format {
   const format = FORMATS.find((each) => each === output);
   if (format !== undefined) return format;
-  throw new CannotStart(`-o ${output}: must be ${FORMATS.join(', ')}`, { exitCode: 2 });
+  throw new UserFacingError(`-o ${output}: must be ${FORMATS.join(', ')}`, { exitCode: 2 });
 }
 
-export const yamlOf = (data: unknown): string => stringify(data, { aliasDuplicateObjects: false, lineWidth: 0 });
+export const toYaml = (data: unknown): string => stringify(data, { aliasDuplicateObjects: false, lineWidth: 0 });
 
 /** If `data` is null, returns the text regardless of the format. */
-export function printed({ text, data }: Shown, format: Format): string {
+export function formatOutput({ text, data }: CliOutput, format: Format): string {
   switch (data === null ? 'table' : format) {
     case 'json':
       return `${JSON.stringify(data, null, 2)}\n`;
     case 'yaml':
-      return yamlOf(data);
+      return toYaml(data);
     case 'table':
       return `${text}\n`;
   }

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { aHistory, inTheMiddle, templateOf } from '../test/support/fixtures/revision-history.ts';
-import { chooseEntry, consequencesOf } from './rollback-choice.ts';
+import { aHistory, aMidRolloutHistory, templateOf } from '../test/support/fixtures/revision-history.ts';
+import { chooseRollbackTarget, describeRollback } from './rollback-choice.ts';
 
-const chosen = (history = aHistory(), wanted?: string) => chooseEntry(history, wanted).number;
+const chosen = (history = aHistory(), wanted?: string) => chooseRollbackTarget(history, wanted).number;
 
 describe('rollback target', () => {
   test('is the stable revision during a rollout', () => {
-    expect(chosen(inTheMiddle())).toBe(1);
+    expect(chosen(aMidRolloutHistory())).toBe(1);
   });
 
   test('is the previous revision if no rollout is in progress', () => {
@@ -26,7 +26,7 @@ describe('rejected rollbacks', () => {
   const rejections: [string, ReturnType<typeof aHistory>, string | undefined, string][] = [
     [
       'lists the available revisions if the requested one does not exist',
-      ...([inTheMiddle(), '7'] as const),
+      ...([aMidRolloutHistory(), '7'] as const),
       'gamedeployment/lobby has no revision 7: available revisions are 1 (lobby-a, stable), 2 (lobby-b, update), 3 (lobby-c)',
     ],
     [
@@ -36,7 +36,7 @@ describe('rejected rollbacks', () => {
     ],
     [
       'rejects a repeated rollback, which would undo the first',
-      ...([inTheMiddle({ spec: { template: templateOf('game:1') } }), undefined] as const),
+      ...([aMidRolloutHistory({ spec: { template: templateOf('game:1') } }), undefined] as const),
       'gamedeployment/lobby is already rolling back to revision 1 (lobby-a, stable, update): use --to-revision to choose another revision',
     ],
     [
@@ -46,28 +46,28 @@ describe('rejected rollbacks', () => {
     ],
   ];
   test.each(rejections)('%s', (_title, history, wanted, message) => {
-    expect(() => chooseEntry(history, wanted)).toThrow(message);
+    expect(() => chooseRollbackTarget(history, wanted)).toThrow(message);
   });
 
   test('treats remaining pods of another revision as a rollback in progress', () => {
     const history = aHistory({ pods: { 'lobby-c': 2, 'lobby-b': 1 } });
-    expect(() => chooseEntry(history, undefined)).toThrow('is already rolling back to revision 3');
+    expect(() => chooseRollbackTarget(history, undefined)).toThrow('is already rolling back to revision 3');
   });
 });
 
 describe('rollback description', () => {
   const describeEffects = (history: ReturnType<typeof aHistory>, wanted?: string) =>
-    consequencesOf(history, chooseEntry(history, wanted));
+    describeRollback(history, chooseRollbackTarget(history, wanted));
 
   test('skips the steps for the stable revision', () => {
-    expect(describeEffects(inTheMiddle())).toEqual([
+    expect(describeEffects(aMidRolloutHistory())).toEqual([
       'This is the stable revision: all pods roll back without steps, and pending hooks and pauses of the rollout are canceled.',
       'Changes: the image of game (game:2 → game:1); pods are updated in place.',
     ]);
   });
 
   test('runs the steps for any other revision, and recreates pods if more than images differ', () => {
-    expect(describeEffects(inTheMiddle(), '3')).toEqual([
+    expect(describeEffects(aMidRolloutHistory(), '3')).toEqual([
       'A new rollout to this revision starts, with 2 steps.',
       'Changes: fields other than images, starting at spec.template.spec.hostNetwork; pods are recreated.',
     ]);
@@ -80,7 +80,7 @@ describe('rollback description', () => {
   });
 
   test('lists the settings that block pod updates', () => {
-    const history = inTheMiddle({
+    const history = aMidRolloutHistory({
       annotations: { 'holdfast.dev/suspend': 'true' },
       spec: { template: templateOf('game:2'), updateStrategy: { type: 'OnDelete', paused: true } },
     });

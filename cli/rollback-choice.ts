@@ -5,19 +5,21 @@ import { stepsOf } from '../core/rollout/steps-hash.ts';
 import { SUSPEND_ANNOTATION } from '../core/well-known-keys.ts';
 import { isSuspended } from '../core/workload/suspension.ts';
 import type { PodTemplateSpec } from '../crds/kubernetes.ts';
-import { CannotStart } from '../workers/startup-error.ts';
-import { findEntry, type History, type HistoryEntry, nameOf, sayEntry } from './history-data.ts';
+import { UserFacingError } from '../workers/errors.ts';
+import { findEntry, formatHistoryEntry, formatWorkloadName, type History, type HistoryEntry } from './history-data.ts';
 
 /**
  * Returns the requested revision. The default is the stable revision if the spec differs from it, and otherwise the
  * previous revision.
  * @throws UserFacingError if there is no revision to roll back to.
  */
-export function chooseEntry(history: History, wanted: string | undefined): HistoryEntry {
+export function chooseRollbackTarget(history: History, wanted: string | undefined): HistoryEntry {
   const entry = wanted === undefined ? getDefaultTarget(history) : findEntry(history, wanted);
   if (!matchesSpec(history, entry)) return entry;
-  const name = nameOf(history.workload);
-  throw new CannotStart(`${name} already specifies revision ${sayEntry(history, entry)}: nothing was written`);
+  const name = formatWorkloadName(history.workload);
+  throw new UserFacingError(
+    `${name} already specifies revision ${formatHistoryEntry(history, entry)}: nothing was written`,
+  );
 }
 
 const matchesSpec = ({ workload }: History, { template }: HistoryEntry): boolean =>
@@ -26,17 +28,17 @@ const matchesSpec = ({ workload }: History, { template }: HistoryEntry): boolean
 function getDefaultTarget(history: History): HistoryEntry {
   const { stable, entries } = history;
   if (stable !== undefined && !matchesSpec(history, stable)) return stable;
-  const name = nameOf(history.workload);
+  const name = formatWorkloadName(history.workload);
   // During a rollback, the previous revision is the one being abandoned. Choosing it would undo the rollback.
   if (stable !== undefined && isInProgress(history)) {
-    throw new CannotStart(
-      `${name} is already rolling back to revision ${sayEntry(history, stable)}: use --to-revision to choose another revision`,
+    throw new UserFacingError(
+      `${name} is already rolling back to revision ${formatHistoryEntry(history, stable)}: use --to-revision to choose another revision`,
     );
   }
-  const before = entries.findLast((entry) => entry.leaving === undefined && !matchesSpec(history, entry));
+  const before = entries.findLast((entry) => entry.terminating === undefined && !matchesSpec(history, entry));
   if (before !== undefined) return before;
   const available = entries.length === 0 ? 'no revision' : 'no revision other than the current one';
-  throw new CannotStart(`${name} has ${available}: nothing to roll back to`);
+  throw new UserFacingError(`${name} has ${available}: nothing to roll back to`);
 }
 
 /** True if pods still run a revision other than the stable one, or the status still reports a rollout. */
@@ -45,7 +47,7 @@ const isInProgress = ({ workload: { status = {} }, entries, stable }: History): 
   entries.some(({ name, pods }) => pods > 0 && name !== stable?.name);
 
 /** Describes the effects of the rollback on pods, one per line. */
-export function consequencesOf(history: History, entry: HistoryEntry): string[] {
+export function describeRollback(history: History, entry: HistoryEntry): string[] {
   const { workload, stable } = history;
   const { updateStrategy } = workload.spec;
   const steps = stepsOf(workload.spec).length;

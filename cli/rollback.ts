@@ -8,15 +8,21 @@ import type { WorkloadKey } from '../activities/workload/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import type { Patch } from '../kubernetes/patches.ts';
-import { CannotStart, sayError } from '../workers/startup-error.ts';
+import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { diffLines } from './diff.ts';
-import { type History, type HistoryEntry, nameOf, readHistory, sayEntry } from './history-data.ts';
-import { addClusterOptions, addNamespaceOption, addWorkloadArguments, typedWords } from './options.ts';
-import { yamlOf } from './output.ts';
-import { chooseEntry, consequencesOf } from './rollback-choice.ts';
+import {
+  formatHistoryEntry,
+  formatWorkloadName,
+  type History,
+  type HistoryEntry,
+  readHistory,
+} from './history-data.ts';
+import { addClusterOptions, addNamespaceOption, addWorkloadArguments, toTargetArgs } from './options.ts';
+import { toYaml } from './output.ts';
+import { chooseRollbackTarget, describeRollback } from './rollback-choice.ts';
 import { readWorkload } from './rollout-data.ts';
-import { readWorkloadTarget } from './targets.ts';
+import { parseWorkloadTarget } from './targets.ts';
 
 interface RollbackFlags extends NamespaceFlags {
   toRevision?: string;
@@ -39,21 +45,21 @@ export function addRollbackCommand(program: Command): void {
     .option('--dry-run', 'validate the change with a server-side dry run and print the diff, without saving it')
     .addHelpText('after', EXAMPLES);
   addClusterOptions(addNamespaceOption(command)).action(
-    (kind: string, name: string | undefined, flags: RollbackFlags) => rollback(typedWords(kind, name), flags),
+    (kind: string, name: string | undefined, flags: RollbackFlags) => rollback(toTargetArgs(kind, name), flags),
   );
 }
 
 async function rollback(args: string[], { toRevision, dryRun = false, ...flags }: RollbackFlags): Promise<void> {
-  const target = readWorkloadTarget(args);
+  const target = parseWorkloadTarget(args);
   await withCluster(flags, async (client, namespace) => {
     const key = { ...target, namespace };
     const history = await readHistory(client, key);
-    const entry = chooseEntry(history, toRevision);
-    const lines = consequencesOf(history, entry);
-    const difference = diffLines(yamlOf(history.workload.spec.template), yamlOf(entry.template));
+    const entry = chooseRollbackTarget(history, toRevision);
+    const lines = describeRollback(history, entry);
+    const difference = diffLines(toYaml(history.workload.spec.template), toYaml(entry.template));
     await patchTemplate(client, key, history, entry, dryRun);
     const action = dryRun ? 'would roll back' : 'rolls back';
-    const head = `${nameOf(history.workload)} ${action} to revision ${sayEntry(history, entry)}.`;
+    const head = `${formatWorkloadName(history.workload)} ${action} to revision ${formatHistoryEntry(history, entry)}.`;
     process.stdout.write([head, ...lines, ...(dryRun ? ['', difference] : []), ''].join('\n'));
   });
 }
@@ -79,7 +85,9 @@ async function patchTemplate(
     await client.patch(workloadTypeOf(workload.kind), workload.metadata, patch, { dryRun });
   } catch (cause) {
     if (isApiError(cause, 'invalid')) await assertUnchanged(client, key, workload.metadata);
-    throw new CannotStart(`${nameOf(workload)} was not rolled back: ${sayError(cause)}`, { cause });
+    throw new UserFacingError(`${formatWorkloadName(workload)} was not rolled back: ${formatErrorLine(cause)}`, {
+      cause,
+    });
   }
 }
 
@@ -94,7 +102,7 @@ async function assertUnchanged(
 ): Promise<void> {
   const current = await readWorkload(client, key);
   if (current.metadata.uid === expected.uid && current.metadata.generation === expected.generation) return;
-  throw new CannotStart(
-    `${nameOf(current)} was modified concurrently (generation ${expected.generation}, now ${current.metadata.generation}): nothing was written; review the change and try again`,
+  throw new UserFacingError(
+    `${formatWorkloadName(current)} was modified concurrently (generation ${expected.generation}, now ${current.metadata.generation}): nothing was written; review the change and try again`,
   );
 }

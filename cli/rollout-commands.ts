@@ -4,24 +4,24 @@
  */
 import type { Client } from '@temporalio/client';
 import type { Command } from 'commander';
-import { holdfastCommand, inTemporalNamespace } from '../core/rollout/command-text.ts';
-import { HUMAN_VERBS, type HumanMessage, type HumanVerb } from '../core/rollout/types.ts';
+import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
+import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../core/rollout/types.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { pods } from '../kubernetes/resource-types.ts';
-import { CannotStart, sayError } from '../workers/startup-error.ts';
+import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { rolloutId, workloadId } from '../workflows/ids.ts';
-import { type NamespaceFlags, namespaceOfContext, withCluster } from './cluster.ts';
+import { getContextNamespace, type NamespaceFlags, withCluster } from './cluster.ts';
 import {
   addClusterOptions,
   addNamespaceOption,
   addTemporalOptions,
   addWorkloadArguments,
   type TemporalFlags,
-  typedWords,
+  toTargetArgs,
 } from './options.ts';
-import { readWorkloadTarget } from './targets.ts';
+import { parseWorkloadTarget } from './targets.ts';
 import { withTemporal } from './temporal.ts';
-import { userName } from './user-name.ts';
+import { getLocalUserName } from './user-name.ts';
 
 interface CommandFlags extends NamespaceFlags, TemporalFlags {
   step?: string;
@@ -30,7 +30,7 @@ interface CommandFlags extends NamespaceFlags, TemporalFlags {
   by?: string;
 }
 
-const DESCRIPTIONS: Record<HumanVerb, string> = {
+const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses a rollout at its current step.',
   resume: 'Resumes a paused rollout.',
   skip: 'Skips the hook or pause of the current rollout step, or failed lifecycle hooks of pods.',
@@ -39,14 +39,14 @@ const DESCRIPTIONS: Record<HumanVerb, string> = {
   promote: 'Skips all remaining steps of a rollout.',
 };
 /** Sent to the workload workflow if no rollout is running, because lifecycle hooks can also fail outside a rollout. */
-const WORKLOAD_COMMANDS: ReadonlySet<HumanVerb> = new Set(['retry', 'skip']);
+const WORKLOAD_COMMANDS: ReadonlySet<RolloutCommand> = new Set(['retry', 'skip']);
 /** Help text of `--pod`, for the commands that accept it. */
-const POD_OPTIONS: Partial<Record<HumanVerb, string>> = {
+const POD_OPTIONS: Partial<Record<RolloutCommand, string>> = {
   retry: 'apply the command only to the failed lifecycle hooks of this pod',
   skip: 'apply the command only to the failed lifecycle hooks of this pod',
   abort: 'terminate the running lifecycle hook of this pod instead of aborting the rollout',
 };
-const EXAMPLES: Record<HumanVerb, readonly string[]> = {
+const EXAMPLES: Record<RolloutCommand, readonly string[]> = {
   pause: ['--reason "tournament tonight"'],
   resume: ['--step 1 --reason "looks good"'],
   skip: ['--step 2 --reason "the check is broken"', '--pod lobby-x7k2p --reason "no players connected"'],
@@ -56,11 +56,11 @@ const EXAMPLES: Record<HumanVerb, readonly string[]> = {
 };
 const UPDATE_TIMEOUT_MS = 15_000;
 
-export function addVerbCommands(program: Command): void {
-  for (const commandName of HUMAN_VERBS) addRolloutCommand(program, commandName);
+export function addRolloutCommands(program: Command): void {
+  for (const commandName of ROLLOUT_COMMANDS) addRolloutCommand(program, commandName);
 }
 
-function addRolloutCommand(program: Command, commandName: HumanVerb): void {
+function addRolloutCommand(program: Command, commandName: RolloutCommand): void {
   const command = addWorkloadArguments(program.command(commandName))
     .description(DESCRIPTIONS[commandName])
     .option('--step <n>', 'reject the command unless the rollout is at this step, counted from 0')
@@ -73,24 +73,24 @@ function addRolloutCommand(program: Command, commandName: HumanVerb): void {
   const podOption = POD_OPTIONS[commandName];
   if (podOption !== undefined) command.option('--pod <name>', podOption);
   addTemporalOptions(addClusterOptions(addNamespaceOption(command))).action(
-    (kind: string, name: string | undefined, flags: CommandFlags) => send(commandName, typedWords(kind, name), flags),
+    (kind: string, name: string | undefined, flags: CommandFlags) => send(commandName, toTargetArgs(kind, name), flags),
   );
 }
 
-async function send(commandName: HumanVerb, args: string[], flags: CommandFlags): Promise<void> {
-  const { kind, name } = readWorkloadTarget(args);
-  const message: HumanMessage = {
-    by: flags.by ?? userName(),
+async function send(commandName: RolloutCommand, args: string[], flags: CommandFlags): Promise<void> {
+  const { kind, name } = parseWorkloadTarget(args);
+  const message: CommandInput = {
+    by: flags.by ?? getLocalUserName(),
     ...readStep(flags),
     ...(flags.reason && { reason: flags.reason }),
     ...(flags.pod && { pod: flags.pod }),
   };
-  const namespace = flags.namespace ?? (await namespaceOfContext(flags));
+  const namespace = flags.namespace ?? (await getContextNamespace(flags));
   const key = { kind, namespace, name };
   // Check before sending, because the command may cause the pod to be deleted.
   const isPodMissing = flags.pod !== undefined && (await isMissing(flags.pod, { ...flags, namespace }));
   await withTemporal(flags, async (client) => {
-    if (typeof client === 'string') throw new CannotStart(client);
+    if (typeof client === 'string') throw new UserFacingError(client);
     // The workload workflow owns lifecycle hooks, so `--pod` bypasses the rollout workflow.
     const rolloutResponse = flags.pod ? undefined : await sendUpdate(client, commandName, message, rolloutId(key));
     const isForWorkload = flags.pod !== undefined || WORKLOAD_COMMANDS.has(commandName);
@@ -100,9 +100,9 @@ async function send(commandName: HumanVerb, args: string[], flags: CommandFlags)
       const getCommand = holdfastCommand(
         'get',
         { kind, metadata: key },
-        ...inTemporalNamespace(client.options.namespace),
+        ...temporalNamespaceFlags(client.options.namespace),
       );
-      throw new CannotStart(
+      throw new UserFacingError(
         `No rollout of ${kind.toLowerCase()}/${name} is in progress in namespace ${namespace}: see \`${getCommand}\``,
       );
     }
@@ -129,28 +129,29 @@ async function isMissing(name: string, flags: CommandFlags & { namespace: string
  */
 async function sendUpdate(
   client: Client,
-  commandName: HumanVerb,
-  message: HumanMessage,
+  commandName: RolloutCommand,
+  message: CommandInput,
   workflowId: string,
 ): Promise<string | undefined> {
   const handle = client.workflow.getHandle(workflowId);
   try {
     return await client.connection.withDeadline(Date.now() + UPDATE_TIMEOUT_MS, () =>
-      handle.executeUpdate<string, [HumanMessage]>(commandName, { args: [message] }),
+      handle.executeUpdate<string, [CommandInput]>(commandName, { args: [message] }),
     );
   } catch (error) {
     const name = error instanceof Error ? error.name : '';
     if (name === 'WorkflowNotFoundError') return undefined;
-    if (name === 'WorkflowUpdateFailedError') throw new CannotStart(sayError((error as Error).cause), { cause: error });
-    throw new CannotStart(
-      `No response to ${commandName} within ${UPDATE_TIMEOUT_MS / 1000} s (${sayError(error)}): the command may still take effect once a controller is running; see \`holdfast get\``,
+    if (name === 'WorkflowUpdateFailedError')
+      throw new UserFacingError(formatErrorLine((error as Error).cause), { cause: error });
+    throw new UserFacingError(
+      `No response to ${commandName} within ${UPDATE_TIMEOUT_MS / 1000} s (${formatErrorLine(error)}): the command may still take effect once a controller is running; see \`holdfast get\``,
       { cause: error },
     );
   }
 }
 
-function readStep({ step }: CommandFlags): Pick<HumanMessage, 'step'> {
+function readStep({ step }: CommandFlags): Pick<CommandInput, 'step'> {
   if (step === undefined) return {};
-  if (!/^\d+$/.test(step)) throw new CannotStart(`--step is "${step}": must be a whole number`, { exitCode: 2 });
+  if (!/^\d+$/.test(step)) throw new UserFacingError(`--step is "${step}": must be a whole number`, { exitCode: 2 });
   return { step: Number(step) };
 }

@@ -13,7 +13,7 @@ import type { GameWorkload } from '../crds/game-workload.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { controllerRevisions, pods as podType } from '../kubernetes/resource-types.ts';
-import { CannotStart, sayError } from '../workers/startup-error.ts';
+import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { rolloutId } from '../workflows/ids.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 
@@ -24,33 +24,33 @@ export interface RevisionCount {
 }
 
 /** The rollout state, tagged with its source. Printed as is by `holdfast get -o json`, so the names must not change. */
-export type RolloutSeen =
+export type RolloutLookup =
   | { from: 'run'; report: RolloutReport; startedAt: string }
   | { from: 'result'; result: RolloutResult }
   /** The workflow cannot be queried, for the reason in `why`. Only the workload status is available. */
   | { from: 'status'; why: string }
   | { from: 'nothing' };
 
-export interface RolloutFacts {
+export interface RolloutOverview {
   workload: GameWorkload;
   revisions: RevisionCount[];
-  rollout: RolloutSeen;
+  rollout: RolloutLookup;
   /** Absent if the namespace is `default` or unknown. */
   temporalNamespace?: string;
 }
 
 /** Prefers the target of the running rollout, because the workload status can lag behind it. */
-export const targetOf = ({ workload, rollout }: Pick<RolloutFacts, 'workload' | 'rollout'>): string =>
+export const getRolloutTarget = ({ workload, rollout }: Pick<RolloutOverview, 'workload' | 'rollout'>): string =>
   rollout.from === 'run' ? rollout.report.toRevision : (workload.status?.updateRevision ?? '');
 
 const QUERY_TIMEOUT_MS = 5_000;
 
 /** `temporal` is an error message if the connection failed. @throws UserFacingError if the workload does not exist. */
-export async function readRolloutFacts(
+export async function readRolloutOverview(
   client: KubernetesClient,
   temporal: Client | string,
   key: WorkloadKey,
-): Promise<RolloutFacts> {
+): Promise<RolloutOverview> {
   const workload = await readWorkload(client, key);
   const [revisions, rollout] = await Promise.all([
     countRevisions(client, workload),
@@ -69,7 +69,7 @@ export async function readWorkload(client: KubernetesClient, key: WorkloadKey): 
     return await client.get(workloadTypeOf(kind), key);
   } catch (cause) {
     if (!isApiError(cause, 'notFound')) throw cause;
-    throw new CannotStart(`There is no ${kind.toLowerCase()}/${name} in namespace ${namespace}`, { cause });
+    throw new UserFacingError(`There is no ${kind.toLowerCase()}/${name} in namespace ${namespace}`, { cause });
   }
 }
 
@@ -88,7 +88,7 @@ export async function countRevisions(client: KubernetesClient, { metadata }: Gam
 }
 
 /** Reads the latest run of the rollout workflow: its state if it is running, its result if it has completed. */
-async function readRollout(temporal: Client, client: KubernetesClient, workload: GameWorkload): Promise<RolloutSeen> {
+async function readRollout(temporal: Client, client: KubernetesClient, workload: GameWorkload): Promise<RolloutLookup> {
   const { kind, metadata } = workload;
   const handle = temporal.workflow.getHandle(
     rolloutId({ kind, namespace: metadata.namespace ?? '', name: metadata.name }),
@@ -104,7 +104,7 @@ async function readRollout(temporal: Client, client: KubernetesClient, workload:
   } catch (error) {
     if (error instanceof Error && error.name === 'WorkflowNotFoundError')
       return await readLastSummary(client, workload);
-    return { from: 'status', why: sayError(error) };
+    return { from: 'status', why: formatErrorLine(error) };
   }
 }
 
@@ -126,7 +126,7 @@ async function readWithoutTemporal(
   client: KubernetesClient,
   workload: GameWorkload,
   why: string,
-): Promise<RolloutSeen> {
+): Promise<RolloutLookup> {
   const { updateRevision, currentRevision } = workload.status ?? {};
   if (updateRevision !== currentRevision) return { from: 'status', why };
   const summary = await readLastSummary(client, workload);
@@ -134,7 +134,7 @@ async function readWithoutTemporal(
 }
 
 /** Reads the rollout summary from the update revision. The annotation outlives Temporal's retention period. */
-async function readLastSummary(client: KubernetesClient, { metadata, status }: GameWorkload): Promise<RolloutSeen> {
+async function readLastSummary(client: KubernetesClient, { metadata, status }: GameWorkload): Promise<RolloutLookup> {
   try {
     const ref = { namespace: metadata.namespace, name: status?.updateRevision || 'none' };
     const revision = await client.get(controllerRevisions, ref);

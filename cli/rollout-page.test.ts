@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
-import type { RolloutFacts, RolloutSeen } from './rollout-data.ts';
-import { rolloutPage } from './rollout-page.ts';
-import { age, table } from './table.ts';
+import type { RolloutLookup, RolloutOverview } from './rollout-data.ts';
+import { renderRollout } from './rollout-page.ts';
+import { formatAge, formatTable } from './table.ts';
 
 const NOW = Date.parse('2030-01-01T00:10:00Z');
 
@@ -36,7 +36,7 @@ const report: RolloutReport = {
   },
 };
 
-const overview = (rollout: RolloutSeen, status?: GameDeployment['status']): RolloutFacts => ({
+const overview = (rollout: RolloutLookup, status?: GameDeployment['status']): RolloutOverview => ({
   workload: workload({ currentRevision: 'r1', updateRevision: 'r2', ...status }),
   revisions: [
     { name: 'r1', pods: 3, ready: 3 },
@@ -67,12 +67,12 @@ To resume, any of:
 
 test('shows the steps, pods, wait reason and resume commands of a paused rollout', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
-  expect(rolloutPage(overview(rollout), NOW)).toBe(PAUSED);
+  expect(renderRollout(overview(rollout), NOW)).toBe(PAUSED);
 });
 
 test('adds a non-default Temporal namespace to the suggested commands', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
-  const pageIn = (temporalNamespace: string) => rolloutPage({ ...overview(rollout), temporalNamespace }, NOW);
+  const pageIn = (temporalNamespace: string) => renderRollout({ ...overview(rollout), temporalNamespace }, NOW);
   expect(pageIn('default')).toBe(PAUSED);
   expect(pageIn('staging')).toContain(`To resume, any of:
   holdfast resume gamedeployment/lobby -n games --temporal-namespace staging --step 1
@@ -81,7 +81,7 @@ test('adds a non-default Temporal namespace to the suggested commands', () => {
 });
 
 const pageOf = (view: RolloutReport['view']) =>
-  rolloutPage(overview({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' }), NOW);
+  renderRollout(overview({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' }), NOW);
 
 test('suggests retry, abort and resume after a failed hook', () => {
   const page = pageOf({ ...report.view, pause: { reason: 'PausedByStepBasedHook', startedAtMs: NOW } });
@@ -100,7 +100,7 @@ test('suggests only a spec edit if the spec pauses the rollout', () => {
   const { workload } = given;
   const updateStrategy = { ...workload.spec.updateStrategy, paused: true };
   const paused = { ...workload, spec: { ...workload.spec, updateStrategy } } as typeof workload;
-  expect(rolloutPage({ ...given, workload: paused }, NOW)).toMatch(
+  expect(renderRollout({ ...given, workload: paused }, NOW)).toMatch(
     /\n\nTo resume, any of:\n {2}spec\.updateStrategy\.paused: false$/,
   );
 });
@@ -113,7 +113,7 @@ test('suggests retry for an aborted rollout', () => {
 });
 
 describe('when Temporal is unavailable', () => {
-  const page = rolloutPage(
+  const page = renderRollout(
     overview(
       { from: 'status', why: 'no worker responded' },
       {
@@ -144,14 +144,14 @@ test('shows the step log of a finished rollout with users and durations', () => 
       },
     ],
   };
-  const page = rolloutPage(overview({ from: 'result', result }), NOW);
+  const page = renderRollout(overview({ from: 'result', result }), NOW);
   expect(page).toContain('Rollout 4: r1 → r2, Completed at 2030-01-01T00:02:30Z after 2m');
   expect(page).toMatch(/✔ +1 +pause until resumed +resumed +60s +ana +looks good/);
   expect(page).not.toContain('To resume');
 });
 
 test('reports a generation that the controller has not observed', () => {
-  const page = rolloutPage({ ...overview({ from: 'nothing' }), workload: workload({}, 3) }, NOW);
+  const page = renderRollout({ ...overview({ from: 'nothing' }), workload: workload({}, 3) }, NOW);
   expect(page).toContain('generation 3, not yet observed by the controller (observed generation 2)');
 });
 
@@ -162,13 +162,13 @@ test('prints a message shared by several conditions once', () => {
     reason: 'R',
     message: 'Long.',
   }));
-  const page = rolloutPage(overview({ from: 'nothing' }, { conditions }), NOW);
+  const page = renderRollout(overview({ from: 'nothing' }, { conditions }), NOW);
   expect(page.match(/Long\./g)).toHaveLength(1);
   expect(page).toContain('(same as above)');
 });
 
 test('keeps a cell with newlines on one table row', () => {
-  expect(table(['A', 'B'], [['x\ny', 'z']])).toBe('A     B\nx y   z');
+  expect(formatTable(['A', 'B'], [['x\ny', 'z']])).toBe('A     B\nx y   z');
 });
 
 test.each([
@@ -178,11 +178,11 @@ test.each([
   [172_800_000, '2d'],
   [-5_000, '0s'],
 ])('formats an age of %d ms as %s', (ms, want) => {
-  expect(age(0, ms)).toBe(want);
+  expect(formatAge(0, ms)).toBe(want);
 });
 
 test('takes the update revision from the running rollout if the status lags', () => {
-  const page = rolloutPage(
+  const page = renderRollout(
     overview({ from: 'run', report, startedAt: '2030-01-01T00:05:00Z' }, { updateRevision: 'r1' }),
     NOW,
   );

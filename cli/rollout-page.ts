@@ -1,17 +1,17 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 
-import { holdfastCommand, inTemporalNamespace } from '../core/rollout/command-text.ts';
+import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
 import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
 import { resumeToken, signalCommand } from '../core/workload/status/resume-hint.ts';
 import type { Condition } from '../crds/kubernetes.ts';
-import { updatedWords } from './lists.ts';
-import { type RevisionCount, type RolloutFacts, targetOf } from './rollout-data.ts';
-import { age, ageOf, table } from './table.ts';
+import { formatUpdatedReplicas } from './lists.ts';
+import { getRolloutTarget, type RevisionCount, type RolloutOverview } from './rollout-data.ts';
+import { formatAge, formatTable, formatTimeSince } from './table.ts';
 
 /** The result has no trailing newline. */
-export function rolloutPage(overview: RolloutFacts, nowMs: number): string {
+export function renderRollout(overview: RolloutOverview, nowMs: number): string {
   return [
     renderWorkloadHeader(overview),
     renderRolloutHeader(overview, nowMs),
@@ -24,15 +24,15 @@ export function rolloutPage(overview: RolloutFacts, nowMs: number): string {
     .join('\n\n');
 }
 
-function renderWorkloadHeader({ workload: { kind, metadata, spec, status = {} } }: RolloutFacts): string {
+function renderWorkloadHeader({ workload: { kind, metadata, spec, status = {} } }: RolloutOverview): string {
   const { generation = 0, namespace, name } = metadata;
   const observed = status.observedGeneration ?? 0;
   const lagNote = observed < generation ? `, not yet observed by the controller (observed generation ${observed})` : '';
   const { readyReplicas = 0 } = status;
-  return `${kind} ${namespace}/${name}: ${readyReplicas} of ${spec.replicas ?? 1} ready, ${updatedWords(status)} updated; generation ${generation}${lagNote}`;
+  return `${kind} ${namespace}/${name}: ${readyReplicas} of ${spec.replicas ?? 1} ready, ${formatUpdatedReplicas(status)} updated; generation ${generation}${lagNote}`;
 }
 
-function renderRolloutHeader({ workload, rollout }: RolloutFacts, nowMs: number): string {
+function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: number): string {
   switch (rollout.from) {
     case 'nothing':
       return 'No rollout: the workload is at its first revision, or no rollout was recorded.';
@@ -47,10 +47,11 @@ function renderRolloutHeader({ workload, rollout }: RolloutFacts, nowMs: number)
     case 'run': {
       const { view, fromRevision, toRevision, blocked } = rollout.report;
       const lines = [
-        `Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${view.phase} for ${ageOf(rollout.startedAt, nowMs)}`,
+        `Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${view.phase} for ${formatTimeSince(rollout.startedAt, nowMs)}`,
         `Waiting for: ${view.message}`,
       ];
-      if (blocked) lines.push(`Blocked for ${age(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);
+      if (blocked)
+        lines.push(`Blocked for ${formatAge(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);
       return lines.join('\n');
     }
   }
@@ -62,12 +63,12 @@ const formatProgressingMessage = (conditions: Condition[] = []): string => {
 };
 
 function renderResultHeader({ outcome, number, fromRevision, toRevision, startedAt, endedAt }: RolloutResult): string {
-  const took = age(Date.parse(startedAt), Date.parse(endedAt));
+  const took = formatAge(Date.parse(startedAt), Date.parse(endedAt));
   return `Rollout ${number}: ${fromRevision} → ${toRevision}, ${outcome} at ${endedAt} after ${took}`;
 }
 
 /** Renders the steps of a running rollout, or the step log of a finished one. */
-function renderSteps(overview: RolloutFacts, nowMs: number): string {
+function renderSteps(overview: RolloutOverview, nowMs: number): string {
   const { workload, rollout } = overview;
   if (rollout.from === 'result') return renderStepLog(rollout.result.steps, nowMs);
   const isRunning = rollout.from === 'run';
@@ -79,7 +80,7 @@ function renderSteps(overview: RolloutFacts, nowMs: number): string {
     ? rollout.report.view.pause !== undefined
     : (workload.status?.pauseConditions ?? []).length > 0;
   const rows = steps.map((step, position) => buildStepRow(step, position, { index, isPaused, log, nowMs }));
-  return table(['', 'STEP', 'WHAT', 'STATE', 'SINCE', 'BY'], rows);
+  return formatTable(['', 'STEP', 'WHAT', 'STATE', 'SINCE', 'BY'], rows);
 }
 
 interface StepProgress {
@@ -94,10 +95,17 @@ function buildStepRow(step: Step, position: number, { index, isPaused, log, nowM
   const last = entries.at(-1);
   const description = describeStep(step);
   if (position > index) return ['·', String(position), description, '', '', ''];
-  const since = ageOf(last?.endedAt ?? last?.startedAt, nowMs);
+  const since = formatTimeSince(last?.endedAt ?? last?.startedAt, nowMs);
   const by = last?.by ?? '';
   if (position < index) return ['✔', String(position), description, last?.outcome ?? 'done', since, by];
-  return ['▶', String(position), description, isPaused ? 'paused' : 'now', ageOf(entries[0]?.startedAt, nowMs), by];
+  return [
+    '▶',
+    String(position),
+    description,
+    isPaused ? 'paused' : 'now',
+    formatTimeSince(entries[0]?.startedAt, nowMs),
+    by,
+  ];
 }
 
 function describeStep({ partition, hook, pause }: Step): string {
@@ -111,38 +119,38 @@ function describeStep({ partition, hook, pause }: Step): string {
 function renderStepLog(log: StepLogEntry[], nowMs: number): string {
   const rows = log.map(({ step, what, startedAt, endedAt, outcome, by, reason }) => [
     ...[outcome === 'failed' || outcome === 'aborted' ? '✘' : '✔', String(step), what, outcome ?? 'open'],
-    age(Date.parse(startedAt), endedAt === undefined ? nowMs : Date.parse(endedAt)),
+    formatAge(Date.parse(startedAt), endedAt === undefined ? nowMs : Date.parse(endedAt)),
     ...[by ?? '', reason ?? ''],
   ]);
-  return rows.length === 0 ? '' : table(['', 'STEP', 'WHAT', 'OUTCOME', 'TOOK', 'BY', 'REASON'], rows);
+  return rows.length === 0 ? '' : formatTable(['', 'STEP', 'WHAT', 'OUTCOME', 'TOOK', 'BY', 'REASON'], rows);
 }
 
-function renderRevisions(overview: RolloutFacts): string {
+function renderRevisions(overview: RolloutOverview): string {
   const { workload, revisions } = overview;
   const role = ({ name }: RevisionCount) => {
-    const isUpdate = name === targetOf(overview);
+    const isUpdate = name === getRolloutTarget(overview);
     if (name === workload.status?.currentRevision) return isUpdate ? 'stable, update' : 'stable';
     return isUpdate ? 'update' : '';
   };
   const rows = revisions.map((count) => [count.name, String(count.pods), String(count.ready), role(count)]);
-  return rows.length === 0 ? 'No pods.' : table(['REVISION', 'PODS', 'READY', ''], rows);
+  return rows.length === 0 ? 'No pods.' : formatTable(['REVISION', 'PODS', 'READY', ''], rows);
 }
 
 /** A message shared by several conditions is printed once. */
-function renderConditions({ workload: { status } }: RolloutFacts): string {
+function renderConditions({ workload: { status } }: RolloutOverview): string {
   const printedMessages = new Set<string>();
   const rows = (status?.conditions ?? []).map(({ type, status: value, reason = '', message = '' }) => {
     const cell = printedMessages.has(message) && message !== '' ? '(same as above)' : message;
     printedMessages.add(message);
     return [type, value, reason, cell];
   });
-  return rows.length === 0 ? '' : table(['CONDITION', 'STATUS', 'REASON', 'MESSAGE'], rows);
+  return rows.length === 0 ? '' : formatTable(['CONDITION', 'STATUS', 'REASON', 'MESSAGE'], rows);
 }
 
 /** Suggests ready-to-paste commands for a paused or aborted rollout. */
-function renderSuggestions(overview: RolloutFacts): string[] {
+function renderSuggestions(overview: RolloutOverview): string[] {
   const { rollout, workload, temporalNamespace } = overview;
-  const namespaceArgs = inTemporalNamespace(temporalNamespace);
+  const namespaceArgs = temporalNamespaceFlags(temporalNamespace);
   if (rollout.from === 'result' || rollout.from === 'nothing') return [];
   if (rollout.from === 'run' && rollout.report.view.phase === 'Aborted')
     return [
@@ -170,10 +178,13 @@ const renderBlock = (title: string, lines: string[]): string => [title, ...lines
 const getPauseReason = ({
   workload: { status },
   rollout,
-}: Pick<RolloutFacts, 'workload' | 'rollout'>): string | undefined =>
+}: Pick<RolloutOverview, 'workload' | 'rollout'>): string | undefined =>
   rollout.from === 'run' ? rollout.report.view.pause?.reason : status?.pauseConditions?.[0]?.reason;
 
-function getResumeOptions({ workload, rollout, temporalNamespace }: RolloutFacts): { step: number; options: string[] } {
+function getResumeOptions({ workload, rollout, temporalNamespace }: RolloutOverview): {
+  step: number;
+  options: string[];
+} {
   const { kind, metadata, spec, status } = workload;
   const isRunning = rollout.from === 'run';
   const step = isRunning ? rollout.report.view.stepIndex : (status?.currentStepIndex ?? 0);
@@ -181,10 +192,10 @@ function getResumeOptions({ workload, rollout, temporalNamespace }: RolloutFacts
   // Commands cannot override `spec.updateStrategy.paused`.
   if (isPausedInSpec && getPauseReason({ workload, rollout }) === 'PausedByUser')
     return { step, options: ['spec.updateStrategy.paused: false'] };
-  const revision = targetOf({ workload, rollout });
+  const revision = getRolloutTarget({ workload, rollout });
   const annotated = `${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace}`;
   const options = [
-    holdfastCommand('resume', workload, ...inTemporalNamespace(temporalNamespace), `--step ${step}`),
+    holdfastCommand('resume', workload, ...temporalNamespaceFlags(temporalNamespace), `--step ${step}`),
     signalCommand(workload, 'resume', { step, temporalNamespace }),
     `kubectl annotate ${annotated} --overwrite ${RESUME_ANNOTATION}=${resumeToken(revision, step)}`,
     ...(isPausedInSpec ? ['spec.updateStrategy.paused: false'] : []),

@@ -15,7 +15,7 @@ class Terminal {
     this.#cells = Array(size.rows).fill('');
   }
 
-  get shown(): string {
+  get visibleText(): string {
     return this.#cells.join('\n').trimEnd();
   }
 
@@ -58,7 +58,7 @@ const page = (age: string) => LINES.join('\n').replace('9s', age);
 function drawFromScratch(text: string, size: TerminalSize): string {
   const terminal = new Terminal(size);
   terminal.write(repaint(text, undefined, size));
-  return terminal.shown;
+  return terminal.visibleText;
 }
 
 describe.each([
@@ -78,7 +78,7 @@ describe.each([
     const terminal = new Terminal(size);
     terminal.write(repaint(page('9s'), undefined, size));
     terminal.write(repaint(next, page('9s'), size));
-    expect(terminal.shown).toBe(drawFromScratch(next, size));
+    expect(terminal.visibleText).toBe(drawFromScratch(next, size));
   });
 });
 

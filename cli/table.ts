@@ -3,7 +3,7 @@
 const GAP = '   ';
 
 /** Whitespace in cells is collapsed, so that each row stays on one line. */
-export function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
+export function formatTable(headings: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [headings, ...rows].map((cells) => cells.map((cell) => cell.replace(/\s+/g, ' ').trim()));
   const widths = headings.map((_, column) => Math.max(...lines.map((cells) => (cells[column] ?? '').length)));
   return lines
@@ -17,7 +17,7 @@ export function table(headings: readonly string[], rows: readonly (readonly stri
 }
 
 /** `45s`, `12m`, `5h`, `3d`. */
-export function age(fromMs: number, nowMs: number): string {
+export function formatAge(fromMs: number, nowMs: number): string {
   const seconds = Math.max(0, Math.round((nowMs - fromMs) / 1000));
   if (seconds < 120) return `${seconds}s`;
   if (seconds < 7_200) return `${Math.floor(seconds / 60)}m`;
@@ -26,16 +26,16 @@ export function age(fromMs: number, nowMs: number): string {
 }
 
 /** Formats the time since an RFC 3339 timestamp. Empty if the timestamp is missing or invalid. */
-export function ageOf(time: string | undefined, nowMs: number): string {
+export function formatTimeSince(time: string | undefined, nowMs: number): string {
   const ms = Date.parse(time ?? '');
-  return Number.isNaN(ms) ? '' : age(ms, nowMs);
+  return Number.isNaN(ms) ? '' : formatAge(ms, nowMs);
 }
 
 /**
  * Formats the time until an RFC 3339 timestamp: `12s`, or `now` if it has passed. Empty if it is missing or invalid.
  */
-export function untilTime(time: string | undefined, nowMs: number): string {
+export function formatTimeUntil(time: string | undefined, nowMs: number): string {
   const ms = Date.parse(time ?? '');
   if (Number.isNaN(ms)) return '';
-  return ms <= nowMs ? 'now' : age(nowMs, ms);
+  return ms <= nowMs ? 'now' : formatAge(nowMs, ms);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { readTarget, readWorkloadTarget } from './targets.ts';
+import { parseTarget, parseWorkloadTarget } from './targets.ts';
 
 describe('valid targets', () => {
   const cases: [string[], object][] = [
@@ -13,7 +13,7 @@ describe('valid targets', () => {
     [['hook/drain'], { kind: 'HookRun', name: 'drain' }],
   ];
   test.each(cases)('%j', (args, want) => {
-    expect(readTarget(args)).toEqual(want);
+    expect(parseTarget(args)).toEqual(want);
   });
 });
 
@@ -25,14 +25,14 @@ describe('invalid targets', () => {
     [['gd', 'a/b'], /is not a valid object reference/],
   ];
   test.each(cases)('%j', (args, want) => {
-    expect(() => readTarget(args)).toThrow(want);
+    expect(() => parseTarget(args)).toThrow(want);
   });
 
   test('a workload target needs a name', () => {
-    expect(() => readWorkloadTarget(['gd'])).toThrow('Missing name: use gamedeployment/<name>');
+    expect(() => parseWorkloadTarget(['gd'])).toThrow('Missing name: use gamedeployment/<name>');
   });
 
   test('a HookRun is not a workload target', () => {
-    expect(() => readWorkloadTarget(['hr/drain'])).toThrow('A HookRun has no rollouts');
+    expect(() => parseWorkloadTarget(['hr/drain'])).toThrow('A HookRun has no rollouts');
   });
 });

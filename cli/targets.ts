@@ -1,6 +1,6 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
 import { GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN } from '../crds/api.ts';
-import { CannotStart } from '../workers/startup-error.ts';
+import { UserFacingError } from '../workers/errors.ts';
 
 type WorkloadKind = typeof GAME_DEPLOYMENT.kind | typeof GAME_STATEFUL_SET.kind;
 export type TargetKind = WorkloadKind | typeof HOOK_RUN.kind;
@@ -18,27 +18,27 @@ const KIND_ALIASES: readonly { kind: TargetKind; aliases: readonly string[] }[] 
 ];
 
 /** Parses `<kind>/<name>`, `<kind> <name>` or `<kind>`. @throws UserFacingError with exit code 2 for other input. */
-export function readTarget(args: readonly string[]): Target {
+export function parseTarget(args: readonly string[]): Target {
   const [kindArg = '', name, ...rest] = args.length === 1 ? (args[0] ?? '').split('/') : args;
   const known = KIND_ALIASES.find((entry) => entry.aliases.includes(kindArg.toLowerCase()));
   if (known === undefined) {
     const kinds = KIND_ALIASES.map((entry) => entry.aliases[0]).join(', ');
-    throw new CannotStart(`Unknown kind "${kindArg}": must be one of ${kinds}`, { exitCode: 2 });
+    throw new UserFacingError(`Unknown kind "${kindArg}": must be one of ${kinds}`, { exitCode: 2 });
   }
   const isMalformed = rest.length > 0 || name === '' || name?.includes('/') === true;
   if (isMalformed)
-    throw new CannotStart(`"${args.join(' ')}" is not a valid object reference: use ${kindArg}/<name>`, {
+    throw new UserFacingError(`"${args.join(' ')}" is not a valid object reference: use ${kindArg}/<name>`, {
       exitCode: 2,
     });
   return name === undefined ? { kind: known.kind } : { kind: known.kind, name };
 }
 
 /** @throws UserFacingError with exit code 2 if the name is missing or the kind is not a workload. */
-export function readWorkloadTarget(args: readonly string[]): { kind: WorkloadKind; name: string } {
-  const { kind, name } = readTarget(args);
+export function parseWorkloadTarget(args: readonly string[]): { kind: WorkloadKind; name: string } {
+  const { kind, name } = parseTarget(args);
   if (kind === HOOK_RUN.kind) {
-    throw new CannotStart(`A ${kind} has no rollouts: name a gamedeployment or a gamestatefulset`, { exitCode: 2 });
+    throw new UserFacingError(`A ${kind} has no rollouts: name a gamedeployment or a gamestatefulset`, { exitCode: 2 });
   }
   if (name !== undefined) return { kind, name };
-  throw new CannotStart(`Missing name: use ${kind.toLowerCase()}/<name>`, { exitCode: 2 });
+  throw new UserFacingError(`Missing name: use ${kind.toLowerCase()}/<name>`, { exitCode: 2 });
 }

@@ -1,6 +1,6 @@
 /** Connects a command to Temporal. The SDK is imported lazily, because it takes half a second to load. */
 import type { Client } from '@temporalio/client';
-import { sayError } from '../workers/startup-error.ts';
+import { formatErrorLine } from '../workers/errors.ts';
 import type { TemporalFlags } from './options.ts';
 
 const IDENTITY = 'holdfast CLI';
@@ -11,7 +11,7 @@ const CONNECT_TIMEOUT_MS = 5_000;
 export async function withTemporal<T>(flags: TemporalFlags, use: (client: Client | string) => Promise<T>): Promise<T> {
   const { connectTemporal } = await import('../workers/temporal/connection.ts');
   const temporal = await connectTemporal({ ...flags, identity: IDENTITY, connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch(
-    (error: unknown) => sayError(error),
+    (error: unknown) => formatErrorLine(error),
   );
   if (typeof temporal === 'string') return await use(temporal);
   try {

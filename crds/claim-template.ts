@@ -26,7 +26,7 @@ export const claimTemplatesSchema = withRules(z.array(claimTemplateSchema).max(6
     cel: 'self.all(one, self.exists_one(other, other.metadata.name == one.metadata.name))',
     message: 'Two claim templates cannot have the same name.',
     reason: 'FieldValueInvalid',
-    isGood: (templates) => new Set(templates.map(({ metadata }) => metadata?.name)).size === templates.length,
+    isValid: (templates) => new Set(templates.map(({ metadata }) => metadata?.name)).size === templates.length,
   },
 ]);
 
@@ -34,7 +34,7 @@ const IS_KEPT =
   'has(self.volumeClaimTemplates) && self.volumeClaimTemplates.exists(now, now.metadata.name == old.metadata.name)';
 
 /** Attached to the spec, so that it also runs if the whole list is removed. An invalid stored name may be corrected. */
-export const claimTemplatesStay: Rule<unknown> = {
+export const claimTemplateNamesImmutable: Rule<unknown> = {
   cel: `!has(oldSelf.volumeClaimTemplates) || oldSelf.volumeClaimTemplates.all(old, !${isDnsLabelInCel('old.metadata.name')} || (${IS_KEPT}))`,
   message:
     'No claim template can be renamed or removed, because recreated pods would start without their existing volume.',

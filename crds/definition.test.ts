@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import type { CustomResourceDefinition } from './definition.ts';
 import { generatedFiles } from './generate.ts';
 import type { StructuralSchema } from './structural.ts';
-import { differenceToGenerated } from './verify.ts';
+import { diffGeneratedFiles } from './verify.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
 const MAX_BYTES = 200 * 1024;
@@ -106,5 +106,5 @@ test('preserves unknown fields only in pod templates, claim templates and Job sp
 });
 
 test('the committed CRDs are up to date', async () => {
-  expect(await differenceToGenerated(ROOT)).toBe('');
+  expect(await diffGeneratedFiles(ROOT)).toBe('');
 });

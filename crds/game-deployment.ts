@@ -2,10 +2,15 @@
 import { z } from 'zod';
 import { GAME_DEPLOYMENT } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { count, intOrPercent, intOrShare } from './primitives.ts';
+import { count, intOrCappedPercent, intOrPercent } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 import { selectorMatchesTemplate } from './selector.ts';
-import { scaleStrategySchema, someBudget, UPDATE_TYPE_DESCRIPTION, updateStrategyFields } from './update-strategy.ts';
+import {
+  nonZeroBudget,
+  scaleStrategySchema,
+  UPDATE_TYPE_DESCRIPTION,
+  updateStrategyFields,
+} from './update-strategy.ts';
 import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
 import { UNOBSERVED_STATUS, WIDE_COLUMNS, workloadStatusFields } from './workload-status.ts';
 
@@ -15,13 +20,13 @@ const updateStrategySchema = withRules(
       .enum(['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate', 'OnDelete'])
       .optional()
       .describe(UPDATE_TYPE_DESCRIPTION),
-    partition: intOrShare
+    partition: intOrCappedPercent
       .optional()
       .describe(
         'Number or percentage of `replicas` to keep at the old revision; a percentage is rounded down. Ignored if ' +
           'canary steps are set. Defaults to 0.',
       ),
-    maxUnavailable: intOrShare
+    maxUnavailable: intOrCappedPercent
       .optional()
       .describe(
         'Maximum number or percentage of `replicas` that may be unavailable during an update, including pods ' +
@@ -37,7 +42,7 @@ const updateStrategySchema = withRules(
       ),
     ...updateStrategyFields,
   }),
-  [someBudget],
+  [nonZeroBudget],
 );
 
 const gameDeploymentScaleStrategySchema = scaleStrategySchema.extend({
@@ -57,7 +62,7 @@ const deadlineExceedsMinReady: Rule<{ minReadySeconds?: number; progressDeadline
   message: 'progressDeadlineSeconds must be greater than minReadySeconds, or every update would exceed it.',
   reason: 'FieldValueInvalid',
   fieldPath: '.progressDeadlineSeconds',
-  isGood: ({ minReadySeconds = 0, progressDeadlineSeconds = Number.POSITIVE_INFINITY }) =>
+  isValid: ({ minReadySeconds = 0, progressDeadlineSeconds = Number.POSITIVE_INFINITY }) =>
     progressDeadlineSeconds > minReadySeconds,
 };
 

@@ -1,24 +1,29 @@
 /** The GameStatefulSet schema. */
 import { z } from 'zod';
 import { GAME_STATEFUL_SET } from './api.ts';
-import { claimTemplatesSchema, claimTemplatesStay } from './claim-template.ts';
+import { claimTemplateNamesImmutable, claimTemplatesSchema } from './claim-template.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { count, intOrPercent, intOrShare, isDnsLabel, isDnsLabelInCel } from './primitives.ts';
+import { count, intOrCappedPercent, intOrPercent, isDnsLabel, isDnsLabelInCel } from './primitives.ts';
 import { withRules } from './rule.ts';
 import { selectorMatchesTemplate } from './selector.ts';
-import { scaleStrategySchema, someBudget, UPDATE_TYPE_DESCRIPTION, updateStrategyFields } from './update-strategy.ts';
+import {
+  nonZeroBudget,
+  scaleStrategySchema,
+  UPDATE_TYPE_DESCRIPTION,
+  updateStrategyFields,
+} from './update-strategy.ts';
 import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
 import { UNOBSERVED_STATUS, WIDE_COLUMNS, workloadStatusFields } from './workload-status.ts';
 
 const rollingUpdateSchema = withRules(
   z.object({
-    partition: intOrShare
+    partition: intOrCappedPercent
       .optional()
       .describe(
         'Number or percentage of `replicas` to keep at the old revision, from the lowest ordinal up and not ' +
           'counting reserved ordinals; a percentage is rounded down. Ignored if canary steps are set. Defaults to 0.',
       ),
-    maxUnavailable: intOrShare
+    maxUnavailable: intOrCappedPercent
       .optional()
       .describe(
         'Maximum number or percentage of `replicas` that may be unavailable during an update, rounded up; ' +
@@ -32,7 +37,7 @@ const rollingUpdateSchema = withRules(
           'rounded up. Applies only with the `Parallel` policy, and not to `OnDelete`. Defaults to 0.',
       ),
   }),
-  [someBudget],
+  [nonZeroBudget],
 );
 
 const updateStrategySchema = z.object({
@@ -52,7 +57,7 @@ const serviceName = withRules(z.string().max(63), [
     message:
       'The service name must contain only lower case letters, digits and -, and must start and end with a letter or digit.',
     reason: 'FieldValueInvalid',
-    isGood: (name) => name === '' || isDnsLabel(name),
+    isValid: (name) => name === '' || isDnsLabel(name),
   },
   {
     // An empty or invalid stored name may be corrected.
@@ -104,7 +109,7 @@ const gameStatefulSetSpecSchema = withRules(
       .optional()
       .describe('Ordinals to skip. For example, with `[1]` three replicas have the ordinals 0, 2 and 3.'),
   }),
-  [...selectorMatchesTemplate, claimTemplatesStay],
+  [...selectorMatchesTemplate, claimTemplateNamesImmutable],
 );
 
 const gameStatefulSetStatusSchema = z.object({

@@ -18,7 +18,7 @@ const isKeyInCel = (key: string): string =>
   `${key}.matches(r'${LABEL_KEY_PATTERN}') && ${key}.indexOf('/') <= ${MAX_DNS_NAME}`;
 
 export const labelKey = withRules(z.string().min(1).max(317), [
-  { cel: isKeyInCel('self'), message: KEY_MESSAGE, reason: 'FieldValueInvalid', isGood: isLabelKey },
+  { cel: isKeyInCel('self'), message: KEY_MESSAGE, reason: 'FieldValueInvalid', isValid: isLabelKey },
 ]);
 
 export const labelValue = withRules(z.string().max(63), [
@@ -27,7 +27,7 @@ export const labelValue = withRules(z.string().max(63), [
     message:
       'The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.',
     reason: 'FieldValueInvalid',
-    isGood: (value) => VALUE.test(value),
+    isValid: (value) => VALUE.test(value),
   },
 ]);
 
@@ -37,6 +37,6 @@ export const labelMap = withRules(z.record(z.string(), labelValue).meta({ maxPro
     cel: `self.all(key, ${isKeyInCel('key')})`,
     message: KEY_MESSAGE,
     reason: 'FieldValueInvalid',
-    isGood: (labels) => Object.keys(labels).every(isLabelKey),
+    isValid: (labels) => Object.keys(labels).every(isLabelKey),
   },
 ]);

@@ -84,7 +84,7 @@ const metricSchema = withRules(metricShape, [
     message: 'A metric with a count above 1 needs an interval.',
     reason: 'FieldValueRequired',
     fieldPath: '.interval',
-    isGood: (metric) => (metric.count ?? 0) <= 1 || metric.interval !== undefined,
+    isValid: (metric) => (metric.count ?? 0) <= 1 || metric.interval !== undefined,
   },
   limitWithinCount('failureLimit'),
   limitWithinCount('successfulLimit'),
@@ -97,7 +97,7 @@ function limitWithinCount(limit: Limit): Rule<MetricShape> {
     message: `${limit} cannot exceed count, because it could never be reached.`,
     reason: 'FieldValueInvalid',
     fieldPath: `.${limit}`,
-    isGood: (metric) => (metric.count ?? 0) === 0 || (metric[limit] ?? 0) <= (metric.count ?? 0),
+    isValid: (metric) => (metric.count ?? 0) === 0 || (metric[limit] ?? 0) <= (metric.count ?? 0),
   };
 }
 

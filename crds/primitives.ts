@@ -21,7 +21,7 @@ export const dnsLabel = withRules(z.string().min(1).max(63), [
     message:
       'The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.',
     reason: 'FieldValueInvalid',
-    isGood: isDnsLabel,
+    isValid: isDnsLabel,
   },
 ]);
 
@@ -36,7 +36,7 @@ export const duration = withRules(z.string().max(64), [
     cel: `self.matches(r'${DURATION}')`,
     message: 'A duration must be a number with a unit, such as 30s, 500ms or 1h30m.',
     reason: 'FieldValueInvalid',
-    isGood: (text) => new RegExp(DURATION).test(text),
+    isValid: (text) => new RegExp(DURATION).test(text),
   },
 ]);
 
@@ -49,7 +49,7 @@ export const intOrPercent = intOrString(
 const CAPPED_PERCENT = '^0*([0-9]{1,2}|100)%$';
 
 /** A count, or a percentage of at most 100%. */
-export const intOrShare = intOrString(
+export const intOrCappedPercent = intOrString(
   CAPPED_PERCENT,
   'The value must be a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.',
 );
@@ -59,7 +59,7 @@ export const intOrShare = intOrString(
  * int-or-string when they estimate a rule's cost, so any rule on one inside a list exceeds the cost budget and the CRD
  * is rejected.
  */
-export const intOrShareInList: z.ZodType<IntOrString, IntOrString> = z.union([
+export const intOrCappedPercentInList: z.ZodType<IntOrString, IntOrString> = z.union([
   count,
   z.string().max(12).regex(new RegExp(CAPPED_PERCENT)),
 ]);
@@ -70,7 +70,7 @@ function intOrString(pattern: string, message: string): z.ZodType<IntOrString, I
       cel: `type(self) == int ? self >= 0 : self.matches(r'${pattern}')`,
       message,
       reason: 'FieldValueInvalid',
-      isGood: (value) => (typeof value === 'number' ? value >= 0 : new RegExp(pattern).test(value)),
+      isValid: (value) => (typeof value === 'number' ? value >= 0 : new RegExp(pattern).test(value)),
     },
   ]);
 }

@@ -40,7 +40,7 @@ const headerSchema = withRules(headerShape, [
     cel: 'has(self.value) != has(self.valueFrom)',
     message: 'A header needs either a value or valueFrom.',
     reason: 'FieldValueInvalid',
-    isGood: ({ value, valueFrom }) => (value === undefined) !== (valueFrom === undefined),
+    isValid: ({ value, valueFrom }) => (value === undefined) !== (valueFrom === undefined),
   },
 ]);
 
@@ -49,7 +49,7 @@ const expectedStatus = withRules(z.int32().min(100).max(599), [
     cel: 'self < 300 || self > 399',
     message: 'A redirect is followed automatically, so a 3xx status cannot be expected.',
     reason: 'FieldValueInvalid',
-    isGood: (status) => status < 300 || status > 399,
+    isValid: (status) => status < 300 || status > 399,
   },
 ]);
 
@@ -99,14 +99,14 @@ const webProviderSchema = withRules(webShape, [
     message: 'A GET or HEAD request has no body.',
     reason: 'FieldValueInvalid',
     fieldPath: '.body',
-    isGood: ({ body, method = 'GET' }) => body === undefined || (method !== 'GET' && method !== 'HEAD'),
+    isValid: ({ body, method = 'GET' }) => body === undefined || (method !== 'GET' && method !== 'HEAD'),
   },
   {
     cel: "!has(self.jsonPath) || self.jsonPath == '' || !has(self.method) || self.method != 'HEAD'",
     message: 'jsonPath cannot be used with HEAD, because the response has no body to look at.',
     reason: 'FieldValueInvalid',
     fieldPath: '.jsonPath',
-    isGood: ({ jsonPath, method }) => !jsonPath || method !== 'HEAD',
+    isValid: ({ jsonPath, method }) => !jsonPath || method !== 'HEAD',
   },
 ]);
 
@@ -149,7 +149,7 @@ const prometheusProviderSchema = withRules(prometheusShape, [
     cel: '!(has(self.bearerTokenSecret) && has(self.basicAuth))',
     message: 'Set either bearerTokenSecret or basicAuth, not both.',
     reason: 'FieldValueInvalid',
-    isGood: ({ bearerTokenSecret, basicAuth }) => bearerTokenSecret === undefined || basicAuth === undefined,
+    isValid: ({ bearerTokenSecret, basicAuth }) => bearerTokenSecret === undefined || basicAuth === undefined,
   },
 ]);
 
@@ -240,7 +240,7 @@ export const metricProviderSchema = withRules(providerShape, [
     cel: `[${PROVIDER_NAMES.map((name) => `has(self.${name})`).join(', ')}].exists_one(given, given)`,
     message: 'A provider needs exactly one of web, prometheus, kubernetes, job and exec.',
     reason: 'FieldValueInvalid',
-    isGood: (provider) => Object.values(provider).filter((value) => value !== undefined).length === 1,
+    isValid: (provider) => Object.values(provider).filter((value) => value !== undefined).length === 1,
   },
 ]);
 

@@ -16,14 +16,14 @@ export interface Rule<T> {
   /** The field to report, relative to the validated value, such as `.updateStrategy.maxSurge`. */
   fieldPath?: string;
   /** The equivalent check for zod. Absent for transition rules, which use `oldSelf`. */
-  isGood?: (value: T) => boolean;
+  isValid?: (value: T) => boolean;
 }
 
 /** Attaches rules to a schema without changing its type. */
 export function withRules<S extends z.ZodType>(schema: S, rules: readonly Rule<z.output<S>>[]): S {
   const checked = schema.superRefine((value, context) => {
     for (const rule of rules) {
-      if (rule.isGood?.(value) === false) {
+      if (rule.isValid?.(value) === false) {
         context.addIssue({ code: 'custom', message: rule.message, path: splitFieldPath(rule.fieldPath), input: value });
       }
     }

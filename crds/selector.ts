@@ -22,7 +22,7 @@ const requirement = withRules(requirementShape, [
     message: 'In and NotIn need values; Exists and DoesNotExist take none.',
     reason: 'FieldValueInvalid',
     fieldPath: '.values',
-    isGood: ({ operator, values = [] }) => (operator === 'In' || operator === 'NotIn') === values.length > 0,
+    isValid: ({ operator, values = [] }) => (operator === 'In' || operator === 'NotIn') === values.length > 0,
   },
 ]);
 
@@ -40,7 +40,7 @@ export const selectorSchema = withRules(selectorShape, [
     cel: '(has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)',
     message: 'The selector must name at least one label, because an empty one would select every pod of the namespace.',
     reason: 'FieldValueRequired',
-    isGood: (selector) =>
+    isValid: (selector) =>
       Object.keys(selector.matchLabels ?? {}).length > 0 || (selector.matchExpressions ?? []).length > 0,
   },
   {
@@ -66,7 +66,7 @@ const matchesLabels: Rule<SelectorAndTemplate> = {
   message: 'The labels of the template must contain every label of selector.matchLabels with the same value.',
   reason: 'FieldValueInvalid',
   fieldPath: '.template.metadata.labels',
-  isGood: ({ selector, template }) =>
+  isValid: ({ selector, template }) =>
     Object.entries(selector.matchLabels ?? {}).every(([key, value]) => template.metadata?.labels?.[key] === value),
 };
 
@@ -84,7 +84,7 @@ const meetsExpressions: Rule<SelectorAndTemplate> = {
   message: 'The labels of the template must meet every requirement of selector.matchExpressions.',
   reason: 'FieldValueInvalid',
   fieldPath: '.template.metadata.labels',
-  isGood: ({ selector, template }) =>
+  isValid: ({ selector, template }) =>
     (selector.matchExpressions ?? []).every((wanted) => isMet(wanted, template.metadata?.labels ?? {})),
 };
 

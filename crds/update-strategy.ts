@@ -2,11 +2,11 @@
 import { z } from 'zod';
 import { hookStepSchema } from './hook-step.ts';
 import type { IntOrString } from './kubernetes.ts';
-import { count, intOrPercent, intOrShareInList } from './primitives.ts';
+import { count, intOrCappedPercentInList, intOrPercent } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const canaryStepShape = z.object({
-  partition: intOrShareInList
+  partition: intOrCappedPercentInList
     .optional()
     .describe(
       'Number or percentage (0% to 100%, rounded down) of `replicas` to keep at the old revision; a number ' +
@@ -41,14 +41,14 @@ const canaryStepSchema = withRules(canaryStepShape, [
     cel: 'has(self.partition) || has(self.pause) || has(self.hook)',
     message: 'A step needs at least one of partition, pause (use "pause: {}" to wait for a manual resume) and hook.',
     reason: 'FieldValueRequired',
-    isGood: (step) => step.partition !== undefined || step.pause !== undefined || step.hook !== undefined,
+    isValid: (step) => step.partition !== undefined || step.pause !== undefined || step.hook !== undefined,
   },
   {
     cel: '!has(self.onFailure) || has(self.hook)',
     message: 'onFailure needs a hook in the same step.',
     reason: 'FieldValueInvalid',
     fieldPath: '.onFailure',
-    isGood: (step) => step.onFailure === undefined || step.hook !== undefined,
+    isValid: (step) => step.onFailure === undefined || step.hook !== undefined,
   },
 ]);
 
@@ -120,12 +120,12 @@ interface Budgets {
 }
 
 /** Rejects only explicit zeros. The planner handles percentages that round to zero. */
-export const someBudget: Rule<Budgets> = {
+export const nonZeroBudget: Rule<Budgets> = {
   cel: '!has(self.maxUnavailable) || !has(self.maxSurge) || !(self.maxUnavailable == 0 || self.maxUnavailable == "0%") || !(self.maxSurge == 0 || self.maxSurge == "0%")',
   message: 'maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.',
   reason: 'FieldValueInvalid',
   fieldPath: '.maxUnavailable',
-  isGood: ({ maxUnavailable, maxSurge }) => !(isZero(maxUnavailable) && isZero(maxSurge)),
+  isValid: ({ maxUnavailable, maxSurge }) => !(isZero(maxUnavailable) && isZero(maxSurge)),
 };
 
 function isZero(value: IntOrString | undefined): boolean {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { generateInto } from './generate.ts';
-import { differenceToGenerated } from './verify.ts';
+import { diffGeneratedFiles } from './verify.ts';
 
 let root: string;
 beforeEach(async () => {
@@ -13,15 +13,15 @@ beforeEach(async () => {
 afterEach(() => rm(root, { recursive: true, force: true }));
 
 test('generation is reproducible', async () => {
-  expect(await differenceToGenerated(root)).toBe('');
+  expect(await diffGeneratedFiles(root)).toBe('');
 });
 
 test('reports a manually edited file', async () => {
   await writeFile(join(root, 'crds/generated/hookruns.yaml'), 'kind: Changed\n');
-  expect(await differenceToGenerated(root)).toContain('-kind: Changed');
+  expect(await diffGeneratedFiles(root)).toContain('-kind: Changed');
 });
 
 test('reports a file that is no longer generated', async () => {
   await writeFile(join(root, 'crds/generated/forgotten.yaml'), 'kind: Forgotten\n');
-  expect(await differenceToGenerated(root)).toContain('-kind: Forgotten');
+  expect(await diffGeneratedFiles(root)).toContain('-kind: Forgotten');
 });

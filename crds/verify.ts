@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { generatedFiles, generateInto } from './generate.ts';
 
 /** Returns the diff, or an empty string if the files are up to date. */
-export async function differenceToGenerated(root: string): Promise<string> {
+export async function diffGeneratedFiles(root: string): Promise<string> {
   const fresh = await mkdtemp(join(tmpdir(), 'holdfast-verify-'));
   try {
     await generateInto(fresh);
@@ -30,7 +30,7 @@ function diffFolders(committed: string, fresh: string): string {
 }
 
 if (import.meta.main) {
-  const difference = await differenceToGenerated(resolve(import.meta.dirname, '..'));
+  const difference = await diffGeneratedFiles(resolve(import.meta.dirname, '..'));
   if (difference !== '') {
     process.stderr.write(
       `${difference}\nGenerated files differ from their sources: run "npm run generate" and commit.\n`,

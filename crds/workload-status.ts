@@ -209,4 +209,4 @@ export type PauseCondition = z.infer<typeof pauseConditionSchema>;
 export type PauseReason = PauseCondition['reason'];
 export type PodHookCondition = z.infer<typeof podHookConditionSchema>;
 export type CanaryStatus = z.infer<typeof canaryStatusSchema>;
-export type StrategyInForce = z.infer<typeof effectiveStrategySchema>;
+export type EffectiveStrategy = z.infer<typeof effectiveStrategySchema>;

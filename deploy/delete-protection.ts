@@ -16,7 +16,7 @@ interface Protection {
   /** If absent, the policy applies to every object that matches `rule`. */
   onlyIf?: { name: string; expression: string };
   /** All must pass. `message` is a CEL expression, appended to the object's kind and name in the rejection. */
-  checks: { isGood: string; sentence: string }[];
+  checks: { expression: string; message: string }[];
 }
 
 const holdfastResources = (...resources: string[]) => ({
@@ -37,19 +37,19 @@ const PROTECTIONS: readonly Protection[] = [
     rule: holdfastResources(GAME_DEPLOYMENT.plural, GAME_STATEFUL_SET.plural),
     checks: [
       {
-        isGood: `variables.allow in ["Always", "Cascading"] || ${IS_NAMESPACE_TERMINATING}`,
-        sentence: `${SET_LABEL}, or to Cascading and scale it to 0."`,
+        expression: `variables.allow in ["Always", "Cascading"] || ${IS_NAMESPACE_TERMINATING}`,
+        message: `${SET_LABEL}, or to Cascading and scale it to 0."`,
       },
       {
-        isGood: `variables.allow != "Cascading" || oldObject.spec.replicas == 0 || ${IS_NAMESPACE_TERMINATING}`,
-        sentence: `" is deleted only when it is scaled to 0, because its label ${DELETION_ALLOW_LABEL} is Cascading; spec.replicas is " + string(oldObject.spec.replicas) + "."`,
+        expression: `variables.allow != "Cascading" || oldObject.spec.replicas == 0 || ${IS_NAMESPACE_TERMINATING}`,
+        message: `" is deleted only when it is scaled to 0, because its label ${DELETION_ALLOW_LABEL} is Cascading; spec.replicas is " + string(oldObject.spec.replicas) + "."`,
       },
     ],
   },
   {
     name: 'holdfast-delete-protection-hook-templates',
     rule: holdfastResources(HOOK_TEMPLATE.plural),
-    checks: [{ isGood: `${IS_ALWAYS} || ${IS_NAMESPACE_TERMINATING}`, sentence: `${SET_LABEL}."` }],
+    checks: [{ expression: `${IS_ALWAYS} || ${IS_NAMESPACE_TERMINATING}`, message: `${SET_LABEL}."` }],
   },
   {
     name: 'holdfast-delete-protection-crds',
@@ -57,7 +57,7 @@ const PROTECTIONS: readonly Protection[] = [
     // Match on the object, because a deletecollection request has no name.
     onlyIf: { name: 'workloads', expression: `oldObject.spec.group == "${API_GROUP}" && ${IS_WORKLOAD_KIND}` },
     // A policy cannot see whether objects of the kind are left, so Cascading has no safe meaning here.
-    checks: [{ isGood: IS_ALWAYS, sentence: `${SET_LABEL}. All objects of its kind are deleted with it."` }],
+    checks: [{ expression: IS_ALWAYS, message: `${SET_LABEL}. All objects of its kind are deleted with it."` }],
   },
 ];
 
@@ -76,9 +76,9 @@ function toObjects({ name, rule, onlyIf, checks }: Protection): KubernetesObject
         { name: 'labels', expression: 'has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}' },
         { name: 'allow', expression: `variables.labels[?"${DELETION_ALLOW_LABEL}"].orValue("")` },
       ],
-      validations: checks.map(({ isGood, sentence }) => ({
-        expression: isGood,
-        messageExpression: `variables.subject + ${sentence}`,
+      validations: checks.map(({ expression, message }) => ({
+        expression,
+        messageExpression: `variables.subject + ${message}`,
         reason: 'Forbidden',
       })),
     }),

@@ -3,13 +3,18 @@ import { readFileSync } from 'node:fs';
 import { Agent, request } from 'undici';
 import type { Credentials } from './credentials.ts';
 
-export interface ApiAnswer {
+export interface DevstackApiResponse {
   status: number;
   body: unknown;
 }
 
 /** Patches are JSON merge patches unless another content type is given. */
-export type ApiCall = (method: Method, path: string, body?: unknown, contentType?: string) => Promise<ApiAnswer>;
+export type ApiCall = (
+  method: Method,
+  path: string,
+  body?: unknown,
+  contentType?: string,
+) => Promise<DevstackApiResponse>;
 
 type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 

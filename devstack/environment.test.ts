@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { renderEnvironment, shellWord, writeEnvironmentFile } from './environment.ts';
+import { quoteShellArg, renderEnvironment, writeEnvironmentFile } from './environment.ts';
 
 let dir: string;
 beforeEach(() => {
@@ -45,6 +45,6 @@ test('a stack without Temporal keeps inherited Temporal variables', () => {
 test.each(['plain', '/a/path:with@signs', 'two words', "it's", '$HOME `x` "y"', ''])(
   'quotes %j as one shell argument',
   (word) => {
-    expect(execFileSync('sh', ['-c', `printf %s ${shellWord(word)}`]).toString()).toBe(word);
+    expect(execFileSync('sh', ['-c', `printf %s ${quoteShellArg(word)}`]).toString()).toBe(word);
   },
 );

@@ -30,13 +30,13 @@ const LIST_TEMPORAL_VARIABLES = String.raw`env | sed -n 's/^\(TEMPORAL_[A-Za-z0-
 
 /** Lines a shell can source. */
 export function renderEnvironment(environment: Environment): string {
-  const exports = Object.entries(environment).map(([name, value]) => `export ${name}=${shellWord(value)}\n`);
+  const exports = Object.entries(environment).map(([name, value]) => `export ${name}=${quoteShellArg(value)}\n`);
   const hasTemporal = environment.TEMPORAL_ADDRESS !== undefined;
   return [...(hasTemporal ? [`unset TEMPORAL_API_KEY $(${LIST_TEMPORAL_VARIABLES})\n`] : []), ...exports].join('');
 }
 
 /** Quotes one argument for a POSIX shell, if necessary. */
-export const shellWord = (word: string): string =>
+export const quoteShellArg = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 
 /** Writes atomically, because scripts read the file as soon as it exists. */

@@ -1,7 +1,7 @@
 /** Ctrl-C handling for commands that start servers. */
 
 /** Aborts on the first signal, for a clean shutdown. A second signal exits, and the watchdog kills the servers. */
-export function interruption(): AbortSignal {
+export function abortOnInterrupt(): AbortSignal {
   const controller = new AbortController();
   const onSignal = (name: NodeJS.Signals) => {
     if (controller.signal.aborted) process.exit(1);

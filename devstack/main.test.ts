@@ -6,18 +6,18 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { writeEnvironmentFile } from './environment.ts';
 import { readArguments } from './main.ts';
-import { COMPONENT_NAMES, withNeeded } from './servers.ts';
-import { fakeNodesOf } from './stack.ts';
+import { COMPONENT_NAMES, withDependencies } from './servers.ts';
+import { getFakeNodeCount } from './stack.ts';
 
 test('defaults to all components and three nodes', () => {
   expect(readArguments([])).toMatchObject({ components: COMPONENT_NAMES, buildOnly: false, help: false });
-  expect(fakeNodesOf(readArguments([]))).toBe(3);
+  expect(getFakeNodeCount(readArguments([]))).toBe(3);
 });
 
 test('real nodes replace the fake ones unless both are requested', () => {
   expect(readArguments(['--real-nodes=2', '--kubernetes=1.29'])).toMatchObject({ realNodes: 2, kubernetes: '1.29' });
-  expect(fakeNodesOf(readArguments(['--real-nodes=2']))).toBe(0);
-  expect(fakeNodesOf(readArguments(['--real-nodes=2', '--nodes=1']))).toBe(1);
+  expect(getFakeNodeCount(readArguments(['--real-nodes=2']))).toBe(0);
+  expect(getFakeNodeCount(readArguments(['--real-nodes=2', '--nodes=1']))).toBe(1);
 });
 
 test('parses every flag', () => {
@@ -56,7 +56,7 @@ test.each([
     ['etcd', 'kube-apiserver', 'kube-scheduler'],
   ],
 ] as const)('%j needs %j', (wanted, want) => {
-  expect(withNeeded(wanted)).toEqual(want);
+  expect(withDependencies(wanted)).toEqual(want);
 });
 
 test('a shell reads back from the environment file exactly what was written', async () => {

@@ -67,7 +67,7 @@ type Cleanup = () => Promise<void> | void;
 const getTemporalOptions = ({ env }: Devstack) => ({
   temporalAddress: env.TEMPORAL_ADDRESS ?? '',
   temporalNamespace: 'default',
-  isAlone: true,
+  ignoresEnvironment: true,
 });
 
 async function startController(stack: Devstack, cleanups: Cleanup[], onCrash: CrashListener): Promise<ServerProcess> {

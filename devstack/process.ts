@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { childEnvironment } from './child-environment.ts';
-import { GaveUp, waitFor } from './wait.ts';
+import { StopWaitingError, waitFor } from './wait.ts';
 import type { Watchdog } from './watchdog.ts';
 
 export interface ProcessSpec {
@@ -75,7 +75,7 @@ export class ServerProcess {
   }
 
   async #checkReady(): Promise<boolean> {
-    if (!this.isRunning) throw new GaveUp(`${this.name} exited before it was ready`);
+    if (!this.isRunning) throw new StopWaitingError(`${this.name} exited before it was ready`);
     return this.spec.isReady();
   }
 

@@ -42,7 +42,7 @@ const DEPENDENCIES: Partial<Record<ComponentName, readonly ComponentName[]>> = {
 };
 
 /** Returns the `wanted` components and their dependencies, in start order. */
-export function withNeeded(wanted: readonly ComponentName[]): ComponentName[] {
+export function withDependencies(wanted: readonly ComponentName[]): ComponentName[] {
   const all = new Set<ComponentName>();
   const add = (name: ComponentName) => {
     for (const needed of DEPENDENCIES[name] ?? []) add(needed);
@@ -99,7 +99,7 @@ function describeEtcd({ dir, ports }: ServerContext): ServerCommand {
       '--unsafe-no-fsync',
       '--log-level=warn',
     ],
-    isReady: () => answers(`${client}/health`),
+    isReady: () => respondsOk(`${client}/health`),
   };
 }
 
@@ -196,7 +196,7 @@ function describeKwok({ dir, ports, credentials, api }: ServerContext): ServerCo
       '--node-lease-duration-seconds=40',
       '--v=WARN',
     ],
-    isReady: () => answers(`http://${address}/healthz`),
+    isReady: () => respondsOk(`http://${address}/healthz`),
     // A previous kwok process may still hold the node leases, which would stall the nodes until they expire.
     beforeStart: async () => void (await api('DELETE', LEASES)),
   };
@@ -248,7 +248,7 @@ function describePrometheus({ dir, ports }: ServerContext): ServerCommand {
       `--web.listen-address=${address}`,
       '--log.level=warn',
     ],
-    isReady: () => answers(`http://${address}/-/ready`),
+    isReady: () => respondsOk(`http://${address}/-/ready`),
   };
 }
 
@@ -256,7 +256,7 @@ export function prometheusConfigPath(dir: string): string {
   return join(dir, 'prometheus.yaml');
 }
 
-export async function answers(url: string): Promise<boolean> {
+export async function respondsOk(url: string): Promise<boolean> {
   const response = await request(url, { headersTimeout: 5_000 });
   await response.body.dump();
   return response.statusCode === 200;

@@ -28,7 +28,7 @@ import {
   prometheusConfigPath,
   type ServerContext,
   stagesPath,
-  withNeeded,
+  withDependencies,
 } from './servers.ts';
 import { composeStages } from './stages.ts';
 import { startWatchdog, type Watchdog } from './watchdog.ts';
@@ -115,7 +115,7 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     await cluster?.startNetwork();
     await startInOrder(processes, log);
     await cluster?.startNodes(log);
-    if (processes.has('kwok')) await createNodes(api.call, fakeNodesOf(options));
+    if (processes.has('kwok')) await createNodes(api.call, getFakeNodeCount(options));
   };
   try {
     await unlessAborted(start(), options.signal);
@@ -155,13 +155,13 @@ async function unlessAborted(work: Promise<void>, signal?: AbortSignal): Promise
 }
 
 /** Fake nodes would attract the pods that are meant for real ones. */
-export const fakeNodesOf = ({ nodes, realNodes }: DevstackOptions): number => nodes ?? (realNodes ? 0 : 3);
+export const getFakeNodeCount = ({ nodes, realNodes }: DevstackOptions): number => nodes ?? (realNodes ? 0 : 3);
 
 function resolveComponents(options: DevstackOptions): ComponentName[] {
   const { components = COMPONENT_NAMES, realNodes } = options;
-  if (!realNodes) return withNeeded(components);
-  const wanted = components.filter((name) => name !== 'kwok' || fakeNodesOf(options) > 0);
-  return withNeeded([...wanted, 'kube-controller-manager', 'kube-scheduler']);
+  if (!realNodes) return withDependencies(components);
+  const wanted = components.filter((name) => name !== 'kwok' || getFakeNodeCount(options) > 0);
+  return withDependencies([...wanted, 'kube-controller-manager', 'kube-scheduler']);
 }
 
 /** Checks the prerequisites of a stack and builds the programs that it needs. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { GaveUp, waitFor } from './wait.ts';
+import { StopWaitingError, waitFor } from './wait.ts';
 
 const options = { what: 'startup', timeoutMs: 50, intervalMs: 1 };
 
@@ -19,7 +19,7 @@ test('StopWaitingError ends the wait immediately', async () => {
   let calls = 0;
   const check = async () => {
     calls++;
-    throw new GaveUp('server exited');
+    throw new StopWaitingError('server exited');
   };
   await expect(waitFor(check, { ...options, timeoutMs: 60_000 })).rejects.toThrow('server exited');
   expect(calls).toBe(1);

@@ -20,7 +20,7 @@ export async function waitFor<T>(check: () => Promise<T | undefined | false>, op
       const value = await check();
       if (value !== undefined && value !== false) return value;
     } catch (error) {
-      if (error instanceof GaveUp) throw error;
+      if (error instanceof StopWaitingError) throw error;
       lastError = error instanceof Error ? error.message : String(error);
     }
     if (performance.now() > deadline) {
@@ -31,4 +31,4 @@ export async function waitFor<T>(check: () => Promise<T | undefined | false>, op
 }
 
 /** Thrown by a check that can no longer succeed. `waitFor` rethrows it immediately. */
-export class GaveUp extends Error {}
+export class StopWaitingError extends Error {}

@@ -3,7 +3,7 @@
  * are recreated only when the endpoint or TLS credentials change.
  */
 import { Agent, type Dispatcher, ProxyAgent } from 'undici';
-import type { Connection } from './credentials.ts';
+import type { RestConfig } from './credentials.ts';
 
 /** An HTTP/2 connection that misses a ping is dropped one interval later, so detection takes at most 4 s. */
 const PING_INTERVAL_MS = 2_000;
@@ -27,7 +27,7 @@ export class AgentPools {
     this.#callConnections = callConnections;
   }
 
-  for(config: Connection): Agents {
+  for(config: RestConfig): Agents {
     if (this.#isClosed) throw new Error('the client is closed');
     if (this.#current?.fingerprint === config.fingerprint) return this.#current;
     // Requests and watches in flight finish on the old connections.
@@ -49,7 +49,7 @@ export class AgentPools {
 }
 
 /** Uses HTTP/1.1. It measured as fast as HTTP/2, and an aborted request cannot affect others. */
-function callOptions(config: Connection, connections: number): Agent.Options {
+function callOptions(config: RestConfig, connections: number): Agent.Options {
   return {
     connections,
     allowH2: false,
@@ -59,7 +59,7 @@ function callOptions(config: Connection, connections: number): Agent.Options {
 }
 
 /** Uses HTTP/2 if the server supports it, otherwise one HTTP/1.1 connection per watch. */
-function watchOptions(config: Connection): Agent.Options {
+function watchOptions(config: RestConfig): Agent.Options {
   return {
     allowH2: true,
     bodyTimeout: WATCH_IDLE_TIMEOUT_MS,
@@ -73,7 +73,7 @@ function watchOptions(config: Connection): Agent.Options {
   };
 }
 
-function openPool(config: Connection, options: Agent.Options): Dispatcher {
+function openPool(config: RestConfig, options: Agent.Options): Dispatcher {
   if (config.proxyUrl === undefined) return new Agent(options);
   if (!/^https?:/.test(config.proxyUrl)) throw new Error('only http and https proxies are supported (proxy-url)');
   return new ProxyAgent({ ...options, uri: config.proxyUrl, requestTls: config.tls });

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import { Calls } from './calls.ts';
+import { RestClient } from './calls.ts';
 import { TokenBucket } from './token-bucket.ts';
-import type { HttpAnswer, HttpRequest } from './transport.ts';
+import type { HttpRequest, HttpResponse } from './transport.ts';
 
 /** Returns the responses in order and repeats the last. throttling.test.ts covers a real API server. */
-function fakeTransport(...responses: HttpAnswer[]) {
+function fakeTransport(...responses: HttpResponse[]) {
   const sent: { request: HttpRequest; at: number; timeoutMs: number }[] = [];
   const transport = {
     send: async (request: HttpRequest, limits: { timeoutMs: number }) => {
@@ -16,9 +16,9 @@ function fakeTransport(...responses: HttpAnswer[]) {
   return { transport, sent };
 }
 
-const ok: HttpAnswer = { status: 200, body: '{"ok":true}', retryAfter: undefined };
-const busy: HttpAnswer = { status: 429, body: '', retryAfter: '1' };
-const overloaded: HttpAnswer = { status: 503, body: '', retryAfter: '1' };
+const ok: HttpResponse = { status: 200, body: '{"ok":true}', retryAfter: undefined };
+const busy: HttpResponse = { status: 429, body: '', retryAfter: '1' };
+const overloaded: HttpResponse = { status: 503, body: '', retryAfter: '1' };
 const post: HttpRequest = { method: 'POST', path: '/x' };
 const get: HttpRequest = { method: 'GET', path: '/x' };
 
@@ -38,8 +38,8 @@ async function settle<T>(call: Promise<T>): Promise<{ value?: T; error?: unknown
 
 test('sets a server timeout that is shorter than the client timeout', async () => {
   const { transport, sent } = fakeTransport(ok);
-  await new Calls(transport, undefined).send(get, {});
-  await new Calls(transport, undefined).send(get, { timeoutMs: 3_000 });
+  await new RestClient(transport, undefined).send(get, {});
+  await new RestClient(transport, undefined).send(get, { timeoutMs: 3_000 });
   expect(sent.map(({ request, timeoutMs }) => [request.query?.get('timeout'), timeoutMs])).toEqual([
     ['10s', 12_000],
     ['3s', 5_000],
@@ -47,7 +47,7 @@ test('sets a server timeout that is shorter than the client timeout', async () =
 });
 
 describe('retries', () => {
-  test.each<[string, HttpRequest, HttpAnswer, number]>([
+  test.each<[string, HttpRequest, HttpResponse, number]>([
     ['retries a write after 429 with Retry-After', post, busy, 2],
     ['retries a read after 429 with Retry-After', get, busy, 2],
     ['retries a read after 503 with Retry-After', get, overloaded, 2],
@@ -57,7 +57,7 @@ describe('retries', () => {
     ['does not retry 409', post, { ...busy, status: 409 }, 1],
   ])('%s', async (_title, request, first, wantSent) => {
     const { transport, sent } = fakeTransport(first, ok);
-    const { value } = await settle(new Calls(transport, undefined).send(request, {}));
+    const { value } = await settle(new RestClient(transport, undefined).send(request, {}));
     expect(sent).toHaveLength(wantSent);
     expect(value).toEqual(wantSent === 2 ? { ok: true } : undefined);
     if (wantSent === 2) expect(sent[1]!.at - sent[0]!.at).toBeGreaterThanOrEqual(1_000);
@@ -65,14 +65,14 @@ describe('retries', () => {
 
   test('stops after six attempts', async () => {
     const { transport, sent } = fakeTransport(busy);
-    const { error } = await settle(new Calls(transport, undefined).send(post, {}));
+    const { error } = await settle(new RestClient(transport, undefined).send(post, {}));
     expect(error).toMatchObject({ reason: 'tooManyRequests' });
     expect(sent).toHaveLength(6);
   });
 
   test('fails immediately if Retry-After exceeds the retry budget', async () => {
     const { transport, sent } = fakeTransport({ ...busy, retryAfter: '60' });
-    const { error } = await settle(new Calls(transport, undefined).send(post, {}));
+    const { error } = await settle(new RestClient(transport, undefined).send(post, {}));
     expect(error).toMatchObject({ reason: 'tooManyRequests', retryAfterMs: 60_000 });
     expect(sent).toHaveLength(1);
   });
@@ -81,7 +81,7 @@ describe('retries', () => {
 describe('client-side rate limiting', () => {
   test('throttles writes but not reads', async () => {
     const { transport, sent } = fakeTransport(ok);
-    const client = new Calls(transport, new TokenBucket({ qps: 1, burst: 1 }));
+    const client = new RestClient(transport, new TokenBucket({ qps: 1, burst: 1 }));
     await settle(Promise.all([client.send(post, {}), client.send(post, {}), client.send(get, {})]));
     const startedAt = sent[0]!.at;
     const timings = sent.map(({ request, at }) => `${request.method} ${Math.round(at - startedAt)}`);
@@ -90,7 +90,7 @@ describe('client-side rate limiting', () => {
 
   test('does not send a write whose token would arrive after notAfter', async () => {
     const { transport, sent } = fakeTransport(ok);
-    const client = new Calls(transport, new TokenBucket({ qps: 1, burst: 1 }));
+    const client = new RestClient(transport, new TokenBucket({ qps: 1, burst: 1 }));
     await client.send(post, {});
     const { error } = await settle(client.send(post, { notAfter: performance.now() + 100 }));
     expect(error).toMatchObject({ reason: 'aborted', sent: false });
@@ -100,6 +100,6 @@ describe('client-side rate limiting', () => {
 
 test('reports a non-JSON response as an ApiError', async () => {
   const { transport } = fakeTransport({ ...ok, body: '<html>' });
-  const { error } = await settle(new Calls(transport, undefined).send(get, {}));
+  const { error } = await settle(new RestClient(transport, undefined).send(get, {}));
   expect(error).toMatchObject({ reason: 'other', sent: true });
 });

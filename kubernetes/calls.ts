@@ -3,7 +3,7 @@
  * error classification. Never retries a write that may have been applied.
  */
 import { pause } from './deadline.ts';
-import { errorBeforeSending, errorFromAnswer, errorFromGarbage } from './error-classification.ts';
+import { errorBeforeSending, errorFromInvalidBody, errorFromResponse } from './error-classification.ts';
 import type { ApiError } from './errors.ts';
 import type { TokenBucket } from './token-bucket.ts';
 import type { HttpRequest, Transport } from './transport.ts';
@@ -30,7 +30,7 @@ const MAX_ATTEMPTS = 6;
 /** Total retry budget for one request. */
 const MAX_THROTTLED_MS = 20_000;
 
-export class Calls {
+export class RestClient {
   readonly #transport: Pick<Transport, 'send'>;
   readonly #rateLimiter: TokenBucket | undefined;
   readonly #onThrottle: ThrottleListener | undefined;
@@ -68,7 +68,7 @@ export class Calls {
     const limits = { timeoutMs: timeoutMs + CLIENT_MARGIN_MS, signal: options.signal, pool: options.pool };
     const response = await this.#transport.send({ ...request, query }, limits);
     if (response.status < 200 || response.status > 299) {
-      return errorFromAnswer(response.status, response.body, response.retryAfter);
+      return errorFromResponse(response.status, response.body, response.retryAfter);
     }
     return response.body;
   }
@@ -85,7 +85,7 @@ function parseBody(request: HttpRequest, body: string): unknown {
   try {
     return JSON.parse(body);
   } catch (error) {
-    throw errorFromGarbage(error, `${request.method} ${request.path}`);
+    throw errorFromInvalidBody(error, `${request.method} ${request.path}`);
   }
 }
 

@@ -3,10 +3,10 @@
  * failure is an ApiError.
  */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
-import { type CallOptions, Calls, type ThrottleListener } from './calls.ts';
+import { type CallOptions, RestClient, type ThrottleListener } from './calls.ts';
 import type { KubeconfigSource } from './credentials.ts';
-import { jsonText } from './json-text.ts';
-import { bodyOf, contentTypeOf, type Patch } from './patches.ts';
+import { stringifyLikeGo } from './json-text.ts';
+import { contentTypeOf, type Patch, serializePatch } from './patches.ts';
 import {
   apiVersionOf,
   collectionPath,
@@ -129,16 +129,16 @@ const LATEST_VERSION_TIMEOUT_MS = 5_000;
 export function createKubernetesClient(options: KubernetesClientOptions = {}): KubernetesClient {
   const { userAgent = 'holdfast/dev', connections = 24, fieldManager = FIELD_MANAGER, writes } = options;
   const transport = new Transport({ ...options, userAgent, connections });
-  const restClient = new Calls(transport, writes && new TokenBucket(writes), options.onThrottle);
+  const restClient = new RestClient(transport, writes && new TokenBucket(writes), options.onThrottle);
   return new HttpKubernetesClient(transport, restClient, fieldManager);
 }
 
 class HttpKubernetesClient implements KubernetesClient {
   readonly #transport: Transport;
-  readonly #restClient: Calls;
+  readonly #restClient: RestClient;
   readonly #fieldManager: string;
 
-  constructor(transport: Transport, restClient: Calls, fieldManager: string) {
+  constructor(transport: Transport, restClient: RestClient, fieldManager: string) {
     this.#transport = transport;
     this.#restClient = restClient;
     this.#fieldManager = fieldManager;
@@ -179,7 +179,7 @@ class HttpKubernetesClient implements KubernetesClient {
 
   create<T extends KubernetesObject>(type: ResourceType<T>, object: T, options: WriteOptions = {}): Promise<T> {
     const path = collectionPath(type, object.metadata.namespace);
-    return this.#send(this.#buildWrite('POST', path, jsonText(object), options), options);
+    return this.#send(this.#buildWrite('POST', path, stringifyLikeGo(object), options), options);
   }
 
   patch<T extends KubernetesObject>(
@@ -189,7 +189,7 @@ class HttpKubernetesClient implements KubernetesClient {
     options: WriteOptions & { subresource?: Subresource } = {},
   ): Promise<T> {
     const path = objectPath(type, ref, options.subresource);
-    const request = this.#buildWrite('PATCH', path, bodyOf(patch), options);
+    const request = this.#buildWrite('PATCH', path, serializePatch(patch), options);
     if (patch.kind === 'apply') request.query?.set('force', String(patch.force));
     return this.#send({ ...request, contentType: contentTypeOf(patch) }, options);
   }

@@ -35,16 +35,16 @@ export function errorCode(error: unknown): string | undefined {
 }
 
 /** If true, the request was never sent. */
-export const isRefusedHere = (code: string): boolean => SERVER_CERT_REJECTED.has(code);
+export const isServerCertRejected = (code: string): boolean => SERVER_CERT_REJECTED.has(code);
 
 /** Returns true for TLS failures that persist until a certificate, the configuration or the clock is fixed. */
-export function isUntrusted(error: unknown): boolean {
+export function isPermanentTlsError(error: unknown): boolean {
   const code = errorCode(error);
   return code !== undefined && (SERVER_CERT_REJECTED.has(code) || CLIENT_CERT_REJECTED.test(code) || NO_TLS.test(code));
 }
 
 /** Returns a short message that includes the searchable error code. */
-export function sayConnectionProblem(error: unknown): string {
+export function describeConnectionError(error: unknown): string {
   const code = errorCode(error);
   const message = messageOf(error).slice(0, 120);
   if (code === undefined) return message;

@@ -14,7 +14,7 @@ export interface KubeconfigSource {
 }
 
 /** Like client-go's rest.Config. Configs with the same fingerprint can share connections. */
-export interface Connection {
+export interface RestConfig {
   /** Scheme, host and port. */
   origin: string;
   /** Path prefix of the API. Empty in most clusters. */
@@ -32,7 +32,7 @@ const REREAD_AFTER_MS = 30_000;
 export class Credentials {
   readonly #source: KubeconfigSource;
   #kubeConfig: Promise<KubeConfig> | undefined;
-  #restConfig: Promise<Connection> | undefined;
+  #restConfig: Promise<RestConfig> | undefined;
   #readAt = 0;
 
   constructor(source: KubeconfigSource) {
@@ -40,7 +40,7 @@ export class Credentials {
   }
 
   /** @throws Error if there is no usable kubeconfig. */
-  current(): Promise<Connection> {
+  current(): Promise<RestConfig> {
     if (this.#restConfig === undefined || performance.now() - this.#readAt > REREAD_AFTER_MS) {
       this.#readAt = performance.now();
       this.#restConfig = this.#read().catch((error: unknown) => {
@@ -52,13 +52,13 @@ export class Credentials {
   }
 
   /** Forces a reload after a 401, unless `rejected` has already been replaced. */
-  async invalidate(rejected: Connection): Promise<void> {
+  async invalidate(rejected: RestConfig): Promise<void> {
     if ((await this.#restConfig) !== rejected) return;
     this.#kubeConfig = undefined;
     this.#restConfig = undefined;
   }
 
-  async #read(): Promise<Connection> {
+  async #read(): Promise<RestConfig> {
     this.#kubeConfig ??= loadKubeConfig(this.#source);
     try {
       return await buildRestConfig(await this.#kubeConfig);
@@ -78,7 +78,7 @@ async function loadKubeConfig(source: KubeconfigSource): Promise<KubeConfig> {
   return config;
 }
 
-async function buildRestConfig(config: KubeConfig): Promise<Connection> {
+async function buildRestConfig(config: KubeConfig): Promise<RestConfig> {
   const cluster = config.getCurrentCluster();
   if (cluster === null) throw new Error(`kubeconfig has no cluster for context "${config.getCurrentContext()}"`);
   const options: RequestOptions = {};
@@ -104,7 +104,7 @@ function buildHeaders(options: RequestOptions): Record<string, string> {
   return headers;
 }
 
-function fingerprintOf(endpoint: Omit<Connection, 'headers' | 'fingerprint'>): string {
+function fingerprintOf(endpoint: Omit<RestConfig, 'headers' | 'fingerprint'>): string {
   const hash = createHash('sha256').update(JSON.stringify([endpoint.origin, endpoint.proxyUrl ?? '']));
   const { ca, cert, key, rejectUnauthorized, servername } = endpoint.tls;
   for (const part of [ca, cert, key]) hash.update(part ?? '').update('\0');

@@ -3,22 +3,22 @@
  * nothing on a long-lived parent signal.
  */
 
-export type Ending = 'expired' | 'aborted';
+export type DeadlineReason = 'expired' | 'aborted';
 
 export interface Deadline {
   readonly signal: AbortSignal;
   /** Returns why the signal was aborted, if it was. */
-  ended(): Ending | undefined;
+  ended(): DeadlineReason | undefined;
   /** Cancels the timeout. The parent signal still applies. */
-  lift(): void;
+  cancelTimeout(): void;
   /** Must be called when the work is done. */
   release(): void;
 }
 
 export function startDeadline(timeoutMs: number, parent: AbortSignal | undefined): Deadline {
   const controller = new AbortController();
-  let ended: Ending | undefined;
-  const end = (reason: Ending) => {
+  let ended: DeadlineReason | undefined;
+  const end = (reason: DeadlineReason) => {
     ended ??= reason;
     controller.abort();
   };
@@ -30,7 +30,7 @@ export function startDeadline(timeoutMs: number, parent: AbortSignal | undefined
   return {
     signal: controller.signal,
     ended: () => ended,
-    lift: cancelTimeout,
+    cancelTimeout,
     release: () => {
       cancelTimeout();
       parent?.removeEventListener('abort', onAbort);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { errorBeforeSending, errorFromAnswer, errorFromSetup, errorFromTransport } from './error-classification.ts';
-import { ApiError, isApiError, isOutcomeUnknown, isTransport } from './errors.ts';
+import { errorBeforeSending, errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
+import { ApiError, isApiError, isOutcomeUnknown, isTransportError } from './errors.ts';
 
 const status = (fields: object) => JSON.stringify({ kind: 'Status', ...fields });
 const errorWithCode = (code: string) => Object.assign(new Error('socket'), { code });
@@ -26,10 +26,10 @@ describe('error responses', () => {
     ['504, after which etcd may still commit the write', 504, status({ reason: 'Timeout' }), 'timeout', true],
     ['408', 408, '', 'timeout', true],
   ] as const)('%s', (_title, code, body, wantReason, wantUnknown) => {
-    const error = errorFromAnswer(code, body);
+    const error = errorFromResponse(code, body);
     expect(error).toMatchObject({ reason: wantReason, status: code, sent: true });
     expect(isOutcomeUnknown(error)).toBe(wantUnknown);
-    expect(isTransport(error)).toBe(false);
+    expect(isTransportError(error)).toBe(false);
   });
 
   test.each([
@@ -38,12 +38,12 @@ describe('error responses', () => {
     ['nothing', undefined, {}, undefined],
     ['a date, which is ignored', 'Wed, 21 Oct 2015 07:28:00 GMT', {}, undefined],
   ])('retry delay given %s', (_title, header, fields, want) => {
-    expect(errorFromAnswer(429, status(fields), header).retryAfterMs).toBe(want);
+    expect(errorFromResponse(429, status(fields), header).retryAfterMs).toBe(want);
   });
 
   test('truncates the message and never includes the raw body', () => {
-    expect(errorFromAnswer(403, status({ message: 'x'.repeat(5_000) })).message).toHaveLength(512);
-    expect(errorFromAnswer(502, '<html>secret</html>').message).toBe('the server returned 502');
+    expect(errorFromResponse(403, status({ message: 'x'.repeat(5_000) })).message).toHaveLength(512);
+    expect(errorFromResponse(502, '<html>secret</html>').message).toBe('the server returned 502');
   });
 });
 
@@ -67,7 +67,7 @@ describe('strips field values from the causes of a 422', () => {
     ['a diff of a pod', 'Forbidden: may not change\ncore.PodSpec{Env: "s3cret"}', 'Forbidden: may not change'],
   ])('%s', (_title, message, want) => {
     const details = { kind: 'Pod', name: 'a', causes: [{ field: 'spec.x', message }] };
-    const error = errorFromAnswer(422, status({ reason: 'Invalid', message: `Pod "a": ${message}`, details }));
+    const error = errorFromResponse(422, status({ reason: 'Invalid', message: `Pod "a": ${message}`, details }));
     expect(error.details?.causes).toEqual([{ field: 'spec.x', message: want }]);
     expect(error.message).toBe(`Pod a is invalid: spec.x: ${want}`);
   });
@@ -96,12 +96,12 @@ describe('transport errors', () => {
   ] as const)('%s', (_title, cause, ended, wantReason, wantUnknown) => {
     const error = errorFromTransport(cause, 'GET /x', ended);
     expect(error).toMatchObject({ reason: wantReason, status: undefined, sent: wantUnknown });
-    expect(isTransport(error)).toBe(wantUnknown);
+    expect(isTransportError(error)).toBe(wantUnknown);
     expect(isOutcomeUnknown(error)).toBe(wantUnknown);
   });
 
   test('an ApiError passes through unchanged', () => {
-    const error = errorFromAnswer(404, '');
+    const error = errorFromResponse(404, '');
     expect(errorFromTransport(error, 'GET /x', 'expired')).toBe(error);
   });
 

@@ -1,6 +1,6 @@
 /** Converts HTTP responses, Status objects and undici errors to ApiError. */
-import { errorCode, isRefusedHere, sayConnectionProblem } from './connection-errors.ts';
-import type { Ending } from './deadline.ts';
+import { describeConnectionError, errorCode, isServerCertRejected } from './connection-errors.ts';
+import type { DeadlineReason } from './deadline.ts';
 import { ApiError, type ApiErrorDetails, type ApiErrorReason } from './errors.ts';
 
 const MAX_MESSAGE_LENGTH = 512;
@@ -22,7 +22,7 @@ export interface KubernetesStatus {
 }
 
 /** Converts a non-2xx response. `retryAfter` is the raw header. API servers send seconds, never dates. */
-export function errorFromAnswer(status: number, body: string, retryAfter?: string): ApiError {
+export function errorFromResponse(status: number, body: string, retryAfter?: string): ApiError {
   return errorFromStatus(parseStatus(body), status, retryAfter);
 }
 
@@ -40,15 +40,15 @@ export function errorFromStatus(status: KubernetesStatus | undefined, code: numb
 }
 
 /** Converts a failure with no response. `ended` is set on timeout or cancellation. ApiErrors pass through. */
-export function errorFromTransport(cause: unknown, operation: string, ended: Ending | undefined): ApiError {
+export function errorFromTransport(cause: unknown, operation: string, ended: DeadlineReason | undefined): ApiError {
   if (cause instanceof ApiError) return cause;
   const code = errorCode(cause);
-  const sent = code === undefined || !(NEVER_SENT.has(code) || isRefusedHere(code));
+  const sent = code === undefined || !(NEVER_SENT.has(code) || isServerCertRejected(code));
   if (ended === 'aborted') return new ApiError(`${operation} was cancelled`, { reason: 'aborted', sent, cause });
   if (ended === 'expired' || (code !== undefined && TIMED_OUT.has(code))) {
     return new ApiError(`${operation} timed out`, { reason: 'timeout', sent, cause });
   }
-  return new ApiError(`${operation} failed: ${sayConnectionProblem(cause)}`, { reason: 'network', sent, cause });
+  return new ApiError(`${operation} failed: ${describeConnectionError(cause)}`, { reason: 'network', sent, cause });
 }
 
 /** The kubeconfig, token or certificates could not be read, so no request was sent. */
@@ -58,7 +58,7 @@ export function errorFromSetup(cause: unknown): ApiError {
 }
 
 /** The response could not be decoded, such as a proxy's HTML page or a corrupt stream. */
-export function errorFromGarbage(cause: unknown, operation: string): ApiError {
+export function errorFromInvalidBody(cause: unknown, operation: string): ApiError {
   return new ApiError(`${operation} returned a response that is not Kubernetes API JSON`, {
     reason: 'other',
     sent: true,

@@ -68,7 +68,7 @@ export function isApiError(error: unknown, ...reasons: ApiErrorReason[]): error 
 }
 
 /** The request may have arrived but got no response. A write may have been applied, or may still be. */
-export function isTransport(error: unknown): boolean {
+export function isTransportError(error: unknown): boolean {
   return error instanceof ApiError && error.status === undefined && error.sent;
 }
 
@@ -78,5 +78,5 @@ export function isTransport(error: unknown): boolean {
  */
 export function isOutcomeUnknown(error: unknown): boolean {
   if (!(error instanceof ApiError)) return true;
-  return isTransport(error) || (error.status !== undefined && (error.status >= 500 || error.status === 408));
+  return isTransportError(error) || (error.status !== undefined && (error.status >= 500 || error.status === 408));
 }

@@ -53,13 +53,13 @@ export function referenceTo(object: KubernetesObject & { apiVersion: string; kin
 }
 
 /** Events with the same key belong to one series. */
-export function keyOfNote({ regarding, type, reason, action, note }: EventNote): string {
+export function getEventKey({ regarding, type, reason, action, note }: EventNote): string {
   const { kind, namespace, name, uid } = regarding;
   return JSON.stringify([kind, namespace, name, uid, type, reason, action, note]);
 }
 
 /** `suffix` makes the name unique. A retried create must use the same suffix. */
-export function eventObject(
+export function buildEventObject(
   note: EventNote,
   reporter: EventReporter,
   suffix: string,
@@ -84,7 +84,7 @@ export function eventObject(
     type: note.type,
     reason: note.reason.slice(0, MAX_FIELD_LENGTH),
     action: note.action.slice(0, MAX_FIELD_LENGTH),
-    message: cutBytes(note.note, MAX_NOTE_BYTES),
+    message: truncateUtf8(note.note, MAX_NOTE_BYTES),
   };
   return body;
 }
@@ -113,7 +113,7 @@ export function microTime(at: Date): string {
 }
 
 /** Truncates to at most `limit` bytes of UTF-8 without splitting a character. */
-export function cutBytes(text: string, limit: number): string {
+export function truncateUtf8(text: string, limit: number): string {
   if (Buffer.byteLength(text) <= limit) return text;
   const ellipsis = '…';
   const room = limit - Buffer.byteLength(ellipsis);

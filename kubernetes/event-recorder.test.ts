@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { ApiError, type ApiErrorReason } from './errors.ts';
-import { cutBytes, type EventNote, eventSuffix, microTime } from './event-format.ts';
+import { type EventNote, eventSuffix, microTime, truncateUtf8 } from './event-format.ts';
 import { createEventRecorder } from './event-recorder.ts';
 
 const note: EventNote = {
@@ -36,7 +36,7 @@ function setUp(failures: ApiErrorReason[] = [], capacity = 10) {
     controller: 'c',
     instance: 'i',
     capacity,
-    onProblem: (error) => errors.push(error),
+    onWriteError: (error) => errors.push(error),
   });
   return { recorder, written, problems: errors };
 }
@@ -153,5 +153,5 @@ test.each([
   ['does not split a multi-byte character', 'äöü', 5, 'ä…'],
   ['does not split a surrogate pair', '😀😀', 7, '😀…'],
 ])('truncateUtf8 %s', (_title, text, limit, want) => {
-  expect(cutBytes(text, limit)).toBe(want);
+  expect(truncateUtf8(text, limit)).toBe(want);
 });

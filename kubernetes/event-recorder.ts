@@ -7,7 +7,7 @@ import { Backoff } from './backoff.ts';
 import type { KubernetesClient } from './client.ts';
 import { pause } from './deadline.ts';
 import { isApiError, isOutcomeUnknown } from './errors.ts';
-import { type EventNote, type EventReporter, eventObject, eventSuffix, eventTimes } from './event-format.ts';
+import { buildEventObject, type EventNote, type EventReporter, eventSuffix, eventTimes } from './event-format.ts';
 import { EventSeries, type Series, type SeriesClock } from './event-series.ts';
 import { events } from './resource-types.ts';
 
@@ -17,7 +17,7 @@ interface EventRecorderOptions extends EventReporter {
   capacity?: number;
   clock?: SeriesClock;
   /** Called when an event could not be written. */
-  onProblem?: (error: unknown) => void;
+  onWriteError?: (error: unknown) => void;
 }
 
 export interface EventRecorder {
@@ -117,7 +117,7 @@ class QueueingRecorder implements EventRecorder {
       // The name is random, so AlreadyExists means that an earlier attempt succeeded and its response was lost.
       if (!isApiError(error, 'alreadyExists')) throw error;
     }
-    this.#series.written(series, count);
+    this.#series.markWritten(series, count);
   }
 
   async #patchSeries(series: Series, count: number): Promise<void> {
@@ -125,16 +125,16 @@ class QueueingRecorder implements EventRecorder {
     const body = { ...eventTimes(count, series.lastAt) };
     try {
       await this.#options.client.patch(events, { name, namespace }, { kind: 'merge', body });
-      this.#series.written(series, count);
+      this.#series.markWritten(series, count);
     } catch (error) {
       // The API server expires events after an hour.
       if (!isApiError(error, 'notFound')) throw error;
-      this.#series.vanished(series);
+      this.#series.restart(series);
     }
   }
 
   #buildEvent({ note, suffix, firstAt: at, lastAt }: Series, count: number) {
-    return eventObject(note, this.#options, suffix, { at, ...eventTimes(count, lastAt) });
+    return buildEventObject(note, this.#options, suffix, { at, ...eventTimes(count, lastAt) });
   }
 
   #handleWriteError(series: Series, error: unknown): void {
@@ -145,7 +145,7 @@ class QueueingRecorder implements EventRecorder {
     }
     this.#series.abandon(series);
     try {
-      this.#options.onProblem?.(error);
+      this.#options.onWriteError?.(error);
     } catch {
       // A failing error handler must not stop the recorder.
     }

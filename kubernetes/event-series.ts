@@ -2,7 +2,7 @@
  * A bounded cache of recent events, like client-go's EventCorrelator. A repeated event increments the count of its
  * series instead of creating an object. Also tracks which series have unwritten changes.
  */
-import { type EventNote, keyOfNote } from './event-format.ts';
+import { type EventNote, getEventKey } from './event-format.ts';
 
 /** Identical events within this window form one series. */
 const SERIES_WINDOW_MS = 10 * 60_000;
@@ -53,7 +53,7 @@ export class EventSeries {
   }
 
   add(note: EventNote): void {
-    const key = keyOfNote(note);
+    const key = getEventKey(note);
     const at = this.#clock.wall();
     this.#evictExpired(at);
     const existing = this.#byKey.get(key);
@@ -82,7 +82,7 @@ export class EventSeries {
   }
 
   /** Records that the API server has stored `count` occurrences. */
-  written(series: Series, count: number): void {
+  markWritten(series: Series, count: number): void {
     series.writtenCount = count;
     series.failures = 0;
     series.notBefore = this.#clock.monotonic() + REWRITE_AFTER_MS;
@@ -90,7 +90,7 @@ export class EventSeries {
   }
 
   /** Starts a new series for an event that no longer exists in the cluster. */
-  vanished(series: Series): void {
+  restart(series: Series): void {
     this.abandon(series);
     this.add(series.note);
   }
@@ -103,7 +103,7 @@ export class EventSeries {
   /** Drops the series without writing it. The next occurrence starts a new one. */
   abandon(series: Series): void {
     this.#unwritten.delete(series);
-    this.#byKey.delete(keyOfNote(series.note));
+    this.#byKey.delete(getEventKey(series.note));
   }
 
   #newSeries(note: EventNote, at: Date): Series {

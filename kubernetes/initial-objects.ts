@@ -12,7 +12,7 @@ export class InitialObjects<T extends KubernetesObject> {
   }
 
   /** Returns true if the event ended the initial list and the store was replaced. */
-  take(event: WatchEvent<T>): boolean {
+  handleEvent(event: WatchEvent<T>): boolean {
     switch (event.type) {
       case 'BOOKMARK':
         if (!event.initialEnd) return false;
@@ -23,7 +23,7 @@ export class InitialObjects<T extends KubernetesObject> {
         return false;
       case 'ADDED':
       case 'MODIFIED':
-        this.#byUid.set(event.object.metadata.uid ?? '', this.#store.trimmed(event.object));
+        this.#byUid.set(event.object.metadata.uid ?? '', this.#store.transform(event.object));
         return false;
     }
   }

@@ -6,5 +6,5 @@
 /** Valid unescaped in JSON, but escaped by Go's encoding/json. */
 const ESCAPED = /[<>&\u2028\u2029]/g;
 
-export const jsonText = (value: unknown): string =>
+export const stringifyLikeGo = (value: unknown): string =>
   JSON.stringify(value).replace(ESCAPED, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { bodyOf, contentTypeOf, mergePatch, type Patch, strategicPatch } from './patches.ts';
+import { contentTypeOf, mergePatch, type Patch, serializePatch, strategicPatch } from './patches.ts';
 
 test.each<[Patch, string]>([
   [{ kind: 'merge', body: {} }, 'application/merge-patch+json'],
@@ -13,16 +13,18 @@ test.each<[Patch, string]>([
 test('merges preconditions into the patched metadata', () => {
   const preconditions = { uid: 'u', resourceVersion: '7' };
   const patch = mergePatch(preconditions, { metadata: { labels: { a: null } }, spec: { x: 1 } });
-  expect(JSON.parse(bodyOf(patch))).toEqual({
+  expect(JSON.parse(serializePatch(patch))).toEqual({
     metadata: { labels: { a: null }, uid: 'u', resourceVersion: '7' },
     spec: { x: 1 },
   });
 });
 
 test('omits unset preconditions', () => {
-  expect(bodyOf(strategicPatch({ uid: 'u' }, {}))).toBe('{"metadata":{"uid":"u"}}');
+  expect(serializePatch(strategicPatch({ uid: 'u' }, {}))).toBe('{"metadata":{"uid":"u"}}');
 });
 
 test('a JSON patch is its list of operations', () => {
-  expect(bodyOf({ kind: 'json', operations: [{ op: 'remove', path: '/a' }] })).toBe('[{"op":"remove","path":"/a"}]');
+  expect(serializePatch({ kind: 'json', operations: [{ op: 'remove', path: '/a' }] })).toBe(
+    '[{"op":"remove","path":"/a"}]',
+  );
 });

@@ -46,7 +46,7 @@ export function contentTypeOf(patch: Patch): string {
   }
 }
 
-export function bodyOf(patch: Patch): string {
+export function serializePatch(patch: Patch): string {
   return JSON.stringify(patch.kind === 'json' ? patch.operations : patch.body);
 }
 

@@ -5,7 +5,7 @@ import type { KubernetesClient, WatchOptions } from './client.ts';
 import { ApiError } from './errors.ts';
 import { type ReflectorOptions, startReflector } from './reflector.ts';
 import { pods } from './resource-types.ts';
-import { ServerPulse } from './server-health.ts';
+import { ApiServerProber } from './server-health.ts';
 import { ObjectStore } from './store.ts';
 import type { WatchEvent } from './watch-stream.ts';
 
@@ -74,8 +74,8 @@ function setUp(scripts: Script[], { latest = '1000000', ...options }: FixtureOpt
     probe: async () => true,
   } as unknown as KubernetesClient;
   const onWatchError = (error: ApiError) => errors.push(error);
-  const prober = new ServerPulse(client);
-  const reflector = startReflector({ client, type: pods, store, pulse: prober, onProblem: onWatchError, ...options });
+  const prober = new ApiServerProber(client);
+  const reflector = startReflector({ client, type: pods, store, prober, onWatchError, ...options });
   return { reflector, store, opened, lists, problems: errors };
 }
 
@@ -270,7 +270,7 @@ test('keeps watching if the error handler throws', async () => {
     throw new Error('bad listener');
   };
   const { reflector, store } = setUp([failing('unavailable', 503), sending(initialEventsEnd('9'))], {
-    onProblem: onWatchError,
+    onWatchError,
   });
   await advance(2_000);
   expect(store.isFresh()).toBe(true);

@@ -10,9 +10,9 @@ import { ApiError, isApiError } from './errors.ts';
 import { InitialObjects } from './initial-objects.ts';
 import type { ResourceType } from './resource-types.ts';
 import { compareResourceVersions } from './resource-versions.ts';
-import type { Beat, ServerPulse } from './server-health.ts';
+import type { ApiServerProber, ProbeResult } from './server-health.ts';
 import type { ObjectStore } from './store.ts';
-import { UNANSWERED_AFTER_MS } from './watch-health.ts';
+import { WATCH_STALE_AFTER_MS } from './watch-health.ts';
 import type { WatchEvent } from './watch-stream.ts';
 
 /** An object that stops matching a selector appears deleted. Avoid selectors if readers rely on `isGone`. */
@@ -20,9 +20,9 @@ export interface ReflectorOptions<T extends KubernetesObject> extends Selection 
   client: Pick<KubernetesClient, 'list' | 'watch' | 'latestVersion'>;
   type: ResourceType<T>;
   store: ObjectStore<T>;
-  pulse: ServerPulse;
+  prober: ApiServerProber;
   /** Called for every list or watch error. The reflector retries on its own. */
-  onProblem?: (watchError: ApiError) => void;
+  onWatchError?: (watchError: ApiError) => void;
   backoff?: BackoffOptions;
   /** Server-side watch timeout. Defaults to a random 5 to 10 minutes. */
   streamSeconds?: number;
@@ -65,9 +65,9 @@ interface Stream<T extends KubernetesObject> {
   /** Set until the initial events of a watch-list are complete. */
   initial: InitialObjects<T> | undefined;
   /** The SETTLE_MS timer of a resumed watch. */
-  settling: NodeJS.Timeout | undefined;
+  settleTimer: NodeJS.Timeout | undefined;
   /** Set if the reflector aborted this watch as unhealthy. */
-  distrust: string | undefined;
+  abortReason: string | undefined;
 }
 
 class ReflectorLoop<T extends KubernetesObject> {
@@ -95,7 +95,7 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
 
   async run(): Promise<void> {
-    const unsubscribe = this.#options.pulse.listen((probe) => this.#checkHealth(probe));
+    const unsubscribe = this.#options.prober.listen((probe) => this.#checkHealth(probe));
     try {
       while (!this.#stopped.signal.aborted) {
         const startedAt = performance.now();
@@ -118,9 +118,9 @@ class ReflectorLoop<T extends KubernetesObject> {
     } catch (error) {
       return this.#handleWatchError(error);
     } finally {
-      clearTimeout(this.#stream?.settling);
+      clearTimeout(this.#stream?.settleTimer);
       this.#stream = undefined;
-      this.#store.health.disconnected();
+      this.#store.health.markDisconnected();
     }
   }
 
@@ -139,7 +139,7 @@ class ReflectorLoop<T extends KubernetesObject> {
     const { client, type, store } = this.#options;
     const { namespace, labelSelector, fieldSelector } = this.#options;
     const signal = this.#stopped.signal;
-    store.readingBegins();
+    store.markListStarted();
     const list = await client.list(type, { namespace, labelSelector, fieldSelector, signal });
     store.replace(list.items, list.resourceVersion);
     this.#lastSyncVersion = list.resourceVersion;
@@ -148,10 +148,10 @@ class ReflectorLoop<T extends KubernetesObject> {
   async #watch(): Promise<void> {
     const { client, type, namespace, labelSelector, fieldSelector } = this.#options;
     const initial = this.#lastSyncVersion === undefined ? new InitialObjects<T>(this.#store) : undefined;
-    if (initial !== undefined) this.#store.readingBegins();
+    if (initial !== undefined) this.#store.markListStarted();
     const abort = new AbortController();
     const lastBytesAt = performance.now();
-    const stream: Stream<T> = { abort, lastBytesAt, initial, settling: undefined, distrust: undefined };
+    const stream: Stream<T> = { abort, lastBytesAt, initial, settleTimer: undefined, abortReason: undefined };
     this.#stream = stream;
     const events = client.watch(type, {
       namespace,
@@ -170,10 +170,10 @@ class ReflectorLoop<T extends KubernetesObject> {
     const stream = this.#stream;
     if (stream === undefined) return;
     stream.lastBytesAt = performance.now();
-    this.#store.health.answered();
+    this.#store.health.recordContact();
     // The store is still stale while the initial events arrive.
     if (stream.initial !== undefined || this.#store.health.isConnected) return;
-    stream.settling ??= setTimeout(() => this.#onSettled(stream), SETTLE_MS);
+    stream.settleTimer ??= setTimeout(() => this.#onSettled(stream), SETTLE_MS);
   }
 
   /** Waits one more event loop turn, so that a 410 event that has already arrived is handled first. */
@@ -184,14 +184,14 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
 
   #markConnected(): void {
-    this.#store.health.connected();
+    this.#store.health.markConnected();
     if (this.#lastSyncVersion !== undefined) this.#store.bookmark(this.#lastSyncVersion);
   }
 
   #handleEvent(event: WatchEvent<T>): void {
     const stream = this.#stream;
     if (stream?.initial !== undefined) {
-      if (!stream.initial.take(event)) return;
+      if (!stream.initial.handleEvent(event)) return;
       stream.initial = undefined;
       this.#lastSyncVersion = event.type === 'BOOKMARK' ? event.resourceVersion : undefined;
       this.#markConnected();
@@ -207,16 +207,16 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
 
   /** Aborts an unhealthy watch. The loop then opens a new one. */
-  #checkHealth(probe: Beat): void {
+  #checkHealth(probe: ProbeResult): void {
     const { health } = this.#store;
     const stream = this.#stream;
     if (stream === undefined) return;
-    if (probe.answeredAt !== undefined) health.answered(probe.answeredAt);
+    if (probe.aliveAt !== undefined) health.recordContact(probe.aliveAt);
     const idleMs = performance.now() - stream.lastBytesAt;
     if (stream.initial !== undefined && idleMs > WATCH_LIST_IDLE_MS) {
       this.#start = 'list';
       abortWatch(stream, 'the watch-list sent no data');
-    } else if (health.isConnected && health.silentMs() > UNANSWERED_AFTER_MS) {
+    } else if (health.isConnected && health.msSinceContact() > WATCH_STALE_AFTER_MS) {
       abortWatch(stream, 'the API server stopped responding');
     } else if (health.isConnected && health.isOverdue()) {
       this.#recordOverdue();
@@ -235,7 +235,7 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
 
   #handleWatchError(error: unknown): ApiError {
-    const watchError = toApiError(error, this.#stream?.distrust);
+    const watchError = toApiError(error, this.#stream?.abortReason);
     const hasResponse = watchError.status !== undefined;
     if (isApiError(watchError, 'gone', 'expired')) this.#lastSyncVersion = undefined;
     // Servers reject a watch-list in several ways: 400 or 422 with the feature off, 500 on an old etcd. A list always works.
@@ -251,7 +251,7 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
   #reportError(watchError: ApiError): void {
     try {
-      this.#options.onProblem?.(watchError);
+      this.#options.onWatchError?.(watchError);
     } catch {
       // A failing error handler must not stop the reflector.
     }
@@ -259,7 +259,7 @@ class ReflectorLoop<T extends KubernetesObject> {
 }
 
 function abortWatch<T extends KubernetesObject>(stream: Stream<T>, reason: string): void {
-  stream.distrust = reason;
+  stream.abortReason = reason;
   stream.abort.abort();
 }
 

@@ -7,8 +7,8 @@ import { pause } from './deadline.ts';
 import { Listeners, type Unsubscribe } from './listeners.ts';
 
 /** `aliveAt` is when a successful probe was *sent*, in monotonic milliseconds. Undefined if the probe failed. */
-export interface Beat {
-  answeredAt: number | undefined;
+export interface ProbeResult {
+  aliveAt: number | undefined;
 }
 
 const INTERVAL_MS = 2_000;
@@ -16,9 +16,9 @@ const TIMEOUT_MS = 3_000;
 const TOPIC = 'probes';
 
 /** Probes only while it has listeners. */
-export class ServerPulse {
+export class ApiServerProber {
   readonly #client: Pick<KubernetesClient, 'probe'>;
-  readonly #listeners: Listeners<Beat>;
+  readonly #listeners: Listeners<ProbeResult>;
   #listenerCount = 0;
   #stop: AbortController | undefined;
 
@@ -27,7 +27,7 @@ export class ServerPulse {
     this.#listeners = new Listeners(onError);
   }
 
-  listen(listener: (result: Beat) => void): Unsubscribe {
+  listen(listener: (result: ProbeResult) => void): Unsubscribe {
     const remove = this.#listeners.add(TOPIC, listener);
     this.#listenerCount += 1;
     if (this.#stop === undefined) {
@@ -48,7 +48,7 @@ export class ServerPulse {
       const sentAt = performance.now();
       const isAlive = await this.#client.probe(TIMEOUT_MS, signal);
       if (signal.aborted) return;
-      this.#listeners.emit(TOPIC, { answeredAt: isAlive ? sentAt : undefined });
+      this.#listeners.emit(TOPIC, { aliveAt: isAlive ? sentAt : undefined });
       await pause(Math.max(0, sentAt + INTERVAL_MS - performance.now()), signal);
     }
   }

@@ -35,7 +35,7 @@ export interface StoreReader<T extends KubernetesObject> {
   /** Returns the known watch lag, or 0 if no awaited version is missing. */
   behindMs(): number;
   /** When the API server was last known to be reachable, in monotonic milliseconds. */
-  readonly answersAt: number;
+  readonly lastContactAt: number;
   /** True once the initial list has completed. */
   readonly isSynced: boolean;
   /** Calls `listener` after each change, in order. It must be fast. Its errors go to `onError`. */

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { ObjectStore } from './store.ts';
 import type { StoreChange } from './store-reader.ts';
-import { UNANSWERED_AFTER_MS, WatchHealth } from './watch-health.ts';
+import { WATCH_STALE_AFTER_MS, WatchHealth } from './watch-health.ts';
 
 const make = (name: string, resourceVersion: string, fields: Partial<KubernetesObject['metadata']> = {}) =>
   ({ metadata: { name, namespace: 'n', uid: `uid-${name}`, resourceVersion, ...fields } }) as KubernetesObject;
@@ -173,34 +173,34 @@ describe('fences', () => {
 describe('freshness', () => {
   const openAndSync = () => {
     store.replace([], '1');
-    store.health.connected();
-    store.health.answered();
+    store.health.markConnected();
+    store.health.recordContact();
   };
 
   test('requires a sync, a connection and a recent response', () => {
     expect(store.isFresh()).toBe(false);
-    store.health.connected();
-    store.health.answered();
+    store.health.markConnected();
+    store.health.recordContact();
     expect(store.isFresh()).toBe(false);
     store.replace([], '1');
     expect(store.isFresh()).toBe(true);
-    store.health.disconnected();
+    store.health.markDisconnected();
     expect(store.isFresh()).toBe(false);
   });
 
   test('is lost if the server stops responding or the process was frozen', () => {
     openAndSync();
-    now += UNANSWERED_AFTER_MS;
+    now += WATCH_STALE_AFTER_MS;
     expect(store.isFresh()).toBe(false);
-    store.health.answered();
+    store.health.recordContact();
     expect(store.isFresh()).toBe(true);
   });
 
   test('is not restored by a late response to an old probe', () => {
     openAndSync();
     const sentAt = now;
-    now += UNANSWERED_AFTER_MS;
-    store.health.answered(sentAt);
+    now += WATCH_STALE_AFTER_MS;
+    store.health.recordContact(sentAt);
     expect(store.isFresh()).toBe(false);
   });
 
@@ -208,8 +208,8 @@ describe('freshness', () => {
     openAndSync();
     await store.whenReached('9', { timeoutMs: 1 });
     expect(store.isFresh()).toBe(true);
-    now += UNANSWERED_AFTER_MS;
-    store.health.answered();
+    now += WATCH_STALE_AFTER_MS;
+    store.health.recordContact();
     expect(store.isFresh()).toBe(false);
     store.apply('ADDED', make('a', '9'));
     expect(store.isFresh()).toBe(true);
@@ -218,21 +218,21 @@ describe('freshness', () => {
   test('is restored by a relist that started after the wait', async () => {
     openAndSync();
     await store.whenReached('900', { timeoutMs: 1 });
-    now += UNANSWERED_AFTER_MS;
-    store.health.answered();
+    now += WATCH_STALE_AFTER_MS;
+    store.health.recordContact();
     expect(store.isFresh()).toBe(false);
     now += 1;
-    store.readingBegins();
+    store.markListStarted();
     openAndSync();
     expect(store.isFresh()).toBe(true);
   });
 
   test('is not restored by a relist that started before the wait', async () => {
-    store.readingBegins();
+    store.markListStarted();
     await store.whenReached('900', { timeoutMs: 1 });
     openAndSync();
-    now += UNANSWERED_AFTER_MS;
-    store.health.answered();
+    now += WATCH_STALE_AFTER_MS;
+    store.health.recordContact();
     expect(store.isFresh()).toBe(false);
   });
 
@@ -241,24 +241,24 @@ describe('freshness', () => {
     for (let version = 2; version < 20; version += 1) {
       await store.whenReached(String(version + 1), { timeoutMs: 0 });
       store.apply('ADDED', make('a', String(version)));
-      now += UNANSWERED_AFTER_MS / 2;
-      store.health.answered();
+      now += WATCH_STALE_AFTER_MS / 2;
+      store.health.recordContact();
       expect([version, store.isFresh()]).toEqual([version, true]);
     }
-    now += UNANSWERED_AFTER_MS;
-    store.health.answered();
+    now += WATCH_STALE_AFTER_MS;
+    store.health.recordContact();
     expect(store.isFresh()).toBe(false);
   });
 
   test('gives a new watch time to deliver a missing version', async () => {
     openAndSync();
     await store.whenReached('9', { timeoutMs: 0 });
-    now += UNANSWERED_AFTER_MS;
-    store.health.connected();
-    store.health.answered();
+    now += WATCH_STALE_AFTER_MS;
+    store.health.markConnected();
+    store.health.recordContact();
     expect(store.isFresh()).toBe(true);
-    now += UNANSWERED_AFTER_MS;
-    store.health.answered();
+    now += WATCH_STALE_AFTER_MS;
+    store.health.recordContact();
     expect(store.isFresh()).toBe(false);
   });
 });

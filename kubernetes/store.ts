@@ -95,8 +95,8 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     return this.health.behindMs();
   }
 
-  get answersAt(): number {
-    return this.health.answersAt;
+  get lastContactAt(): number {
+    return this.health.lastContactAt;
   }
 
   get isSynced(): boolean {
@@ -145,7 +145,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     const cached = this.#objects.get(keyOf(object.metadata));
     if (type === 'DELETED') this.#tombstones.add(object.metadata.uid);
     const isStale = cached !== undefined && version < versionOf(cached);
-    if (!isStale) this.#change(type === 'DELETED' ? undefined : this.trimmed(object), cached, object);
+    if (!isStale) this.#change(type === 'DELETED' ? undefined : this.transform(object), cached, object);
     this.#notifyProgress();
   }
 
@@ -153,7 +153,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
    * Reflector only. Call before a list. A version awaited earlier that the list does not cover will never arrive, so
    * `replace` stops tracking it.
    */
-  readingBegins(): void {
+  markListStarted(): void {
     this.#listStartedAtMs = this.health.nowMs();
   }
 
@@ -168,13 +168,13 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
       const key = keyOf(object.metadata);
       const cached = gone.get(key);
       gone.delete(key);
-      if (cached === undefined || !isSameVersion(cached, object)) this.#change(this.trimmed(object), cached, object);
+      if (cached === undefined || !isSameVersion(cached, object)) this.#change(this.transform(object), cached, object);
     }
     for (const object of gone.values()) this.#change(undefined, object, object);
     this.#syncedVersion = version;
     this.#awaited.forgetBefore(this.#listStartedAtMs);
     this.#isSynced = true;
-    this.health.synced();
+    this.health.markSynced();
     this.#notifyProgress();
   }
 
@@ -186,7 +186,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   }
 
   /** Strips unused fields in place. Idempotent. */
-  trimmed(object: T): T {
+  transform(object: T): T {
     const metadata: T['metadata'] & { managedFields?: unknown } = object.metadata;
     delete metadata.managedFields;
     if (metadata.annotations !== undefined) delete metadata.annotations[LAST_APPLIED];
@@ -247,7 +247,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   }
 
   #updateLag(): void {
-    this.health.missing(this.#awaited.missingSince((version) => this.hasReached(version)));
+    this.health.setMissingSince(this.#awaited.missingSince((version) => this.hasReached(version)));
   }
 
   #index(name: string): ObjectIndex<T> {

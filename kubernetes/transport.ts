@@ -1,9 +1,9 @@
 /** The HTTP transport to one API server. It retries only a 401, once, after reloading the credentials. */
 import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
-import { type Connection, Credentials, type KubeconfigSource } from './credentials.ts';
+import { Credentials, type KubeconfigSource, type RestConfig } from './credentials.ts';
 import { startDeadline } from './deadline.ts';
-import { errorFromAnswer, errorFromSetup, errorFromTransport } from './error-classification.ts';
+import { errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
 
 interface TransportOptions extends KubeconfigSource {
   userAgent: string;
@@ -20,7 +20,7 @@ export interface HttpRequest {
   contentType?: string;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   status: number;
   body: string;
   /** The raw Retry-After header. */
@@ -47,7 +47,7 @@ export class Transport {
   async send(
     request: HttpRequest,
     limits: { timeoutMs: number; signal?: AbortSignal; pool?: Pool },
-  ): Promise<HttpAnswer> {
+  ): Promise<HttpResponse> {
     const deadline = startDeadline(limits.timeoutMs, limits.signal);
     try {
       const response = await this.#roundTrip(request, limits.pool ?? 'calls', deadline.signal);
@@ -72,7 +72,7 @@ export class Transport {
     try {
       const response = await this.#roundTrip(request, 'watches', deadline.signal);
       if (response.statusCode !== 200) throw await readStreamError(response);
-      deadline.lift();
+      deadline.cancelTimeout();
       limits.onBytes?.();
       for await (const chunk of response.body) {
         limits.onBytes?.();
@@ -98,7 +98,7 @@ export class Transport {
     return this.#dispatch(await this.#loadConfig(), request, pool, signal);
   }
 
-  #dispatch(config: Connection, request: HttpRequest, pool: Pool, signal: AbortSignal) {
+  #dispatch(config: RestConfig, request: HttpRequest, pool: Pool, signal: AbortSignal) {
     const query = request.query?.toString();
     return this.#pools.for(config)[pool].request({
       origin: config.origin,
@@ -117,7 +117,7 @@ export class Transport {
     });
   }
 
-  async #loadConfig(): Promise<Connection> {
+  async #loadConfig(): Promise<RestConfig> {
     try {
       return await this.#credentials.current();
     } catch (error) {
@@ -128,7 +128,7 @@ export class Transport {
 
 async function readStreamError(response: Dispatcher.ResponseData): Promise<Error> {
   const retryAfter = response.headers['retry-after'];
-  return errorFromAnswer(response.statusCode, await response.body.text(), retryAfter?.toString());
+  return errorFromResponse(response.statusCode, await response.body.text(), retryAfter?.toString());
 }
 
 /** Omits the query string, because selectors may contain user data. */

@@ -4,7 +4,7 @@
  */
 
 /** A watch is stale after this long without a response. Probes are sent every 2 s. */
-export const UNANSWERED_AFTER_MS = 5_000;
+export const WATCH_STALE_AFTER_MS = 5_000;
 
 export class WatchHealth {
   readonly #now: () => number;
@@ -20,7 +20,7 @@ export class WatchHealth {
 
   /** Returns true if the store is current enough to base disruptive writes on. */
   isFresh(): boolean {
-    return this.#isSynced && this.#isConnected && this.silentMs() < UNANSWERED_AFTER_MS && !this.isOverdue();
+    return this.#isSynced && this.#isConnected && this.msSinceContact() < WATCH_STALE_AFTER_MS && !this.isOverdue();
   }
 
   get isConnected(): boolean {
@@ -28,11 +28,11 @@ export class WatchHealth {
   }
 
   /** When the API server was last known to be reachable, in monotonic milliseconds. */
-  get answersAt(): number {
+  get lastContactAt(): number {
     return this.#lastContactAt;
   }
 
-  silentMs(): number {
+  msSinceContact(): number {
     return this.#now() - this.#lastContactAt;
   }
 
@@ -43,30 +43,30 @@ export class WatchHealth {
 
   /** Returns true if a resourceVersion known from another response has not arrived on the watch in time. */
   isOverdue(): boolean {
-    return Math.min(this.behindMs(), this.#now() - this.#connectedAt) >= UNANSWERED_AFTER_MS;
+    return Math.min(this.behindMs(), this.#now() - this.#connectedAt) >= WATCH_STALE_AFTER_MS;
   }
 
   /** Restarts the overdue timer, because the new watch may be about to deliver the missing version. */
-  connected(): void {
+  markConnected(): void {
     this.#isConnected = true;
     this.#connectedAt = this.#now();
   }
 
-  disconnected(): void {
+  markDisconnected(): void {
     this.#isConnected = false;
   }
 
-  synced(): void {
+  markSynced(): void {
     this.#isSynced = true;
   }
 
   /** Records that the server was reachable at monotonic time `at`. */
-  answered(at: number = this.#now()): void {
+  recordContact(at: number = this.#now()): void {
     this.#lastContactAt = Math.max(this.#lastContactAt, at);
   }
 
   /** Records since when an awaited version has been missing, or undefined if none is. */
-  missing(sinceMs: number | undefined): void {
+  setMissingSince(sinceMs: number | undefined): void {
     this.#missingSince = sinceMs;
   }
 

@@ -1,6 +1,6 @@
 /** Decodes a watch response into events. Reads only as fast as the consumer iterates. */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
-import { errorFromGarbage, errorFromStatus, type KubernetesStatus } from './error-classification.ts';
+import { errorFromInvalidBody, errorFromStatus, type KubernetesStatus } from './error-classification.ts';
 
 export type WatchEvent<T> =
   | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: T }
@@ -49,7 +49,7 @@ function decodeEvent<T extends KubernetesObject>(line: string): WatchEvent<T> {
       throw errorFromStatus(status, status.code ?? 500);
     }
     default:
-      throw errorFromGarbage(undefined, 'a watch');
+      throw errorFromInvalidBody(undefined, 'a watch');
   }
 }
 
@@ -57,7 +57,7 @@ function parseLine(line: string): { type?: string; object?: unknown } {
   try {
     return JSON.parse(line) as { type?: string; object?: unknown };
   } catch (error) {
-    throw errorFromGarbage(error, 'a watch');
+    throw errorFromInvalidBody(error, 'a watch');
   }
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { ApiError } from '../kubernetes/errors.ts';
-import { checkKinds, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
+import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
 
 const NOW = Date.parse('2030-01-01T00:00:00Z');
 const ago = (seconds: number) => new Date(NOW - seconds * 1000).toISOString();
@@ -55,7 +55,7 @@ describe('leader lock of the BCS operators', () => {
 
 test('names the missing CRDs and the command that installs them', async () => {
   const one = { 'customresourcedefinitions/hookruns.tkex.tencent.com': {} };
-  await expect(checkKinds(clientWith(one))).rejects.toThrow(
+  await expect(checkCrdsInstalled(clientWith(one))).rejects.toThrow(
     'CRDs are missing (gamedeployments.tkex.tencent.com, gamestatefulsets.tkex.tencent.com, hooktemplates.tkex.tencent.com): run `holdfast install`',
   );
 });

@@ -2,10 +2,10 @@
 import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { isUntrusted } from '../kubernetes/connection-errors.ts';
+import { isPermanentTlsError } from '../kubernetes/connection-errors.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { customResourceDefinitions, namespaces, type ResourceType } from '../kubernetes/resource-types.ts';
-import { CannotStart, sayError } from './startup-error.ts';
+import { formatErrorLine, UserFacingError } from './errors.ts';
 
 const KINDS = [GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_TEMPLATE, HOOK_RUN];
 const LOCK_NAMESPACE = 'bcs-system';
@@ -37,12 +37,12 @@ interface Lease extends KubernetesObject {
  * An unreachable or overloaded API server is a transient error. That includes an unknown host name, because its Service
  * may not exist yet. Rejected requests, an invalid configuration and an untrusted certificate are permanent.
  */
-function toApiServerError(cause: unknown): CannotStart {
+function toApiServerError(cause: unknown): UserFacingError {
   const isUnavailable = isApiError(cause, 'network', 'timeout', 'unavailable', 'tooManyRequests');
-  const isTransient = isUnavailable && !isUntrusted(cause);
-  return new CannotStart(`The Kubernetes API server cannot be used: ${sayError(cause)}`, {
+  const isTransient = isUnavailable && !isPermanentTlsError(cause);
+  return new UserFacingError(`The Kubernetes API server cannot be used: ${formatErrorLine(cause)}`, {
     cause,
-    isPassing: isTransient,
+    isTransient,
   });
 }
 
@@ -57,12 +57,12 @@ export async function readClusterUid(client: KubernetesClient): Promise<string> 
 }
 
 /** @throws UserFacingError that names the missing CRDs. */
-export async function checkKinds(client: KubernetesClient): Promise<void> {
+export async function checkCrdsInstalled(client: KubernetesClient): Promise<void> {
   const names = KINDS.map(({ plural }) => `${plural}.${API_GROUP}`);
   const found = await Promise.all(names.map((name) => find(client, customResourceDefinitions, { name })));
   const missing = names.filter((_, index) => found[index] === 'notFound');
   if (missing.length === 0) return;
-  throw new CannotStart(`CRDs are missing (${missing.join(', ')}): run \`holdfast install\``);
+  throw new UserFacingError(`CRDs are missing (${missing.join(', ')}): run \`holdfast install\``);
 }
 
 /** Two operators must never manage the same pods. @throws UserFacingError if a BCS operator holds its leader lock. */
@@ -71,7 +71,7 @@ export async function checkLeaderLocks(client: KubernetesClient, nowMs: number):
     const record = (await readLeaseRecord(client, name)) ?? (await readEndpointsRecord(client, name));
     if (record === undefined || !isFresh(record, nowMs)) continue;
     const since = `renewed at ${record.renewTime}`;
-    throw new CannotStart(
+    throw new UserFacingError(
       `${name} is running (its leader lock in ${LOCK_NAMESPACE} is held by ${record.holderIdentity}, ${since}): stop it first`,
     );
   }

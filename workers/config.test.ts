@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Flags, readConfig, SETTINGS } from './config.ts';
-import type { CannotStart } from './startup-error.ts';
+import type { UserFacingError } from './errors.ts';
 
 test('listens on all addresses and derives the identity from the process by default', () => {
   const { listen, identity, writes, logLevel } = readConfig({}, {});
@@ -85,7 +85,7 @@ describe('an invalid value is reported with its flag or variable and the reason'
     try {
       read();
     } catch (error) {
-      expect((error as CannotStart).exitCode).toBe(2);
+      expect((error as UserFacingError).exitCode).toBe(2);
     }
   });
 });

@@ -6,8 +6,8 @@ import { hostname } from 'node:os';
 import { z } from 'zod';
 import { type AddressRules, DENIED_BY_DEFAULT, isNetwork } from '../activities/hooks/http/addresses.ts';
 import type { ResourceType } from '../kubernetes/resource-types.ts';
+import { UserFacingError } from './errors.ts';
 import { parseHookKind } from './hook-kinds.ts';
-import { CannotStart } from './startup-error.ts';
 
 export interface ControllerConfig {
   /** Defaults to `$KUBECONFIG`, `~/.kube/config` or the pod's service account, in that order. */
@@ -214,7 +214,7 @@ function readSetting<T>({ flag, env: variable, fallback, schema }: Setting, flag
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data as T;
   const reason = parsed.error.issues[0]?.message ?? 'is invalid';
-  throw new CannotStart(`${isFromFlag ? flag : variable} is "${value}": ${reason}`, { exitCode: 2 });
+  throw new UserFacingError(`${isFromFlag ? flag : variable} is "${value}": ${reason}`, { exitCode: 2 });
 }
 
 const text = (value: string | boolean | undefined) => (typeof value === 'string' && value !== '' ? value : undefined);

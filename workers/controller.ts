@@ -4,36 +4,36 @@ import type { NativeConnection } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import { createHookResources } from '../activities/hooks/resources.ts';
 import { startGateOpener } from '../activities/pods/readiness-gate-opener.ts';
-import { Lanes } from '../activities/pods/write-limiter.ts';
+import { WriteLimiter } from '../activities/pods/write-limiter.ts';
 import type { Ports } from '../activities/ports.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
-import { checkKinds, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
+import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
 import type { ControllerConfig } from './config.ts';
+import { formatErrorLine, UserFacingError } from './errors.ts';
 import { type HealthSource, startHealthServer } from './health-server.ts';
 import { temporalLogger } from './log.ts';
 import { createMetrics, exposeTemporal, type Metrics } from './metrics/registry.ts';
 import { withWriteTimer } from './metrics/write-timer.ts';
 import { reportRejectedStatus } from './rejected-status.ts';
-import { CannotStart, sayError } from './startup-error.ts';
-import { withPatience } from './startup-retry.ts';
-import { startWatching, type Watching } from './stores.ts';
-import { claimCluster, keepClaim } from './temporal/cluster-identity.ts';
+import { retryTransientErrors } from './startup-retry.ts';
+import { startWatching, type WatchedStores } from './stores.ts';
+import { claimCluster, ensureDispatcherWorkflow } from './temporal/cluster-identity.ts';
 import { connectTemporal, connectWorkers, type TemporalConnections } from './temporal/connection.ts';
-import { TemporalPulse } from './temporal/health-check.ts';
-import { createDoorbellActivity } from './temporal/leader-election.ts';
+import { TemporalHealthCheck } from './temporal/health-check.ts';
+import { createLeaderActivity } from './temporal/leader-election.ts';
 import { createRolloutRuns } from './temporal/rollout-runs.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './temporal/search-attributes.ts';
-import { createMessenger } from './temporal/signal-sender.ts';
+import { createSignalSender } from './temporal/signal-sender.ts';
 import { startTaskWorkers, type TaskWorkers } from './temporal/task-workers.ts';
 import { prepareWorkflowBundle } from './temporal/workflow-bundle.ts';
 import { readVersion } from './version.ts';
-import { startDoorbell } from './watchers/dispatcher.ts';
-import { createRinger } from './watchers/reconcile-sender.ts';
-import { whatIsStale } from './watchers/staleness.ts';
-import { tellBlockedRuns } from './watchers/stuck-workflows.ts';
-import { followLostRuns } from './watchers/terminated-workflows.ts';
-import { unmatchedRuns } from './watchers/unmatched-workflows.ts';
+import { startDispatcher } from './watchers/dispatcher.ts';
+import { createReconcileSender } from './watchers/reconcile-sender.ts';
+import { findStaleKeys } from './watchers/staleness.ts';
+import { reportStuckWorkflows } from './watchers/stuck-workflows.ts';
+import { createTerminatedWorkflowScanner } from './watchers/terminated-workflows.ts';
+import { findUnmatchedWorkflows } from './watchers/unmatched-workflows.ts';
 
 export interface Controller {
   /** Base URL of /metrics, /healthz and /readyz. */
@@ -69,14 +69,14 @@ export async function startController(config: ControllerConfig, log: Logger): Pr
 interface HealthState {
   /** The last error while waiting for the API server. */
   clusterProblem?: string;
-  watching?: Watching;
+  watching?: WatchedStores;
   workers?: TaskWorkers;
-  temporalHealth: TemporalPulse;
+  temporalHealth: TemporalHealthCheck;
 }
 
 async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[]): Promise<Omit<Controller, 'stop'>> {
   const metrics = createMetrics();
-  const temporalHealth = new TemporalPulse(log);
+  const temporalHealth = new TemporalHealthCheck(log);
   cleanups.push(() => temporalHealth.stop());
   const state: HealthState = { temporalHealth };
   const server = await startHealthServer(config.listen, createHealthSource(state, metrics));
@@ -91,33 +91,33 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
     onError: (error) => log.error({ err: error }, 'store event handler failed'),
     onProblem: (resource, problem) => {
       metrics.watchFailed(resource);
-      log.warn({ resource, problem: sayError(problem) }, 'watch failed; retrying');
+      log.warn({ resource, problem: formatErrorLine(problem) }, 'watch failed; retrying');
     },
   });
   cleanups.push(() => watching.stop());
   state.watching = watching;
-  metrics.follow(watching.stores);
+  metrics.watchStores(watching.stores);
   exposeTemporal(metrics.registry, () => state.workers !== undefined && temporalHealth.problem === undefined);
   const clock = { nowMs: Date.now, monotonicMs: () => performance.now() };
   const isTemporalDown = () => temporalHealth.problem !== undefined;
-  const shared = { lanes: new Lanes(), gatesInHand: new Set<string>() };
+  const shared = { limiter: new WriteLimiter(), claimedGates: new Set<string>() };
   const gateOpener = startGateOpener({
     ...clock,
     ...shared,
     client,
     log,
     stores: watching.stores,
-    isAlone: isTemporalDown,
+    isTemporalUnavailable: isTemporalDown,
   });
   cleanups.push(() => gateOpener.stop());
   const syncSignal = AbortSignal.any([shutdown.signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)]);
   const [temporal, bundlePath] = await Promise.all([
-    temporalHealth.reach(() => openTemporal(config, clusterUid)),
+    temporalHealth.connect(() => openTemporal(config, clusterUid)),
     prepareWorkflowBundle(process.env, temporalLogger(log, 'warn')),
     watching.whenSynced(syncSignal).catch(throwSyncTimeout),
   ]);
   cleanups.push(() => temporal.close());
-  temporalHealth.follow(() => checkTemporal(temporal, clusterUid, log));
+  temporalHealth.monitor(() => checkTemporal(temporal, clusterUid, log));
   const workers = await startWorkers({
     config,
     log,
@@ -140,7 +140,7 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
 const SYNC_TIMEOUT_MS = 120_000;
 
 function throwSyncTimeout(cause: unknown): never {
-  throw new CannotStart(`The caches did not sync within ${SYNC_TIMEOUT_MS / 1000} s: see the log above`, {
+  throw new UserFacingError(`The caches did not sync within ${SYNC_TIMEOUT_MS / 1000} s: see the log above`, {
     cause,
   });
 }
@@ -154,19 +154,19 @@ function openCluster(config: ControllerConfig, cleanups: Cleanup[]): KubernetesC
 
 /** Runs the cluster checks, retrying while the API server is unavailable. Returns the cluster UID. */
 async function waitForCluster(client: KubernetesClient, state: HealthState, log: Logger, signal: AbortSignal) {
-  const isTransient = (error: unknown) => error instanceof CannotStart && error.isPassing;
+  const isTransient = (error: unknown) => error instanceof UserFacingError && error.isTransient;
   const onProblem = (problem: string) => {
     state.clusterProblem = problem;
     log.warn({ problem }, 'waiting for the API server');
   };
-  const clusterUid = await withPatience(() => checkCluster(client), { isPassing: isTransient, onProblem, signal });
+  const clusterUid = await retryTransientErrors(() => checkCluster(client), { isTransient, onProblem, signal });
   delete state.clusterProblem;
   return clusterUid;
 }
 
 async function checkCluster(client: KubernetesClient): Promise<string> {
   const clusterUid = await readClusterUid(client);
-  await checkKinds(client);
+  await checkCrdsInstalled(client);
   await checkLeaderLocks(client, Date.now());
   return clusterUid;
 }
@@ -194,7 +194,7 @@ async function openTemporal(config: ControllerConfig, clusterUid: string): Promi
 /** Also restarts the dispatcher workflow if needed, because no leader is elected without it. */
 async function checkTemporal(temporal: Temporal, clusterUid: string, log: Logger): Promise<void> {
   await temporal.ping();
-  if (await keepClaim(temporal.client, clusterUid))
+  if (await ensureDispatcherWorkflow(temporal.client, clusterUid))
     log.warn({}, 'restarted the dispatcher workflow, which was not running');
 }
 
@@ -203,10 +203,10 @@ interface WorkerDependencies {
   log: Logger;
   client: KubernetesClient;
   temporal: Temporal;
-  watching: Watching;
+  watching: WatchedStores;
   metrics: Metrics;
   /** Shared by the activities and the readiness gate opener. */
-  shared: Pick<Ports, 'lanes' | 'gatesInHand'>;
+  shared: Pick<Ports, 'limiter' | 'claimedGates'>;
   bundlePath: string;
   undo: Cleanup[];
 }
@@ -215,25 +215,25 @@ async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorke
   const { config, log, temporal, watching, metrics, bundlePath, undo: cleanups } = dependencies;
   const { stores } = watching;
   const ports = createPorts(dependencies);
-  const send = createRinger({ client: temporal.client, stores });
+  const send = createReconcileSender({ client: temporal.client, stores });
   const open = () =>
-    startDoorbell({
+    startDispatcher({
       stores,
-      ring: send,
+      send,
       log,
-      onRung: metrics.bellRung,
-      stale: () => whatIsStale(ports),
-      tellBlocked: () => tellBlockedRuns({ ...ports, temporal: temporal.client }),
-      unmatched: () => unmatchedRuns({ temporal: temporal.client, stores }),
-      lost: followLostRuns({ temporal: temporal.client, nowMs: Date.now }),
+      onSendResult: metrics.recordReconcileRequest,
+      findStale: () => findStaleKeys(ports),
+      reportStuck: () => reportStuckWorkflows({ ...ports, temporal: temporal.client }),
+      findUnmatched: () => findUnmatchedWorkflows({ temporal: temporal.client, stores }),
+      findTerminated: createTerminatedWorkflowScanner({ temporal: temporal.client, nowMs: Date.now }),
     });
   const areStoresFresh = () =>
     [stores.gameDeployments, stores.gameStatefulSets, stores.pods].every((store) => store.isFresh());
   const onLeaderChange = (isLeader: boolean) => {
-    metrics.setElected(isLeader);
+    metrics.setLeader(isLeader);
     log.info({}, isLeader ? 'became leader' : 'stopped leading');
   };
-  const leaderActivity = createDoorbellActivity({ open, canSee: areStoresFresh, onElected: onLeaderChange });
+  const leaderActivity = createLeaderActivity({ open, areStoresFresh, onLeaderChange });
   const { namespace, native: connection } = temporal;
   const workers = await startTaskWorkers({
     connection,
@@ -241,7 +241,7 @@ async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorke
     bundlePath,
     config,
     ports,
-    doorbell: leaderActivity,
+    leaderActivity,
   });
   cleanups.push(() => workers.stop());
   return workers;
@@ -250,8 +250,13 @@ async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorke
 function createPorts({ config, log, client, temporal, watching, metrics, shared, undo: cleanups }: WorkerDependencies) {
   const hooks = createHookResources(client, config.hooks);
   cleanups.push(() => hooks.agents.close());
-  const onProblem = (error: unknown) => log.warn({ problem: sayError(error) }, 'failed to write an event');
-  const recorder = createEventRecorder({ client, controller: 'holdfast', instance: config.identity, onProblem });
+  const onProblem = (error: unknown) => log.warn({ problem: formatErrorLine(error) }, 'failed to write an event');
+  const recorder = createEventRecorder({
+    client,
+    controller: 'holdfast',
+    instance: config.identity,
+    onWriteError: onProblem,
+  });
   cleanups.push(() => recorder.flush());
   return {
     log,
@@ -266,7 +271,7 @@ function createPorts({ config, log, client, temporal, watching, metrics, shared,
     newSeed: () => randomBytes(8).toString('hex'),
     ...shared,
     runs: createRolloutRuns(temporal.client),
-    messenger: createMessenger(temporal.client),
+    messenger: createSignalSender(temporal.client),
   };
 }
 

@@ -1,6 +1,6 @@
 /** The HTTP server for /metrics, /healthz and /readyz. */
 import { createServer, type ServerResponse } from 'node:http';
-import { CannotStart, sayError } from './startup-error.ts';
+import { formatErrorLine, UserFacingError } from './errors.ts';
 
 export interface HealthSource {
   /** `unhealthy` and `unready` return the reasons why the liveness or readiness probe fails. Empty if it passes. */
@@ -22,7 +22,7 @@ export async function startHealthServer(
 ): Promise<HealthServer> {
   const server = createServer((request, response) => {
     void handleRequest(request.url ?? '/', response, source).catch((error: unknown) =>
-      sendText(response, 500, sayError(error)),
+      sendText(response, 500, formatErrorLine(error)),
     );
   });
   const { promise: listening, resolve, reject } = Promise.withResolvers<void>();
@@ -30,7 +30,9 @@ export async function startHealthServer(
   try {
     await listening;
   } catch (cause) {
-    throw new CannotStart(`Cannot listen on ${listen.host}:${listen.port} (--listen): ${sayError(cause)}`, { cause });
+    throw new UserFacingError(`Cannot listen on ${listen.host}:${listen.port} (--listen): ${formatErrorLine(cause)}`, {
+      cause,
+    });
   }
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : listen.port;

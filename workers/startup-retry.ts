@@ -1,12 +1,12 @@
 /** Retries startup steps, so that a temporarily unavailable server does not crash the process. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { sayError } from './startup-error.ts';
+import { formatErrorLine } from './errors.ts';
 
 const FIRST_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 15_000;
 
-export interface Patience {
-  isPassing: (error: unknown) => boolean;
+export interface StartupRetryOptions {
+  isTransient: (error: unknown) => boolean;
   /** Called with the message of each transient error. */
   onProblem: (problem: string) => void;
   signal: AbortSignal;
@@ -16,16 +16,16 @@ export interface Patience {
  * Retries transient errors indefinitely, with exponential backoff.
  * @throws the first permanent error, or AbortError once `signal` is aborted.
  */
-export async function withPatience<T>(
+export async function retryTransientErrors<T>(
   attempt: () => Promise<T>,
-  { isPassing: isTransient, onProblem, signal }: Patience,
+  { isTransient, onProblem, signal }: StartupRetryOptions,
 ): Promise<T> {
   for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, MAX_RETRY_MS)) {
     try {
       return await attempt();
     } catch (error) {
       if (!isTransient(error)) throw error;
-      onProblem(sayError(error));
+      onProblem(formatErrorLine(error));
     }
     await delay(retryMs, undefined, { signal });
   }

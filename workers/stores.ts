@@ -19,11 +19,11 @@ import {
   pods,
   type ResourceType,
 } from '../kubernetes/resource-types.ts';
-import { ServerPulse } from '../kubernetes/server-health.ts';
+import { ApiServerProber } from '../kubernetes/server-health.ts';
 import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 
-export interface Watching {
+export interface WatchedStores {
   stores: Stores;
   /** Resolves when every store has completed its initial sync. @throws the signal's reason if it is aborted. */
   whenSynced(signal: AbortSignal): Promise<void>;
@@ -41,8 +41,8 @@ export interface WatchingOptions {
 /** Maximum time between two checks for the initial sync. */
 const SYNC_POLL_INTERVAL_MS = 1_000;
 
-export function startWatching(options: WatchingOptions): Watching {
-  const serverHealth = new ServerPulse(options.client, options.onError);
+export function startWatching(options: WatchingOptions): WatchedStores {
+  const serverHealth = new ApiServerProber(options.client, options.onError);
   const reflectors: Reflector[] = [];
   const watch = <T extends KubernetesObject>(
     type: ResourceType<T>,
@@ -56,7 +56,14 @@ export function startWatching(options: WatchingOptions): Watching {
     const onProblem = (problem: ApiError) => options.onProblem(type.plural, problem);
     const { labelSelector } = storeOptions;
     reflectors.push(
-      startReflector({ client: options.client, type, store, pulse: serverHealth, labelSelector, onProblem }),
+      startReflector({
+        client: options.client,
+        type,
+        store,
+        prober: serverHealth,
+        labelSelector,
+        onWatchError: onProblem,
+      }),
     );
     return store;
   };

@@ -1,9 +1,9 @@
 /** Entry point of the workflow bundle. The exported names are the workflow types and must not change. */
-import { withoutIdleStacks } from './promise-stacks.ts';
+import { withoutPromiseStacks } from './promise-stacks.ts';
 
-export { doorbell } from './dispatcher/dispatcher.ts';
+export { dispatcher as doorbell } from './dispatcher/dispatcher.ts';
 export { hookRun } from './hooks/hook-run.ts';
 export { rollout } from './rollout/rollout.ts';
 export { workload } from './workload/workload.ts';
 
-globalThis.Error = withoutIdleStacks(Error);
+globalThis.Error = withoutPromiseStacks(Error);

@@ -5,14 +5,14 @@
 import { CancellationScope, TemporalFailure } from '@temporalio/workflow';
 
 /** Signals wait while a local activity runs, so the timeout is short. Slower calls fall back to a regular activity. */
-export const BESIDE = { startToCloseTimeout: '5 seconds', retry: { maximumAttempts: 1 } } as const;
+export const LOCAL_ACTIVITY_OPTIONS = { startToCloseTimeout: '5 seconds', retry: { maximumAttempts: 1 } } as const;
 
 /**
  * Calls `local`, and `remote` if that fails. Both must be idempotent.
  * A failed local activity throws an ActivityFailure when it runs, but only the cause on replay. Catching their common
  * base class keeps the workflow deterministic.
  */
-export async function doBeside<T>(local: () => Promise<T>, remote: () => Promise<T>): Promise<T> {
+export async function runLocalFirst<T>(local: () => Promise<T>, remote: () => Promise<T>): Promise<T> {
   try {
     return await local();
   } catch (error) {

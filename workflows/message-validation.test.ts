@@ -6,7 +6,7 @@ import {
   isReached,
   isRevise,
   isSupersede,
-  readHumanMessage,
+  parseCommandInput,
 } from './message-validation.ts';
 
 const reached = { number: 1, sequence: 2, observedGeneration: 1, partition: 0, counts: {} };
@@ -63,10 +63,10 @@ describe("people's messages", () => {
     ['resume', 'The message must be an object such as {"step":1,"by":"ana","reason":"looks good"}'],
     [[1], 'The message must be an object such as {"step":1,"by":"ana","reason":"looks good"}'],
   ])('%j', (message, want) => {
-    expect(readHumanMessage(message)).toEqual(want);
+    expect(parseCommandInput(message)).toEqual(want);
   });
 
   test('are cut to what fits a line', () => {
-    expect(readHumanMessage({ reason: 'x'.repeat(5_000) })).toEqual({ reason: 'x'.repeat(200) });
+    expect(parseCommandInput({ reason: 'x'.repeat(5_000) })).toEqual({ reason: 'x'.repeat(200) });
   });
 });

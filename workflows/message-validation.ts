@@ -1,7 +1,7 @@
 /**
  * Validates incoming messages. Any Temporal client can send any payload, and a bad one must not fail the workflow task.
  */
-import type { HumanMessage } from '../core/rollout/types.ts';
+import type { CommandInput } from '../core/rollout/types.ts';
 import type { Allow, Blocked, Finished, Progressed, Reached, Revise, Supersede, Wake } from './messages.ts';
 
 const MAX_TEXT_LENGTH = 200;
@@ -54,7 +54,7 @@ const isDeadline = (value: unknown) =>
   value === undefined || value === null || (Number.isSafeInteger(value) && Number(value) > 0);
 
 /** Returns the input with long texts truncated, or an error message. */
-export function readHumanMessage(value: unknown): HumanMessage | string {
+export function parseCommandInput(value: unknown): CommandInput | string {
   if (value === undefined || value === null) return {};
   if (!isFields(value)) return 'The message must be an object such as {"step":1,"by":"ana","reason":"looks good"}';
   const { by, reason, step, pod } = value;
@@ -69,5 +69,5 @@ export function readHumanMessage(value: unknown): HumanMessage | string {
   return step === undefined ? input : { ...input, step: Number(step) };
 }
 
-const textField = (name: 'by' | 'reason', value: unknown): Pick<HumanMessage, typeof name> =>
+const textField = (name: 'by' | 'reason', value: unknown): Pick<CommandInput, typeof name> =>
   value === undefined || value === null ? {} : { [name]: String(value).slice(0, MAX_TEXT_LENGTH) };

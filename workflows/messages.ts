@@ -1,11 +1,9 @@
 /** Signal and update definitions. Their names and payload fields must not change. */
 
 import { defineSignal, defineUpdate } from '@temporalio/workflow';
-import type { HumanMessage, HumanVerb, RolloutView, Step } from '../core/rollout/types.ts';
+import type { CommandInput, RolloutCommand, RolloutView, Step } from '../core/rollout/types.ts';
 import type { Allowance, Counts } from '../core/workload/plan/types.ts';
 import type { IntOrString } from '../crds/kubernetes.ts';
-
-export { HUMAN_VERBS, type HumanVerb } from '../core/rollout/types.ts';
 
 /** Dispatcher to workflow: a reconcile request. It carries no object state. */
 export interface Wake {
@@ -96,6 +94,6 @@ export const supersede = defineSignal<[Supersede]>('supersede');
 export const finished = defineSignal<[Finished]>('finished');
 
 /** A user command as a signal, which has no response. */
-export const humanSignal = (command: HumanVerb) => defineSignal<[HumanMessage?]>(command);
+export const commandSignal = (command: RolloutCommand) => defineSignal<[CommandInput?]>(command);
 /** A user command as an update, which returns the result or fails with the reason. */
-export const humanUpdate = (command: HumanVerb) => defineUpdate<string, [HumanMessage?]>(command);
+export const commandUpdate = (command: RolloutCommand) => defineUpdate<string, [CommandInput?]>(command);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { withoutIdleStacks } from './promise-stacks.ts';
+import { withoutPromiseStacks } from './promise-stacks.ts';
 
-const Light = withoutIdleStacks(Error);
+const Light = withoutPromiseStacks(Error);
 
 it('errors without a message have no stack: making one costs the time', () => {
   const idle = new Light();

@@ -4,7 +4,7 @@
  */
 
 /** Wraps `Error` so that `new Error()` without arguments captures no stack. Other errors are unaffected. */
-export const withoutIdleStacks = (errors: ErrorConstructor): ErrorConstructor =>
+export const withoutPromiseStacks = (errors: ErrorConstructor): ErrorConstructor =>
   new Proxy(errors, {
     construct(target, args: unknown[], newTarget: NewableFunction): object {
       const isStackCapture = args.length === 0 && newTarget.prototype === target.prototype;

@@ -9,4 +9,4 @@ export const MOVE_QUEUE = 'holdfast-move';
 /** Measurements of HookRuns. */
 export const HOOK_QUEUE = 'holdfast-hooks';
 /** The leader election activity. */
-export const DOORBELL_QUEUE = 'holdfast-doorbell';
+export const DISPATCHER_QUEUE = 'holdfast-doorbell';

@@ -4,7 +4,7 @@ import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/comm
 import type { HookRunStatus } from '../../crds/hook-run.ts';
 import { type ExpiryPorts, expireRun } from './expiry.ts';
 import { type HookAttempt, type HookPorts, measureRun } from './measure-run.ts';
-import { notBehind } from './server-clock.ts';
+import { clampToServerClock } from './server-clock.ts';
 import type { HookActivities } from './types.ts';
 
 /** Failure type that an attempt throws to be retried later. Retries add no events to the workflow history. */
@@ -14,7 +14,7 @@ const WAITING_FAILURE = 'HookRunWaiting';
 export function createHookActivities(ports: HookPorts & ExpiryPorts): HookActivities {
   return {
     async measureHookRun(request) {
-      const nowMs = notBehind(ports.nowMs, Context.current().info.currentAttemptScheduledTimestampMs);
+      const nowMs = clampToServerClock(ports.nowMs, Context.current().info.currentAttemptScheduledTimestampMs);
       return unwrapResult(await measureRun({ ...ports, nowMs }, request, currentAttempt()));
     },
     async expireHookRun(request) {
@@ -42,7 +42,7 @@ function currentAttempt(): HookAttempt {
   const context = Context.current();
   return {
     signal: context.cancellationSignal,
-    told: context.info.heartbeatDetails as HookRunStatus | undefined,
-    tell: (status) => context.heartbeat(status),
+    lastHeartbeat: context.info.heartbeatDetails as HookRunStatus | undefined,
+    heartbeat: (status) => context.heartbeat(status),
   };
 }

@@ -2,12 +2,12 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { secrets } from '../../kubernetes/resource-types.ts';
 import { eventually } from '../../test/support/eventually.ts';
-import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
+import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
 
-let fixture: MeasuringScene;
+let fixture: MeasurementFixture;
 
 beforeEach(async () => {
-  fixture = await MeasuringScene.open();
+  fixture = await MeasurementFixture.open();
 });
 afterEach(() => fixture.close());
 
@@ -15,28 +15,28 @@ const resultOf = (name: string) => fixture.api.run?.status?.metricResults?.find(
 
 describe('parallel metrics', () => {
   it('a hanging metric does not block the others', async () => {
-    fixture.answers = ['12'];
-    fixture.given([{ interval: '100ms', count: 5, failureLimit: 5 }, fixture.never()]);
+    fixture.responses = ['12'];
+    fixture.given([{ interval: '100ms', count: 5, failureLimit: 5 }, fixture.hangingMetric()]);
     const measuring = fixture.measure();
     await eventually('the other metric finishes', () => resultOf('m')?.phase === 'Successful');
-    expect([fixture.asked, resultOf('never')]).toEqual([5, undefined]);
-    fixture.cancelling.abort(new Error('enough'));
+    expect([fixture.requestCount, resultOf('never')]).toEqual([5, undefined]);
+    fixture.abortController.abort(new Error('enough'));
     await expect(measuring).rejects.toThrow('enough');
   });
 
   it('a hanging metric blocks no other past the attempt deadline, and is eventually aborted', async () => {
     let elapsedMs = 0;
     fixture.nowMs = () => Date.now() + elapsedMs;
-    fixture.answers = ['12'];
-    fixture.given([{ interval: '100ms', successfulLimit: 1 }, fixture.never()]);
+    fixture.responses = ['12'];
+    fixture.given([{ interval: '100ms', successfulLimit: 1 }, fixture.hangingMetric()]);
     const measuring = fixture.measure();
-    await eventually('polling starts', () => fixture.asked >= 2);
+    await eventually('polling starts', () => fixture.requestCount >= 2);
     elapsedMs = 61_000;
-    const requestCount = fixture.asked;
-    await eventually('the other metric keeps polling', () => fixture.asked >= requestCount + 5);
+    const requestCount = fixture.requestCount;
+    await eventually('the other metric keeps polling', () => fixture.requestCount >= requestCount + 5);
     elapsedMs += 1_860_000;
     expect(await measuring).toMatchObject({ state: 'waiting', againInMs: 1 });
-    expect([resultOf('m')?.count, resultOf('never')]).toEqual([fixture.asked, undefined]);
+    expect([resultOf('m')?.count, resultOf('never')]).toEqual([fixture.requestCount, undefined]);
   });
 
   it('an internal error in one metric does not affect the others', async () => {
@@ -57,8 +57,8 @@ describe('parallel metrics', () => {
   });
 
   it('a failed metric ends the run and skips measurements in flight', async () => {
-    fixture.answers = ['12'];
-    fixture.given([fixture.never(), {}]);
+    fixture.responses = ['12'];
+    fixture.given([fixture.hangingMetric(), {}]);
     expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Failed' } });
     expect(fixture.api.run?.status?.metricResults).toMatchObject([
       { name: 'm', phase: 'Failed', count: 1 },
@@ -67,7 +67,7 @@ describe('parallel metrics', () => {
   });
 
   it('activeDeadlineSeconds aborts a measurement in flight', async () => {
-    fixture.given([fixture.never()]);
+    fixture.given([fixture.hangingMetric()]);
     fixture.api.run!.spec.activeDeadlineSeconds = 1;
     const message = 'metric never not finished within activeDeadlineSeconds 1';
     expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Error', message } });
@@ -78,8 +78,8 @@ describe('progress reports', () => {
   const unreported = { state: '', untilMs: Number.POSITIVE_INFINITY };
 
   it('reports once that a metric has started', async () => {
-    fixture.answers = ['12'];
-    fixture.hurry();
+    fixture.responses = ['12'];
+    fixture.useFastClock();
     fixture.given([{ interval: '200ms', successfulLimit: 1 }]);
     const end = await fixture.measure({ shown: unreported });
     expect(end).toMatchObject({
@@ -94,7 +94,7 @@ describe('progress reports', () => {
         ],
       },
     });
-    expect(resultOf('m')?.count).toBe(fixture.asked);
+    expect(resultOf('m')?.count).toBe(fixture.requestCount);
     expect(fixture.api.run?.status).toMatchObject({ metric: 'm', value: '12' });
     expect(fixture.api.run?.status?.nextMeasurementAt).toBeDefined();
     const { shown } = (end as { outcome: { shown: { state: string; untilMs: number } } }).outcome;
@@ -104,7 +104,7 @@ describe('progress reports', () => {
   });
 
   it('reports again during a long wait once the last report is stale', async () => {
-    fixture.answers = ['12'];
+    fixture.responses = ['12'];
     fixture.given([{ interval: '1h', successfulLimit: 1 }]);
     const first = await fixture.measure({ shown: unreported });
     const { state } = (first as { outcome: { shown: { state: string } } }).outcome.shown;
@@ -117,7 +117,7 @@ describe('progress reports', () => {
   });
 
   it('never includes measured values', async () => {
-    fixture.answers = ['12345678'];
+    fixture.responses = ['12345678'];
     fixture.given([{ successCondition: 'asInt(result) < 5', interval: '1h', successfulLimit: 1 }]);
     const progress = await fixture.measure({ shown: unreported });
     expect(progress).toMatchObject({ outcome: { phase: 'Running' } });
@@ -129,13 +129,13 @@ describe('progress reports', () => {
   });
 
   it('reports only the result of a short run', async () => {
-    fixture.answers = ['12', '45'];
+    fixture.responses = ['12', '45'];
     fixture.given([{ interval: '100ms', successfulLimit: 1 }]);
     expect(await fixture.measure({ shown: unreported })).toMatchObject({ outcome: { phase: 'Successful' } });
   });
 
   it('reports no progress unless the workflow requests it', async () => {
-    fixture.answers = ['12'];
+    fixture.responses = ['12'];
     fixture.given([{ interval: '1h', successfulLimit: 1 }]);
     expect(await fixture.measure()).toMatchObject({ state: 'waiting' });
   });

@@ -3,10 +3,10 @@
  * would run the hook again if it were deleted.
  */
 
-import { isOfStep, isStepOpen } from '../../core/hooks/expiry.ts';
+import { isCanaryStepRun, isRunNeededByRollout } from '../../core/hooks/expiry.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { CANARY_STEP_LABEL, INSTANCE_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
-import { runsNamedBy } from '../../core/workload/plan/pod-view.ts';
+import { getMarkedHookRunNames } from '../../core/workload/plan/pod-view.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -17,10 +17,14 @@ type Reader = Pick<KubernetesClient, 'get'>;
 type Owner = NonNullable<HookRun['metadata']['ownerReferences']>[number];
 
 /** Returns a description of the dependent, if any. @throws ApiError if a read fails. */
-export async function holderOf(client: Reader, run: HookRun, signal?: AbortSignal): Promise<string | undefined> {
+export async function findRunDependent(
+  client: Reader,
+  run: HookRun,
+  signal?: AbortSignal,
+): Promise<string | undefined> {
   const owner = controllerOf(run);
   if (owner === undefined) return undefined;
-  return isOfStep(run)
+  return isCanaryStepRun(run)
     ? await findDependentStep(client, run, owner, signal)
     : await findDependentPod(client, run, owner, signal);
 }
@@ -35,7 +39,7 @@ async function findDependentPod(
   const [uid, instance] = [labels[POD_UID_LABEL], labels[INSTANCE_LABEL]];
   if (uid === undefined || instance === undefined) return undefined;
   const pod = await findObject(client, pods, { namespace, name: `${owner.name}-${instance}` }, { signal });
-  const isNeeded = pod !== undefined && pod.metadata.uid === uid && runsNamedBy(pod).includes(name);
+  const isNeeded = pod !== undefined && pod.metadata.uid === uid && getMarkedHookRunNames(pod).includes(name);
   return isNeeded ? `the lifecycle hook of pod ${pod.metadata.name}` : undefined;
 }
 
@@ -50,6 +54,6 @@ async function findDependentStep(
   const kind = WORKLOAD_KINDS.find((known) => known === owner.kind);
   if (kind === undefined) return undefined;
   const workload = await findObject(client, workloadTypeOf(kind), { namespace, name: owner.name }, { signal });
-  const isNeeded = workload !== undefined && workload.metadata.uid === owner.uid && isStepOpen(run, workload);
+  const isNeeded = workload !== undefined && workload.metadata.uid === owner.uid && isRunNeededByRollout(run, workload);
   return isNeeded ? `step ${labels?.[CANARY_STEP_LABEL]} of ${kind} ${owner.name}` : undefined;
 }

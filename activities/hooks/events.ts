@@ -1,23 +1,23 @@
 /** Builds the activity result, progress reports and Kubernetes events for a HookRun. */
 
 import { expiresAtMs } from '../../core/hooks/expiry.ts';
-import { measurementsMade } from '../../core/hooks/metric-result.ts';
+import { countMeasurements } from '../../core/hooks/metric-result.ts';
 import { DROPPED_ARGUMENTS_ANNOTATION } from '../../core/hooks/new-hook-run.ts';
 import { shortHash } from '../../core/util/hash.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
-import { cutText } from '../../core/util/truncate.ts';
+import { truncateText } from '../../core/util/truncate.ts';
 import { CANARY_STEP_LABEL, HOOK_RUN_TYPE_LABEL, WORKLOAD_REVISION_LABEL } from '../../core/well-known-keys.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import { type EventNote, referenceTo } from '../../kubernetes/event-format.ts';
-import type { HookRunVerdict, MetricProgress } from './types.ts';
+import type { FinishedHookRun, MetricProgress } from './types.ts';
 
 /** Activity results are stored in the workflow history, so their size is limited. */
 const MAX_REPORTED_METRICS = 16;
 const MAX_MESSAGE_LENGTH = 160;
 
 /** Builds the activity result for a finished run. */
-export function verdictOf(run: HookRun): HookRunVerdict {
+export function buildHookRunResult(run: HookRun): FinishedHookRun {
   const { metadata, status } = run;
   const expiresAt = expiresAtMs(run);
   const labels = metadata.labels ?? {};
@@ -31,21 +31,21 @@ export function verdictOf(run: HookRun): HookRunVerdict {
     ...(stepIndex !== undefined && { stepIndex: Number(stepIndex) }),
     revision: labels[WORKLOAD_REVISION_LABEL],
     ...(owner !== undefined && { workload: { kind: owner.kind, name: owner.name } }),
-    metrics: progressOf(status),
+    metrics: buildMetricProgress(status),
     ...(expiresAt !== undefined && { deleteAt: new Date(expiresAt).toISOString() }),
   };
 }
 
 /** Reports phases, counts and messages. Measured values must stay out of the workflow history. */
-export function progressOf(status: HookRunStatus | undefined): MetricProgress[] {
+export function buildMetricProgress(status: HookRunStatus | undefined): MetricProgress[] {
   return (status?.metricResults ?? []).slice(0, MAX_REPORTED_METRICS).map((result) => {
     const { name, phase } = result;
-    return { name, phase, measured: measurementsMade(result), ...summarizeLastMeasurement(result) };
+    return { name, phase, measured: countMeasurements(result), ...summarizeLastMeasurement(result) };
   });
 }
 
 /** Hashes the metric phases. A new hash triggers a progress report. Empty before the first measurement. */
-export function shownState({ metricResults = [] }: HookRunStatus): string {
+export function hashMetricPhases({ metricResults = [] }: HookRunStatus): string {
   if (metricResults.length === 0) return '';
   return shortHash(JSON.stringify(metricResults.map(({ name, phase }) => [name, phase])));
 }
@@ -54,32 +54,32 @@ function summarizeLastMeasurement({ measurements = [] }: MetricResult): Pick<Met
   const last = measurements.at(-1);
   if (last === undefined) return {};
   const { phase, finishedAt: at, message } = last;
-  const truncated = cutText(message ?? '', MAX_MESSAGE_LENGTH);
+  const truncated = truncateText(message ?? '', MAX_MESSAGE_LENGTH);
   return { last: { phase, ...(at !== undefined && { at }), ...(truncated !== '' && { message: truncated }) } };
 }
 
 /** A non-terminal phase here is a bug. It maps to Error so that it cannot be mistaken for success. */
-function terminalPhase(phase: HookPhase | undefined): HookRunVerdict['phase'] {
+function terminalPhase(phase: HookPhase | undefined): FinishedHookRun['phase'] {
   return phase === undefined || phase === 'Pending' || phase === 'Running' ? 'Error' : phase;
 }
 
 /** Builds one event per metric and one for the run, with the same reasons as the BCS operators. */
-export function endNotes(run: HookRun): EventNote[] {
+export function buildCompletionEvents(run: HookRun): EventNote[] {
   const { phase = 'Error', message = '', metricResults = [] } = run.status ?? {};
   const metrics = metricResults.map((result) => buildEvent(run, result.phase, `metric ${result.name}`, result.message));
   return [...metrics, buildEvent(run, phase, 'hook run', message)];
 }
 
 /** Warns the user about arguments that the HookTemplate does not declare. */
-export function droppedArgumentsNote(run: HookRun): EventNote | undefined {
-  const message = droppedArguments(run);
+export function buildDroppedArgumentsEvent(run: HookRun): EventNote | undefined {
+  const message = describeDroppedArguments(run);
   if (message === undefined) return undefined;
   const regarding = referenceTo(run);
   return { regarding, type: 'Warning', reason: 'ArgumentsDropped', action: 'Measure', note: message };
 }
 
 /** Do not reword: `withDroppedArguments` searches the stored status.message for this text. */
-export function droppedArguments({ metadata }: HookRun): string | undefined {
+export function describeDroppedArguments({ metadata }: HookRun): string | undefined {
   const names = metadata.annotations?.[DROPPED_ARGUMENTS_ANNOTATION];
   return names ? `arguments that the HookTemplate does not declare were dropped: ${names}` : undefined;
 }

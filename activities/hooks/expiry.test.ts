@@ -3,16 +3,16 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { HookRunDouble } from '../../test/support/fixtures/fake-hook-api.ts';
+import { FakeHookApi } from '../../test/support/fixtures/fake-hook-api.ts';
 import { expireRun } from './expiry.ts';
 
 const FINISHED = Date.parse('2026-01-01T00:00:00Z');
 const REQUEST = { namespace: 'default', name: 'drain', uid: 'u1' };
 
-let api: HookRunDouble;
+let api: FakeHookApi;
 
 beforeEach(() => {
-  api = new HookRunDouble();
+  api = new FakeHookApi();
   api.run = {
     apiVersion: 'tkex.tencent.com/v1alpha1',
     kind: 'HookRun',

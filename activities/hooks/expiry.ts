@@ -3,7 +3,7 @@ import { expiresAtMs } from '../../core/hooks/expiry.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { hookRuns } from '../../kubernetes/resource-types.ts';
-import { holderOf } from './dependents.ts';
+import { findRunDependent } from './dependents.ts';
 import { findRun } from './stored-run.ts';
 import type { HookRunGone, HookRunRequest } from './types.ts';
 
@@ -13,7 +13,7 @@ export interface ExpiryPorts {
   nowMs: () => number;
 }
 
-export type ExpiryEnd =
+export type ExpiryResult =
   | { state: 'ended'; outcome: HookRunGone | { phase: 'Kept' } }
   | { state: 'waiting'; againInMs: number; message: string };
 
@@ -24,7 +24,7 @@ export async function expireRun(
   { client, nowMs }: ExpiryPorts,
   request: HookRunRequest,
   signal?: AbortSignal,
-): Promise<ExpiryEnd> {
+): Promise<ExpiryResult> {
   const found = await findRun(client, request, signal);
   if (!('run' in found)) return { state: 'ended', outcome: { phase: 'Gone', liveUid: found.liveUid } };
   const expiresAt = expiresAtMs(found.run);
@@ -33,7 +33,7 @@ export async function expireRun(
   if (againInMs > 0) {
     return { state: 'waiting', againInMs, message: `will be deleted at ${new Date(expiresAt).toISOString()}` };
   }
-  const dependent = await holderOf(client, found.run, signal);
+  const dependent = await findRunDependent(client, found.run, signal);
   if (dependent !== undefined) {
     return { state: 'waiting', againInMs: DEPENDENT_RECHECK_MS, message: `${dependent} still needs it` };
   }

@@ -1,17 +1,17 @@
 /** Tracks the concurrent measurements of one HookRun. */
-import type { FinishedMeasurement, OpenMeasurement } from '../../core/hooks/metric-result.ts';
+import type { FinishedMeasurement, RunningMeasurement } from '../../core/hooks/metric-result.ts';
 import type { Metric } from '../../crds/metric.ts';
 
-export interface Made {
+export interface MetricMeasurement {
   metric: Metric;
-  measurement: FinishedMeasurement | OpenMeasurement;
+  measurement: FinishedMeasurement | RunningMeasurement;
 }
 
 export class InFlight {
   /** Start times by metric name, in epoch milliseconds. */
   readonly #startedAtMs = new Map<string, number>();
   readonly #abortController = new AbortController();
-  #results: Made[] = [];
+  #results: MetricMeasurement[] = [];
   #failure: { error: unknown } | undefined;
   #wake = () => {};
 
@@ -29,7 +29,11 @@ export class InFlight {
   }
 
   /** Starts a measurement. `abort` cancels the signal passed to `measure`. */
-  start(metric: Metric, nowMs: number, measure: (signal: AbortSignal) => Promise<Made['measurement']>): void {
+  start(
+    metric: Metric,
+    nowMs: number,
+    measure: (signal: AbortSignal) => Promise<MetricMeasurement['measurement']>,
+  ): void {
     this.#startedAtMs.set(metric.name, nowMs);
     const done = (): void => this.#wake();
     measure(this.#abortController.signal).then(
@@ -64,7 +68,7 @@ export class InFlight {
    * measured again before that result is recorded.
    * @throws the error of a measurement. This is always an internal error, not a failure of the target.
    */
-  take(): Made[] {
+  take(): MetricMeasurement[] {
     if (this.#failure !== undefined) throw this.#failure.error;
     const results = this.#results;
     this.#results = [];
@@ -73,7 +77,7 @@ export class InFlight {
   }
 
   /** Aborts the measurements in flight. They are not counted. */
-  giveUp(): void {
+  abort(): void {
     this.#abortController.abort(new Error('the measurement is no longer needed'));
   }
 }

@@ -5,12 +5,12 @@ import { parse } from 'yaml';
 import { buildHookRun } from '../../core/hooks/new-hook-run.ts';
 import { validateHookTemplate } from '../../core/hooks/validation.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
-import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
+import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
 
-let fixture: MeasuringScene;
+let fixture: MeasurementFixture;
 
 beforeEach(async () => {
-  fixture = await MeasuringScene.open();
+  fixture = await MeasurementFixture.open();
 });
 afterEach(() => fixture.close());
 
@@ -67,6 +67,6 @@ it.each<[string, string[], string, number[]]>([
 ])('%s with responses %j is %s', async (file, responses, phase, waited) => {
   const template = readTemplate(file);
   expect(validateHookTemplate(template.spec)).toEqual([]);
-  fixture.answers = responses;
+  fixture.responses = responses;
   expect(await runToCompletion(template)).toEqual({ phase, waited });
 });

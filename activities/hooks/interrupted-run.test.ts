@@ -2,12 +2,12 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { HookRunStatus } from '../../crds/hook-run.ts';
 import { eventually } from '../../test/support/eventually.ts';
-import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
+import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
 
-let fixture: MeasuringScene;
+let fixture: MeasurementFixture;
 
 beforeEach(async () => {
-  fixture = await MeasuringScene.open();
+  fixture = await MeasurementFixture.open();
 });
 afterEach(() => fixture.close());
 
@@ -29,41 +29,41 @@ describe('resuming', () => {
   const counted = { interval: '100ms', count: 3, failureLimit: 2 };
 
   it('resumes from the stored status', async () => {
-    fixture.answers = ['12'];
+    fixture.responses = ['12'];
     fixture.given([counted], { status: failedTwice });
     expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Failed' } });
-    expect(fixture.asked).toBe(1);
+    expect(fixture.requestCount).toBe(1);
   });
 
   it('resumes from the last heartbeat if it is ahead of the stored status', async () => {
-    fixture.answers = ['12'];
+    fixture.responses = ['12'];
     fixture.given([counted], { status: { phase: 'Running', startedAt } });
-    fixture.told = failedTwice;
+    fixture.lastHeartbeat = failedTwice;
     expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Failed' } });
-    expect(fixture.asked).toBe(1);
+    expect(fixture.requestCount).toBe(1);
   });
 
   it('writes a result from the last heartbeat without measuring again', async () => {
     fixture.given([{}], { status: { phase: 'Running', startedAt } });
-    fixture.told = {
+    fixture.lastHeartbeat = {
       phase: 'Successful',
       startedAt,
       metricResults: [{ name: 'm', phase: 'Successful', count: 1, successful: 1 }],
     };
     expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Successful' } });
-    expect([fixture.asked, fixture.api.run?.status?.phase]).toEqual([0, 'Successful']);
+    expect([fixture.requestCount, fixture.api.run?.status?.phase]).toEqual([0, 'Successful']);
   });
 
   it('does not modify a finished run', async () => {
     fixture.given([{}], { status: { phase: 'Failed', message: 'metric m failed' } });
     expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Failed', message: 'metric m failed' } });
-    expect([fixture.asked, fixture.api.writes.length, fixture.notes.length]).toEqual([0, 0, 0]);
+    expect([fixture.requestCount, fixture.api.writes.length, fixture.notes.length]).toEqual([0, 0, 0]);
   });
 
   it('adopts a more advanced status from another worker', async () => {
-    fixture.answers = ['45'];
+    fixture.responses = ['45'];
     fixture.given([{}]);
-    fixture.api.before = (write) => {
+    fixture.api.beforeWrite = (write) => {
       if (write !== 2 || fixture.api.run?.status?.phase === 'Failed') return;
       fixture.api.change((run) => {
         run.status = { phase: 'Failed', startedAt, message: 'by another worker' };
@@ -76,10 +76,10 @@ describe('resuming', () => {
 
 describe('concurrent changes', () => {
   it('detects spec.terminate through a conflict on the next write', async () => {
-    fixture.answers = ['12'];
-    fixture.hurry();
+    fixture.responses = ['12'];
+    fixture.useFastClock();
     fixture.given([{ interval: '100ms', successfulLimit: 1 }]);
-    fixture.api.before = (write) => {
+    fixture.api.beforeWrite = (write) => {
       if (write === 3 && fixture.api.run?.spec.terminate === undefined) {
         fixture.api.change((run) => {
           run.spec.terminate = true;
@@ -94,7 +94,7 @@ describe('concurrent changes', () => {
   it('returns Gone if the run is deleted before or during measurement', async () => {
     expect(await fixture.measure()).toEqual({ state: 'ended', outcome: { phase: 'Gone' } });
     fixture.given([{}]);
-    fixture.api.before = (write) => {
+    fixture.api.beforeWrite = (write) => {
       if (write === 2) fixture.api.run = undefined;
     };
     expect(await fixture.measure()).toEqual({ state: 'ended', outcome: { phase: 'Gone' } });
@@ -107,11 +107,14 @@ describe('concurrent changes', () => {
   });
 
   it('saves measurements and throws the abort reason on cancellation', async () => {
-    fixture.answers = ['12'];
+    fixture.responses = ['12'];
     fixture.given([{ interval: '5s', successfulLimit: 1 }]);
     const measuring = fixture.measure();
-    await eventually('a heartbeat includes the measurement', () => fixture.told?.metricResults?.[0]?.count === 1);
-    fixture.cancelling.abort(new Error('cancelled'));
+    await eventually(
+      'a heartbeat includes the measurement',
+      () => fixture.lastHeartbeat?.metricResults?.[0]?.count === 1,
+    );
+    fixture.abortController.abort(new Error('cancelled'));
     await expect(measuring).rejects.toThrow('cancelled');
     expect(fixture.api.run?.status?.metricResults?.[0]?.count).toBe(1);
   });

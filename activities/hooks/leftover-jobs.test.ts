@@ -2,14 +2,14 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { ApiError, type ApiErrorReason } from '../../kubernetes/errors.ts';
-import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
+import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
 
-let fixture: MeasuringScene;
+let fixture: MeasurementFixture;
 /** Names of the Jobs that received a delete request. */
 let deleted: string[];
 
 beforeEach(async () => {
-  fixture = await MeasuringScene.open();
+  fixture = await MeasurementFixture.open();
   const provider = { job: { spec: { template: { spec: { containers: [] } } } } };
   const finishedAt = new Date().toISOString();
   fixture.given([{ provider } as never], { status: { phase: 'Failed', message: 'metric m failed', finishedAt } });

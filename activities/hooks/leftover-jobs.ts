@@ -1,11 +1,11 @@
 /** Deletes the active Jobs of a finished HookRun. A rejected delete is reported and does not block the result. */
-import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
+import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
 import type { Logger } from '../ports.ts';
-import { endJobs } from './providers/job.ts';
+import { deleteActiveJobs } from './providers/job.ts';
 import type { ProviderPorts } from './providers/types.ts';
 
 export interface LeftoverPorts {
@@ -22,16 +22,18 @@ const PERMANENT_ERRORS = ['forbidden', 'invalid', 'badRequest', 'notFound', 'oth
 const RETRY_WINDOW_MS = 60_000;
 
 /** @throws ApiError for a transient error within RETRY_WINDOW_MS, so that the activity is retried. */
-export async function endLeftoverJobs(ports: LeftoverPorts, run: HookRun, signal: AbortSignal): Promise<void> {
+export async function deleteLeftoverJobs(ports: LeftoverPorts, run: HookRun, signal: AbortSignal): Promise<void> {
   const { namespace = '', name, uid = '' } = run.metadata;
   try {
-    await endJobs(ports.client, { namespace, uid }, signal);
+    await deleteActiveJobs(ports.client, { namespace, uid }, signal);
   } catch (error) {
     signal.throwIfAborted();
     if (isApiError(error) && !isApiError(error, ...PERMANENT_ERRORS) && isRecent(run, ports.nowMs())) throw error;
-    const errorFields = isApiError(error) ? { err: error } : traceFault(error);
+    const errorFields = isApiError(error) ? { err: error } : internalErrorLogFields(error);
     ports.log.warn({ ...errorFields, namespace, hookRun: name }, 'failed to delete the Jobs of a finished HookRun');
-    ports.recorder.record(buildCleanupFailedEvent(run, isApiError(error) ? error.message : describeFault(error)));
+    ports.recorder.record(
+      buildCleanupFailedEvent(run, isApiError(error) ? error.message : describeInternalError(error)),
+    );
   }
 }
 

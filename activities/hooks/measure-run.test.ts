@@ -1,11 +1,11 @@
 /** A single uninterrupted attempt at a HookRun, and invalid input. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { MeasuringScene } from '../../test/support/fixtures/measurement.ts';
+import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
 
-let fixture: MeasuringScene;
+let fixture: MeasurementFixture;
 
 beforeEach(async () => {
-  fixture = await MeasuringScene.open();
+  fixture = await MeasurementFixture.open();
 });
 afterEach(() => fixture.close());
 
@@ -35,7 +35,7 @@ describe('an attempt', () => {
   });
 
   it('fails the run and records events if the condition is false', async () => {
-    fixture.answers = ['12'];
+    fixture.responses = ['12'];
     fixture.given([{}]);
     expect(await fixture.measure()).toMatchObject({
       outcome: { phase: 'Failed', message: 'metric m failed: successCondition does not hold' },
@@ -47,7 +47,7 @@ describe('an attempt', () => {
   });
 
   it('polls short intervals inside one attempt', async () => {
-    fixture.answers = ['12', '12', 503, '12', '45'];
+    fixture.responses = ['12', '12', 503, '12', '45'];
     fixture.given([{ interval: '100ms', successfulLimit: 1 }]);
     expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Successful' } });
     expect(fixture.api.run?.status?.metricResults?.[0]).toMatchObject({ count: 4, failed: 3, error: 1, successful: 1 });
@@ -55,7 +55,7 @@ describe('an attempt', () => {
   });
 
   it('records an error and returns if the next measurement is more than 10 s away', async () => {
-    fixture.answers = [503];
+    fixture.responses = [503];
     fixture.given([{ interval: '30s', count: 1 }]);
     const end = await fixture.measure();
     expect(end).toMatchObject({ state: 'waiting', message: expect.stringContaining('HTTP status 503') });
@@ -67,11 +67,11 @@ describe('an attempt', () => {
   });
 
   it('writes its progress and returns after a minute without a result', async () => {
-    fixture.answers = ['12'];
-    fixture.hurry();
+    fixture.responses = ['12'];
+    fixture.useFastClock();
     fixture.given([{ interval: '100ms', successfulLimit: 1 }]);
     expect(await fixture.measure()).toMatchObject({ state: 'waiting' });
-    expect(fixture.api.run?.status?.metricResults?.[0]?.count).toBe(fixture.asked);
+    expect(fixture.api.run?.status?.metricResults?.[0]?.count).toBe(fixture.requestCount);
     expect(fixture.api.writes.length).toBeLessThanOrEqual(9);
   });
 });
@@ -85,7 +85,7 @@ describe('bad input', () => {
         message: 'spec.metrics[0].successCondition: The expression ends too early (column 9).',
       },
     });
-    expect([fixture.asked, fixture.phases()]).toEqual([0, ['Error']]);
+    expect([fixture.requestCount, fixture.phases()]).toEqual([0, ['Error']]);
     expect(fixture.events()[0]).toContain('Warning Failed hook run: Error, spec.metrics[0].successCondition');
   });
 
@@ -107,7 +107,7 @@ describe('bad input', () => {
   });
 
   it('substitutes arguments and records a type mismatch as an Error measurement', async () => {
-    fixture.answers = ['many'];
+    fixture.responses = ['many'];
     const web = { url: '{{ args.where }}', jsonPath: '{.value}' };
     fixture.given([{ provider: { web }, interval: '60s', count: 1 }], {
       args: [{ name: 'where', value: fixture.url }],

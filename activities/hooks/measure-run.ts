@@ -2,24 +2,37 @@
  * One activity attempt for a HookRun: resumes it, measures the metrics that are due and writes the status. Returns a
  * result or a retry delay. This file does not depend on Temporal, and the decision logic is in core/hooks.
  */
-import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
-import { measurementsMade, openMeasurement } from '../../core/hooks/metric-result.ts';
+import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
+import { countMeasurements, findRunningMeasurement } from '../../core/hooks/metric-result.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
-import { addMeasurement, addOpenMeasurement, briefStatus, refuseRun, settleRun } from '../../core/hooks/run-status.ts';
-import { planMeasurements, resultOf } from '../../core/hooks/schedule.ts';
+import {
+  addMeasurement,
+  addRunningMeasurement,
+  rejectHookRun,
+  settleRun,
+  toHeartbeatStatus,
+} from '../../core/hooks/run-status.ts';
+import { findMetricResult, planMeasurements } from '../../core/hooks/schedule.ts';
 import { summarize } from '../../core/hooks/summary.ts';
 import { argumentMap, describeProblems, validateHookRun } from '../../core/hooks/validation.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import type { HookRun, HookRunStatus } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { droppedArguments, droppedArgumentsNote, endNotes, progressOf, shownState, verdictOf } from './events.ts';
-import { InFlight, type Made } from './in-flight.ts';
-import { endLeftoverJobs, type LeftoverPorts } from './leftover-jobs.ts';
-import { type MeasurementOrder, type MeasurementPorts, makeMeasurement } from './measurement.ts';
+import {
+  buildCompletionEvents,
+  buildDroppedArgumentsEvent,
+  buildHookRunResult,
+  buildMetricProgress,
+  describeDroppedArguments,
+  hashMetricPhases,
+} from './events.ts';
+import { InFlight, type MetricMeasurement } from './in-flight.ts';
+import { deleteLeftoverJobs, type LeftoverPorts } from './leftover-jobs.ts';
+import { type MeasurementInput, type MeasurementPorts, makeMeasurement } from './measurement.ts';
 import type { MeasuredRun, ProviderPorts } from './providers/types.ts';
 import { findRun, type HookRunClient, resumeStatus, writeStatus } from './stored-run.ts';
-import type { HookRunOutcome, MeasureRequest, ShownProgress } from './types.ts';
+import type { HookRunOutcome, MeasureRequest, ReportedHookProgress } from './types.ts';
 
 export interface HookPorts extends MeasurementPorts, LeftoverPorts {
   client: HookRunClient & ProviderPorts['client'];
@@ -29,12 +42,12 @@ export interface HookPorts extends MeasurementPorts, LeftoverPorts {
 export interface HookAttempt {
   signal: AbortSignal;
   /** Heartbeat details from the previous attempt. */
-  told: HookRunStatus | undefined;
+  lastHeartbeat: HookRunStatus | undefined;
   /** Records progress. A retry does not repeat the measurements in `status`. */
-  tell(status: HookRunStatus): void;
+  heartbeat(status: HookRunStatus): void;
 }
 
-export type AttemptEnd =
+export type HookAttemptResult =
   | { state: 'ended'; outcome: HookRunOutcome }
   /** Retry after `againInMs`. `message` describes what the run is waiting for. */
   | { state: 'waiting'; againInMs: number; message: string };
@@ -53,40 +66,44 @@ const FINAL_WRITE_TIMEOUT_MS = 5_000;
 const REPORT_INTERVAL_MS = 600_000;
 
 /** @throws ApiError if a request to the API server fails, or the abort reason on cancellation. */
-export async function measureRun(ports: HookPorts, request: MeasureRequest, attempt: HookAttempt): Promise<AttemptEnd> {
+export async function measureRun(
+  ports: HookPorts,
+  request: MeasureRequest,
+  attempt: HookAttempt,
+): Promise<HookAttemptResult> {
   const found = await findRun(ports.client, request, attempt.signal);
   if (!('run' in found)) return ended({ phase: 'Gone', liveUid: found.liveUid });
   const { run } = found;
   const result = isTerminal(run.status?.phase)
-    ? ended(verdictOf(run))
+    ? ended(buildHookRunResult(run))
     : await runWithHeartbeats(new MeasurementLoop(ports, attempt, run, request.shown), attempt.signal);
   // The run was deleted during the attempt. Read again to find out whether it was recreated.
   if (result === undefined) return measureRun(ports, request, attempt);
   // Delete Jobs only after the result is written. A retry after a crash then repeats the cleanup and creates no Job.
   if (result.state === 'ended' && result.outcome.phase !== 'Running' && hasJobs(run))
-    await endLeftoverJobs(ports, run, attempt.signal);
+    await deleteLeftoverJobs(ports, run, attempt.signal);
   return result;
 }
 
-async function runWithHeartbeats(loop: MeasurementLoop, signal: AbortSignal): Promise<AttemptEnd | undefined> {
-  const timer = setInterval(() => loop.tell(), HEARTBEAT_INTERVAL_MS);
+async function runWithHeartbeats(loop: MeasurementLoop, signal: AbortSignal): Promise<HookAttemptResult | undefined> {
+  const timer = setInterval(() => loop.heartbeat(), HEARTBEAT_INTERVAL_MS);
   try {
-    return await loop.work();
+    return await loop.run();
   } catch (error) {
     if (!signal.aborted && isApiError(error)) throw error;
-    if (!signal.aborted) return await loop.breakDown(error);
-    await loop.saveWhatIsLeft();
+    if (!signal.aborted) return await loop.failWithInternalError(error);
+    await loop.saveProgress();
     throw signal.reason;
   } finally {
     clearInterval(timer);
-    loop.giveUp();
+    loop.abortInFlight();
   }
 }
 
 class MeasurementLoop {
   readonly #ports: HookPorts;
   readonly #attempt: HookAttempt;
-  readonly #reported: ShownProgress | undefined;
+  readonly #reported: ReportedHookProgress | undefined;
   readonly #deadlineMs: number;
   readonly #inFlight = new InFlight();
   #run: HookRun;
@@ -95,19 +112,19 @@ class MeasurementLoop {
   /** True if `#status` has unwritten changes. */
   #isDirty = false;
 
-  constructor(ports: HookPorts, attempt: HookAttempt, run: HookRun, reported: ShownProgress | undefined) {
+  constructor(ports: HookPorts, attempt: HookAttempt, run: HookRun, reported: ReportedHookProgress | undefined) {
     const nowMs = ports.nowMs();
     this.#ports = ports;
     this.#attempt = attempt;
     this.#reported = reported;
     this.#deadlineMs = nowMs + ATTEMPT_MS;
     this.#run = run;
-    this.#status = resumeStatus(run, attempt.told, nowMs);
+    this.#status = resumeStatus(run, attempt.lastHeartbeat, nowMs);
     this.#writtenAtMs = nowMs;
   }
 
   /** Returns undefined if the run was deleted. */
-  async work(): Promise<AttemptEnd | undefined> {
+  async run(): Promise<HookAttemptResult | undefined> {
     this.#validateSpec();
     for (;;) {
       this.#attempt.signal.throwIfAborted();
@@ -115,7 +132,7 @@ class MeasurementLoop {
       const nowMs = this.#ports.nowMs();
       this.#status = settleRun(this.#run.spec, this.#status, nowMs);
       if (this.#mustWrite(nowMs) && !(await this.#write())) return undefined;
-      if (isTerminal(this.#status.phase)) return ended(verdictOf(this.#run));
+      if (isTerminal(this.#status.phase)) return ended(buildHookRunResult(this.#run));
       if (nowMs >= this.#deadlineMs + MAX_OVERRUN_MS) return await this.#retryAt(nowMs);
       const nextAtMs = this.#startDueMetrics(nowMs);
       if (this.#inFlight.isEmpty) {
@@ -128,25 +145,25 @@ class MeasurementLoop {
     }
   }
 
-  tell(): void {
-    this.#attempt.tell(briefStatus(this.#status));
+  heartbeat(): void {
+    this.#attempt.heartbeat(toHeartbeatStatus(this.#status));
   }
 
   /** Best-effort save on cancellation, so that the next attempt does not repeat measurements. */
-  async saveWhatIsLeft(): Promise<void> {
-    this.tell();
+  async saveProgress(): Promise<void> {
+    this.heartbeat();
     if (!this.#isDirty) return;
     const signal = AbortSignal.timeout(FINAL_WRITE_TIMEOUT_MS);
     await writeStatus(this.#ports.client, this.#run, this.#status, signal).catch(() => undefined);
   }
 
   /** Ends the run with Error. An internal error would recur on every retry, leaving the run silently stuck. */
-  async breakDown(error: unknown): Promise<AttemptEnd | undefined> {
+  async failWithInternalError(error: unknown): Promise<HookAttemptResult | undefined> {
     if (isTerminal(this.#run.status?.phase)) throw error;
     const { namespace, name } = this.#run.metadata;
-    this.#ports.log.warn({ ...traceFault(error), namespace, hookRun: name }, 'internal error in HookRun');
-    this.#fail(describeFault(error));
-    return (await this.#write()) ? ended(verdictOf(this.#run)) : undefined;
+    this.#ports.log.warn({ ...internalErrorLogFields(error), namespace, hookRun: name }, 'internal error in HookRun');
+    this.#fail(describeInternalError(error));
+    return (await this.#write()) ? ended(buildHookRunResult(this.#run)) : undefined;
   }
 
   #validateSpec(): void {
@@ -155,12 +172,12 @@ class MeasurementLoop {
   }
 
   #fail(message: string): void {
-    this.#status = refuseRun(this.#status, message, this.#ports.nowMs());
+    this.#status = rejectHookRun(this.#status, message, this.#ports.nowMs());
     this.#isDirty = true;
   }
 
-  giveUp(): void {
-    this.#inFlight.giveUp();
+  abortInFlight(): void {
+    this.#inFlight.abort();
   }
 
   /**
@@ -183,23 +200,23 @@ class MeasurementLoop {
     this.#inFlight.start(metric, nowMs, (signal) => makeMeasurement(metric, input, this.#ports, signal));
   }
 
-  #add({ metric, measurement }: Made): void {
+  #add({ metric, measurement }: MetricMeasurement): void {
     this.#status =
       measurement.phase === 'Running'
-        ? addOpenMeasurement(this.#status, metric, measurement)
+        ? addRunningMeasurement(this.#status, metric, measurement)
         : addMeasurement(this.#status, metric, measurement);
     this.#isDirty = true;
-    this.tell();
+    this.heartbeat();
   }
 
-  #buildInput({ name }: Metric): MeasurementOrder {
+  #buildInput({ name }: Metric): MeasurementInput {
     const { args } = this.#run.spec;
-    const result = resultOf(this.#status, name) ?? { name, phase: 'Pending' };
+    const result = findMetricResult(this.#status, name) ?? { name, phase: 'Pending' };
     return {
       run: measuredRun(this.#run),
       args: argumentMap(args),
-      number: measurementsMade(result) + 1,
-      begunAt: openMeasurement(result)?.startedAt,
+      number: countMeasurements(result) + 1,
+      begunAt: findRunningMeasurement(result)?.startedAt,
     };
   }
 
@@ -220,9 +237,9 @@ class MeasurementLoop {
     this.#writtenAtMs = nowMs();
     this.#isDirty = false;
     if (written.won) {
-      const dropped = isFirst ? droppedArgumentsNote(this.#run) : undefined;
+      const dropped = isFirst ? buildDroppedArgumentsEvent(this.#run) : undefined;
       if (dropped !== undefined) recorder.record(dropped);
-      if (isTerminal(this.#status.phase)) for (const note of endNotes(this.#run)) recorder.record(note);
+      if (isTerminal(this.#status.phase)) for (const note of buildCompletionEvents(this.#run)) recorder.record(note);
     }
     return true;
   }
@@ -236,16 +253,16 @@ class MeasurementLoop {
     if (this.#reported === undefined) return false;
     const { state, untilMs } = this.#reported;
     const hasLasted = isLongWait || nowMs >= this.#deadlineMs - ATTEMPT_MS + SHORT_WAIT_MS;
-    return hasLasted && (shownState(this.#status) !== state || nowMs >= untilMs);
+    return hasLasted && (hashMetricPhases(this.#status) !== state || nowMs >= untilMs);
   }
 
-  async #reportProgress(nowMs: number): Promise<AttemptEnd | undefined> {
+  async #reportProgress(nowMs: number): Promise<HookAttemptResult | undefined> {
     if (this.#isDirty && !(await this.#write())) return undefined;
-    const reported = { state: shownState(this.#status), untilMs: nowMs + REPORT_INTERVAL_MS };
-    return ended({ phase: 'Running', metrics: progressOf(this.#status), shown: reported });
+    const reported = { state: hashMetricPhases(this.#status), untilMs: nowMs + REPORT_INTERVAL_MS };
+    return ended({ phase: 'Running', metrics: buildMetricProgress(this.#status), shown: reported });
   }
 
-  async #retryAt(nextAtMs: number): Promise<AttemptEnd | undefined> {
+  async #retryAt(nextAtMs: number): Promise<HookAttemptResult | undefined> {
     if (this.#isDirty && !(await this.#write())) return undefined;
     const { message = '' } = this.#status;
     const next = new Date(nextAtMs).toISOString();
@@ -263,7 +280,7 @@ function hasJobs({ spec }: HookRun): boolean {
   return spec.metrics.some(({ provider }) => provider.job !== undefined);
 }
 
-function ended(outcome: HookRunOutcome): AttemptEnd {
+function ended(outcome: HookRunOutcome): HookAttemptResult {
   return { state: 'ended', outcome };
 }
 
@@ -274,7 +291,7 @@ function transitionKey(status: HookRunStatus | undefined): string {
 }
 
 function withDroppedArguments(run: HookRun, status: HookRunStatus): HookRunStatus {
-  const note = droppedArguments(run);
+  const note = describeDroppedArguments(run);
   if (note === undefined || status.message?.includes(note)) return status;
   return { ...status, message: status.message ? `${status.message}; ${note}` : note };
 }

@@ -2,12 +2,12 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ProviderScene } from '../../test/support/fixtures/provider.ts';
+import { ProviderFixture } from '../../test/support/fixtures/provider.ts';
 import { makeMeasurement } from './measurement.ts';
 import { SecretReader } from './secrets.ts';
 
 const TOKEN = 'this-token-is-sent-to-the-server-and-to-nobody-else';
-const fixture = new ProviderScene();
+const fixture = new ProviderFixture();
 let server: Server;
 
 beforeAll(async () => {

@@ -1,20 +1,20 @@
 /** Takes one measurement: calls the provider, evaluates the conditions and redacts Secret values. */
 
-import { type Assessment, assess } from '../../core/hooks/condition.ts';
-import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
-import type { FinishedMeasurement, OpenMeasurement } from '../../core/hooks/metric-result.ts';
+import { type Assessment, evaluateConditions } from '../../core/hooks/condition.ts';
+import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
+import type { FinishedMeasurement, RunningMeasurement } from '../../core/hooks/metric-result.ts';
 import { TemplateError } from '../../core/hooks/template.ts';
-import { cutText } from '../../core/util/truncate.ts';
+import { truncateText } from '../../core/util/truncate.ts';
 import type { Metric } from '../../crds/metric.ts';
-import { askProvider } from './providers/registry.ts';
-import { type ProviderAnswer, type ProviderContext, type ProviderPorts, ProviderProblem } from './providers/types.ts';
+import { callProvider } from './providers/registry.ts';
+import { type ProviderContext, ProviderError, type ProviderPorts, type ProviderResult } from './providers/types.ts';
 import type { SecretReader } from './secrets.ts';
 
 export interface MeasurementPorts extends ProviderPorts {
   secrets: SecretReader;
 }
 
-export type MeasurementOrder = Pick<ProviderContext, 'run' | 'args' | 'number' | 'begunAt'>;
+export type MeasurementInput = Pick<ProviderContext, 'run' | 'args' | 'number' | 'begunAt'>;
 
 /** Limits the stored value. Conditions see the full value. */
 const MAX_VALUE_LENGTH = 1024;
@@ -26,10 +26,10 @@ const MAX_MESSAGE_LENGTH = 512;
  */
 export async function makeMeasurement(
   metric: Metric,
-  input: MeasurementOrder,
+  input: MeasurementInput,
   ports: MeasurementPorts,
   signal: AbortSignal,
-): Promise<FinishedMeasurement | OpenMeasurement> {
+): Promise<FinishedMeasurement | RunningMeasurement> {
   const calledAt = new Date(ports.nowMs()).toISOString();
   try {
     return await measure(metric, input, ports, { calledAt, signal });
@@ -37,20 +37,20 @@ export async function makeMeasurement(
     signal.throwIfAborted();
     const { namespace, name } = input.run;
     ports.log.warn(
-      { ...traceFault(error), namespace, hookRun: name, metric: metric.name },
+      { ...internalErrorLogFields(error), namespace, hookRun: name, metric: metric.name },
       'internal error in measurement',
     );
     const finishedAt = new Date(ports.nowMs()).toISOString();
-    return { phase: 'Error', startedAt: calledAt, finishedAt, message: describeFault(error) };
+    return { phase: 'Error', startedAt: calledAt, finishedAt, message: describeInternalError(error) };
   }
 }
 
 async function measure(
   metric: Metric,
-  input: MeasurementOrder,
+  input: MeasurementInput,
   ports: MeasurementPorts,
   { calledAt, signal }: { calledAt: string; signal: AbortSignal },
-): Promise<FinishedMeasurement | OpenMeasurement> {
+): Promise<FinishedMeasurement | RunningMeasurement> {
   const secrets = ports.secrets.open(input.run.namespace);
   const result = await tryProvider(metric, { ...input, ports, metricName: metric.name, secrets, signal });
   const nowMs = ports.nowMs();
@@ -65,30 +65,30 @@ async function measure(
     phase,
     startedAt: ('startedAt' in result && result.startedAt) || calledAt,
     finishedAt: new Date(nowMs).toISOString(),
-    ...(message !== undefined && { message: cutText(secrets.redact(message), MAX_MESSAGE_LENGTH) }),
-    ...(displayValue !== undefined && { value: cutText(secrets.redact(displayValue), MAX_VALUE_LENGTH) }),
+    ...(message !== undefined && { message: truncateText(secrets.redact(message), MAX_MESSAGE_LENGTH) }),
+    ...(displayValue !== undefined && { value: truncateText(secrets.redact(displayValue), MAX_VALUE_LENGTH) }),
   };
 }
 
-async function tryProvider({ provider }: Metric, context: ProviderContext): Promise<ProviderAnswer> {
+async function tryProvider({ provider }: Metric, context: ProviderContext): Promise<ProviderResult> {
   try {
-    return await askProvider(provider, context);
+    return await callProvider(provider, context);
   } catch (error) {
-    if (error instanceof ProviderProblem) return { verdict: 'Error', message: `${error.field}: ${error.message}` };
-    if (error instanceof TemplateError) return { verdict: 'Error', message: error.message };
+    if (error instanceof ProviderError) return { phase: 'Error', message: `${error.field}: ${error.message}` };
+    if (error instanceof TemplateError) return { phase: 'Error', message: error.message };
     throw error;
   }
 }
 
-type FinishedResult = Exclude<ProviderAnswer, { pending: string }>;
+type FinishedResult = Exclude<ProviderResult, { pending: string }>;
 
 function evaluate(metric: Metric, result: FinishedResult): Assessment {
-  if ('verdict' in result) return { phase: result.verdict, message: result.message };
-  const { phase, message } = assess(metric, result.value);
+  if ('phase' in result) return { phase: result.phase, message: result.message };
+  const { phase, message } = evaluateConditions(metric, result.value);
   return { phase, message: [message, result.note].filter(Boolean).join('; ') || undefined };
 }
 
 function formatValue(result: FinishedResult): string | undefined {
-  if (result.shown !== undefined || 'verdict' in result) return result.shown;
+  if (result.displayValue !== undefined || 'phase' in result) return result.displayValue;
   return typeof result.value === 'string' ? result.value : JSON.stringify(result.value);
 }

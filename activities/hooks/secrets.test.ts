@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { ApiError } from '../../kubernetes/errors.ts';
 import type { ObjectRef, ResourceType } from '../../kubernetes/resource-types.ts';
-import { problemOf } from '../../test/support/fixtures/provider.ts';
+import { catchProviderError } from '../../test/support/fixtures/provider.ts';
 import { SecretReader } from './secrets.ts';
 
 const encode = (text: string) => Buffer.from(text).toString('base64');
@@ -64,7 +64,7 @@ describe('reading', () => {
     const { state, reader } = setUp({ key: 'value' });
     state.reason = 'network';
     const read = () => reader.open('a').read('f', { name: 's', key: 'key' });
-    expect(await problemOf(read())).toBe('f: Secret a/s could not be read: network');
+    expect(await catchProviderError(read())).toBe('f: Secret a/s could not be read: network');
     state.reason = undefined;
     expect(await read()).toBe('value');
   });

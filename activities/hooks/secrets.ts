@@ -9,7 +9,7 @@ import type { SecretKey } from '../../crds/provider.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type ResourceType, secrets } from '../../kubernetes/resource-types.ts';
-import { ProviderProblem, type SecretValues } from './providers/types.ts';
+import { ProviderError, type SecretValues } from './providers/types.ts';
 
 interface SecretObject extends KubernetesObject {
   data?: Record<string, string>;
@@ -66,15 +66,15 @@ class MeasurementSecrets implements SecretValues {
 
   async read(field: string, { name, key }: SecretKey): Promise<string> {
     const { data = {} } = await this.#read(name).catch((error) => {
-      throw new ProviderProblem(field, this.#describe(error, name));
+      throw new ProviderError(field, this.#describe(error, name));
     });
     const encoded = Object.hasOwn(data, key) ? data[key] : undefined;
-    if (encoded === undefined) throw new ProviderProblem(field, `Secret ${this.#namespace}/${name} has no key ${key}`);
+    if (encoded === undefined) throw new ProviderError(field, `Secret ${this.#namespace}/${name} has no key ${key}`);
     // Strip the trailing newline that editors add.
     const value = Buffer.from(encoded, 'base64')
       .toString('utf8')
       .replace(/\r?\n$/, '');
-    if (value === '') throw new ProviderProblem(field, `key ${key} of Secret ${this.#namespace}/${name} is empty`);
+    if (value === '') throw new ProviderError(field, `key ${key} of Secret ${this.#namespace}/${name} is empty`);
     this.mask(value);
     return value;
   }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { notBehind } from './server-clock.ts';
+import { clampToServerClock } from './server-clock.ts';
 
 const SERVER_MS = Date.parse('2026-01-01T00:00:00Z');
 
@@ -8,7 +8,7 @@ it.each([
   ['that is not behind is used as is', 40_000, 45_000],
 ])('a clock %s', (_title, aheadMs, expected) => {
   let elapsedMs = 700.5;
-  const now = notBehind(
+  const now = clampToServerClock(
     () => SERVER_MS + aheadMs + elapsedMs - 700.5,
     SERVER_MS,
     () => elapsedMs,

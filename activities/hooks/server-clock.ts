@@ -4,7 +4,7 @@
  */
 
 /** `scheduledAtMs` is when the server scheduled the attempt, which is a lower bound on the server's time. */
-export function notBehind(
+export function clampToServerClock(
   nowMs: () => number,
   scheduledAtMs: number,
   monotonicMs = () => performance.now(),

@@ -2,7 +2,7 @@
  * Reads a HookRun and updates its status with optimistic concurrency. A status never overwrites a more advanced one,
  * regardless of which worker wrote it.
  */
-import { beginRun, isFurther, takeUp } from '../../core/hooks/run-status.ts';
+import { beginRun, isNewerRunStatus, mergeHeartbeatStatus } from '../../core/hooks/run-status.ts';
 import type { HookRun, HookRunStatus } from '../../crds/hook-run.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -56,14 +56,14 @@ export async function writeStatus(
     const found = await findRun(client, toRequest(run), signal);
     if (!('run' in found)) return undefined;
     const fresh = found.run;
-    if (!isFurther(status, fresh.status)) return { run: fresh, won: false };
+    if (!isNewerRunStatus(status, fresh.status)) return { run: fresh, won: false };
     base = fresh;
   }
 }
 
 /** Resumes from the stored status or the previous attempt's last heartbeat, whichever is more advanced. */
 export function resumeStatus(run: HookRun, lastHeartbeat: HookRunStatus | undefined, nowMs: number): HookRunStatus {
-  return takeUp(beginRun(run.status, nowMs), lastHeartbeat);
+  return mergeHeartbeatStatus(beginRun(run.status, nowMs), lastHeartbeat);
 }
 
 function toRequest({ metadata }: HookRun): HookRunRequest {

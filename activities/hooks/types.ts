@@ -10,17 +10,17 @@ export interface HookRunRequest {
 
 export interface MeasureRequest extends HookRunRequest {
   /** The last progress report. If absent, the activity returns only the final result. */
-  shown?: ShownProgress;
+  shown?: ReportedHookProgress;
 }
 
 /** Identifies a progress report: a hash of the metric phases, and the time at which it becomes stale. */
-export interface ShownProgress {
+export interface ReportedHookProgress {
   state: string;
   untilMs: number;
 }
 
 /** `Gone` means that the run does not exist. `liveUid` is set if another run now has its name. */
-export type HookRunOutcome = HookRunGone | HookRunProgress | HookRunVerdict;
+export type HookRunOutcome = HookRunGone | HookRunProgress | FinishedHookRun;
 
 export interface HookRunGone {
   phase: 'Gone';
@@ -31,7 +31,7 @@ export interface HookRunGone {
 export interface HookRunProgress {
   phase: 'Running';
   metrics: MetricProgress[];
-  shown: ShownProgress;
+  shown: ReportedHookProgress;
 }
 
 /** One metric as displayed in the workflow details. */
@@ -44,7 +44,7 @@ export interface MetricProgress {
   last?: { phase: HookPhase; at?: string; message?: string };
 }
 
-export interface HookRunVerdict {
+export interface FinishedHookRun {
   phase: Exclude<HookPhase, 'Pending' | 'Running'>;
   message: string;
   name: string;

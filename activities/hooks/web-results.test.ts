@@ -3,11 +3,11 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Metric } from '../../crds/metric.ts';
-import { ProviderScene } from '../../test/support/fixtures/provider.ts';
+import { ProviderFixture } from '../../test/support/fixtures/provider.ts';
 import { makeMeasurement } from './measurement.ts';
 import { SecretReader } from './secrets.ts';
 
-const fixture = new ProviderScene();
+const fixture = new ProviderFixture();
 let server: Server;
 let origin: string;
 

@@ -1,6 +1,6 @@
 /** Temporal entry points of the activities that observe and write pods. */
 import { currentAttempt } from '../attempt.ts';
-import { lookNow, observe } from '../workload/observe.ts';
+import { observe, observeLocal } from '../workload/observe.ts';
 import type { WorkloadActivities } from '../workload/types.ts';
 import { runMoves } from './moves.ts';
 import { type ReleasePorts, releasePods } from './release.ts';
@@ -17,7 +17,7 @@ export function createPodActivities(
   const move = (request: MoveRequest) => runMoves(ports, request, currentAttempt());
   return {
     observe: (request) => observe(ports, request, currentAttempt()),
-    lookNow: (request) => lookNow(ports, request, currentAttempt().signal),
+    lookNow: (request) => observeLocal(ports, request, currentAttempt().signal),
     createPods: move,
     deletePods: move,
     updatePodsInPlace: move,

@@ -3,9 +3,19 @@ import { describe, expect, it } from 'vitest';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { OwnerReference, Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, itemOf, KEY, PodScene, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
+import {
+  anAttempt,
+  KEY,
+  moveTargetOf,
+  PodActivityFixture,
+  summaryOf,
+} from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { SET_KEY, SET_UID, SetScene } from '../../test/support/fixtures/stateful-set-activities.ts';
+import {
+  STATEFUL_SET_KEY,
+  STATEFUL_SET_UID,
+  StatefulSetActivityFixture,
+} from '../../test/support/fixtures/stateful-set-activities.ts';
 import { observe } from '../workload/observe.ts';
 import { runMoves } from './moves.ts';
 
@@ -14,30 +24,35 @@ const HELM: OwnerReference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'helm'
 const formatMoves = (moves: Move[]): string[] => moves.map(({ act, pod }) => `${act} ${pod}`);
 
 /** Stores the pod without adding an owner, as after `kubectl delete --cascade=orphan`. */
-const putOrphan = (fixture: PodScene, pod: Pod): Pod => fixture.cluster.put('pods', pod);
+const putOrphan = (fixture: PodActivityFixture, pod: Pod): Pod => fixture.cluster.put('pods', pod);
 
-async function planMoves(fixture: PodScene, quorum = false): Promise<string[]> {
+async function planMoves(fixture: PodActivityFixture, quorum = false): Promise<string[]> {
   const { moves } = await observe(fixture.ports, fixture.observeRequest({ quorum }), anAttempt());
   return formatMoves(moves);
 }
 
 /** Plans for the GameStatefulSet, which has the same name and labels as the GameDeployment. */
-async function planStatefulSetMoves(fixture: SetScene): Promise<string[]> {
-  const request = { ...fixture.observeRequest(), key: SET_KEY, uid: SET_UID, context: fixture.setContext() };
+async function planStatefulSetMoves(fixture: StatefulSetActivityFixture): Promise<string[]> {
+  const request = {
+    ...fixture.observeRequest(),
+    key: STATEFUL_SET_KEY,
+    uid: STATEFUL_SET_UID,
+    context: fixture.statefulSetContext(),
+  };
   return formatMoves((await observe(fixture.ports, request, anAttempt())).moves);
 }
 
 /** Observes once and runs the planned moves. */
-async function moveOnce(fixture: PodScene, attempt = anAttempt()) {
+async function moveOnce(fixture: PodActivityFixture, attempt = anAttempt()) {
   const { moves, fence, asOfMs } = await observe(fixture.ports, fixture.observeRequest(), anAttempt());
   return summaryOf(await runMoves(fixture.ports, fixture.moveRequest(moves, { fence, asOfMs }), attempt));
 }
 
-const ownersOf = (fixture: PodScene, name: string) => fixture.cluster.pod(name)?.metadata.ownerReferences;
+const ownersOf = (fixture: PodActivityFixture, name: string) => fixture.cluster.pod(name)?.metadata.ownerReferences;
 
 describe('adoption', () => {
   it.each([false, true])('precedes creation and counts orphans immediately (consistent read: %s)', async (quorum) => {
-    const fixture = new PodScene({ replicas: 3 });
+    const fixture = new PodActivityFixture({ replicas: 3 });
     putOrphan(fixture, aPod('r2', 'lobby-a').build());
     putOrphan(fixture, aPod('r1', 'lobby-b').build());
     const observation = await observe(fixture.ports, fixture.observeRequest({ quorum }), anAttempt());
@@ -47,7 +62,7 @@ describe('adoption', () => {
   });
 
   it('adds the controller reference, keeps other owners and changes nothing else', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const before = putOrphan(
       fixture,
       aPod('r2', 'lobby-a')
@@ -65,7 +80,7 @@ describe('adoption', () => {
   });
 
   it('recovers the stable revision from an orphaned pod', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     putOrphan(fixture, aPod('r1', 'lobby-a').build());
     const context = { ...fixture.context(), stableRevision: undefined, allowance: null };
     const { stableRevision } = await observe(fixture.ports, fixture.observeRequest({ context }), anAttempt());
@@ -110,14 +125,14 @@ describe('adoption', () => {
   ];
   it.each(others)('skips %s', async (_title, pod) => {
     for (const quorum of [false, true]) {
-      const fixture = new PodScene({ replicas: 1 });
+      const fixture = new PodActivityFixture({ replicas: 1 });
       putOrphan(fixture, structuredClone(pod));
       expect((await planMoves(fixture, quorum)).map((move) => move.split(' ')[0])).toEqual(['create']);
     }
   });
 
   it('adopts nothing while the workload is suspended', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.cluster.put('gamedeployments', {
       ...fixture.workload,
       metadata: { ...fixture.workload.metadata, annotations: { 'holdfast.dev/suspend': 'true' } },
@@ -129,7 +144,7 @@ describe('adoption', () => {
 
 describe('a GameDeployment and a GameStatefulSet with the same name', () => {
   it('each adopts the pods of its own revisions', async () => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     putOrphan(fixture, aPod('r2', 'lobby-a').build());
     putOrphan(fixture, aPod('set-r2', 'lobby-1').build());
     expect(await planStatefulSetMoves(fixture)).toEqual(['adopt lobby-1']);
@@ -137,14 +152,19 @@ describe('a GameDeployment and a GameStatefulSet with the same name', () => {
   });
 
   it('the GameStatefulSet releases a pod and reports that its name blocks the replacement', async () => {
-    const fixture = new SetScene();
-    const owner = { ...fixture.owner, kind: 'GameStatefulSet', uid: SET_UID };
+    const fixture = new StatefulSetActivityFixture();
+    const owner = { ...fixture.owner, kind: 'GameStatefulSet', uid: STATEFUL_SET_UID };
     const quarantined = aPod('set-r2', 'lobby-0').with((pod) => Object.assign(pod.metadata.labels!, { app: 'other' }));
     const pod = putOrphan(
       fixture,
       quarantined.with(({ metadata }) => Object.assign(metadata, { ownerReferences: [owner] })).build(),
     );
-    const request = { ...fixture.observeRequest(), key: SET_KEY, uid: SET_UID, context: fixture.setContext() };
+    const request = {
+      ...fixture.observeRequest(),
+      key: STATEFUL_SET_KEY,
+      uid: STATEFUL_SET_UID,
+      context: fixture.statefulSetContext(),
+    };
     const runObserve = (quorum: boolean) => observe(fixture.ports, { ...request, quorum }, anAttempt());
     expect(formatMoves((await runObserve(false)).moves)).toEqual(['release lobby-0']);
     fixture.cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [] } });
@@ -162,7 +182,7 @@ describe('a GameDeployment and a GameStatefulSet with the same name', () => {
   });
 
   it('the GameStatefulSet does not adopt a pod whose name has no valid ordinal', async () => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     putOrphan(fixture, aPod('set-r2', 'lobby-01').build());
     expect(await planStatefulSetMoves(fixture)).toEqual(['create lobby-0']);
   });
@@ -170,25 +190,25 @@ describe('a GameDeployment and a GameStatefulSet with the same name', () => {
 
 describe('the adoption patch', () => {
   /** Runs a planned adoption after a change that the stores have not received. */
-  async function adoptAfter(arrange: (fixture: PodScene) => void) {
-    const fixture = new PodScene({ replicas: 1 });
+  async function adoptAfter(arrange: (fixture: PodActivityFixture) => void) {
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const pod = putOrphan(fixture, aPod('r2', 'lobby-a').build());
-    fixture.cluster.isHeldBack = true;
+    fixture.cluster.isWatchPaused = true;
     arrange(fixture);
-    const items: Move[] = [{ act: 'adopt', ...itemOf(pod) }];
+    const items: Move[] = [{ act: 'adopt', ...moveTargetOf(pod) }];
     const summary = summaryOf(await runMoves(fixture.ports, fixture.moveRequest(items), anAttempt()));
     return { summary, owners: ownersOf(fixture, 'lobby-a'), requests: fixture.cluster.requests };
   }
 
   it('follows a single consistent read of the workload for all pods', async () => {
-    const fixture = new PodScene({ replicas: 2 });
+    const fixture = new PodActivityFixture({ replicas: 2 });
     const pods = ['lobby-a', 'lobby-b'].map((name) => putOrphan(fixture, aPod('r2', name).build()));
-    const items = pods.map((pod): Move => ({ act: 'adopt', ...itemOf(pod) }));
+    const items = pods.map((pod): Move => ({ act: 'adopt', ...moveTargetOf(pod) }));
     await runMoves(fixture.ports, fixture.moveRequest(items), anAttempt());
     expect(fixture.cluster.requests).toEqual(['get gamedeployments lobby', 'patch pods lobby-a', 'patch pods lobby-b']);
   });
 
-  it.each<[string, (fixture: PodScene) => void]>([
+  it.each<[string, (fixture: PodActivityFixture) => void]>([
     ['is gone', (fixture) => fixture.cluster.remove('gamedeployments', KEY.name)],
     [
       'is being deleted',
@@ -229,7 +249,7 @@ describe('releasing pods', () => {
   };
 
   it('removes the controller reference and marks from a relabeled pod, and replaces it', async () => {
-    const fixture = new PodScene({
+    const fixture = new PodActivityFixture({
       replicas: 2,
       updateStrategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 2 } },
     } as never);
@@ -253,7 +273,7 @@ describe('releasing pods', () => {
   });
 
   it('adopts the pod again when its label is restored', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').with(withLabel('quarantine')).build());
     await moveOnce(fixture);
     fixture.cluster.touch('lobby-a', withLabel('lobby'));
@@ -261,7 +281,7 @@ describe('releasing pods', () => {
   });
 
   it('skips a terminating pod, which holds its name until it is gone', async () => {
-    const fixture = new PodScene({ replicas: 0 });
+    const fixture = new PodActivityFixture({ replicas: 0 });
     const deletionTimestamp = '2026-01-01T00:00:00Z';
     fixture.adopt(
       aPod('r2', 'lobby-a')
@@ -274,13 +294,16 @@ describe('releasing pods', () => {
 
   it('releases nothing if the selector does not match the template itself', async () => {
     const matchExpressions = [{ key: 'tier', operator: 'Exists' as const }];
-    const fixture = new PodScene({ replicas: 1, selector: { matchLabels: { app: 'lobby' }, matchExpressions } });
+    const fixture = new PodActivityFixture({
+      replicas: 1,
+      selector: { matchLabels: { app: 'lobby' }, matchExpressions },
+    });
     fixture.adopt(aPod('r2', 'lobby-a').build());
     expect(await planMoves(fixture)).toEqual([]);
   });
 
   it('drops a released pod from the pods that the fence expects to be gone', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const pod = fixture.adopt(aPod('r2', 'lobby-a').with(withLabel('quarantine')).build());
     const fence = { written: {}, gone: [pod.metadata.uid!] };
     const observation = await observe(fixture.ports, fixture.observeRequest({ quorum: true, fence }), anAttempt());

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { owedMarkOf } from '../../core/workload/plan/pod-view.ts';
+import { getPostUpdateMark } from '../../core/workload/plan/pod-view.ts';
 import type { Mark, Move } from '../../core/workload/plan/types.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, itemOf, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
-import { removeStrayRuns } from './unused-hook-runs.ts';
+import { deleteUnusedHookRuns } from './unused-hook-runs.ts';
 
 const hook = (templateName: string) => ({ hook: { templateName } });
 
-function createFixture(): PodScene {
-  const fixture = new PodScene({
+function createFixture(): PodActivityFixture {
+  const fixture = new PodActivityFixture({
     updateStrategy: { type: 'InplaceUpdate' },
     preInplaceUpdateStrategy: hook('drain'),
     postInplaceUpdateStrategy: hook('drain'),
@@ -30,14 +30,14 @@ function createFixture(): PodScene {
 }
 
 /** Adds a marked pod and its HookRun in the given phase. */
-function aWaitingPod(fixture: PodScene, phase: HookPhase, mark: Partial<Mark> = {}): Pod {
+function aWaitingPod(fixture: PodActivityFixture, phase: HookPhase, mark: Partial<Mark> = {}): Pod {
   const annotation = JSON.stringify({ kind: 'update', gate: 'preinplace', attempt: '1', hookRun: 'run', ...mark });
   const pod = fixture.adopt(aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': annotation }).build());
   putRun(fixture, 'run', phase, pod.metadata.uid);
   return pod;
 }
 
-function putRun(fixture: PodScene, name: string, phase: HookPhase, podUid?: string): void {
+function putRun(fixture: PodActivityFixture, name: string, phase: HookPhase, podUid?: string): void {
   const labels = {
     'hookrun-type': 'pre-inplace-step',
     'holdfast.dev/pod-uid': podUid ?? 'gone',
@@ -55,17 +55,18 @@ function putRun(fixture: PodScene, name: string, phase: HookPhase, podUid?: stri
   });
 }
 
-const run = (fixture: PodScene, item: Move) => runMoves(fixture.ports, fixture.moveRequest([item]), anAttempt());
-const hookRunNames = (fixture: PodScene) =>
+const run = (fixture: PodActivityFixture, item: Move) =>
+  runMoves(fixture.ports, fixture.moveRequest([item]), anAttempt());
+const hookRunNames = (fixture: PodActivityFixture) =>
   fixture.cluster
     .all<HookRun>('hookruns')
     .map(({ metadata }) => metadata.name)
     .sort();
 
-const deletion = (pod: Pod): Move => ({ act: 'delete', ...itemOf(pod), spends: false });
+const deletion = (pod: Pod): Move => ({ act: 'delete', ...moveTargetOf(pod), spends: false });
 const restart = (pod: Pod): Move => ({
   act: 'close-gate',
-  ...itemOf(pod),
+  ...moveTargetOf(pod),
   revision: 'r2',
   thenPatch: true,
   spends: false,
@@ -99,7 +100,7 @@ describe('HookRun cleanup after a move', () => {
   it('keeps a HookRun that failed after it was observed, because it may still block other pods', async () => {
     const fixture = createFixture();
     const pod = aWaitingPod(fixture, 'Running');
-    fixture.cluster.isHeldBack = true;
+    fixture.cluster.isWatchPaused = true;
     putRun(fixture, 'run', 'Failed', pod.metadata.uid);
     expect((await run(fixture, deletion(pod))).done).toBe(1);
     expect(hookRunNames(fixture)).toEqual(['run']);
@@ -112,7 +113,7 @@ describe('HookRun cleanup after a move', () => {
     const fixture = createFixture();
     const pod = aWaitingPod(fixture, phase);
     const mark: Mark = { kind: 'update', gate: 'preinplace', revision: 'r2', attempt: '2', hookRun: 'run-2' };
-    expect((await run(fixture, { act: 'mark', ...itemOf(pod), mark, template: 'drain' })).done).toBe(1);
+    expect((await run(fixture, { act: 'mark', ...moveTargetOf(pod), mark, template: 'drain' })).done).toBe(1);
     expect(hookRunNames(fixture)).toEqual([...left, 'run-2']);
   });
 
@@ -128,7 +129,7 @@ describe('HookRun cleanup after a move', () => {
   it('leaves a different HookRun that has since taken the name', async () => {
     const fixture = createFixture();
     const pod = aWaitingPod(fixture, 'Successful');
-    fixture.cluster.isHeldBack = true;
+    fixture.cluster.isWatchPaused = true;
     fixture.cluster.remove('hookruns', 'run');
     putRun(fixture, 'run', 'Running', 'another pod');
     expect((await run(fixture, deletion(pod))).done).toBe(1);
@@ -145,7 +146,7 @@ describe('HookRun cleanup after a move', () => {
     const { cluster, ports } = fixture;
     const hookRuns = cluster.all<HookRun>('hookruns');
     const input = { hookRuns, pods: cluster.all<Pod>('pods'), revisions: [], hookTemplates: {}, nowMs: NOW };
-    await removeStrayRuns(ports, { ...input, workload: fixture.workload } as never, new AbortController().signal);
+    await deleteUnusedHookRuns(ports, { ...input, workload: fixture.workload } as never, new AbortController().signal);
     expect(hookRunNames(fixture)).toEqual([]);
   });
 });
@@ -155,9 +156,9 @@ describe('the post-update hook', () => {
     const fixture = createFixture();
     await run(fixture, restart(fixture.adopt(aPod('r1', 'lobby-a').build())));
     const pod = fixture.cluster.pod('lobby-a')!;
-    const mark = owedMarkOf(pod)!;
+    const mark = getPostUpdateMark(pod)!;
     fixture.cluster.requests.length = 0;
-    expect((await run(fixture, { act: 'mark', ...itemOf(pod), mark, template: 'drain' })).done).toBe(1);
+    expect((await run(fixture, { act: 'mark', ...moveTargetOf(pod), mark, template: 'drain' })).done).toBe(1);
     expect(fixture.cluster.requests).toEqual([`create hookruns ${mark.hookRun}`]);
     const labels = fixture.cluster.all<HookRun>('hookruns')[0]!.metadata.labels;
     expect(labels).toMatchObject({ 'hookrun-type': 'post-inplace-step', 'holdfast.dev/attempt': mark.attempt });
@@ -169,10 +170,10 @@ describe('the post-update hook', () => {
     const fixture = createFixture();
     await run(fixture, restart(fixture.adopt(aPod('r1', 'lobby-a').build())));
     const pod = fixture.cluster.pod('lobby-a')!;
-    const { hookRun } = owedMarkOf(pod)!;
+    const { hookRun } = getPostUpdateMark(pod)!;
     putRun(fixture, hookRun, 'Successful', pod.metadata.uid);
-    expect((await run(fixture, { act: 'unmark', ...itemOf(pod), hookRun, kind: 'updated' })).done).toBe(1);
-    expect([owedMarkOf(fixture.cluster.pod('lobby-a')!), hookRunNames(fixture)]).toEqual([undefined, []]);
+    expect((await run(fixture, { act: 'unmark', ...moveTargetOf(pod), hookRun, kind: 'updated' })).done).toBe(1);
+    expect([getPostUpdateMark(fixture.cluster.pod('lobby-a')!), hookRunNames(fixture)]).toEqual([undefined, []]);
   });
 });
 
@@ -180,7 +181,7 @@ describe('end-hook', () => {
   it('terminates the HookRun without writing to the pod', async () => {
     const fixture = createFixture();
     const pod = aWaitingPod(fixture, 'Running');
-    const result = await run(fixture, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' });
+    const result = await run(fixture, { act: 'end-hook', ...moveTargetOf(pod), hookRun: 'run' });
     expect(fixture.cluster.all<HookRun>('hookruns')[0]!.spec.terminate).toBe(true);
     expect([result.done, fixture.cluster.requests]).toEqual([1, ['patch hookruns run']]);
     expect(result.written.hookruns).toBeDefined();
@@ -190,13 +191,13 @@ describe('end-hook', () => {
     const fixture = createFixture();
     const pod = fixture.adopt(aPod('r1', 'lobby-a').build());
     putRun(fixture, 'run', 'Running', 'another pod');
-    const result = await run(fixture, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' });
+    const result = await run(fixture, { act: 'end-hook', ...moveTargetOf(pod), hookRun: 'run' });
     expect([result.moved, fixture.cluster.requests]).toEqual([1, []]);
   });
 
   it('does nothing if the HookRun is gone', async () => {
     const fixture = createFixture();
     const pod = fixture.adopt(aPod('r1', 'lobby-a').build());
-    expect((await run(fixture, { act: 'end-hook', ...itemOf(pod), hookRun: 'run' })).moved).toBe(1);
+    expect((await run(fixture, { act: 'end-hook', ...moveTargetOf(pod), hookRun: 'run' })).moved).toBe(1);
   });
 });

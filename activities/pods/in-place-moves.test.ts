@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { closeGatePatch, openGatePatch } from '../../core/pods/in-place/patches.ts';
+import { buildReadinessGateOffPatch, buildReadinessGateOnPatch } from '../../core/pods/in-place/patches.ts';
 import { imagePatchOf } from '../../core/pods/in-place/state.ts';
-import { conditionOf, gateOf, revisionOf } from '../../core/pods/predicates.ts';
+import { conditionOf, getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { apiError, type Fault } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, itemOf, PodScene, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, moveTargetOf, PodActivityFixture, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 
-const run = (fixture: PodScene, items: Move[], attempt = anAttempt()) =>
+const run = (fixture: PodActivityFixture, items: Move[], attempt = anAttempt()) =>
   runMoves(fixture.ports, fixture.moveRequest(items), attempt);
 
-const closeGateMove = (fixture: PodScene, thenPatch: boolean): Move => ({
+const closeGateMove = (fixture: PodActivityFixture, thenPatch: boolean): Move => ({
   act: 'close-gate',
-  ...itemOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
+  ...moveTargetOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
   revision: 'r2',
   thenPatch,
   spends: true,
@@ -26,7 +26,7 @@ const conditionTypes = (patch: object) =>
 
 /** Records a revision of `game:r1` with extra template metadata. */
 function recordMetadata(
-  fixture: PodScene,
+  fixture: PodActivityFixture,
   name: string,
   revision: number,
   metadata: PodTemplateSpec['metadata'],
@@ -42,7 +42,7 @@ function recordMetadata(
 
 describe('the readiness-gate-off patch', () => {
   it('sets the readiness gate False with the target revision as its message', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     await run(fixture, [closeGateMove(fixture, false)]);
     const pod = fixture.cluster.pod('lobby-a')!;
     expect(conditionOf(pod, 'InPlaceUpdateReady')).toEqual({
@@ -56,33 +56,37 @@ describe('the readiness-gate-off patch', () => {
   });
 
   it('writes only the readiness gate condition, as does the readiness-gate-on patch', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const readyOf = () => conditionOf(fixture.cluster.pod('lobby-a')!, 'Ready');
     const item = closeGateMove(fixture, false);
     const ready = readyOf();
-    const closed = closeGatePatch(fixture.cluster.pod('lobby-a')!, 'r2', NOW);
-    const opened = openGatePatch(fixture.cluster.pod('lobby-a')!, NOW);
+    const closed = buildReadinessGateOffPatch(fixture.cluster.pod('lobby-a')!, 'r2', NOW);
+    const opened = buildReadinessGateOnPatch(fixture.cluster.pod('lobby-a')!, NOW);
     for (const patch of [closed, opened]) expect(conditionTypes(patch)).toEqual(['InPlaceUpdateReady']);
     await run(fixture, [item]);
-    expect([gateOf(fixture.cluster.pod('lobby-a')!), readyOf()]).toEqual(['closed', ready]);
+    expect([getReadinessGateState(fixture.cluster.pod('lobby-a')!), readyOf()]).toEqual(['closed', ready]);
     fixture.cluster.touch('lobby-a', ({ status }) => {
       status!.conditions = [{ type: 'Ready', status: 'False', reason: 'ReadinessGatesNotReady' }];
     });
-    await run(fixture, [{ act: 'open-gate', ...itemOf(fixture.cluster.pod('lobby-a')!) }]);
-    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('open');
+    await run(fixture, [{ act: 'open-gate', ...moveTargetOf(fixture.cluster.pod('lobby-a')!) }]);
+    expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('open');
     expect(readyOf()).toEqual({ type: 'Ready', status: 'False', reason: 'ReadinessGatesNotReady' });
   });
 
   it('is followed by the image patch if there is no grace period', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const result = await run(fixture, [closeGateMove(fixture, true)]);
     const pod = fixture.cluster.pod('lobby-a')!;
-    expect([gateOf(pod), revisionOf(pod), pod.spec.containers[0]!.image]).toEqual(['closed', 'r2', 'game:r2']);
+    expect([getReadinessGateState(pod), revisionOf(pod), pod.spec.containers[0]!.image]).toEqual([
+      'closed',
+      'r2',
+      'game:r2',
+    ]);
     expect(result.written.pods).toBe(pod.metadata.resourceVersion);
   });
 
   it('is followed by the image patch even if the pod changes in between', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = closeGateMove(fixture, true);
     fixture.cluster.fail({ verb: 'patch', error: apiError('network'), commits: true });
     const before = () => fixture.cluster.touch('lobby-a', (pod) => Object.assign(pod.status!, { podIP: '10.0.0.1' }));
@@ -92,7 +96,7 @@ describe('the readiness-gate-off patch', () => {
   });
 
   it('reports a following image patch without a response as an unresolved patch-images', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = closeGateMove(fixture, true);
     // Arm the fault once the first patch has changed the pod, so that only the second patch fails.
     const fault: Fault = { verb: 'patch', error: apiError('network'), times: 0 };
@@ -106,20 +110,20 @@ describe('the readiness-gate-off patch', () => {
   });
 
   it('is never retried on a newer resourceVersion if it is disruptive', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = closeGateMove(fixture, false);
     const before = () => fixture.cluster.touch('lobby-a');
     fixture.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
     const result = await run(fixture, [item]);
     expect(summaryOf(result)).toEqual({ done: 0, moved: 1, unresolved: [] });
-    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('open');
+    expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('open');
     expect(result.written.pods).toBe(fixture.cluster.pod('lobby-a')!.metadata.resourceVersion);
   });
 });
 
 describe('ordered container updates', () => {
   /** Adds a pod that is partway through an ordered update to r2, and returns the move for its pending container. */
-  const nextContainerMove = (fixture: PodScene): Move => {
+  const nextContainerMove = (fixture: PodActivityFixture): Move => {
     const state = { revision: 'r2', lastContainerStatuses: {}, pending: ['game'], policy: 'OrderedReady' };
     const gate = { type: 'InPlaceUpdateReady', status: 'False' as const, reason: 'StartInPlaceUpdate', message: 'r2' };
     const pod = aPod('r2', 'lobby-a')
@@ -128,21 +132,21 @@ describe('ordered container updates', () => {
       .with(({ spec }) => {
         spec.containers[0]!.image = 'game:r1';
       });
-    return { act: 'patch-images', ...itemOf(fixture.adopt(pod.build())), revision: 'r2', spends: false };
+    return { act: 'patch-images', ...moveTargetOf(fixture.adopt(pod.build())), revision: 'r2', spends: false };
   };
 
   it('patches the next container even on a newer resourceVersion', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = nextContainerMove(fixture);
     fixture.cluster.touch('lobby-a');
     expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
     const pod = fixture.cluster.pod('lobby-a')!;
-    expect([pod.spec.containers[0]!.image, gateOf(pod)]).toEqual(['game:r2', 'closed']);
+    expect([pod.spec.containers[0]!.image, getReadinessGateState(pod)]).toEqual(['game:r2', 'closed']);
     expect(imagePatchOf(pod)?.pending).toBeUndefined();
   });
 
   it('does not patch the next container once the readiness gate is True', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = nextContainerMove(fixture);
     fixture.cluster.touch('lobby-a', ({ status }) => {
       status!.conditions = [{ type: 'InPlaceUpdateReady', status: 'True' }];
@@ -155,7 +159,7 @@ describe('ordered container updates', () => {
       type: 'InplaceUpdate' as const,
       inPlaceUpdateStrategy: { policy: 'OrderedReady' as const },
     };
-    const fixture = new PodScene({ updateStrategy });
+    const fixture = new PodActivityFixture({ updateStrategy });
     const containersOf = (name: string) => ['game', 'side'].map((each) => ({ name: each, image: `${each}:${name}` }));
     for (const [revision, name] of ['two1', 'two2'].entries()) {
       const metadata = { name, namespace: 'default', labels: { app: 'lobby' }, ownerReferences: [fixture.owner] };
@@ -163,7 +167,7 @@ describe('ordered container updates', () => {
       fixture.cluster.put('controllerrevisions', { metadata, revision: revision + 3, data } as never);
     }
     const pod = aPod('two1', 'lobby-a').with(({ spec }) => Object.assign(spec, { containers: containersOf('two1') }));
-    const item = itemOf(fixture.adopt(pod.build()));
+    const item = moveTargetOf(fixture.adopt(pod.build()));
     await run(fixture, [{ act: 'close-gate', ...item, revision: 'two2', thenPatch: true, spends: true }]);
     const images = fixture.cluster.pod('lobby-a')!.spec.containers.map(({ image }) => image);
     expect(images).toEqual(['game:two2', 'side:two1']);
@@ -172,22 +176,22 @@ describe('ordered container updates', () => {
 
 describe('non-disruptive moves', () => {
   it('opens the readiness gate of a new pod even on a newer resourceVersion', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const pod = aPod('r2', 'lobby-a').with(({ status }) => {
       status!.conditions = [];
     });
-    const item: Move = { act: 'open-gate', ...itemOf(fixture.adopt(pod.build())) };
+    const item: Move = { act: 'open-gate', ...moveTargetOf(fixture.adopt(pod.build())) };
     fixture.cluster.touch('lobby-a');
     expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
-    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('open');
+    expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('open');
   });
 
   it('does not open a readiness gate that was set False in the meantime', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const pod = aPod('r1', 'lobby-a').with(({ status }) => {
       status!.conditions = [];
     });
-    const item: Move = { act: 'open-gate', ...itemOf(fixture.adopt(pod.build())) };
+    const item: Move = { act: 'open-gate', ...moveTargetOf(fixture.adopt(pod.build())) };
     fixture.cluster.touch('lobby-a', ({ status }) => {
       status!.conditions = [
         { type: 'InPlaceUpdateReady', status: 'False', reason: 'StartInPlaceUpdate', message: 'r2' },
@@ -197,10 +201,10 @@ describe('non-disruptive moves', () => {
   });
 
   it('changes only the metadata and the revision label, without a restart', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item: Move = {
       act: 'patch-metadata',
-      ...itemOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
+      ...moveTargetOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
       revision: 'r2',
     };
     await run(fixture, [item]);
@@ -209,7 +213,7 @@ describe('non-disruptive moves', () => {
   });
 
   it('removes keys that left the template and keeps keys added by other controllers', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     recordMetadata(fixture, 'old', 3, {
       labels: { tier: 'gold', beta: 'yes' },
       annotations: { motd: 'hi', gone: '1' },
@@ -217,7 +221,7 @@ describe('non-disruptive moves', () => {
     recordMetadata(fixture, 'new', 4, { labels: { tier: 'iron' }, annotations: { motd: 'hello', fresh: '1' } });
     const pod = aPod('old', 'lobby-a').annotated({ motd: 'hi', gone: '1', 'example.com/seen': 'by the mesh' });
     Object.assign(pod.build().metadata.labels!, { tier: 'gold', beta: 'yes', 'example.com/shard': '7' });
-    const item: Move = { act: 'patch-metadata', ...itemOf(fixture.adopt(pod.build())), revision: 'new' };
+    const item: Move = { act: 'patch-metadata', ...moveTargetOf(fixture.adopt(pod.build())), revision: 'new' };
     const { labels: before } = fixture.cluster.pod('lobby-a')!.metadata;
     expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 1, moved: 0, unresolved: [] });
     const { labels, annotations } = fixture.cluster.pod('lobby-a')!.metadata;
@@ -229,10 +233,10 @@ describe('non-disruptive moves', () => {
   });
 
   it('rejects a move to a missing revision', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item: Move = {
       act: 'patch-metadata',
-      ...itemOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
+      ...moveTargetOf(fixture.adopt(aPod('r1', 'lobby-a').build())),
       revision: 'r9',
     };
     const result = await run(fixture, [item]);

@@ -2,19 +2,23 @@ import { describe, expect, it } from 'vitest';
 import { NODE_LOST_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, itemOf, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, moveTargetOf, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { SET_KEY, SET_UID, SetScene } from '../../test/support/fixtures/stateful-set-activities.ts';
-import { aSetPod } from '../../test/support/fixtures/stateful-sets.ts';
-import { readFacts } from '../workload/plan-input.ts';
+import {
+  STATEFUL_SET_KEY,
+  STATEFUL_SET_UID,
+  StatefulSetActivityFixture,
+} from '../../test/support/fixtures/stateful-set-activities.ts';
+import { aStatefulPod } from '../../test/support/fixtures/stateful-sets.ts';
+import { readObservedState } from '../workload/plan-input.ts';
 import { runMoves } from './moves.ts';
 
 const EMPTY_FENCE = { written: {}, gone: [] };
 
 /** A GameStatefulSet whose pod lobby-0 is a minute past its deletionTimestamp, on a node that is cached as NotReady. */
-class UnreachableNodeFixture extends SetScene {
+class UnreachableNodeFixture extends StatefulSetActivityFixture {
   readonly pod = this.adopt(
-    aSetPod(0, 'set-r2')
+    aStatefulPod(0, 'set-r2')
       .node('node-2')
       .annotated({ [NODE_LOST_ANNOTATION]: 'true' })
       .with(({ metadata }) => Object.assign(metadata, { deletionTimestamp: iso(NOW - 60_000) }))
@@ -26,8 +30,8 @@ class UnreachableNodeFixture extends SetScene {
     this.setNode('False');
   }
 
-  override adopt(pod: Parameters<SetScene['adopt']>[0]) {
-    const ownerReferences = [{ ...this.owner, kind: 'GameStatefulSet', uid: SET_UID }];
+  override adopt(pod: Parameters<StatefulSetActivityFixture['adopt']>[0]) {
+    const ownerReferences = [{ ...this.owner, kind: 'GameStatefulSet', uid: STATEFUL_SET_UID }];
     return this.cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences } });
   }
 
@@ -36,9 +40,14 @@ class UnreachableNodeFixture extends SetScene {
     this.cluster.put('nodes', node as never);
   }
 
-  async force(ageMs = 0) {
-    const item: Move = { act: 'delete', ...itemOf(this.pod), spends: false, force: true };
-    const overrides = { key: SET_KEY, uid: SET_UID, context: this.setContext(), asOfMs: this.nowMs - ageMs };
+  async forceDelete(ageMs = 0) {
+    const item: Move = { act: 'delete', ...moveTargetOf(this.pod), spends: false, force: true };
+    const overrides = {
+      key: STATEFUL_SET_KEY,
+      uid: STATEFUL_SET_UID,
+      context: this.statefulSetContext(),
+      asOfMs: this.nowMs - ageMs,
+    };
     const result = await runMoves(this.ports, this.moveRequest([item], overrides), anAttempt());
     return { ...summaryOf(result), sent: this.cluster.requests.filter((request) => request.startsWith('delete')) };
   }
@@ -54,7 +63,7 @@ describe('a force delete', () => {
     [
       'is skipped if the node has recovered but the store is behind',
       (fixture) => {
-        fixture.cluster.isHeldBack = true;
+        fixture.cluster.isWatchPaused = true;
         fixture.setNode('True');
       },
       SKIPPED,
@@ -68,18 +77,18 @@ describe('a force delete', () => {
   ])('%s', async (_title, arrange, want) => {
     const fixture = new UnreachableNodeFixture();
     arrange(fixture);
-    expect(await fixture.force()).toEqual(want);
+    expect(await fixture.forceDelete()).toEqual(want);
   });
 
   it('is replanned and sent if its plan is stale', async () => {
-    expect(await new UnreachableNodeFixture().force(4_600)).toEqual(SENT);
+    expect(await new UnreachableNodeFixture().forceDelete(4_600)).toEqual(SENT);
   });
 
   it('is dropped if its plan is stale and the new plan omits it', async () => {
     const fixture = new UnreachableNodeFixture();
     fixture.setNode('True');
     fixture.cluster.requests.length = 0;
-    expect(await fixture.force(4_600)).toEqual(SKIPPED);
+    expect(await fixture.forceDelete(4_600)).toEqual(SKIPPED);
     expect(fixture.cluster.requests).toEqual([]);
   });
 });
@@ -87,13 +96,19 @@ describe('a force delete', () => {
 describe('the plan input', () => {
   it('reports whether the node store is stale', async () => {
     const fixture = new UnreachableNodeFixture();
-    const request = { key: SET_KEY, uid: SET_UID, context: fixture.setContext(), fence: EMPTY_FENCE, quorum: false };
+    const request = {
+      key: STATEFUL_SET_KEY,
+      uid: STATEFUL_SET_UID,
+      context: fixture.statefulSetContext(),
+      fence: EMPTY_FENCE,
+      quorum: false,
+    };
     const areNodesStale = async () => {
-      const stateResult = await readFacts(fixture.ports, request, anAttempt().signal);
-      return stateResult.state === 'live' && stateResult.facts.input.areNodesStale;
+      const stateResult = await readObservedState(fixture.ports, request, anAttempt().signal);
+      return stateResult.state === 'live' && stateResult.observed.input.areNodesStale;
     };
     expect(await areNodesStale()).toBeUndefined();
-    fixture.cluster.stores.nodes.health.disconnected();
+    fixture.cluster.stores.nodes.health.markDisconnected();
     expect(await areNodesStale()).toBe(true);
   });
 });

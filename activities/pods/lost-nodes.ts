@@ -11,7 +11,7 @@ import { isNodeReady } from '../workload/sources.ts';
  * Returns true if a consistent read shows that the pod's Node is NotReady or does not exist. Never throws: if the read
  * fails, the pod is assumed to be running.
  */
-export async function isOnLostNode(client: KubernetesClient, { spec }: Pod): Promise<boolean> {
+export async function confirmNodeUnreachable(client: KubernetesClient, { spec }: Pod): Promise<boolean> {
   if (!spec.nodeName) return false;
   try {
     return !isNodeReady(await client.get(nodes, { name: spec.nodeName }));

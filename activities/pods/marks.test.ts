@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import { markOf } from '../../core/workload/plan/pod-view.ts';
+import { getMoveMark } from '../../core/workload/plan/pod-view.ts';
 import type { Mark, Move } from '../../core/workload/plan/types.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, itemOf, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 
 const HOOK_RUN = 'predelete-r1-a-drain-100';
 
-function createFixture(args?: { name: string; value?: string }[]): { fixture: PodScene; pod: Pod } {
-  const fixture = new PodScene({ preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } });
+function createFixture(args?: { name: string; value?: string }[]): { fixture: PodActivityFixture; pod: Pod } {
+  const fixture = new PodActivityFixture({ preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } });
   const template: HookTemplate = {
     apiVersion: 'tkex.tencent.com/v1alpha1',
     kind: 'HookTemplate',
@@ -24,16 +24,17 @@ function createFixture(args?: { name: string; value?: string }[]): { fixture: Po
 }
 
 const mark: Mark = { kind: 'scale-in', attempt: '100', hookRun: HOOK_RUN };
-const markMove = (pod: Pod): Move => ({ act: 'mark', ...itemOf(pod), mark, template: 'drain' });
-const run = (fixture: PodScene, item: Move) => runMoves(fixture.ports, fixture.moveRequest([item]), anAttempt());
-const annotationsOf = (fixture: PodScene) => fixture.cluster.pod('lobby-a')!.metadata.annotations ?? {};
+const markMove = (pod: Pod): Move => ({ act: 'mark', ...moveTargetOf(pod), mark, template: 'drain' });
+const run = (fixture: PodActivityFixture, item: Move) =>
+  runMoves(fixture.ports, fixture.moveRequest([item]), anAttempt());
+const annotationsOf = (fixture: PodActivityFixture) => fixture.cluster.pod('lobby-a')!.metadata.annotations ?? {};
 
 describe('mark', () => {
   it('writes the mark, then creates a HookRun labeled with the pod UID and attempt', async () => {
     const { fixture, pod } = createFixture();
     const result = await run(fixture, markMove(pod));
     expect([result.done, result.unresolved]).toEqual([1, []]);
-    expect(markOf(fixture.cluster.pod('lobby-a')!)).toEqual(mark);
+    expect(getMoveMark(fixture.cluster.pod('lobby-a')!)).toEqual(mark);
     expect(annotationsOf(fixture)['io.tencent.bcs.dev/game-pod-deleting']).toBe('true');
     const [hookRun] = fixture.cluster.all<HookRun>('hookruns');
     expect(hookRun!.metadata.name).toBe(HOOK_RUN);
@@ -106,7 +107,7 @@ describe('unmark', () => {
     const { fixture, pod } = createFixture();
     await run(fixture, markMove(pod));
     const marked = fixture.cluster.pod('lobby-a')!;
-    const result = await run(fixture, { act: 'unmark', ...itemOf(marked), hookRun: HOOK_RUN });
+    const result = await run(fixture, { act: 'unmark', ...moveTargetOf(marked), hookRun: HOOK_RUN });
     expect(result.done).toBe(1);
     expect(annotationsOf(fixture)).toEqual({});
     expect(fixture.cluster.all('hookruns')).toEqual([]);
@@ -117,16 +118,16 @@ describe('unmark', () => {
     const pod = fixture.cluster.touch('lobby-a', ({ metadata }) => {
       metadata.annotations = { 'holdfast.dev/move': JSON.stringify(mark) };
     });
-    expect((await run(fixture, { act: 'unmark', ...itemOf(pod), hookRun: HOOK_RUN })).done).toBe(1);
+    expect((await run(fixture, { act: 'unmark', ...moveTargetOf(pod), hookRun: HOOK_RUN })).done).toBe(1);
   });
 });
 
 describe('fence', () => {
   it('bumps the resourceVersion every time', async () => {
     const { fixture, pod } = createFixture();
-    await run(fixture, { act: 'fence', ...itemOf(pod) });
+    await run(fixture, { act: 'fence', ...moveTargetOf(pod) });
     const once = fixture.cluster.pod('lobby-a')!;
-    await run(fixture, { act: 'fence', ...itemOf(once) });
+    await run(fixture, { act: 'fence', ...moveTargetOf(once) });
     const twice = fixture.cluster.pod('lobby-a')!;
     const versions = [pod, once, twice].map(({ metadata }) => Number(metadata.resourceVersion));
     expect(versions[1]).toBeGreaterThan(versions[0]!);
@@ -136,6 +137,6 @@ describe('fence', () => {
   it('is skipped if the resourceVersion has already changed', async () => {
     const { fixture, pod } = createFixture();
     fixture.cluster.touch('lobby-a');
-    expect((await run(fixture, { act: 'fence', ...itemOf(pod) })).moved).toBe(1);
+    expect((await run(fixture, { act: 'fence', ...moveTargetOf(pod) })).moved).toBe(1);
   });
 });

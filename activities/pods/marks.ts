@@ -2,21 +2,21 @@
  * Starts and cleans up lifecycle hooks. A mark is a pod annotation that records the move chosen for the pod and names
  * the HookRun that must succeed. The mark is always written before its HookRun is created.
  */
-import { runsAskedBefore } from '../../core/hooks/inherited-runs.ts';
+import { findInheritedRuns } from '../../core/hooks/inherited-runs.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { ATTEMPT_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
-import { gateRunOf } from '../../core/workload/plan/hooks/hook-runs.ts';
+import { buildHookRunForMark } from '../../core/workload/plan/hooks/hook-runs.ts';
 import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
-import { runsNamedBy } from '../../core/workload/plan/pod-view.ts';
+import { getMarkedHookRunNames } from '../../core/workload/plan/pod-view.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { hookRunType, type Ports } from '../ports.ts';
-import type { Facts } from '../workload/plan-input.ts';
-import type { MoveLedger } from './move-results.ts';
-import { failureOf, type Outcome } from './write-outcome.ts';
+import type { ObservedState } from '../workload/plan-input.ts';
+import type { MoveResultCollector } from './move-results.ts';
+import { classifyWriteError, type WriteOutcome } from './write-outcome.ts';
 import { type PodPatch, patchPod, type WriteTools } from './writes.ts';
 
 type MarkMove = Extract<Move, { act: 'mark' }>;
@@ -27,16 +27,16 @@ interface MarkContext {
   pod: Pod;
   item: MarkMove;
   patch: PodPatch;
-  facts: Facts;
-  ledger: MoveLedger;
+  observed: ObservedState;
+  results: MoveResultCollector;
 }
 
 /** Marks the pod unless it is already marked, then creates the HookRun that the mark names. */
-export async function markPod(context: MarkContext): Promise<Outcome> {
-  const { tools, pod, item, patch, facts: observed, ledger: results } = context;
+export async function markPod(context: MarkContext): Promise<WriteOutcome> {
+  const { tools, pod, item, patch, observed, results } = context;
   const built = buildRunForMark(pod, item, observed);
   if ('message' in built) return { result: 'refused', message: built.message };
-  const marked: Outcome = patch.isDone(pod) ? { result: 'done', pod } : await patchPod(tools, pod, patch);
+  const marked: WriteOutcome = patch.isDone(pod) ? { result: 'done', pod } : await patchPod(tools, pod, patch);
   if (marked.result !== 'done') return marked;
   const created = await createHookRun(tools, built.hookRun, results);
   // If the HookRun is missing, the next plan repeats the move. The pod is not disrupted in the meantime.
@@ -48,10 +48,10 @@ export async function markPod(context: MarkContext): Promise<Outcome> {
 /**
  * Deletes HookRuns that a BCS operator created for this pod. They would run alongside the new one, possibly forever.
  */
-async function deleteInheritedRuns({ ports, tools, pod, facts: observed }: MarkContext): Promise<void> {
-  for (const { metadata } of runsAskedBefore(pod, observed.input.hookRuns)) {
+async function deleteInheritedRuns({ ports, tools, pod, observed }: MarkContext): Promise<void> {
+  for (const { metadata } of findInheritedRuns(pod, observed.input.hookRuns)) {
     const { name, namespace = '', uid = '' } = metadata;
-    await dropHookRun(tools, { namespace, name, uid }, (err) =>
+    await terminateAndDeleteHookRun(tools, { namespace, name, uid }, (err) =>
       ports.log.warn({ err, hookRun: name }, 'failed to delete HookRun'),
     );
   }
@@ -61,24 +61,28 @@ async function deleteInheritedRuns({ ports, tools, pod, facts: observed }: MarkC
 function buildRunForMark(
   pod: Pod,
   item: MarkMove,
-  { workload, input }: Facts,
+  { workload, input }: ObservedState,
 ): { hookRun: HookRun } | { message: string } {
   const template = input.hookTemplates[item.template];
-  const built = template && gateRunOf(pod, item.mark, { workload, template, revisions: input.revisions });
+  const built = template && buildHookRunForMark(pod, item.mark, { workload, template, revisions: input.revisions });
   return built ?? { message: `HookTemplate ${item.template} does not exist.` };
 }
 
 /** Returns undefined if the HookRun now exists, and otherwise the outcome of the move. */
-async function createHookRun(tools: WriteTools, hookRun: HookRun, results: MoveLedger): Promise<Outcome | undefined> {
+async function createHookRun(
+  tools: WriteTools,
+  hookRun: HookRun,
+  results: MoveResultCollector,
+): Promise<WriteOutcome | undefined> {
   if (!tools.fence.isOpen(false)) return { result: 'moved' };
   try {
-    results.saw(
+    results.recordVersion(
       'hookruns',
       await tools.client.create(hookRunType, hookRun, { notAfter: tools.fence.notAfter?.(false) }),
     );
     return undefined;
   } catch (error) {
-    const failure = failureOf(error);
+    const failure = classifyWriteError(error);
     if (failure.kind === 'refused' || failure.kind === 'invalid')
       return { result: 'refused', message: failure.message };
     return verifyHookRunExists(tools, hookRun, results);
@@ -88,11 +92,11 @@ async function createHookRun(tools: WriteTools, hookRun: HookRun, results: MoveL
 async function verifyHookRunExists(
   tools: WriteTools,
   wanted: HookRun,
-  results: MoveLedger,
-): Promise<Outcome | undefined> {
+  results: MoveResultCollector,
+): Promise<WriteOutcome | undefined> {
   try {
     const found = await tools.client.get(hookRunType, wanted.metadata);
-    results.saw('hookruns', found);
+    results.recordVersion('hookruns', found);
     const isSameAttempt = [POD_UID_LABEL, ATTEMPT_LABEL].every(
       (label) => found.metadata.labels?.[label] === wanted.metadata.labels?.[label],
     );
@@ -108,7 +112,7 @@ async function verifyHookRunExists(
  * Finds the named HookRun among the workload's HookRuns, provided that it is labeled with the pod's UID. Anyone who can
  * write pods can put any name in a mark, so the name alone is not trusted.
  */
-export const runOfPod = (
+export const findPodHookRun = (
   name: string,
   podUid: string | undefined,
   hookRuns: readonly HookRun[],
@@ -118,16 +122,20 @@ export const runOfPod = (
     : hookRuns.find(({ metadata }) => metadata.name === name && metadata.labels?.[POD_UID_LABEL] === podUid);
 
 /** Sets `spec.terminate`. The HookRun's status later shows that it has stopped. */
-export async function endHookRun(tools: WriteTools, { metadata }: HookRun, results: MoveLedger): Promise<Outcome> {
+export async function terminateHookRun(
+  tools: WriteTools,
+  { metadata }: HookRun,
+  results: MoveResultCollector,
+): Promise<WriteOutcome> {
   const notAfter = tools.fence.notAfter?.(false);
   try {
-    results.saw(
+    results.recordVersion(
       'hookruns',
       await tools.client.patch(hookRunType, metadata, terminatePatch(metadata.uid), { notAfter }),
     );
     return { result: 'done' };
   } catch (error) {
-    const failure = failureOf(error);
+    const failure = classifyWriteError(error);
     return failure.kind === 'refused' ? { result: 'refused', message: failure.message } : { result: 'moved' };
   }
 }
@@ -138,21 +146,27 @@ interface CleanupContext {
   ports: Pick<Ports, 'log'>;
   tools: WriteTools;
   namespace: string;
-  facts: Pick<Facts, 'input'>;
+  observed: Pick<ObservedState, 'input'>;
 }
 
 /** After a pod was patched or deleted, deletes the HookRuns that its marks no longer name. Keeps failed HookRuns. */
-export async function dropUsedRuns(context: CleanupContext, before: Pod | undefined, after?: Pod): Promise<void> {
-  const { ports, tools, namespace, facts: observed } = context;
+export async function deleteConsumedHookRuns(
+  context: CleanupContext,
+  before: Pod | undefined,
+  after?: Pod,
+): Promise<void> {
+  const { ports, tools, namespace, observed } = context;
   if (before === undefined) return;
-  const awaited = after === undefined ? [] : runsNamedBy(after);
-  for (const name of runsNamedBy(before).filter((each) => !awaited.includes(each))) {
-    const cached = runOfPod(name, before.metadata.uid, observed.input.hookRuns);
+  const awaited = after === undefined ? [] : getMarkedHookRunNames(after);
+  for (const name of getMarkedHookRunNames(before).filter((each) => !awaited.includes(each))) {
+    const cached = findPodHookRun(name, before.metadata.uid, observed.input.hookRuns);
     // If the HookRun is not in the store yet, the next `report` finds it unused and deletes it.
     if (cached === undefined || hasFailed(cached)) continue;
     const { uid = '' } = cached.metadata;
-    const ref = { namespace, name, uid, isOver: isTerminal(cached.status?.phase), keepsFailed: true };
-    await dropHookRun(tools, ref, (err) => ports.log.warn({ err, hookRun: name }, 'failed to delete HookRun'));
+    const ref = { namespace, name, uid, isFinished: isTerminal(cached.status?.phase), keepsFailed: true };
+    await terminateAndDeleteHookRun(tools, ref, (err) =>
+      ports.log.warn({ err, hookRun: name }, 'failed to delete HookRun'),
+    );
   }
 }
 
@@ -162,15 +176,15 @@ interface HookRunDeletion {
   /** Precondition that protects a different HookRun with the same name. */
   uid: string;
   /** The HookRun is in a terminal phase and need not be terminated first. */
-  isOver?: boolean;
+  isFinished?: boolean;
   /** Keep the HookRun if it has failed in the meantime. The cached copy may be seconds old. */
   keepsFailed?: boolean;
 }
 
 /** Terminates and deletes an unused HookRun. A failure is harmless, because no mark names the HookRun. */
-export async function dropHookRun(
+export async function terminateAndDeleteHookRun(
   tools: WriteTools,
-  { isOver: isFinished = false, keepsFailed = false, uid, ...ref }: HookRunDeletion,
+  { isFinished = false, keepsFailed = false, uid, ...ref }: HookRunDeletion,
   onError: (error: unknown) => void,
 ): Promise<void> {
   if (!tools.fence.isOpen(false)) return;

@@ -2,28 +2,28 @@
  * Selects the moves that an attempt sends. While the plan is fresh, these are the requested moves. Otherwise they are
  * the requested moves that a new plan also contains (docs/adr/0005).
  */
-import { spends } from '../../core/workload/plan/disruption.ts';
-import type { Move, Unresolved } from '../../core/workload/plan/types.ts';
-import { issuedOf, unresolvedItem } from '../../core/workload/plan/unresolved-writes.ts';
+import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
+import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import { toIssuedPod, toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
-import { planWorkloadOf } from '../workload/kinds.ts';
-import { type Facts, factsInStores, readFacts } from '../workload/plan-input.ts';
+import { planByKind } from '../workload/kinds.ts';
+import { getCachedState, type ObservedState, readObservedState } from '../workload/plan-input.ts';
 import type { PlanContext } from '../workload/types.ts';
 import type { MoveRequest } from './types.ts';
 
 /** An older plan is recomputed before any write. Clock skew of this size between workers has the same effect. */
 const MAX_PLAN_AGE_MS = 5_000;
 
-export interface Agenda {
+export interface MoveQueue {
   items: Move[];
   /** Requested moves that are no longer planned and can no longer be committed. */
   dropped: Move[];
   /** Moves that are no longer planned, but that an earlier attempt may have sent and that may still be committed. */
-  open: Move[];
+  inFlight: Move[];
   /** Absent if the workload is gone, terminating or recreated with another UID. */
-  facts?: Facts;
+  observed?: ObservedState;
   /** When the state behind `items` was observed, in epoch milliseconds. */
   asOfMs: number;
 }
@@ -33,23 +33,23 @@ export interface Agenda {
  * replanned from stores that include those writes.
  * @throws ApiError if a new plan is needed and neither the stores nor the API server can be read.
  */
-export async function agendaOf(
+export async function buildMoveQueue(
   ports: Ports,
   request: MoveRequest,
   attempt: Attempt,
   isLaterRound: boolean,
-): Promise<Agenda> {
+): Promise<MoveQueue> {
   const isFirst = attempt.number === 1 && !isLaterRound;
   const isFresh = isFirst && Math.abs(ports.nowMs() - request.asOfMs) <= MAX_PLAN_AGE_MS;
   const observed = isFresh
-    ? factsInStores(ports, { ...request, context: buildReplanContext(request, false) })
+    ? getCachedState(ports, { ...request, context: buildReplanContext(request, false) })
     : undefined;
   if (observed !== undefined)
-    return { items: request.items, dropped: [], open: [], facts: observed, asOfMs: request.asOfMs };
+    return { items: request.items, dropped: [], inFlight: [], observed, asOfMs: request.asOfMs };
   return replan(ports, request, attempt, isLaterRound);
 }
 
-async function replan(ports: Ports, request: MoveRequest, attempt: Attempt, isLaterRound: boolean): Promise<Agenda> {
+async function replan(ports: Ports, request: MoveRequest, attempt: Attempt, isLaterRound: boolean): Promise<MoveQueue> {
   const isRetry = attempt.number > 1;
   const context = buildReplanContext(request, isRetry);
   const unresolved = [...context.unresolved, ...(request.siblings ?? [])];
@@ -59,20 +59,20 @@ async function replan(ports: Ports, request: MoveRequest, attempt: Attempt, isLa
     quorum: isRetry && !isLaterRound,
     isWithinWave: true,
   };
-  const result = await readFacts(ports, stateRequest, attempt.signal);
-  if (result.state !== 'live') return { items: [], dropped: request.items, open: [], asOfMs: request.asOfMs };
-  const { facts: observed } = result;
-  const planned = new Map(planWorkloadOf(observed.input).moves.map((move) => [moveKey(move), move]));
+  const result = await readObservedState(ports, stateRequest, attempt.signal);
+  if (result.state !== 'live') return { items: [], dropped: request.items, inFlight: [], asOfMs: request.asOfMs };
+  const { observed } = result;
+  const planned = new Map(planByKind(observed.input).moves.map((move) => [moveKey(move), move]));
   const matches = request.items.map((item) => ({ item, move: stillPlanned(item, planned.get(moveKey(item))) }));
   const items = matches.flatMap(({ move }) => move ?? []);
   const rest = matches.flatMap(({ item, move }) => (move === undefined ? [item] : []));
-  const wasSent = maySentBefore(request, attempt);
+  const wasSent = possiblySent(request, attempt);
   const inFlight = rest.filter((item) => wasSent(item) && mayStillCommit(item, observed.input.pods));
   return {
     items,
     dropped: rest.filter((item) => !inFlight.includes(item)),
-    open: inFlight,
-    facts: observed,
+    inFlight,
+    observed,
     asOfMs: observed.asOfMs,
   };
 }
@@ -82,7 +82,7 @@ async function replan(ports: Ports, request: MoveRequest, attempt: Attempt, isLa
  * is the only version the workflow can track as unresolved.
  */
 function stillPlanned(item: Move, move: Move | undefined): Move | undefined {
-  if (move === undefined || !spends(move)) return move;
+  if (move === undefined || !isDisruptiveMove(move)) return move;
   return versionOf(move) === versionOf(item) ? move : undefined;
 }
 
@@ -100,18 +100,18 @@ function buildReplanContext({ context, items, stableRevision }: MoveRequest, isR
   return {
     ...context,
     stableRevision: context.stableRevision ?? stableRevision,
-    issued: [...issued, ...creates.map(issuedOf)],
-    unresolved: [...withoutPods(context.unresolved, sent), ...sent.map((item) => unresolvedItem(item, 'unknown'))],
+    issued: [...issued, ...creates.map(toIssuedPod)],
+    unresolved: [...withoutPods(context.unresolved, sent), ...sent.map((item) => toUnresolvedWrite(item, 'unknown'))],
   };
 }
 
-function withoutPods(unresolved: Unresolved[], items: Move[]): Unresolved[] {
+function withoutPods(unresolved: UnresolvedWrite[], items: Move[]): UnresolvedWrite[] {
   const pods = new Set(items.map(({ pod }) => pod));
   return unresolved.filter(({ pod }) => !pods.has(pod));
 }
 
 /** Returns a predicate for moves that an earlier attempt or wave may have sent without getting a response. */
-export function maySentBefore({ context }: MoveRequest, attempt: Attempt): (item: Move) => boolean {
+export function possiblySent({ context }: MoveRequest, attempt: Attempt): (item: Move) => boolean {
   if (attempt.number > 1) return () => true;
   const unresolvedKeys = new Set(context.unresolved.map(({ act, pod }) => `${act}/${pod}`));
   return ({ act, pod }) => unresolvedKeys.has(`${act}/${pod}`);

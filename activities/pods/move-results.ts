@@ -1,18 +1,18 @@
 /** Collects the outcomes of one move attempt into the `MoveResult` that the workflow receives. */
-import type { Act, Move, Unresolved } from '../../core/workload/plan/types.ts';
-import { unresolvedItem } from '../../core/workload/plan/unresolved-writes.ts';
+import type { Move, MoveAction, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { laterVersion } from '../workload/store-fence.ts';
 import type { MoveResult } from './types.ts';
-import type { Outcome } from './write-outcome.ts';
+import type { WriteOutcome } from './write-outcome.ts';
 
 /** Rejection messages appear in conditions and events, so they are kept short. */
 const MAX_REJECTION_LENGTH = 600;
 
-export class MoveLedger {
+export class MoveResultCollector {
   readonly #written: Record<string, string> = {};
   readonly #gone = new Set<string>();
-  readonly #unresolved: Unresolved[] = [];
+  readonly #unresolved: UnresolvedWrite[] = [];
   #done = 0;
   #moved = 0;
   #rejection: string | undefined;
@@ -26,7 +26,7 @@ export class MoveLedger {
   }
 
   /** Records a resourceVersion that the stores must reach before the next plan. */
-  saw(plural: string, object: KubernetesObject | undefined): void {
+  recordVersion(plural: string, object: KubernetesObject | undefined): void {
     const version = object?.metadata.resourceVersion;
     if (version !== undefined) this.#written[plural] = laterVersion(this.#written[plural], version);
   }
@@ -37,11 +37,11 @@ export class MoveLedger {
   }
 
   /** Records the outcome of one move. An image patch chained to a `close-gate` move is recorded as `patch-images`. */
-  add(item: Move, outcome: Outcome): void {
+  add(item: Move, outcome: WriteOutcome): void {
     switch (outcome.result) {
       case 'done':
         this.#done += 1;
-        this.saw('pods', outcome.pod);
+        this.recordVersion('pods', outcome.pod);
         if (item.act === 'delete') this.#gone.add(item.uid);
         return;
       case 'gone':
@@ -56,7 +56,7 @@ export class MoveLedger {
           return;
         }
         this.#moved += 1;
-        this.saw('pods', outcome.pod);
+        this.recordVersion('pods', outcome.pod);
         if (item.act === 'create') this.#needsConsistentRead = true;
         return;
       case 'taken':
@@ -66,13 +66,13 @@ export class MoveLedger {
       case 'refused':
         this.#rejection ??= describeRejection(item, outcome.message);
         this.#unresolved.push({
-          ...unresolvedItem(item, 'refused'),
+          ...toUnresolvedWrite(item, 'refused'),
           message: describeRejection(item, outcome.message),
         });
         return;
       case 'unknown':
         this.#needsConsistentRead = true;
-        this.#unresolved.push(unresolvedItem(item, 'unknown'));
+        this.#unresolved.push(toUnresolvedWrite(item, 'unknown'));
         return;
     }
   }
@@ -90,7 +90,7 @@ export class MoveLedger {
   }
 }
 
-const ACTION_PHRASES: Readonly<Record<Act, string>> = {
+const ACTION_PHRASES: Readonly<Record<MoveAction, string>> = {
   create: 'Creating',
   delete: 'Deleting',
   'close-gate': 'Closing the readiness gate of',

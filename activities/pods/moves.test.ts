@@ -1,40 +1,40 @@
 import { describe, expect, it, vi } from 'vitest';
-import { gateOf, revisionOf } from '../../core/pods/predicates.ts';
+import { getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { apiError, type Fault } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, itemOf, PodScene, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, moveTargetOf, PodActivityFixture, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 
-const run = (fixture: PodScene, items: Move[], attempt = anAttempt()) =>
+const run = (fixture: PodActivityFixture, items: Move[], attempt = anAttempt()) =>
   runMoves(fixture.ports, fixture.moveRequest(items), attempt);
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r2', reason: 'test' };
 
 describe('createPods', () => {
   it('creates the pod and opens its readiness gate in two writes', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const result = await run(fixture, [create]);
     expect(summaryOf(result)).toEqual({ done: 1, moved: 0, unresolved: [] });
     const pod = fixture.cluster.pod('lobby-new')!;
-    expect([revisionOf(pod), gateOf(pod)]).toEqual(['r2', 'open']);
+    expect([revisionOf(pod), getReadinessGateState(pod)]).toEqual(['r2', 'open']);
     expect(result.written.pods).toBe(pod.metadata.resourceVersion);
     expect(fixture.cluster.requests).toEqual(['create pods lobby-new', 'patch pods lobby-new']);
   });
 
   it('rereads a pod that changed before its readiness gate was opened', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const before = () => fixture.cluster.touch('lobby-new', (pod) => Object.assign(pod.spec, { nodeName: 'node-1' }));
     fixture.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
     await run(fixture, [create]);
     const pod = fixture.cluster.pod('lobby-new')!;
-    expect([pod.spec.nodeName, gateOf(pod)]).toEqual(['node-1', 'open']);
+    expect([pod.spec.nodeName, getReadinessGateState(pod)]).toEqual(['node-1', 'open']);
   });
 
   it('does not delay creates for the readiness gates of earlier pods', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.hasKubelet = false;
     const attempt = anAttempt();
     const items = Array.from({ length: 45 }, (_, index): Move => ({ ...create, pod: `lobby-${index}` }));
@@ -46,15 +46,15 @@ describe('createPods', () => {
   });
 
   it('opens the readiness gate of a pod that an earlier attempt created', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const clearConditions = (pod: Pod) => Object.assign(pod.status!, { conditions: [] });
     fixture.adopt(aPod('r2', 'lobby-new').with(clearConditions).build());
     expect(summaryOf(await run(fixture, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
-    expect(gateOf(fixture.cluster.pod('lobby-new')!)).toBe('open');
+    expect(getReadinessGateState(fixture.cluster.pod('lobby-new')!)).toBe('open');
   });
 
   it('counts the create as done even if the readiness gate patch fails', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.fail({ verb: 'patch', error: apiError('forbidden') });
     expect(summaryOf(await run(fixture, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
   });
@@ -81,13 +81,13 @@ describe('createPods', () => {
       { done: 0, moved: 1, unresolved: [] },
     ],
   ])('%s', async (_title, fault, want) => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.fail(fault);
     expect(summaryOf(await run(fixture, [create]))).toEqual(want);
   });
 
   it('describes the rejection', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.fail({ verb: 'create', error: apiError('forbidden', 'exceeded quota: pods') });
     expect((await run(fixture, [create])).refusal).toBe('Creating pod lobby-new was rejected: exceeded quota: pods');
   });
@@ -115,8 +115,8 @@ describe('createPods', () => {
       true,
     ],
   ])('%s', async (_title, isOwned, revision, want, quorum) => {
-    const fixture = new PodScene();
-    fixture.cluster.isHeldBack = true;
+    const fixture = new PodActivityFixture();
+    fixture.cluster.isWatchPaused = true;
     const pod = aPod(revision, 'lobby-new').build();
     if (isOwned) fixture.adopt(pod);
     else fixture.cluster.put('pods', pod);
@@ -128,18 +128,18 @@ describe('createPods', () => {
 
 describe('deletePods', () => {
   const deletion = (
-    fixture: PodScene,
+    fixture: PodActivityFixture,
     changes: Partial<Extract<Move, { act: 'delete' }>> = {},
     name = 'lobby-a',
   ): Move => ({
     act: 'delete',
-    ...itemOf(fixture.adopt(aPod('r1', name).build())),
+    ...moveTargetOf(fixture.adopt(aPod('r1', name).build())),
     spends: true,
     ...changes,
   });
 
   it('deletes exactly the planned resourceVersion', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const result = await run(fixture, [deletion(fixture)]);
     expect(summaryOf(result)).toEqual({ done: 1, moved: 0, unresolved: [] });
     expect(result.gone).toEqual(['uid-lobby-a']);
@@ -147,7 +147,7 @@ describe('deletePods', () => {
   });
 
   it('does not delete a pod that changed after it was observed', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = deletion(fixture);
     fixture.cluster.touch('lobby-a');
     expect(summaryOf(await run(fixture, [item]))).toEqual({ done: 0, moved: 1, unresolved: [] });
@@ -155,7 +155,7 @@ describe('deletePods', () => {
   });
 
   it('does not delete a newer pod with the same name', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = deletion(fixture, { uid: 'uid-before' });
     const result = await run(fixture, [item]);
     expect(summaryOf(result)).toEqual({ done: 1, moved: 0, unresolved: [] });
@@ -180,7 +180,7 @@ describe('deletePods', () => {
       { done: 0, moved: 0, unresolved: ['delete lobby-a refused'] },
     ],
   ])('%s', async (_title, fault, want) => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = deletion(fixture);
     fixture.cluster.fail(fault);
     expect(summaryOf(await run(fixture, [item]))).toEqual(want);
@@ -190,38 +190,38 @@ describe('deletePods', () => {
     ['sends no disruptive move while the pod watch is stale', true, 1],
     ['sends non-disruptive moves while the pod watch is stale', false, 0],
   ])('%s', async (_title, spends, moved) => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = deletion(fixture, { spends });
     fixture.losePodWatch();
     expect((await run(fixture, [item])).moved).toBe(moved);
   });
 
   it('sends non-disruptive moves before those that wait for the pod watch', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const disruptive = Array.from({ length: 30 }, (_, index) => deletion(fixture, { spends: true }, `lobby-${index}`));
     const item = deletion(fixture, { spends: false }, 'lobby-free');
     const { health } = fixture.cluster.stores.pods;
-    health.disconnected();
+    health.markDisconnected();
     const running = run(fixture, [...disruptive, item]);
     await eventually('the first delete is sent', () => fixture.cluster.requests.length > 0);
     expect(fixture.cluster.requests).toEqual(['delete pods lobby-free']);
-    health.connected();
+    health.markConnected();
     expect((await running).done).toBe(31);
   });
 
   it('waits for a stale pod watch to recover, then sends the wave', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const { health } = fixture.cluster.stores.pods;
-    health.disconnected();
+    health.markDisconnected();
     const isFresh = vi.spyOn(fixture.cluster.stores.pods, 'isFresh');
     const running = run(fixture, [deletion(fixture, { spends: true })]);
     await eventually('the attempt is waiting', () => isFresh.mock.calls.length > 1);
-    health.connected();
+    health.markConnected();
     expect(summaryOf(await running)).toEqual({ done: 1, moved: 0, unresolved: [] });
   });
 
   it('sends nothing after cancellation and reports the move as skipped', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const item = deletion(fixture);
     const attempt = anAttempt();
     attempt.cancel();

@@ -1,19 +1,23 @@
 import { describe, expect, it } from 'vitest';
 import type { Move } from '../../core/workload/plan/types.ts';
-import { issuedOf } from '../../core/workload/plan/unresolved-writes.ts';
+import { toIssuedPod } from '../../core/workload/plan/unresolved-writes.ts';
 import { newWorkloadState } from '../../core/workload/state.ts';
-import { takeEfforts, takeOutcomes } from '../../core/workload/state-updates.ts';
+import { increaseBackoffs, recordWaveResults } from '../../core/workload/state-updates.ts';
 import type { OwnerReference, Pod } from '../../crds/kubernetes.ts';
 import { anAttempt, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { SET_KEY, SET_UID, SetScene } from '../../test/support/fixtures/stateful-set-activities.ts';
-import { aSetPod } from '../../test/support/fixtures/stateful-sets.ts';
-import { planOf, readFacts } from '../workload/plan-input.ts';
+import {
+  STATEFUL_SET_KEY,
+  STATEFUL_SET_UID,
+  StatefulSetActivityFixture,
+} from '../../test/support/fixtures/stateful-set-activities.ts';
+import { aStatefulPod } from '../../test/support/fixtures/stateful-sets.ts';
+import { planWithBlockers, readObservedState } from '../workload/plan-input.ts';
 import type { PlanContext } from '../workload/types.ts';
 import { runMoves } from './moves.ts';
 
 const create = { act: 'create', pod: 'lobby-0', revision: 'set-r2', reason: 'test' } as const satisfies Move;
-const OWN = { kind: 'GameStatefulSet', name: 'lobby', uid: SET_UID };
+const OWN = { kind: 'GameStatefulSet', name: 'lobby', uid: STATEFUL_SET_UID };
 const REJECTED = { done: 0, moved: 0, unresolved: ['create lobby-0 refused'] };
 const ABANDONED = { done: 0, moved: 1, unresolved: [] };
 
@@ -24,10 +28,14 @@ const ownedBy = (pod: Pod, owner: { kind: string; name: string; uid: string }): 
 
 const withoutLabels = (pod: Pod): Pod => ({ ...pod, metadata: { ...pod.metadata, labels: undefined } });
 
-const run = (fixture: SetScene, context: PlanContext = fixture.setContext()) =>
-  runMoves(fixture.ports, fixture.moveRequest([create], { key: SET_KEY, uid: SET_UID, context }), anAttempt());
+const run = (fixture: StatefulSetActivityFixture, context: PlanContext = fixture.statefulSetContext()) =>
+  runMoves(
+    fixture.ports,
+    fixture.moveRequest([create], { key: STATEFUL_SET_KEY, uid: STATEFUL_SET_UID, context }),
+    anAttempt(),
+  );
 
-const lobby0 = aSetPod(0, 'set-r1').build();
+const lobby0 = aStatefulPod(0, 'set-r1').build();
 const terminating = { ...lobby0, metadata: { ...lobby0.metadata, deletionTimestamp: iso(NOW) } };
 
 describe('creating an ordinal whose name is taken', () => {
@@ -49,8 +57,8 @@ describe('creating an ordinal whose name is taken', () => {
       'exists and is controlled by GameStatefulSet lobby, but lacks the label controller-revision-hash',
     ],
   ])('is rejected with an explanation if the existing pod %s', async (_title, pod, why) => {
-    const fixture = new SetScene();
-    fixture.cluster.isHeldBack = true;
+    const fixture = new StatefulSetActivityFixture();
+    fixture.cluster.isWatchPaused = true;
     fixture.cluster.put('pods', pod);
     const result = await run(fixture);
     expect(summaryOf(result)).toEqual(REJECTED);
@@ -58,27 +66,33 @@ describe('creating an ordinal whose name is taken', () => {
   });
 
   it('is left to the next plan if the workload owns the pod and the store is behind', async () => {
-    const fixture = new SetScene();
-    fixture.cluster.isHeldBack = true;
+    const fixture = new StatefulSetActivityFixture();
+    fixture.cluster.isWatchPaused = true;
     fixture.cluster.put('pods', ownedBy(lobby0, OWN));
     const result = await run(fixture);
     expect([summaryOf(result), result.quorum]).toEqual([ABANDONED, true]);
   });
 
   it('reports a blocker during the backoff, then retries until the name is free', async () => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     fixture.cluster.put('pods', withoutLabels(lobby0));
     fixture.cluster.stores.pods.replace([], '200');
     const result = await run(fixture);
     const state = newWorkloadState();
-    takeOutcomes(state, [create], [result]);
-    takeEfforts(state, [result], 0, fixture.nowMs);
-    const context = { ...fixture.setContext(), unresolved: state.unresolved, issued: [issuedOf(create)] };
+    recordWaveResults(state, [create], [result]);
+    increaseBackoffs(state, [result], 0, fixture.nowMs);
+    const context = { ...fixture.statefulSetContext(), unresolved: state.unresolved, issued: [toIssuedPod(create)] };
     const plan = async () => {
-      const request = { key: SET_KEY, uid: SET_UID, context, fence: { written: {}, gone: [] }, quorum: true };
-      const stateResult = await readFacts(fixture.ports, request, anAttempt().signal);
+      const request = {
+        key: STATEFUL_SET_KEY,
+        uid: STATEFUL_SET_UID,
+        context,
+        fence: { written: {}, gone: [] },
+        quorum: true,
+      };
+      const stateResult = await readObservedState(fixture.ports, request, anAttempt().signal);
       if (stateResult.state !== 'live') throw new Error('GameStatefulSet not found');
-      return planOf(stateResult.facts);
+      return planWithBlockers(stateResult.observed);
     };
     const waiting = await plan();
     expect(waiting.moves).toEqual([]);
@@ -92,7 +106,7 @@ describe('creating an ordinal whose name is taken', () => {
 });
 
 it('a GameDeployment abandons a name that is taken', async () => {
-  const fixture = new SetScene();
+  const fixture = new StatefulSetActivityFixture();
   fixture.cluster.put('pods', withoutLabels(aPod('r2', 'lobby-abc').build()));
   const item: Move = { act: 'create', pod: 'lobby-abc', revision: 'r2', reason: 'test' };
   expect(summaryOf(await runMoves(fixture.ports, fixture.moveRequest([item]), anAttempt()))).toEqual(ABANDONED);

@@ -6,14 +6,14 @@ import { REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import type { Outcome } from './write-outcome.ts';
+import type { WriteOutcome } from './write-outcome.ts';
 
 /**
  * A GameDeployment abandons the name. A GameStatefulSet gets a rejection that names the pod's controller, and retries
  * with backoff. A pod that the workload owns and that the stores will show is not rejected, because the next plan
  * includes it.
  */
-export function judgeTaken(workload: GameWorkload, pod: Pod): Outcome {
+export function resolveNameConflict(workload: GameWorkload, pod: Pod): WriteOutcome {
   const isOwn = isControlledBy(pod, workload.metadata.uid);
   const isLabeled = pod.metadata.labels?.[REVISION_LABEL] !== undefined;
   if (!isGameStatefulSet(workload) || (isOwn && isLabeled)) return { result: 'taken', pod };

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { gateOf } from '../../core/pods/predicates.ts';
+import { getReadinessGateState } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError, type FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { NewGates } from './new-pod-gates.ts';
-import { GATES_AT_ONCE } from './write-limiter.ts';
+import { NewPodGates } from './new-pod-gates.ts';
+import { MAX_CONCURRENT_GATE_PATCHES } from './write-limiter.ts';
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
@@ -17,31 +17,31 @@ afterEach(() => {
 
 /** An attempt that has created pods. The pods change only when a test changes them. */
 class GateFixture {
-  readonly scene = new PodScene();
+  readonly base = new PodActivityFixture();
   readonly attempt = anAttempt();
   /** Pods passed to `onOpened`, formatted as `lobby-a 103`. */
   readonly opened: string[] = [];
-  readonly gates: NewGates;
+  readonly gates: NewPodGates;
   isFenceOpen = true;
   subscriptions = 0;
 
   constructor() {
-    const { scene: base, attempt } = this;
+    const { base, attempt } = this;
     countSubscriptions(this);
     const fence = { isOpen: () => this.isFenceOpen && !attempt.signal.aborted };
     const tools = { client: base.cluster, fence, nowMs: () => base.nowMs };
     const onOpened = (pod: Pod) => this.opened.push(nameAndVersion(pod));
     const { ports, owner } = base;
-    this.gates = new NewGates({ ports, tools, signal: attempt.signal, owner: owner.uid, opened: onOpened });
+    this.gates = new NewPodGates({ ports, tools, signal: attempt.signal, owner: owner.uid, onOpened });
   }
 
   get cluster(): FakeCluster {
-    return this.scene.cluster;
+    return this.base.cluster;
   }
 
   /** Returns the pod as in the response to its POST. */
   create(name = 'lobby-a'): Pod {
-    const created = this.scene.adopt(aNewPod(name));
+    const created = this.base.adopt(aNewPod(name));
     this.gates.add(created);
     return created;
   }
@@ -51,7 +51,7 @@ class GateFixture {
   }
 
   isGateOpen(name = 'lobby-a'): boolean {
-    return gateOf(this.cluster.pod(name)!) === 'open';
+    return getReadinessGateState(this.cluster.pod(name)!) === 'open';
   }
 
   isSettled(): Promise<boolean> {
@@ -131,7 +131,7 @@ describe('the readiness gate of a new pod', () => {
 
   it('is patched on the created version if the watch is behind, then retried after the conflict', async () => {
     const fixture = new GateFixture();
-    fixture.cluster.isHeldBack = true;
+    fixture.cluster.isWatchPaused = true;
     fixture.create();
     fixture.start();
     await advanceTime(5_100);
@@ -141,7 +141,7 @@ describe('the readiness gate of a new pod', () => {
 
   it('is opened immediately if the pod started before the create response arrived', async () => {
     const fixture = new GateFixture();
-    const created = fixture.scene.adopt(aNewPod('lobby-a'));
+    const created = fixture.base.adopt(aNewPod('lobby-a'));
     fixture.start();
     fixture.gates.add(created);
     await fixture.gates.settled();
@@ -209,7 +209,7 @@ describe('the end of an attempt', () => {
   it('finishes in-flight patches on close and starts no new ones', async () => {
     const fixture = new GateFixture();
     for (let index = 0; index < 12; index += 1) fixture.create(`lobby-${index}`);
-    const { client } = fixture.scene.ports;
+    const { client } = fixture.base.ports;
     const patch = client.patch.bind(client);
     const response = Promise.withResolvers<void>();
     client.patch = async (...args) => {
@@ -221,7 +221,10 @@ describe('the end of an attempt', () => {
     const closed = fixture.gates.close();
     response.resolve();
     await closed;
-    expect([fixture.opened.length, fixture.cluster.requests.length]).toEqual([GATES_AT_ONCE, GATES_AT_ONCE]);
+    expect([fixture.opened.length, fixture.cluster.requests.length]).toEqual([
+      MAX_CONCURRENT_GATE_PATCHES,
+      MAX_CONCURRENT_GATE_PATCHES,
+    ]);
   });
 
   it.each<[string, (fixture: GateFixture) => void]>([
@@ -235,12 +238,12 @@ describe('the end of an attempt', () => {
     expect([vi.getTimerCount(), fixture.subscriptions]).toEqual([1, 1]);
     end(fixture);
     await fixture.gates.close();
-    expect([vi.getTimerCount(), fixture.subscriptions, fixture.scene.ports.gatesInHand.size]).toEqual([0, 0, 0]);
+    expect([vi.getTimerCount(), fixture.subscriptions, fixture.base.ports.claimedGates.size]).toEqual([0, 0, 0]);
   });
 
   it('keeps a readiness gate claimed until it is opened', async () => {
     const fixture = new GateFixture();
-    const { gatesInHand: claimedGates } = fixture.scene.ports;
+    const { claimedGates } = fixture.base.ports;
     const [first, second] = [fixture.create(), fixture.create('lobby-b')];
     expect(claimedGates.size).toBe(2);
     fixture.start();
@@ -250,9 +253,9 @@ describe('the end of an attempt', () => {
 
   it('leaves queued readiness gates to the gate opener and accepts no more pods', async () => {
     const fixture = new GateFixture();
-    const { lanes: limiter, gatesInHand: claimedGates } = fixture.scene.ports;
+    const { limiter, claimedGates } = fixture.base.ports;
     const busy = Promise.withResolvers<void>();
-    for (let index = 0; index < GATES_AT_ONCE; index += 1) void limiter.gates(() => busy.promise);
+    for (let index = 0; index < MAX_CONCURRENT_GATE_PATCHES; index += 1) void limiter.runGatePatch(() => busy.promise);
     fixture.create();
     fixture.start();
     await fixture.gates.close();
@@ -283,7 +286,7 @@ it('makes the store wait for the newest created resourceVersion, to detect a wat
 
 it('opens 200 readiness gates with limited concurrency', async () => {
   const fixture = new GateFixture();
-  const { client } = fixture.scene.ports;
+  const { client } = fixture.base.ports;
   const patch = client.patch.bind(client);
   let inFlight = 0;
   let maxInFlight = 0;
@@ -297,5 +300,8 @@ it('opens 200 readiness gates with limited concurrency', async () => {
   for (const name of names) fixture.create(name);
   for (const name of names) fixture.start(name);
   await fixture.gates.settled();
-  expect([maxInFlight, names.filter((name) => fixture.isGateOpen(name)).length]).toEqual([GATES_AT_ONCE, 200]);
+  expect([maxInFlight, names.filter((name) => fixture.isGateOpen(name)).length]).toEqual([
+    MAX_CONCURRENT_GATE_PATCHES,
+    200,
+  ]);
 });

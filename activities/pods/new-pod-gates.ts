@@ -3,14 +3,14 @@
  * the scheduler and the kubelet write to a new pod in turn, and a patch in between causes conflicts and retries
  * (docs/adr/0020). Gates still pending when the attempt ends are left to readiness-gate-opener.ts.
  */
-import { mayOpenGate } from '../../core/pods/in-place/state.ts';
-import { hasStarted, isActive, isComingUp } from '../../core/pods/predicates.ts';
+import { canOpenReadinessGate } from '../../core/pods/in-place/state.ts';
+import { awaitsSchedulerOrKubelet, hasStarted, isActive } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { compareResourceVersions } from '../../kubernetes/resource-versions.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 import { laterVersion } from '../workload/store-fence.ts';
-import { openGate, type WriteTools } from './writes.ts';
+import { openReadinessGate, type WriteTools } from './writes.ts';
 
 /**
  * How long an admitted or unschedulable pod must stay unchanged. Shorter than the gate opener's quiet period, so that
@@ -22,14 +22,14 @@ const MAX_WAIT_MS = 5_000;
 /** How often to check for expired waits and a closed write fence. */
 const POLL_INTERVAL_MS = 100;
 
-export interface NewGatesOptions {
-  ports: Pick<Ports, 'monotonicMs' | 'log' | 'lanes' | 'gatesInHand'> & { stores: { pods: StoreReader<Pod> } };
+export interface NewPodGatesOptions {
+  ports: Pick<Ports, 'monotonicMs' | 'log' | 'limiter' | 'claimedGates'> & { stores: { pods: StoreReader<Pod> } };
   tools: WriteTools;
   signal: AbortSignal;
   /** UID of the workload that owns the pods. */
   owner: string;
   /** Called with the patched pod after its readiness gate is opened. */
-  opened: (pod: Pod) => void;
+  onOpened: (pod: Pod) => void;
 }
 
 interface PendingGate {
@@ -42,8 +42,8 @@ interface PendingGate {
   isQueued?: true;
 }
 
-export class NewGates {
-  readonly #options: NewGatesOptions;
+export class NewPodGates {
+  readonly #options: NewPodGatesOptions;
   readonly #waiting = new Map<string, PendingGate>();
   #isClosed = false;
   #inFlight = 0;
@@ -52,7 +52,7 @@ export class NewGates {
   /** The newest resourceVersion from a write response that has not been passed to the store yet. */
   #writtenVersion: string | undefined;
 
-  constructor(options: NewGatesOptions) {
+  constructor(options: NewPodGatesOptions) {
     this.#options = options;
   }
 
@@ -64,7 +64,7 @@ export class NewGates {
     this.#stop ??= this.#start();
     const latestAt = ports.monotonicMs() + MAX_WAIT_MS;
     this.#waiting.set(uid, { created, dueAt: latestAt, latestAt });
-    ports.gatesInHand.add(uid);
+    ports.claimedGates.add(uid);
     this.#recordWrite(created);
     this.#onPodChange(created);
   }
@@ -129,7 +129,8 @@ export class NewGates {
     if (waiting === undefined) return;
     const quietAt = this.#options.ports.monotonicMs() + QUIET_PERIOD_MS;
     const pod = this.#getLatest(waiting.created);
-    waiting.dueAt = pod !== undefined && isComingUp(pod) ? waiting.latestAt : Math.min(waiting.latestAt, quietAt);
+    waiting.dueAt =
+      pod !== undefined && awaitsSchedulerOrKubelet(pod) ? waiting.latestAt : Math.min(waiting.latestAt, quietAt);
     this.#check(uid);
   }
 
@@ -137,7 +138,7 @@ export class NewGates {
     const waiting = this.#waiting.get(uid);
     if (waiting === undefined || waiting.isQueued) return;
     const pod = this.#getLatest(waiting.created);
-    const isWanted = pod !== undefined && isActive(pod) && mayOpenGate(pod, this.#options.tools.nowMs());
+    const isWanted = pod !== undefined && isActive(pod) && canOpenReadinessGate(pod, this.#options.tools.nowMs());
     if (isWanted && !hasStarted(pod) && this.#options.ports.monotonicMs() < waiting.dueAt) return;
     if (isWanted) this.#enqueue(uid, waiting);
     else this.#drop(uid);
@@ -145,10 +146,10 @@ export class NewGates {
   }
 
   #enqueue(uid: string, waiting: PendingGate): void {
-    const { lanes: limiter, log } = this.#options.ports;
+    const { limiter, log } = this.#options.ports;
     waiting.isQueued = true;
     limiter
-      .gates(() => this.#open(uid))
+      .runGatePatch(() => this.#open(uid))
       .catch((err: unknown) => {
         log.warn({ err, pod: waiting.created.metadata.name }, 'failed to open the readiness gate of a new pod');
       });
@@ -156,7 +157,7 @@ export class NewGates {
 
   #drop(uid: string): void {
     this.#waiting.delete(uid);
-    this.#options.ports.gatesInHand.delete(uid);
+    this.#options.ports.claimedGates.delete(uid);
   }
 
   #notifyIfIdle(): void {
@@ -171,7 +172,7 @@ export class NewGates {
     this.#inFlight += 1;
     try {
       const pod = this.#getLatest(waiting.created);
-      const outcome = pod === undefined ? undefined : await openGate(this.#options.tools, pod);
+      const outcome = pod === undefined ? undefined : await openReadinessGate(this.#options.tools, pod);
       if (outcome?.result === 'done' && outcome.pod !== undefined) this.#onOpened(outcome.pod);
     } finally {
       this.#inFlight -= 1;
@@ -182,7 +183,7 @@ export class NewGates {
 
   #onOpened(pod: Pod): void {
     this.#recordWrite(pod);
-    this.#options.opened(pod);
+    this.#options.onOpened(pod);
   }
 
   /** Returns undefined if the pod is gone. */

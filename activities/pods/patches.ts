@@ -4,15 +4,15 @@
  */
 
 import {
-  closeGatePatch,
+  buildImagePatch,
+  buildMetadataPatch,
+  buildReadinessGateOffPatch,
+  buildReadinessGateOnPatch,
   type InPlacePolicy,
-  openGatePatch,
-  patchImagesPatch,
-  patchMetadataPatch,
 } from '../../core/pods/in-place/patches.ts';
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { ownerReference } from '../../core/pods/new-pod.ts';
-import { conditionOf, gateOf, revisionOf } from '../../core/pods/predicates.ts';
+import { conditionOf, getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import {
   FENCE_ANNOTATION,
@@ -20,10 +20,14 @@ import {
   READINESS_GATE,
   UPDATED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
-import { markAnnotations, UNCHOSEN, WITHOUT_MARKS } from '../../core/workload/plan/hooks/mark-annotations.ts';
-import { hookOf } from '../../core/workload/plan/hooks/pod-hooks.ts';
-import { markOf, owedMarkOf } from '../../core/workload/plan/pod-view.ts';
-import { stillWanted } from '../../core/workload/plan/revalidate.ts';
+import {
+  buildMarkAnnotations,
+  REMOVE_ALL_MARKS,
+  REMOVE_MOVE_MARK,
+} from '../../core/workload/plan/hooks/mark-annotations.ts';
+import { getLifecycleHook } from '../../core/workload/plan/hooks/pod-hooks.ts';
+import { getMoveMark, getPostUpdateMark } from '../../core/workload/plan/pod-view.ts';
+import { isMoveStillValid } from '../../core/workload/plan/revalidate.ts';
 import type { Mark, Move, Revision } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
@@ -49,8 +53,8 @@ export class RevisionMissing extends Error {
 }
 
 /** The returned `body` function throws `RevisionMissing` if a revision that it needs is gone. */
-export function patchFor(item: PatchMove, context: PatchContext): PodPatch {
-  const isStillWanted = (pod: Pod) => stillWanted(pod, item, context.nowMs());
+export function buildMovePatch(item: PatchMove, context: PatchContext): PodPatch {
+  const isStillWanted = (pod: Pod) => isMoveStillValid(pod, item, context.nowMs());
   switch (item.act) {
     case 'close-gate':
       return { ...closeGate(item, context), isStillWanted };
@@ -77,29 +81,29 @@ type BasePatch = Omit<PodPatch, 'isStillWanted'>;
 
 function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchContext): BasePatch {
   return {
-    body: (pod) => closeGatePatch(pod, revision, nowMs()),
+    body: (pod) => buildReadinessGateOffPatch(pod, revision, nowMs()),
     subresource: 'status',
     isDone: (pod) => {
       const gate = conditionOf(pod, READINESS_GATE);
       return gate?.status === 'False' && gate.reason === GATE_CLOSED_REASON && gate.message === revision;
     },
-    spends,
+    isDisruptive: spends,
   };
 }
 
 function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
   const { revisions, policy, nowMs, workload } = context;
-  const hookAfter = hookOf(workload, 'postinplace')?.templateName;
+  const hookAfter = getLifecycleHook(workload, 'postinplace')?.templateName;
   return {
     body: (pod) => {
       const from = templateOf(revisions, revisionOf(pod));
       const to = { name: revision, template: templateOf(revisions, revision) };
-      return patchImagesPatch(pod, { from, to, policy, isHot, hookAfter }, nowMs());
+      return buildImagePatch(pod, { from, to, policy, isHot, hookAfter }, nowMs());
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.
     isDone: (pod) => revisionOf(pod) === revision && !['grace', 'next'].includes(inPlaceStageOf(pod, nowMs()).stage),
-    spends,
+    isDisruptive: spends,
   };
 }
 
@@ -107,37 +111,37 @@ function patchMetadata({ revision }: MoveOf<'patch-metadata'>, { revisions }: Pa
   return {
     body: (pod) => {
       const to = { name: revision, template: templateOf(revisions, revision) };
-      return patchMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to);
+      return buildMetadataPatch(pod, templateOf(revisions, revisionOf(pod)), to);
     },
     isDone: (pod) => revisionOf(pod) === revision,
-    spends: false,
+    isDisruptive: false,
   };
 }
 
 function openGate({ nowMs }: PatchContext): BasePatch {
   return {
-    body: (pod) => openGatePatch(pod, nowMs()),
+    body: (pod) => buildReadinessGateOnPatch(pod, nowMs()),
     subresource: 'status',
-    isDone: (pod) => gateOf(pod) === 'open',
-    spends: false,
+    isDone: (pod) => getReadinessGateState(pod) === 'open',
+    isDisruptive: false,
   };
 }
 
 function mark({ mark: wanted }: MoveOf<'mark'>): BasePatch {
   const isUpdated = wanted.kind === 'updated';
   return {
-    body: (pod) => annotate(pod, markAnnotations(wanted)),
-    isDone: (pod) => isSameMark(isUpdated ? owedMarkOf(pod) : markOf(pod), wanted),
-    spends: false,
+    body: (pod) => annotate(pod, buildMarkAnnotations(wanted)),
+    isDone: (pod) => isSameMark(isUpdated ? getPostUpdateMark(pod) : getMoveMark(pod), wanted),
+    isDisruptive: false,
   };
 }
 
 function unmark({ kind }: MoveOf<'unmark'>): BasePatch {
-  const annotations = kind === 'updated' ? { [UPDATED_ANNOTATION]: null } : UNCHOSEN;
+  const annotations = kind === 'updated' ? { [UPDATED_ANNOTATION]: null } : REMOVE_MOVE_MARK;
   return {
     body: (pod) => annotate(pod, annotations),
     isDone: (pod) => Object.keys(annotations).every((key) => pod.metadata.annotations?.[key] === undefined),
-    spends: false,
+    isDisruptive: false,
   };
 }
 
@@ -146,7 +150,7 @@ function fence(value: string): BasePatch {
   return {
     body: (pod) => annotate(pod, { [FENCE_ANNOTATION]: value }),
     isDone: (pod) => pod.metadata.annotations?.[FENCE_ANNOTATION] === value,
-    spends: false,
+    isDisruptive: false,
   };
 }
 
@@ -157,7 +161,7 @@ function adopt(workload: GameWorkload): BasePatch {
       metadata: { uid, resourceVersion, ownerReferences: [ownerReference(workload)] },
     }),
     isDone: (pod) => isControlledBy(pod, workload.metadata.uid),
-    spends: false,
+    isDisruptive: false,
   };
 }
 
@@ -167,12 +171,12 @@ function release({ metadata: { uid: owner } }: GameWorkload): BasePatch {
       metadata: {
         uid,
         resourceVersion,
-        annotations: WITHOUT_MARKS,
+        annotations: REMOVE_ALL_MARKS,
         ownerReferences: [{ $patch: 'delete', uid: owner }],
       },
     }),
     isDone: (pod) => !isControlledBy(pod, owner),
-    spends: false,
+    isDisruptive: false,
   };
 }
 

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { gateOf } from '../../core/pods/predicates.ts';
+import { getReadinessGateState } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { type GateOpener, startGateOpener } from './readiness-gate-opener.ts';
 
@@ -13,8 +13,8 @@ afterEach(async () => {
   await Promise.all(openers.splice(0).map((opener) => opener.stop()));
 });
 
-function start({ ports }: PodScene, isTemporalUnavailable = false): void {
-  openers.push(startGateOpener({ ...ports, patienceMs: 0, isAlone: () => isTemporalUnavailable }));
+function start({ ports }: PodActivityFixture, isTemporalUnavailable = false): void {
+  openers.push(startGateOpener({ ...ports, quietPeriodMs: 0, isTemporalUnavailable: () => isTemporalUnavailable }));
 }
 
 const podWithoutConditions = (change: (pod: Pod) => void = () => undefined) =>
@@ -26,20 +26,23 @@ const podWithoutConditions = (change: (pod: Pod) => void = () => undefined) =>
     .build();
 
 /** Runs the opener and returns whether it opened lobby-a. A sentinel pod, handled last, shows when the pass is over. */
-async function isOpened(fixture: PodScene, isTemporalUnavailable = false): Promise<boolean> {
+async function isOpened(fixture: PodActivityFixture, isTemporalUnavailable = false): Promise<boolean> {
   fixture.adopt(
     aPod('r2', 'lobby-z')
       .with((pod) => Object.assign(pod.status!, { conditions: [] }))
       .build(),
   );
   start(fixture, isTemporalUnavailable);
-  await eventually('the gate of the sentinel pod is open', () => gateOf(fixture.cluster.pod('lobby-z')!) === 'open');
-  return gateOf(fixture.cluster.pod('lobby-a')!) === 'open';
+  await eventually(
+    'the gate of the sentinel pod is open',
+    () => getReadinessGateState(fixture.cluster.pod('lobby-z')!) === 'open',
+  );
+  return getReadinessGateState(fixture.cluster.pod('lobby-a')!) === 'open';
 }
 
 describe('the readiness gate opener', () => {
   it('sets a missing readiness gate condition True', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.adopt(podWithoutConditions());
     expect(await isOpened(fixture)).toBe(true);
   });
@@ -64,20 +67,20 @@ describe('the readiness gate opener', () => {
       },
     ],
   ])('skips %s', async (_title, change) => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.adopt(podWithoutConditions(change));
     expect(await isOpened(fixture)).toBe(false);
   });
 
   it('skips a pod claimed by a move attempt in the same process', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const { metadata } = fixture.adopt(podWithoutConditions());
-    fixture.ports.gatesInHand.add(metadata.uid ?? '');
+    fixture.ports.claimedGates.add(metadata.uid ?? '');
     expect(await isOpened(fixture)).toBe(false);
   });
 
   it('skips pods that no workload controls', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.put('pods', podWithoutConditions());
     expect(await isOpened(fixture)).toBe(false);
   });
@@ -101,21 +104,21 @@ describe('the readiness gate opener', () => {
       ['is left to the workflow while Temporal is available', 'c-2', false, false],
       ['stays closed before the restart', 'c-1', true, false],
     ])('%s', async (_title, containerID, isTemporalUnavailable, want) => {
-      const fixture = new PodScene();
+      const fixture = new PodActivityFixture();
       fixture.adopt(updated(containerID));
       expect(await isOpened(fixture, isTemporalUnavailable)).toBe(want);
     });
 
     it('is opened at the completion deadline without a change to the pod', async () => {
-      const fixture = new PodScene();
+      const fixture = new PodActivityFixture();
       fixture.adopt(updated('c-1'));
       expect(await isOpened(fixture, true)).toBe(false);
       fixture.nowMs += 60_000;
-      await eventually('the gate is open', () => gateOf(fixture.cluster.pod('lobby-a')!) === 'open');
+      await eventually('the gate is open', () => getReadinessGateState(fixture.cluster.pod('lobby-a')!) === 'open');
     });
 
     it('stays closed while the workload is suspended', async () => {
-      const fixture = new PodScene();
+      const fixture = new PodActivityFixture();
       const { workload } = fixture;
       const annotations = { 'holdfast.dev/suspend': 'true' };
       fixture.cluster.put('gamedeployments', { ...workload, metadata: { ...workload.metadata, annotations } });
@@ -125,7 +128,7 @@ describe('the readiness gate opener', () => {
   });
 
   it('postpones a pod that keeps changing, for at most 6 s', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     let nowMs = 0;
     fixture.monotonicMs = () => nowMs;
     fixture.adopt(podWithoutConditions());
@@ -136,17 +139,17 @@ describe('the readiness gate opener', () => {
     nowMs = 1_900;
     fixture.cluster.touch('lobby-a');
     nowMs = 2_000;
-    await eventually('the other gate is open', () => gateOf(fixture.cluster.pod('lobby-b')!) === 'open');
-    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('absent');
+    await eventually('the other gate is open', () => getReadinessGateState(fixture.cluster.pod('lobby-b')!) === 'open');
+    expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('absent');
     for (nowMs of [3_800, 5_600, 6_000]) fixture.cluster.touch('lobby-a');
-    await eventually('the gate is open', () => gateOf(fixture.cluster.pod('lobby-a')!) === 'open');
+    await eventually('the gate is open', () => getReadinessGateState(fixture.cluster.pod('lobby-a')!) === 'open');
   });
 
   it('retries after a failure', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.adopt(podWithoutConditions());
     fixture.cluster.fail({ verb: 'patch', name: 'lobby-a', error: apiError('unavailable') });
     start(fixture);
-    await eventually('the gate is open', () => gateOf(fixture.cluster.pod('lobby-a')!) === 'open');
+    await eventually('the gate is open', () => getReadinessGateState(fixture.cluster.pod('lobby-a')!) === 'open');
   });
 });

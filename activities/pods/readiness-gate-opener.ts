@@ -3,30 +3,30 @@
  * runs one. It sets a missing condition True. While Temporal is unavailable, it also opens the gate after a completed
  * in-place update. It never opens a gate whose update is still pending.
  */
-import { mayOpenGate } from '../../core/pods/in-place/state.ts';
-import { gateOf, isActive, isComingUp } from '../../core/pods/predicates.ts';
+import { canOpenReadinessGate } from '../../core/pods/in-place/state.ts';
+import { awaitsSchedulerOrKubelet, getReadinessGateState, isActive } from '../../core/pods/predicates.ts';
 import { isSuspended } from '../../core/workload/suspension.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import type { Logger, Stores } from '../ports.ts';
-import { ownerIn, ownerKeyOf, type WorkloadStores } from '../workload/kinds.ts';
-import type { Lanes } from './write-limiter.ts';
-import { openGate } from './writes.ts';
+import { getCachedOwner, ownerKeyOf, type WorkloadStores } from '../workload/kinds.ts';
+import type { WriteLimiter } from './write-limiter.ts';
+import { openReadinessGate } from './writes.ts';
 
 export interface GateOpenerOptions {
   client: KubernetesClient;
   stores: WorkloadStores & Pick<Stores, 'pods'>;
   /** Concurrency limit shared with `NewPodGates`. Omit it if the process runs no moves. */
-  lanes?: Pick<Lanes, 'gates'>;
+  limiter?: Pick<WriteLimiter, 'runGatePatch'>;
   /** UIDs of pods whose gates a move attempt in this process will open. Omit it if the process runs no moves. */
-  gatesInHand?: ReadonlySet<string>;
+  claimedGates?: ReadonlySet<string>;
   /** Whether workflows are currently unable to finish updates. Defaults to false. */
-  isAlone?: () => boolean;
+  isTemporalUnavailable?: () => boolean;
   nowMs: () => number;
   monotonicMs: () => number;
   log: Logger;
   /** Overrides `QUIET_PERIOD_MS`. */
-  patienceMs?: number;
+  quietPeriodMs?: number;
 }
 
 /**
@@ -86,15 +86,15 @@ class StoreGateOpener implements GateOpener {
   }
 
   #postpone(pod: Pod, latestAt = this.#options.monotonicMs() + MAX_WAIT_MS): void {
-    const quietAt = this.#options.monotonicMs() + (this.#options.patienceMs ?? QUIET_PERIOD_MS);
-    const dueAt = isComingUp(pod) ? latestAt : Math.min(quietAt, latestAt);
+    const quietAt = this.#options.monotonicMs() + (this.#options.quietPeriodMs ?? QUIET_PERIOD_MS);
+    const dueAt = awaitsSchedulerOrKubelet(pod) ? latestAt : Math.min(quietAt, latestAt);
     this.#waiting.set(pod.metadata.uid ?? '', { dueAt, latestAt });
   }
 
   #poll(): void {
     if (this.#isBusy) return;
     const now = this.#options.monotonicMs();
-    const isUnclaimed = (uid: string) => this.#options.gatesInHand?.has(uid) !== true;
+    const isUnclaimed = (uid: string) => this.#options.claimedGates?.has(uid) !== true;
     const dueEntries = [...this.#waiting].filter(([uid, { dueAt }]) => dueAt <= now && isUnclaimed(uid));
     const due = dueEntries.map(([uid]) => this.#getPod(uid));
     const batch = due.filter((pod) => pod !== undefined && this.#shouldOpen(pod)).slice(0, BATCH_SIZE) as Pod[];
@@ -113,22 +113,22 @@ class StoreGateOpener implements GateOpener {
 
   /** After an update, the workflow normally opens the gate as part of a wave. */
   #shouldOpen(pod: Pod): boolean {
-    if (gateOf(pod) === 'absent') return true;
-    const { isAlone: isTemporalUnavailable, stores, nowMs } = this.#options;
+    if (getReadinessGateState(pod) === 'absent') return true;
+    const { isTemporalUnavailable, stores, nowMs } = this.#options;
     return (
       isTemporalUnavailable?.() === true &&
-      mayOpenGate(pod, nowMs()) &&
-      !isSuspended(ownerIn(stores, pod)?.metadata ?? {})
+      canOpenReadinessGate(pod, nowMs()) &&
+      !isSuspended(getCachedOwner(stores, pod)?.metadata ?? {})
     );
   }
 
   async #open(pod: Pod): Promise<void> {
-    const { client, nowMs, log, lanes: limiter } = this.#options;
-    const opening = () => openGate({ client, nowMs, fence: { isOpen: () => !this.#isStopped } }, pod);
+    const { client, nowMs, log, limiter } = this.#options;
+    const opening = () => openReadinessGate({ client, nowMs, fence: { isOpen: () => !this.#isStopped } }, pod);
     // Schedule a retry. The entry is removed once the watch shows the gate open.
     this.#postpone(pod);
     try {
-      await (limiter === undefined ? opening() : limiter.gates(opening));
+      await (limiter === undefined ? opening() : limiter.runGatePatch(opening));
     } catch (err) {
       log.warn({ err, pod: pod.metadata.name }, 'failed to open the readiness gate of a pod');
     }
@@ -137,4 +137,4 @@ class StoreGateOpener implements GateOpener {
 
 /** Whether this is a managed pod whose gate can be opened now or after its completion deadline. */
 const isWaitingForGate = (pod: Pod): boolean =>
-  ownerKeyOf(pod) !== undefined && isActive(pod) && mayOpenGate(pod, Number.POSITIVE_INFINITY);
+  ownerKeyOf(pod) !== undefined && isActive(pod) && canOpenReadinessGate(pod, Number.POSITIVE_INFINITY);

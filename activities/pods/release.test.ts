@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { gateOf } from '../../core/pods/predicates.ts';
+import { getReadinessGateState } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { EventNote } from '../../kubernetes/event-format.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, KEY, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { releasePods } from './release.ts';
 
 const notes: EventNote[] = [];
-const portsOf = ({ ports }: PodScene) => ({
+const portsOf = ({ ports }: PodActivityFixture) => ({
   ...ports,
   recorder: { record: (note: EventNote) => void notes.push(note) },
 });
 
-const putRun = (fixture: PodScene, podUid: string) =>
+const putRun = (fixture: PodActivityFixture, podUid: string) =>
   fixture.cluster.put('hookruns', {
     metadata: { name: 'predelete-a', namespace: 'default', labels: { 'holdfast.dev/pod-uid': podUid } },
   });
@@ -41,7 +41,7 @@ const restarting = (pod: Pod) => {
 
 describe('releasePods', () => {
   it('removes marks and their HookRuns', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const mark = JSON.stringify({ kind: 'scale-in', attempt: '1', hookRun: 'predelete-a' });
     const annotations = { 'holdfast.dev/move': mark, 'io.tencent.bcs.dev/game-pod-deleting': 'true', mine: 'stays' };
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated(annotations).build());
@@ -53,7 +53,7 @@ describe('releasePods', () => {
   });
 
   it('keeps a HookRun that a mark names but that belongs to another pod', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const mark = JSON.stringify({ kind: 'scale-in', attempt: '1', hookRun: 'predelete-a' });
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated({ 'holdfast.dev/move': mark }).build());
     putRun(fixture, 'another pod');
@@ -63,7 +63,7 @@ describe('releasePods', () => {
   });
 
   it('releases only pods of its own kind if two workloads share a name', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const mark = JSON.stringify({ kind: 'scale-in', attempt: '1', hookRun: 'predelete' });
     const marked = (name: string, labels: Record<string, string>) => {
       const pod = aPod('r1', name).annotated({ 'holdfast.dev/move': mark }).build();
@@ -80,21 +80,21 @@ describe('releasePods', () => {
   });
 
   it('opens the readiness gate of a pod in its grace period', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').with(inGracePeriod).build());
     await releasePods(portsOf(fixture), request, anAttempt());
-    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('open');
+    expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('open');
   });
 
   it('waits for the container to restart before opening the readiness gate', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.put('pods', aPod('r2', 'lobby-a').with(restarting).build());
     const releasing = releasePods(portsOf(fixture), request, anAttempt());
     await eventually(
       'pods were listed twice',
       () => fixture.cluster.requests.filter((r) => r === 'list pods').length > 1,
     );
-    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('closed');
+    expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('closed');
     fixture.cluster.touch('lobby-a', (pod) => {
       Object.assign(pod.status!.containerStatuses![0]!, {
         containerID: 'containerd://new',
@@ -102,11 +102,11 @@ describe('releasePods', () => {
       });
     });
     await releasing;
-    expect(gateOf(fixture.cluster.pod('lobby-a')!)).toBe('open');
+    expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('open');
   });
 
   it('records an event on a pod that cannot be released, and fails so that Temporal retries', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.put('pods', aPod('r1', 'lobby-a').with(inGracePeriod).build());
     const error = apiError('forbidden', 'denied by a webhook');
     fixture.cluster.fail({ verb: 'patch', name: 'lobby-a', error, times: 9 });
@@ -123,14 +123,14 @@ describe('releasePods', () => {
   });
 
   it.each([
-    ['a pod that has a controller', (fixture: PodScene, pod: Pod) => fixture.adopt(pod)],
+    ['a pod that has a controller', (fixture: PodActivityFixture, pod: Pod) => fixture.adopt(pod)],
     [
       'a pod whose name does not match the workload',
-      (fixture: PodScene, pod: Pod) =>
+      (fixture: PodActivityFixture, pod: Pod) =>
         fixture.cluster.put('pods', { ...pod, metadata: { ...pod.metadata, name: 'other-a' } }),
     ],
   ])('skips %s', async (_title, put) => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     const pod = put(
       fixture,
       aPod('r1', 'lobby-a')

@@ -3,23 +3,23 @@
  * of partly updated pods, so that the pods no longer depend on Holdfast. Skips pods that have a controller.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { identityLabelOf, isNamedBy } from '../../core/pods/adoption.ts';
-import { openGatePatch } from '../../core/pods/in-place/patches.ts';
+import { hasWorkloadIdentity, identityLabelOf } from '../../core/pods/adoption.ts';
+import { buildReadinessGateOnPatch } from '../../core/pods/in-place/patches.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
-import { gateOf, isActive } from '../../core/pods/predicates.ts';
+import { getReadinessGateState, isActive } from '../../core/pods/predicates.ts';
 import { hasController } from '../../core/util/ownership.ts';
-import { WITHOUT_MARKS } from '../../core/workload/plan/hooks/mark-annotations.ts';
-import { runsNamedBy } from '../../core/workload/plan/pod-view.ts';
-import { sentence } from '../../core/workload/status/message.ts';
+import { REMOVE_ALL_MARKS } from '../../core/workload/plan/hooks/mark-annotations.ts';
+import { getMarkedHookRunNames } from '../../core/workload/plan/pod-view.ts';
+import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
-import { type Attempt, whileBeating } from '../attempt.ts';
+import { type Attempt, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import type { WorkloadKey } from '../workload/types.ts';
-import { dropHookRun, runOfPod } from './marks.ts';
-import type { Outcome } from './write-outcome.ts';
+import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
+import type { WriteOutcome } from './write-outcome.ts';
 import { type PodPatch, patchPod, type WriteTools } from './writes.ts';
 
 export interface ReleasePorts extends Ports {
@@ -42,7 +42,7 @@ export async function releasePods(
   request: { key: WorkloadKey; uid: string },
   attempt: Attempt,
 ): Promise<void> {
-  await whileBeating(attempt, async () => {
+  await withHeartbeat(attempt, async () => {
     const { signal } = attempt;
     const endsAt = ports.monotonicMs() + RESTART_TIMEOUT_MS;
     const tools = { client: ports.client, nowMs: ports.nowMs, fence: { isOpen: () => !signal.aborted } };
@@ -69,12 +69,12 @@ async function listUnreleasedPods({ client }: Ports, key: WorkloadKey, signal: A
   const { namespace, kind, name } = key;
   const { items } = await client.list(podType, { namespace, labelSelector: identityLabelOf(kind), signal });
   return items.filter((pod) => {
-    return isHeld(pod) && isNamedBy(kind, name, pod);
+    return needsRelease(pod) && hasWorkloadIdentity(kind, name, pod);
   });
 }
 
 /** Whether an orphaned pod still has a mark, or a readiness gate that is not True. */
-export const isHeld = (pod: Pod): boolean =>
+export const needsRelease = (pod: Pod): boolean =>
   !hasController(pod) && isActive(pod) && (isMarked(pod) || isGateBlocking(pod));
 
 function recordReleaseFailure(
@@ -84,7 +84,9 @@ function recordReleaseFailure(
   failure: string | null,
 ): void {
   if (failure === null) return;
-  const note = sentence(`${kind} ${name} was deleted, and this pod could not be released: ${failure}; will retry`);
+  const note = formatStatusMessage(
+    `${kind} ${name} was deleted, and this pod could not be released: ${failure}; will retry`,
+  );
   recorder.record({
     regarding: referenceTo({ ...pod, apiVersion: 'v1', kind: 'Pod' }),
     type: 'Warning',
@@ -95,9 +97,10 @@ function recordReleaseFailure(
 }
 
 const isMarked = ({ metadata }: Pod): boolean =>
-  Object.keys(WITHOUT_MARKS).some((key) => metadata.annotations?.[key] !== undefined);
+  Object.keys(REMOVE_ALL_MARKS).some((key) => metadata.annotations?.[key] !== undefined);
 
-const isGateBlocking = (pod: Pod): boolean => gateOf(pod) === 'closed' || gateOf(pod) === 'absent';
+const isGateBlocking = (pod: Pod): boolean =>
+  getReadinessGateState(pod) === 'closed' || getReadinessGateState(pod) === 'absent';
 
 /** Returns null if the pod is released or gone, and otherwise the reason for the failure. */
 async function release(ports: Ports, tools: WriteTools, pod: Pod): Promise<string | null> {
@@ -110,32 +113,32 @@ async function release(ports: Ports, tools: WriteTools, pod: Pod): Promise<strin
 /** Skips HookRuns that are missing from the store. */
 async function deleteHookRuns({ stores, log }: Ports, tools: WriteTools, { metadata, ...pod }: Pod): Promise<void> {
   const { namespace = '' } = metadata;
-  for (const name of runsNamedBy({ metadata, ...pod })) {
+  for (const name of getMarkedHookRunNames({ metadata, ...pod })) {
     const stored = stores.hookRuns.get({ namespace, name });
-    const uid = stored && runOfPod(name, metadata.uid, [stored])?.metadata.uid;
+    const uid = stored && findPodHookRun(name, metadata.uid, [stored])?.metadata.uid;
     const warn = (err: unknown) => log.warn({ err, hookRun: name }, 'failed to delete HookRun');
-    if (uid !== undefined) await dropHookRun(tools, { namespace, name, uid }, warn);
+    if (uid !== undefined) await terminateAndDeleteHookRun(tools, { namespace, name, uid }, warn);
   }
 }
 
-function describeFailure(outcome: Outcome): string | null {
+function describeFailure(outcome: WriteOutcome): string | null {
   if (outcome.result === 'done' || outcome.result === 'gone') return null;
   return outcome.result === 'refused' ? outcome.message : 'the write got no response or conflicted with another write';
 }
 
 const unmarkPatch: PodPatch = {
   body: ({ metadata: { uid, resourceVersion } }) => ({
-    metadata: { uid, resourceVersion, annotations: WITHOUT_MARKS },
+    metadata: { uid, resourceVersion, annotations: REMOVE_ALL_MARKS },
   }),
   isDone: (pod) => !isMarked(pod),
-  spends: false,
+  isDisruptive: false,
   isStillWanted: isMarked,
 };
 
 const openPatch = ({ nowMs }: Ports): PodPatch => ({
-  body: (pod) => openGatePatch(pod, nowMs()),
+  body: (pod) => buildReadinessGateOnPatch(pod, nowMs()),
   subresource: 'status',
-  isDone: (pod) => gateOf(pod) === 'open',
-  spends: false,
+  isDone: (pod) => getReadinessGateState(pod) === 'open',
+  isDisruptive: false,
   isStillWanted: isGateBlocking,
 });

@@ -1,24 +1,27 @@
 import { describe, expect, it } from 'vitest';
 import { revisionOf } from '../../core/pods/predicates.ts';
-import type { Move, Unresolved } from '../../core/workload/plan/types.ts';
-import { unresolvedItem } from '../../core/workload/plan/unresolved-writes.ts';
+import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, itemOf, PodScene, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, moveTargetOf, PodActivityFixture, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
 
-const run = (fixture: PodScene, items: Move[], attempt = anAttempt()) =>
+const run = (fixture: PodActivityFixture, items: Move[], attempt = anAttempt()) =>
   runMoves(fixture.ports, fixture.moveRequest(items), attempt);
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r2', reason: 'test' };
 
 describe('an attempt with a stale plan', () => {
   it('runs only the moves that a new plan also contains', async () => {
-    const fixture = new PodScene({ replicas: 1, updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' } });
+    const fixture = new PodActivityFixture({
+      replicas: 1,
+      updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' },
+    });
     const pod = fixture.adopt(aPod('r1', 'lobby-a').build());
-    const item: Move = { act: 'close-gate', ...itemOf(pod), revision: 'r2', thenPatch: true, spends: true };
-    const other: Move = { act: 'unmark', ...itemOf(pod), hookRun: 'x' };
+    const item: Move = { act: 'close-gate', ...moveTargetOf(pod), revision: 'r2', thenPatch: true, spends: true };
+    const other: Move = { act: 'unmark', ...moveTargetOf(pod), hookRun: 'x' };
     const request = fixture.moveRequest([item, other], { asOfMs: fixture.nowMs - 5_001 });
     expect(summaryOf(await runMoves(fixture.ports, request, anAttempt()))).toEqual({
       done: 1,
@@ -29,9 +32,12 @@ describe('an attempt with a stale plan', () => {
   });
 
   it('leaves a changed pod to the next wave, because the workflow only tracks the planned resourceVersion', async () => {
-    const fixture = new PodScene({ replicas: 1, updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' } });
+    const fixture = new PodActivityFixture({
+      replicas: 1,
+      updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' },
+    });
     const pod = fixture.adopt(aPod('r1', 'lobby-a').build());
-    const item: Move = { act: 'close-gate', ...itemOf(pod), revision: 'r2', thenPatch: true, spends: true };
+    const item: Move = { act: 'close-gate', ...moveTargetOf(pod), revision: 'r2', thenPatch: true, spends: true };
     fixture.cluster.touch('lobby-a');
     const request = fixture.moveRequest([item], { asOfMs: fixture.nowMs - 5_001 });
     expect(summaryOf(await runMoves(fixture.ports, request, anAttempt()))).toEqual({
@@ -43,10 +49,13 @@ describe('an attempt with a stale plan', () => {
   });
 
   it('makes no disruptive move once the budget is used up', async () => {
-    const fixture = new PodScene({ replicas: 2, updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' } });
+    const fixture = new PodActivityFixture({
+      replicas: 2,
+      updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' },
+    });
     const pod = fixture.adopt(aPod('r1', 'lobby-a').build());
     fixture.adopt(aPod('r1', 'lobby-b').notReady(1_000).build());
-    const item: Move = { act: 'close-gate', ...itemOf(pod), revision: 'r2', thenPatch: true, spends: true };
+    const item: Move = { act: 'close-gate', ...moveTargetOf(pod), revision: 'r2', thenPatch: true, spends: true };
     const request = fixture.moveRequest([item], { asOfMs: fixture.nowMs - 5_001 });
     expect(summaryOf(await runMoves(fixture.ports, request, anAttempt()))).toEqual({
       done: 0,
@@ -57,7 +66,7 @@ describe('an attempt with a stale plan', () => {
   });
 
   it('reuses the planned pod names', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const request = fixture.moveRequest([create], { asOfMs: fixture.nowMs - 60_000 });
     expect(summaryOf(await runMoves(fixture.ports, request, anAttempt()))).toEqual({
       done: 1,
@@ -70,7 +79,7 @@ describe('an attempt with a stale plan', () => {
 
 describe('a batch whose plan goes stale while it runs', () => {
   /** Makes every create take two seconds, and calls `afterCreate` after each. */
-  const slowDownCreates = (fixture: PodScene, afterCreate: () => void = () => undefined) => {
+  const slowDownCreates = (fixture: PodActivityFixture, afterCreate: () => void = () => undefined) => {
     const create = fixture.ports.client.create.bind(fixture.ports.client);
     fixture.ports.client.create = async (type, object, options) => {
       fixture.nowMs += 2_000;
@@ -82,13 +91,13 @@ describe('a batch whose plan goes stale while it runs', () => {
   const creates = Array.from({ length: 40 }, (_, index): Move => ({ ...create, pod: `lobby-${index}` }));
 
   it('replans the remaining moves and continues', async () => {
-    const fixture = new PodScene({ replicas: 40 });
+    const fixture = new PodActivityFixture({ replicas: 40 });
     slowDownCreates(fixture);
     expect(summaryOf(await run(fixture, creates))).toEqual({ done: 40, moved: 0, unresolved: [] });
   });
 
   it('drops moves that the new plan omits', async () => {
-    const fixture = new PodScene({ replicas: 40 });
+    const fixture = new PodActivityFixture({ replicas: 40 });
     const spec = { ...fixture.workload.spec, replicas: 25 };
     const metadata = { ...fixture.workload.metadata, generation: 2, resourceVersion: '5000' };
     slowDownCreates(fixture, () =>
@@ -102,7 +111,7 @@ describe('a batch whose plan goes stale while it runs', () => {
 
 describe('a batch that is canceled while replanning', () => {
   it('returns its completed and rejected moves, and does not report unsent moves as unknown', async () => {
-    const fixture = new PodScene({ replicas: 60 });
+    const fixture = new PodActivityFixture({ replicas: 60 });
     const attempt = anAttempt();
     fixture.cluster.fail({ verb: 'create', error: apiError('forbidden', 'exceeded quota') });
     const create60 = Array.from({ length: 60 }, (_, index): Move => ({ ...create, pod: `lobby-${index}` }));
@@ -127,10 +136,13 @@ describe('a batch that is canceled while replanning', () => {
 
 describe('a batch with writes that got no response', () => {
   it('counts them against the budget when replanning', async () => {
-    const fixture = new PodScene({ replicas: 22, updateStrategy: { maxUnavailable: 21, type: 'InplaceUpdate' } });
+    const fixture = new PodActivityFixture({
+      replicas: 22,
+      updateStrategy: { maxUnavailable: 21, type: 'InplaceUpdate' },
+    });
     const pods = Array.from({ length: 22 }, (_, index) => fixture.adopt(aPod('r1', `lobby-${index}`).build()));
     const items = pods.slice(0, 21).map((pod): Move => {
-      return { act: 'close-gate', ...itemOf(pod), revision: 'r2', thenPatch: true, spends: true };
+      return { act: 'close-gate', ...moveTargetOf(pod), revision: 'r2', thenPatch: true, spends: true };
     });
     const before = () => {
       fixture.nowMs += 1_000;
@@ -144,24 +156,24 @@ describe('a batch with writes that got no response', () => {
 
 describe('a batch with sibling batches in its wave', () => {
   const createFixture = () =>
-    new PodScene({ replicas: 2, updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' } });
+    new PodActivityFixture({ replicas: 2, updateStrategy: { maxUnavailable: 1, type: 'InplaceUpdate' } });
   const close = (pod: Pod): Move => {
-    return { act: 'close-gate', ...itemOf(pod), revision: 'r2', thenPatch: true, spends: true };
+    return { act: 'close-gate', ...moveTargetOf(pod), revision: 'r2', thenPatch: true, spends: true };
   };
-  const runLate = (fixture: PodScene, item: Move, siblings: Unresolved[]) =>
+  const runLate = (fixture: PodActivityFixture, item: Move, siblings: UnresolvedWrite[]) =>
     runMoves(fixture.ports, fixture.moveRequest([item], { siblings, asOfMs: fixture.nowMs - 5_001 }), anAttempt());
 
   it('counts their moves against the budget when replanning', async () => {
     const fixture = createFixture();
     const [own, other] = ['lobby-a', 'lobby-b'].map((name) => fixture.adopt(aPod('r1', name).build()));
-    const sent = unresolvedItem(close(other!), 'unknown');
+    const sent = toUnresolvedWrite(close(other!), 'unknown');
     expect(summaryOf(await runLate(fixture, close(own!), [sent]))).toEqual({ done: 0, moved: 1, unresolved: [] });
   });
 
   it('does not count a sibling move whose pod has already changed', async () => {
     const fixture = createFixture();
     const [own, other] = ['lobby-a', 'lobby-b'].map((name) => fixture.adopt(aPod('r1', name).build()));
-    const sent = unresolvedItem(close(other!), 'unknown');
+    const sent = toUnresolvedWrite(close(other!), 'unknown');
     fixture.cluster.touch('lobby-b');
     expect(summaryOf(await runLate(fixture, close(own!), [sent]))).toEqual({ done: 1, moved: 0, unresolved: [] });
   });
@@ -169,16 +181,16 @@ describe('a batch with sibling batches in its wave', () => {
 
 describe('a second attempt', () => {
   it('uses a consistent read and requires one for the next observation', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const result = await run(fixture, [create], anAttempt(2));
     expect(fixture.cluster.requests).toContain('list pods');
     expect([result.done, result.quorum]).toEqual([1, true]);
   });
 
   it('leaves a move of the first attempt unresolved if it may still be committed', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const pod = fixture.adopt(aPod('r2', 'lobby-a').build());
-    const item: Move = { act: 'delete', ...itemOf(pod), spends: true };
+    const item: Move = { act: 'delete', ...moveTargetOf(pod), spends: true };
     expect(summaryOf(await run(fixture, [item], anAttempt(2)))).toEqual({
       done: 0,
       moved: 0,
@@ -187,15 +199,15 @@ describe('a second attempt', () => {
   });
 
   it('resolves a move whose pod has a newer resourceVersion', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const pod = fixture.adopt(aPod('r2', 'lobby-a').build());
-    const item: Move = { act: 'delete', ...itemOf(pod), spends: true };
+    const item: Move = { act: 'delete', ...moveTargetOf(pod), spends: true };
     fixture.cluster.touch('lobby-a');
     expect(summaryOf(await run(fixture, [item], anAttempt(2)))).toEqual({ done: 0, moved: 1, unresolved: [] });
   });
 
   it('does nothing if the workload is gone', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.remove('gamedeployments', 'lobby');
     expect(summaryOf(await run(fixture, [create], anAttempt(2)))).toEqual({ done: 0, moved: 1, unresolved: [] });
   });

@@ -1,5 +1,5 @@
 /** Payloads of the activities that write to pods. Workflow histories store them, so field names must not change. */
-import type { Move, Unresolved } from '../../core/workload/plan/types.ts';
+import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import type { Fence, PlanContext, WorkloadKey } from '../workload/types.ts';
 
 export interface MoveRequest {
@@ -15,7 +15,7 @@ export interface MoveRequest {
    * Disruptive moves that other activities of the same wave are running. Replanning counts them against the budget
    * until they are observed.
    */
-  siblings?: Unresolved[];
+  siblings?: UnresolvedWrite[];
   /** When the state behind `items` was observed, in epoch milliseconds. */
   asOfMs: number;
 }
@@ -24,7 +24,7 @@ export interface MoveResult {
   done: number;
   /** Number of skipped moves: another writer changed the pod first, or the attempt dropped the move. */
   moved: number;
-  unresolved: Unresolved[];
+  unresolved: UnresolvedWrite[];
   /** `written` and `gone` are merged into the workflow's `Fence`. */
   written: Record<string, string>;
   gone: string[];

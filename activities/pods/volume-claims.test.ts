@@ -3,7 +3,11 @@ import type { Move } from '../../core/workload/plan/types.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { apiError, type Fault } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
-import { SET_KEY, SET_UID, SetScene } from '../../test/support/fixtures/stateful-set-activities.ts';
+import {
+  STATEFUL_SET_KEY,
+  STATEFUL_SET_UID,
+  StatefulSetActivityFixture,
+} from '../../test/support/fixtures/stateful-set-activities.ts';
 import { observe } from '../workload/observe.ts';
 import { runMoves } from './moves.ts';
 
@@ -15,8 +19,13 @@ const create: Extract<Move, { act: 'create' }> = {
   claims: ['data-lobby-0', 'logs-lobby-0'],
 };
 
-const run = (fixture: SetScene, attempt = anAttempt()) => {
-  const request = { ...fixture.moveRequest([create]), key: SET_KEY, uid: SET_UID, context: fixture.setContext() };
+const run = (fixture: StatefulSetActivityFixture, attempt = anAttempt()) => {
+  const request = {
+    ...fixture.moveRequest([create]),
+    key: STATEFUL_SET_KEY,
+    uid: STATEFUL_SET_UID,
+    context: fixture.statefulSetContext(),
+  };
   return runMoves(fixture.ports, request, attempt);
 };
 
@@ -24,7 +33,7 @@ const aClaim = (name: string): KubernetesObject => ({ metadata: { name, namespac
 
 describe('createPods with claims', () => {
   it('creates missing claims from their templates, without an owner, before the pod', async () => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     const result = await run(fixture);
     expect(summaryOf(result)).toEqual({ done: 1, moved: 0, unresolved: [] });
     expect(fixture.cluster.requests).toEqual([
@@ -47,7 +56,7 @@ describe('createPods with claims', () => {
   });
 
   it('uses an existing claim unchanged', async () => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     const before = fixture.cluster.put('persistentvolumeclaims', aClaim('data-lobby-0'));
     expect(summaryOf(await run(fixture))).toEqual({ done: 1, moved: 0, unresolved: [] });
     const [data] = fixture.cluster.all('persistentvolumeclaims');
@@ -75,7 +84,7 @@ describe('createPods with claims', () => {
       [],
     ],
   ])('%s', async (_title, fault, want, claims) => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     fixture.cluster.fail({ ...fault, plural: 'persistentvolumeclaims' });
     const result = await run(fixture);
     expect(summaryOf(result)).toEqual(want);
@@ -84,14 +93,14 @@ describe('createPods with claims', () => {
   });
 
   it('names the claim in the rejection', async () => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     const error = apiError('forbidden', 'exceeded quota');
     fixture.cluster.fail({ verb: 'create', plural: 'persistentvolumeclaims', error });
     expect((await run(fixture)).refusal).toBe('Creating pod lobby-0 was rejected: claim data-lobby-0: exceeded quota');
   });
 
   it('creates only the remaining claims on a retry', async () => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     fixture.cluster.put('persistentvolumeclaims', aClaim('data-lobby-0'));
     expect(summaryOf(await run(fixture, anAttempt(2)))).toEqual({ done: 1, moved: 0, unresolved: [] });
     expect(fixture.cluster.all('persistentvolumeclaims')).toHaveLength(2);
@@ -100,16 +109,16 @@ describe('createPods with claims', () => {
 });
 
 describe('observing a GameStatefulSet', () => {
-  const runObserve = (fixture: SetScene, quorum: boolean) => {
-    const request = fixture.observeRequest({ quorum, context: fixture.setContext() });
-    return observe(fixture.ports, { ...request, key: SET_KEY, uid: SET_UID }, anAttempt());
+  const runObserve = (fixture: StatefulSetActivityFixture, quorum: boolean) => {
+    const request = fixture.observeRequest({ quorum, context: fixture.statefulSetContext() });
+    return observe(fixture.ports, { ...request, key: STATEFUL_SET_KEY, uid: STATEFUL_SET_UID }, anAttempt());
   };
 
   it.each([
     ['from the stores', false],
     ['from the API server', true],
   ])('plans only the missing claims when reading %s', async (_title, quorum) => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     fixture.cluster.put('persistentvolumeclaims', aClaim('logs-lobby-0'));
     fixture.cluster.put('persistentvolumeclaims', { metadata: { name: 'data-lobby-0', namespace: 'elsewhere' } });
     const { moves, counts } = await runObserve(fixture, quorum);
@@ -118,7 +127,7 @@ describe('observing a GameStatefulSet', () => {
   });
 
   it('blocks a pod whose claim is terminating', async () => {
-    const fixture = new SetScene();
+    const fixture = new StatefulSetActivityFixture();
     const terminating = aClaim('data-lobby-0');
     terminating.metadata.deletionTimestamp = '2026-11-30T12:00:00Z';
     fixture.cluster.put('persistentvolumeclaims', terminating);

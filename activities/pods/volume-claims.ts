@@ -5,25 +5,30 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { persistentVolumeClaims } from '../../kubernetes/resource-types.ts';
-import type { MoveLedger } from './move-results.ts';
-import { failureOf, type Outcome } from './write-outcome.ts';
+import type { MoveResultCollector } from './move-results.ts';
+import { classifyWriteError, type WriteOutcome } from './write-outcome.ts';
 import type { WriteTools } from './writes.ts';
 
 interface ClaimContext {
   tools: WriteTools;
   workload: GameWorkload;
-  ledger: MoveLedger;
+  results: MoveResultCollector;
 }
 
 /**
  * Creates the named claims. Returns undefined if all of them now exist, and otherwise the outcome of the pod's create.
  */
-export async function createClaims(names: string[], pod: string, context: ClaimContext): Promise<Outcome | undefined> {
+export async function createClaims(
+  names: string[],
+  pod: string,
+  context: ClaimContext,
+): Promise<WriteOutcome | undefined> {
   const { workload } = context;
   for (const name of names) {
     const claim = isGameStatefulSet(workload) ? newClaim(workload, pod, name) : undefined;
     // The claim template may have been removed since planning. The next plan then uses the new spec.
-    const failure: Outcome | undefined = claim === undefined ? { result: 'moved' } : await createClaim(claim, context);
+    const failure: WriteOutcome | undefined =
+      claim === undefined ? { result: 'moved' } : await createClaim(claim, context);
     if (failure !== undefined) return failure;
   }
   return undefined;
@@ -31,17 +36,20 @@ export async function createClaims(names: string[], pod: string, context: ClaimC
 
 async function createClaim(
   claim: KubernetesObject,
-  { tools, ledger: results }: ClaimContext,
-): Promise<Outcome | undefined> {
+  { tools, results }: ClaimContext,
+): Promise<WriteOutcome | undefined> {
   // Claims are never deleted, so creating one requires state as fresh as creating its pod does.
   if (!tools.fence.isOpen(true)) return { result: 'moved' };
   const notAfter = tools.fence.notAfter?.(true);
   try {
-    results.saw(persistentVolumeClaims.plural, await tools.client.create(persistentVolumeClaims, claim, { notAfter }));
+    results.recordVersion(
+      persistentVolumeClaims.plural,
+      await tools.client.create(persistentVolumeClaims, claim, { notAfter }),
+    );
     return undefined;
   } catch (error) {
     if (isApiError(error, 'alreadyExists')) return undefined;
-    const failure = failureOf(error);
+    const failure = classifyWriteError(error);
     const isRejected = failure.kind === 'refused' || failure.kind === 'invalid';
     if (isRejected) return { result: 'refused', message: `claim ${claim.metadata.name}: ${failure.message}` };
     return failure.kind === 'indeterminate' ? await verifyClaimExists(claim, tools) : { result: 'moved' };
@@ -49,7 +57,10 @@ async function createClaim(
 }
 
 /** Reads the claim after a create without a response. A late commit is harmless: the pod waits for the next plan. */
-async function verifyClaimExists({ metadata }: KubernetesObject, { client }: WriteTools): Promise<Outcome | undefined> {
+async function verifyClaimExists(
+  { metadata }: KubernetesObject,
+  { client }: WriteTools,
+): Promise<WriteOutcome | undefined> {
   try {
     await client.get(persistentVolumeClaims, metadata);
     return undefined;

@@ -10,7 +10,7 @@ export const SEND_WINDOW_MS = 40_000;
  * Maximum age of the observed state when a disruptive write is sent. It ensures that changes by other actors are taken
  * into account within 5 s, even in a slow batch.
  */
-export const SPEND_WITHIN_MS = 4_500;
+export const MAX_DISRUPTIVE_PLAN_AGE_MS = 4_500;
 /**
  * A longer freeze may have exceeded the 10 s heartbeat timeout, so Temporal may have retried the activity elsewhere.
  */
@@ -51,7 +51,7 @@ export class WriteFence implements SendPermit {
   notAfter(isDisruptive: boolean): number {
     const end = this.#startedAt + SEND_WINDOW_MS;
     const { monotonicMs, planAgeMs } = this.#options;
-    return isDisruptive ? Math.min(end, monotonicMs() + SPEND_WITHIN_MS - planAgeMs()) : end;
+    return isDisruptive ? Math.min(end, monotonicMs() + MAX_DISRUPTIVE_PLAN_AGE_MS - planAgeMs()) : end;
   }
 
   /** Call right before each write. A disruptive write also requires a fresh pod watch and a fresh plan. */
@@ -59,12 +59,12 @@ export class WriteFence implements SendPermit {
     this.#tick();
     const { attempt, monotonicMs, isPodWatchFresh } = this.#options;
     if (attempt.signal.aborted || this.#wasFrozen || monotonicMs() > this.notAfter(false)) return false;
-    return !isDisruptive || (isPodWatchFresh() && !this.isPlanOld());
+    return !isDisruptive || (isPodWatchFresh() && !this.isPlanStale());
   }
 
   /** Whether the plan is too old for disruptive writes, so that the remaining moves must be replanned. */
-  isPlanOld(): boolean {
-    return this.#options.planAgeMs() > SPEND_WITHIN_MS;
+  isPlanStale(): boolean {
+    return this.#options.planAgeMs() > MAX_DISRUPTIVE_PLAN_AGE_MS;
   }
 
   /** Must be called when the attempt ends. */

@@ -2,23 +2,23 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { READINESS_GATE } from '../../core/well-known-keys.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import { eventually } from '../../test/support/eventually.ts';
-import { anAttempt, itemOf, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { runMoves } from './moves.ts';
-import { HANGING_AT_ONCE, Lanes, LENT_MS, MOVES_AT_ONCE } from './write-limiter.ts';
+import { MAX_CONCURRENT_MOVES, MAX_SLOW_WRITES, SLOT_TIMEOUT_MS, WriteLimiter } from './write-limiter.ts';
 
 const neverStop = () => false;
 
 /** Adds pods at the stable revision and returns their in-place updates. Each update takes two writes. */
-function updates(fixture: PodScene, count: number): Move[] {
+function updates(fixture: PodActivityFixture, count: number): Move[] {
   return Array.from({ length: count }, (_, index) => {
     const pod = fixture.adopt(aPod('r1', `lobby-${index}`).build());
-    return { ...itemOf(pod), act: 'close-gate', revision: 'r2', thenPatch: true, spends: true };
+    return { ...moveTargetOf(pod), act: 'close-gate', revision: 'r2', thenPatch: true, spends: true };
   });
 }
 
 it('shares the limit between batches, and holds a slot for both writes of a move', async () => {
-  const fixture = new PodScene({ replicas: 60, updateStrategy: { type: 'InplaceUpdate' } });
+  const fixture = new PodActivityFixture({ replicas: 60, updateStrategy: { type: 'InplaceUpdate' } });
   const items = updates(fixture, 60);
   const { client } = fixture.ports;
   const patch = client.patch.bind(client);
@@ -36,18 +36,18 @@ it('shares the limit between batches, and holds a slot for both writes of a move
     batches.map((batch) => runMoves(fixture.ports, fixture.moveRequest(batch), anAttempt())),
   );
   expect(results.map(({ done }) => done)).toEqual([15, 15, 15, 15]);
-  expect(maxInFlight).toBe(MOVES_AT_ONCE);
+  expect(maxInFlight).toBe(MAX_CONCURRENT_MOVES);
 });
 
 it('plans a batch only after it is admitted', async () => {
-  const limiter = new Lanes();
+  const limiter = new WriteLimiter();
   const release = Promise.withResolvers<void>();
-  const busy = Array.from({ length: 2 * MOVES_AT_ONCE }, () =>
-    limiter.moves('games', neverStop, () => release.promise),
+  const busy = Array.from({ length: 2 * MAX_CONCURRENT_MOVES }, () =>
+    limiter.runMove('games', neverStop, () => release.promise),
   );
   const admitted = vi.fn<() => Promise<void>>(async () => undefined);
-  const entered = limiter.enter(neverStop, admitted);
-  await limiter.enter(
+  const entered = limiter.admitBatch(neverStop, admitted);
+  await limiter.admitBatch(
     () => true,
     async () => undefined,
   );
@@ -62,12 +62,14 @@ describe('a write that hangs', () => {
   afterEach(() => vi.useRealTimers());
 
   it('releases its slot after the timeout and still returns its result', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     const hung = Promise.withResolvers<string>();
-    const slow = Array.from({ length: MOVES_AT_ONCE }, () => limiter.moves('slow', neverStop, () => hung.promise));
+    const slow = Array.from({ length: MAX_CONCURRENT_MOVES }, () =>
+      limiter.runMove('slow', neverStop, () => hung.promise),
+    );
     const next = vi.fn<() => Promise<void>>(async () => undefined);
-    const runHealthyMove = limiter.moves('games', neverStop, next);
-    await vi.advanceTimersByTimeAsync(LENT_MS - 1);
+    const runHealthyMove = limiter.runMove('games', neverStop, next);
+    await vi.advanceTimersByTimeAsync(SLOT_TIMEOUT_MS - 1);
     expect(next).not.toHaveBeenCalled();
     await vi.advanceTimersByTimeAsync(1);
     expect(next).toHaveBeenCalledOnce();
@@ -77,20 +79,20 @@ describe('a write that hangs', () => {
   });
 
   it('reports a late failure only to its own caller', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     const hung = Promise.withResolvers<void>();
-    const slow = limiter.moves('games', neverStop, () => hung.promise);
+    const slow = limiter.runMove('games', neverStop, () => hung.promise);
     const failure = expect(slow).rejects.toThrow('late');
-    await vi.advanceTimersByTimeAsync(LENT_MS);
+    await vi.advanceTimersByTimeAsync(SLOT_TIMEOUT_MS);
     hung.reject(new Error('late'));
     await failure;
-    await expect(limiter.moves('games', neverStop, async () => 'next')).resolves.toBe('next');
+    await expect(limiter.runMove('games', neverStop, async () => 'next')).resolves.toBe('next');
   });
 });
 
 describe('a namespace whose writes hang', () => {
   /** Fills every slot with a hanging write, and queues the same number again. */
-  function hangWrites(limiter: Lanes, namespace = 'slow') {
+  function hangWrites(limiter: WriteLimiter, namespace = 'slow') {
     const hanging: (() => void)[] = [];
     const started = vi.fn<() => void>();
     const state = { isHealthy: false, isCanceled: false };
@@ -101,8 +103,8 @@ describe('a namespace whose writes hang', () => {
       hanging.push(resolve);
       await promise;
     };
-    const all = Array.from({ length: 2 * MOVES_AT_ONCE }, () =>
-      limiter.moves(namespace, () => state.isCanceled, write),
+    const all = Array.from({ length: 2 * MAX_CONCURRENT_MOVES }, () =>
+      limiter.runMove(namespace, () => state.isCanceled, write),
     );
     const respond = (count: number) => {
       for (const finish of hanging.splice(0, count)) finish();
@@ -111,99 +113,99 @@ describe('a namespace whose writes hang', () => {
   }
 
   /** Resolves after all moves that were queued earlier have had a slot. */
-  const runHealthyMove = (limiter: Lanes) => limiter.moves('healthy', neverStop, async () => 'done');
+  const runHealthyMove = (limiter: WriteLimiter) => limiter.runMove('healthy', neverStop, async () => 'done');
 
   it('starts no more writes and does not block other namespaces', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     const { started } = hangWrites(limiter);
     await runHealthyMove(limiter);
     await expect(runHealthyMove(limiter)).resolves.toBe('done');
-    await expect(limiter.enter(neverStop, async () => 'planned')).resolves.toBe('planned');
-    expect(started).toHaveBeenCalledTimes(MOVES_AT_ONCE);
+    await expect(limiter.admitBatch(neverStop, async () => 'planned')).resolves.toBe('planned');
+    expect(started).toHaveBeenCalledTimes(MAX_CONCURRENT_MOVES);
   });
 
   it('has its dry runs throttled too, unlike other namespaces', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     hangWrites(limiter);
     await runHealthyMove(limiter);
     const dryRun = vi.fn<() => Promise<string>>(async () => 'valid');
     const stop = { isCanceled: false };
-    const held = limiter.proofs('slow', () => stop.isCanceled, dryRun);
-    await expect(limiter.proofs('healthy', neverStop, dryRun)).resolves.toBe('valid');
+    const held = limiter.runDryRun('slow', () => stop.isCanceled, dryRun);
+    await expect(limiter.runDryRun('healthy', neverStop, dryRun)).resolves.toBe('valid');
     expect(dryRun).toHaveBeenCalledTimes(1);
     stop.isCanceled = true;
     await expect(held).resolves.toBe('valid');
   });
 
   it('also limits a newly active namespace whose writes are not slow yet', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     const first = hangWrites(limiter);
     await runHealthyMove(limiter);
     const second = hangWrites(limiter, 'also-slow');
     await runHealthyMove(limiter);
     await runHealthyMove(limiter);
-    expect(second.started).toHaveBeenCalledTimes(HANGING_AT_ONCE / 2);
-    expect(first.started).toHaveBeenCalledTimes(HANGING_AT_ONCE);
+    expect(second.started).toHaveBeenCalledTimes(MAX_SLOW_WRITES / 2);
+    expect(first.started).toHaveBeenCalledTimes(MAX_SLOW_WRITES);
   });
 
   it('splits the slow-write budget with other slow namespaces', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     const [first, second] = [hangWrites(limiter), hangWrites(limiter, 'also-slow')];
     await runHealthyMove(limiter);
-    first.respond(MOVES_AT_ONCE);
-    await eventually('more writes have started', () => first.started.mock.calls.length > MOVES_AT_ONCE);
+    first.respond(MAX_CONCURRENT_MOVES);
+    await eventually('more writes have started', () => first.started.mock.calls.length > MAX_CONCURRENT_MOVES);
     await runHealthyMove(limiter);
-    expect(first.started).toHaveBeenCalledTimes(MOVES_AT_ONCE + HANGING_AT_ONCE / 2);
-    expect(second.started).toHaveBeenCalledTimes(MOVES_AT_ONCE);
+    expect(first.started).toHaveBeenCalledTimes(MAX_CONCURRENT_MOVES + MAX_SLOW_WRITES / 2);
+    expect(second.started).toHaveBeenCalledTimes(MAX_CONCURRENT_MOVES);
   });
 
   it('stays throttled while any write hangs, even if others succeed', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     const { started, state, respond } = hangWrites(limiter);
     await runHealthyMove(limiter);
     state.isHealthy = true;
     respond(1);
-    await eventually('all other writes have started', () => started.mock.calls.length === 2 * MOVES_AT_ONCE);
+    await eventually('all other writes have started', () => started.mock.calls.length === 2 * MAX_CONCURRENT_MOVES);
     const again = vi.fn<() => Promise<void>>(async () => Promise.race([]));
-    for (let count = 0; count < 4; count += 1) void limiter.moves('slow', neverStop, again);
+    for (let count = 0; count < 4; count += 1) void limiter.runMove('slow', neverStop, again);
     await runHealthyMove(limiter);
     expect(again).toHaveBeenCalledTimes(1);
   });
 
   it('starts waiting writes in FIFO order', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     const { respond } = hangWrites(limiter);
     await runHealthyMove(limiter);
     const started: string[] = [];
-    const late = (name: string) => limiter.moves('slow', neverStop, async () => void started.push(name));
+    const late = (name: string) => limiter.runMove('slow', neverStop, async () => void started.push(name));
     const all = ['a', 'b'].map(late);
     respond(2);
     all.push(late('c'));
-    respond(MOVES_AT_ONCE);
+    respond(MAX_CONCURRENT_MOVES);
     await vi.waitFor(() => {
-      respond(MOVES_AT_ONCE);
+      respond(MAX_CONCURRENT_MOVES);
       expect(started).toEqual(['a', 'b', 'c']);
     }, 20_000);
     await Promise.all(all);
   }, 30_000);
 
   it('does not hold back canceled moves', async () => {
-    const limiter = new Lanes();
+    const limiter = new WriteLimiter();
     const { started, state, respond, all } = hangWrites(limiter);
     await runHealthyMove(limiter);
     state.isCanceled = true;
-    await eventually('all writes have started', () => started.mock.calls.length === 2 * MOVES_AT_ONCE);
-    respond(MOVES_AT_ONCE);
+    await eventually('all writes have started', () => started.mock.calls.length === 2 * MAX_CONCURRENT_MOVES);
+    respond(MAX_CONCURRENT_MOVES);
     await Promise.all(all);
   });
 });
 
 it('does not let hanging plans block other batches for long', async () => {
-  const limiter = new Lanes();
+  const limiter = new WriteLimiter();
   const hung = Promise.withResolvers<void>();
-  const hanging = Array.from({ length: 10 }, () => limiter.enter(neverStop, () => hung.promise));
+  const hanging = Array.from({ length: 10 }, () => limiter.admitBatch(neverStop, () => hung.promise));
   let admitted = false;
-  void limiter.enter(neverStop, async () => {
+  void limiter.admitBatch(neverStop, async () => {
     admitted = true;
   });
   await eventually('the other batch is admitted', () => admitted);

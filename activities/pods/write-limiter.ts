@@ -10,8 +10,8 @@ import pLimit, { type LimitFunction } from 'p-limit';
 type LimitedRunner = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** These two limits add up to less than the client's connection pool, to leave room for reads and status writes. */
-export const MOVES_AT_ONCE = 16;
-export const GATES_AT_ONCE = 6;
+export const MAX_CONCURRENT_MOVES = 16;
+export const MAX_CONCURRENT_GATE_PATCHES = 6;
 /** Dry runs persist nothing and return quickly. */
 const MAX_CONCURRENT_DRY_RUNS = 8;
 
@@ -19,17 +19,17 @@ const MAX_CONCURRENT_DRY_RUNS = 8;
  * A write that takes longer releases its slot and keeps running, so that a slow webhook in one namespace does not block
  * the others. Each batch limits its own number of such writes.
  */
-export const LENT_MS = 1_000;
+export const SLOT_TIMEOUT_MS = 1_000;
 /** Namespaces with slow writes share this many requests, so that they cannot exhaust the client's connections. */
-export const HANGING_AT_ONCE = 16;
+export const MAX_SLOW_WRITES = 16;
 /** The longest time a batch waits for other batches. */
 const MAX_ADMISSION_WAIT_MS = 3_000;
 const MAX_CONCURRENT_PLANS = 4;
 const POLL_INTERVAL_MS = 20;
 
-export class Lanes {
-  readonly #moves = pLimit(MOVES_AT_ONCE);
-  readonly #gates = pLimit(GATES_AT_ONCE);
+export class WriteLimiter {
+  readonly #moves = pLimit(MAX_CONCURRENT_MOVES);
+  readonly #gates = pLimit(MAX_CONCURRENT_GATE_PATCHES);
   readonly #dryRuns = pLimit(MAX_CONCURRENT_DRY_RUNS);
   /** Entries are small, so they are not removed when a namespace is deleted. */
   readonly #throttles = new Map<string, NamespaceThrottle>();
@@ -37,18 +37,18 @@ export class Lanes {
   #plans = 0;
 
   /** Readiness gate patches have their own limit, so that they do not queue behind pod creates. */
-  readonly gates: LimitedRunner = (work) => withSlot(this.#gates, work);
+  readonly runGatePatch: LimitedRunner = (work) => withSlot(this.#gates, work);
 
   /**
    * Runs one move with all its writes. In a throttled namespace the move waits without holding a slot, until earlier
    * moves finish. If `shouldStop` turns true, `work` runs right away, because it will not write.
    */
-  moves<T>(namespace: string, shouldStop: () => boolean, work: () => Promise<T>): Promise<T> {
+  runMove<T>(namespace: string, shouldStop: () => boolean, work: () => Promise<T>): Promise<T> {
     return this.#run(this.#moves, namespace, shouldStop, work);
   }
 
   /** Like `runMove`, for dry-run pod creates. They pass through admission webhooks, so they can hang too. */
-  proofs<T>(namespace: string, shouldStop: () => boolean, work: () => Promise<T>): Promise<T> {
+  runDryRun<T>(namespace: string, shouldStop: () => boolean, work: () => Promise<T>): Promise<T> {
     return this.#run(this.#dryRuns, namespace, shouldStop, work);
   }
 
@@ -62,11 +62,11 @@ export class Lanes {
     // The namespace may become throttled while this request waits for a slot. In that case it waits again.
     const begin = async () => {
       if (shouldStop()) return { result: await work() };
-      return throttle.isJammed ? undefined : { result: await throttle.carry(work) };
+      return throttle.isThrottled ? undefined : { result: await throttle.track(work) };
     };
     for (;;) {
       if (throttle.isFull) {
-        await throttle.untilFree(shouldStop);
+        await throttle.waitForCapacity(shouldStop);
         if (shouldStop()) return await work();
       }
       const started = await withSlot(limit, begin);
@@ -79,7 +79,7 @@ export class Lanes {
    * repeatedly. Waits at most 3 s, and not at all if `shouldStop` is true. `begin` plans the batch and queues its first
    * moves.
    */
-  async enter<T>(shouldStop: () => boolean, begin: () => Promise<T>): Promise<T> {
+  async admitBatch<T>(shouldStop: () => boolean, begin: () => Promise<T>): Promise<T> {
     const endsAt = performance.now() + MAX_ADMISSION_WAIT_MS;
     while (this.#isBusy() && !shouldStop() && performance.now() < endsAt) await delay(POLL_INTERVAL_MS);
     this.#plans += 1;
@@ -97,7 +97,7 @@ export class Lanes {
   }
 
   #isBusy(): boolean {
-    return this.#moves.pendingCount >= MOVES_AT_ONCE || this.#plans >= MAX_CONCURRENT_PLANS;
+    return this.#moves.pendingCount >= MAX_CONCURRENT_MOVES || this.#plans >= MAX_CONCURRENT_PLANS;
   }
 }
 
@@ -117,34 +117,34 @@ class NamespaceThrottle {
   /**
    * While any namespace is slow, all are limited to a share, because a newly active one may turn out to be slow too.
    */
-  get isJammed(): boolean {
+  get isThrottled(): boolean {
     return this.#slowNamespaces.size > 0 && this.#inFlight >= this.#share();
   }
 
   #share(): number {
     const others = this.#slowNamespaces.size - (this.#slowNamespaces.has(this) ? 1 : 0);
-    return Math.max(1, Math.floor(HANGING_AT_ONCE / (1 + others)));
+    return Math.max(1, Math.floor(MAX_SLOW_WRITES / (1 + others)));
   }
 
   get isFull(): boolean {
-    return this.isJammed || this.#waiting.length > 0;
+    return this.isThrottled || this.#waiting.length > 0;
   }
 
   /** Waits until the caller is first in the queue and the namespace is below its share. */
-  async untilFree(shouldStop: () => boolean): Promise<void> {
+  async waitForCapacity(shouldStop: () => boolean): Promise<void> {
     const ticket = {};
     this.#waiting.push(ticket);
-    while (!shouldStop() && (this.isJammed || this.#waiting[0] !== ticket)) await delay(POLL_INTERVAL_MS);
+    while (!shouldStop() && (this.isThrottled || this.#waiting[0] !== ticket)) await delay(POLL_INTERVAL_MS);
     this.#waiting.splice(this.#waiting.indexOf(ticket), 1);
   }
 
-  async carry<T>(work: () => Promise<T>): Promise<T> {
+  async track<T>(work: () => Promise<T>): Promise<T> {
     let isSlow = false;
     const timer = setTimeout(() => {
       isSlow = true;
       this.#slowCount += 1;
       this.#slowNamespaces.add(this);
-    }, LENT_MS);
+    }, SLOT_TIMEOUT_MS);
     this.#inFlight += 1;
     try {
       return await work();
@@ -171,7 +171,7 @@ async function withSlot<T>(limit: LimitFunction, work: () => Promise<T>): Promis
 async function settledOrTimedOut(work: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, LENT_MS);
+    timer = setTimeout(resolve, SLOT_TIMEOUT_MS);
   });
   await Promise.race([work.catch(() => undefined), timeout]);
   clearTimeout(timer);

@@ -2,20 +2,20 @@ import { describe, expect, it } from 'vitest';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import {
-  type Failure,
-  type Found,
-  failureOf,
-  judgeCreate,
-  judgeDelete,
-  judgePatch,
-  type Outcome,
+  classifyWriteError,
+  type ReadBackResult,
+  resolveCreateOutcome,
+  resolveDeleteOutcome,
+  resolvePatchOutcome,
+  type WriteFailure,
+  type WriteOutcome,
 } from './write-outcome.ts';
 
-const indeterminate: Failure = { kind: 'indeterminate' };
-const conflict: Failure = { kind: 'conflict' };
-const invalid: Failure = { kind: 'invalid', message: 'no' };
-const rejected: Failure = { kind: 'refused', message: 'no' };
-const unsent: Failure = { kind: 'unsent' };
+const indeterminate: WriteFailure = { kind: 'indeterminate' };
+const conflict: WriteFailure = { kind: 'conflict' };
+const invalid: WriteFailure = { kind: 'invalid', message: 'no' };
+const rejected: WriteFailure = { kind: 'refused', message: 'no' };
+const unsent: WriteFailure = { kind: 'unsent' };
 
 const same = aPod('r1', 'lobby-a').build();
 const newer = aPod('r1', 'lobby-a')
@@ -31,7 +31,7 @@ const terminating = aPod('r1', 'lobby-a')
   .with((pod) => Object.assign(pod.metadata, { resourceVersion: '200', deletionTimestamp: 'now' }))
   .build();
 
-const resultOf = (outcome: Outcome): string => outcome.result;
+const resultOf = (outcome: WriteOutcome): string => outcome.result;
 
 describe('classifyWriteError', () => {
   it.each([
@@ -47,7 +47,7 @@ describe('classifyWriteError', () => {
     ['403', apiError('forbidden'), 'refused'],
     ['429', apiError('tooManyRequests'), 'refused'],
   ])('%s', (_title, error, want) => {
-    expect(failureOf(error).kind).toBe(want);
+    expect(classifyWriteError(error).kind).toBe(want);
   });
 });
 
@@ -55,7 +55,7 @@ describe('resolvePatchOutcome', () => {
   const isDone = (pod: { metadata: { labels?: Record<string, string> } }) =>
     pod.metadata.labels?.['controller-revision-hash'] === 'r2';
 
-  it.each<[string, Failure, Found, Outcome['result']]>([
+  it.each<[string, WriteFailure, ReadBackResult, WriteOutcome['result']]>([
     ['a rejection needs no read', rejected, 'unreadable', 'refused'],
     ['never sent', unsent, 'unreadable', 'moved'],
     ['409 and the pod cannot be read', conflict, 'unreadable', 'moved'],
@@ -73,12 +73,12 @@ describe('resolvePatchOutcome', () => {
     ['no response and the pod has changed, so the patch cannot be committed', indeterminate, newer, 'moved'],
     ['no response and the pod is gone', indeterminate, 'none', 'gone'],
   ])('%s', (_title, failure, found, want) => {
-    expect(resultOf(judgePatch(failure, found, same, isDone))).toBe(want);
+    expect(resultOf(resolvePatchOutcome(failure, found, same, isDone))).toBe(want);
   });
 });
 
 describe('resolveDeleteOutcome', () => {
-  it.each<[string, Failure, Found, Outcome['result']]>([
+  it.each<[string, WriteFailure, ReadBackResult, WriteOutcome['result']]>([
     ['403', rejected, 'unreadable', 'refused'],
     ['never sent', unsent, 'unreadable', 'moved'],
     ['409 and the pod is terminating after an earlier delete', conflict, terminating, 'done'],
@@ -90,10 +90,10 @@ describe('resolveDeleteOutcome', () => {
     ['no response and the pod has changed', indeterminate, newer, 'moved'],
     ['no response and the pod cannot be read', indeterminate, 'unreadable', 'unknown'],
   ])('%s', (_title, failure, found, want) => {
-    expect(resultOf(judgeDelete(failure, found, { uid: 'uid-lobby-a', resourceVersion: '100' }))).toBe(want);
+    expect(resultOf(resolveDeleteOutcome(failure, found, { uid: 'uid-lobby-a', resourceVersion: '100' }))).toBe(want);
   });
 
-  it.each<[string, Failure, Found, Outcome['result']]>([
+  it.each<[string, WriteFailure, ReadBackResult, WriteOutcome['result']]>([
     ['no response and the pod is still terminating', indeterminate, terminating, 'moved'],
     [
       'no response and the pod is unchanged, so the delete may still be committed',
@@ -104,12 +104,12 @@ describe('resolveDeleteOutcome', () => {
     ['no response and the pod is gone', indeterminate, 'none', 'gone'],
   ])('force delete: %s', (_title, failure, found, want) => {
     const sent = { uid: 'uid-lobby-a', resourceVersion: '100', force: true } as const;
-    expect(resultOf(judgeDelete(failure, found, sent))).toBe(want);
+    expect(resultOf(resolveDeleteOutcome(failure, found, sent))).toBe(want);
   });
 });
 
 describe('resolveCreateOutcome', () => {
-  it.each<[string, Failure, Found, boolean, Outcome['result']]>([
+  it.each<[string, WriteFailure, ReadBackResult, boolean, WriteOutcome['result']]>([
     ['quota', rejected, 'unreadable', false, 'refused'],
     ['422', invalid, 'unreadable', false, 'refused'],
     ['never sent', unsent, 'unreadable', false, 'moved'],
@@ -120,6 +120,6 @@ describe('resolveCreateOutcome', () => {
     ['no response and the pod exists', indeterminate, same, true, 'done'],
     ['no response and the pod cannot be read', indeterminate, 'unreadable', false, 'unknown'],
   ])('%s', (_title, failure, found, isExpectedPod, want) => {
-    expect(resultOf(judgeCreate(failure, found, () => isExpectedPod))).toBe(want);
+    expect(resultOf(resolveCreateOutcome(failure, found, () => isExpectedPod))).toBe(want);
   });
 });

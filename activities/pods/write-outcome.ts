@@ -5,7 +5,7 @@
 import type { Pod } from '../../crds/kubernetes.ts';
 import { ApiError, isOutcomeUnknown } from '../../kubernetes/errors.ts';
 
-export type Outcome =
+export type WriteOutcome =
   /** This write, or an identical earlier one, was committed. */
   | { result: 'done'; pod?: Pod }
   /** The pod no longer exists. */
@@ -21,7 +21,7 @@ export type Outcome =
   | { result: 'unknown' };
 
 /** A failed write, classified by its error alone. */
-export type Failure =
+export type WriteFailure =
   /** Definitely not sent. */
   | { kind: 'unsent' }
   /** Definitely not committed: Conflict, AlreadyExists or NotFound. */
@@ -32,7 +32,7 @@ export type Failure =
   /** No response, or a response that does not show whether etcd committed the write. */
   | { kind: 'indeterminate' };
 
-export function failureOf(error: unknown): Failure {
+export function classifyWriteError(error: unknown): WriteFailure {
   if (error instanceof ApiError && !error.sent) return { kind: 'unsent' };
   if (!(error instanceof ApiError) || isOutcomeUnknown(error)) return { kind: 'indeterminate' };
   switch (error.reason) {
@@ -50,10 +50,15 @@ export function failureOf(error: unknown): Failure {
 }
 
 /** The result of a consistent read after a failed write. `unreadable` if the read failed or was skipped. */
-export type Found = Pod | 'none' | 'unreadable';
+export type ReadBackResult = Pod | 'none' | 'unreadable';
 
 /** `sent` is the pod version that was patched. `isDone` checks whether a pod shows the effect of the patch. */
-export function judgePatch(failure: Failure, found: Found, sent: Pod, isDone: (pod: Pod) => boolean): Outcome {
+export function resolvePatchOutcome(
+  failure: WriteFailure,
+  found: ReadBackResult,
+  sent: Pod,
+  isDone: (pod: Pod) => boolean,
+): WriteOutcome {
   if (failure.kind === 'refused') return { result: 'refused', message: failure.message };
   if (found === 'unreadable') return resolveWithoutRead(failure);
   if (found === 'none' || found.metadata.uid !== sent.metadata.uid) return { result: 'gone' };
@@ -72,7 +77,11 @@ interface SentDelete {
 }
 
 /** For a DELETE with UID and resourceVersion preconditions. */
-export function judgeDelete(failure: Failure, found: Found, { uid, resourceVersion, force }: SentDelete): Outcome {
+export function resolveDeleteOutcome(
+  failure: WriteFailure,
+  found: ReadBackResult,
+  { uid, resourceVersion, force }: SentDelete,
+): WriteOutcome {
   if (failure.kind === 'refused') return { result: 'refused', message: failure.message };
   if (found === 'unreadable') return resolveWithoutRead(failure);
   if (found === 'none' || found.metadata.uid !== uid) return { result: 'gone' };
@@ -83,7 +92,11 @@ export function judgeDelete(failure: Failure, found: Found, { uid, resourceVersi
 }
 
 /** `isExpectedPod` checks that controller and revision match and that the pod is not terminating. */
-export function judgeCreate(failure: Failure, found: Found, isExpectedPod: (pod: Pod) => boolean): Outcome {
+export function resolveCreateOutcome(
+  failure: WriteFailure,
+  found: ReadBackResult,
+  isExpectedPod: (pod: Pod) => boolean,
+): WriteOutcome {
   if (failure.kind === 'refused' || failure.kind === 'invalid') return { result: 'refused', message: failure.message };
   if (found === 'unreadable') return resolveWithoutRead(failure);
   if (found === 'none') return failure.kind === 'indeterminate' ? { result: 'unknown' } : { result: 'moved' };
@@ -91,15 +104,16 @@ export function judgeCreate(failure: Failure, found: Found, isExpectedPod: (pod:
 }
 
 /** Whether reading the pod back can change the outcome. */
-export const needsLook = (failure: Failure): boolean => failure.kind !== 'refused' && failure.kind !== 'unsent';
+export const needsReadBack = (failure: WriteFailure): boolean =>
+  failure.kind !== 'refused' && failure.kind !== 'unsent';
 
-function resolveWithoutRead(failure: Failure): Outcome {
+function resolveWithoutRead(failure: WriteFailure): WriteOutcome {
   if (failure.kind === 'indeterminate') return { result: 'unknown' };
   if (failure.kind === 'invalid') return { result: 'refused', message: failure.message };
   return { result: 'moved' };
 }
 
 /** A write without a response can only be committed on the resourceVersion it was sent for. */
-function mayStillCommit(failure: Failure, found: Pod, resourceVersion: string | undefined): boolean {
+function mayStillCommit(failure: WriteFailure, found: Pod, resourceVersion: string | undefined): boolean {
   return failure.kind === 'indeterminate' && found.metadata.resourceVersion === resourceVersion;
 }

@@ -3,9 +3,9 @@
  * (docs/architecture.md#write-protocol).
  */
 
-import { openGatePatch } from '../../core/pods/in-place/patches.ts';
-import { mayOpenGate } from '../../core/pods/in-place/state.ts';
-import { gateOf, isActive, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
+import { buildReadinessGateOnPatch } from '../../core/pods/in-place/patches.ts';
+import { canOpenReadinessGate } from '../../core/pods/in-place/state.ts';
+import { getReadinessGateState, isActive, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -13,15 +13,15 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
 import type { SendPermit } from './write-fence.ts';
-import type { Outcome } from './write-outcome.ts';
+import type { WriteOutcome } from './write-outcome.ts';
 import {
-  type Failure,
-  type Found,
-  failureOf,
-  judgeCreate,
-  judgeDelete,
-  judgePatch,
-  needsLook,
+  classifyWriteError,
+  needsReadBack,
+  type ReadBackResult,
+  resolveCreateOutcome,
+  resolveDeleteOutcome,
+  resolvePatchOutcome,
+  type WriteFailure,
 } from './write-outcome.ts';
 
 /** How often a non-disruptive patch is retried on a newer version of the pod. */
@@ -40,34 +40,35 @@ export interface PodPatch {
   subresource?: 'status';
   /** Whether the pod already shows the effect of this patch. */
   isDone: (pod: Pod) => boolean;
-  spends: boolean;
+  isDisruptive: boolean;
   /** Checked before a retry on a newer version. Never called for a disruptive patch. */
   isStillWanted: (pod: Pod) => boolean;
 }
 
 /** Patches `observed`. Retries on a newer version only if the patch is non-disruptive and still needed. */
-export async function patchPod(tools: WriteTools, observed: Pod, patch: PodPatch): Promise<Outcome> {
+export async function patchPod(tools: WriteTools, observed: Pod, patch: PodPatch): Promise<WriteOutcome> {
   let pod = observed;
   for (let retries = 0; ; retries += 1) {
-    if (!tools.fence.isOpen(patch.spends)) return { result: 'moved' };
+    if (!tools.fence.isOpen(patch.isDisruptive)) return { result: 'moved' };
     const failure = await sendPatch(tools, pod, patch);
     if (!('kind' in failure)) return failure;
     const found = await readBack(tools, pod, failure);
-    const outcome = judgePatch(failure, found, pod, patch.isDone);
-    const mayRetry = outcome.result === 'moved' && !patch.spends && retries < MAX_RETRIES && typeof found === 'object';
+    const outcome = resolvePatchOutcome(failure, found, pod, patch.isDone);
+    const mayRetry =
+      outcome.result === 'moved' && !patch.isDisruptive && retries < MAX_RETRIES && typeof found === 'object';
     if (!mayRetry || !patch.isStillWanted(found)) return outcome;
     pod = found;
   }
 }
 
-async function sendPatch(tools: WriteTools, pod: Pod, patch: PodPatch): Promise<Outcome | Failure> {
+async function sendPatch(tools: WriteTools, pod: Pod, patch: PodPatch): Promise<WriteOutcome | WriteFailure> {
   const body = patch.body(pod) as PatchBody;
-  const options = { subresource: patch.subresource, notAfter: tools.fence.notAfter?.(patch.spends) };
+  const options = { subresource: patch.subresource, notAfter: tools.fence.notAfter?.(patch.isDisruptive) };
   try {
     const patched = await tools.client.patch(podType, refOf(pod), { kind: 'strategic', body }, options);
     return { result: 'done', pod: patched };
   } catch (error) {
-    return failureOf(error);
+    return classifyWriteError(error);
   }
 }
 
@@ -82,7 +83,7 @@ interface Deletion {
 }
 
 /** Deletes exactly this version. Never retries on a newer one, because the pod may be serving traffic by then. */
-export async function deletePod(tools: WriteTools, item: Deletion): Promise<Outcome> {
+export async function deletePod(tools: WriteTools, item: Deletion): Promise<WriteOutcome> {
   const { uid, resourceVersion, spends, force } = item;
   // Nothing confirms that a force-deleted pod has stopped, so it needs state as fresh as a disruptive write does.
   const needsFreshState = spends || force === true;
@@ -98,35 +99,35 @@ export async function deletePod(tools: WriteTools, item: Deletion): Promise<Outc
     });
     return { result: 'done', pod };
   } catch (error) {
-    const failure = failureOf(error);
+    const failure = classifyWriteError(error);
     const found = await readBack(tools, { metadata: ref }, failure);
-    return judgeDelete(failure, found, item);
+    return resolveDeleteOutcome(failure, found, item);
   }
 }
 
 /** Creates a pod. Its readiness gate is opened separately (new-pod-gates.ts) and does not affect the outcome. */
-export async function createPod(tools: WriteTools, pod: Pod): Promise<Outcome> {
+export async function createPod(tools: WriteTools, pod: Pod): Promise<WriteOutcome> {
   // A create uses surge budget, so it requires fresh state.
   if (!tools.fence.isOpen(true)) return { result: 'moved' };
   try {
     return { result: 'done', pod: await tools.client.create(podType, pod, { notAfter: tools.fence.notAfter?.(true) }) };
   } catch (error) {
-    const failure = failureOf(error);
-    return judgeCreate(failure, await readBack(tools, pod, failure), (found) => isSamePod(found, pod));
+    const failure = classifyWriteError(error);
+    return resolveCreateOutcome(failure, await readBack(tools, pod, failure), (found) => isSamePod(found, pod));
   }
 }
 
 /**
  * Sets the readiness gate True if the condition is missing or an in-place update has completed. Otherwise does nothing.
  */
-export async function openGate(tools: WriteTools, pod: Pod): Promise<Outcome> {
-  if (!isActive(pod) || !mayOpenGate(pod, tools.nowMs())) return { result: 'moved' };
+export async function openReadinessGate(tools: WriteTools, pod: Pod): Promise<WriteOutcome> {
+  if (!isActive(pod) || !canOpenReadinessGate(pod, tools.nowMs())) return { result: 'moved' };
   return patchPod(tools, pod, {
-    body: (current) => openGatePatch(current, tools.nowMs()),
+    body: (current) => buildReadinessGateOnPatch(current, tools.nowMs()),
     subresource: 'status',
-    isDone: (current) => gateOf(current) === 'open',
-    spends: false,
-    isStillWanted: (current) => isActive(current) && mayOpenGate(current, tools.nowMs()),
+    isDone: (current) => getReadinessGateState(current) === 'open',
+    isDisruptive: false,
+    isStillWanted: (current) => isActive(current) && canOpenReadinessGate(current, tools.nowMs()),
   });
 }
 
@@ -137,8 +138,8 @@ function isSamePod(found: Pod, wanted: Pod): boolean {
 }
 
 /** Makes a consistent read after a failed write, unless the error alone determines the outcome. */
-async function readBack(tools: WriteTools, pod: Pick<Pod, 'metadata'>, failure: Failure): Promise<Found> {
-  if (!needsLook(failure)) return 'unreadable';
+async function readBack(tools: WriteTools, pod: Pick<Pod, 'metadata'>, failure: WriteFailure): Promise<ReadBackResult> {
+  if (!needsReadBack(failure)) return 'unreadable';
   try {
     return await tools.client.get(podType, refOf(pod));
   } catch (error) {

@@ -1,10 +1,10 @@
 /** Dry-run errors must name the field of the workload, not the field of the pod. */
 import { expect, it } from 'vitest';
 import { ApiError } from '../../kubernetes/errors.ts';
-import { anAttempt, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { templateOf } from '../../test/support/fixtures/pods.ts';
-import { SetScene } from '../../test/support/fixtures/stateful-set-activities.ts';
-import { proveTemplate } from './dry-run.ts';
+import { StatefulSetActivityFixture } from '../../test/support/fixtures/stateful-set-activities.ts';
+import { validatePodTemplate } from './dry-run.ts';
 
 const REVISION = { name: 'r3', number: 3, template: templateOf('game:r3') };
 
@@ -27,15 +27,15 @@ it.each([
   [['metadata.name'], 'metadata.name: Invalid value.'],
   [[], 'spec.template: rejected.'],
 ])('maps the rejected pod fields %j to GameStatefulSet fields', async (fields, want) => {
-  const fixture = new SetScene();
+  const fixture = new StatefulSetActivityFixture();
   fixture.cluster.fail({ verb: 'create', plural: 'pods', error: rejection(...fields) });
-  const message = await proveTemplate(fixture.ports, fixture.set, REVISION, anAttempt().signal);
+  const message = await validatePodTemplate(fixture.ports, fixture.statefulSet, REVISION, anAttempt().signal);
   expect(message).toBe(`The API server rejected ${want}`);
 });
 
 it('reports a selector that does not match the template without an API request', async () => {
-  const { cluster, ports, workload } = new PodScene({ selector: { matchLabels: { app: 'other' } } });
-  const message = await proveTemplate(ports, workload, REVISION, anAttempt().signal);
+  const { cluster, ports, workload } = new PodActivityFixture({ selector: { matchLabels: { app: 'other' } } });
+  const message = await validatePodTemplate(ports, workload, REVISION, anAttempt().signal);
   expect(message).toBe(
     'spec.template.metadata.labels: the selector would not match a pod, it requires the label app=other.',
   );

@@ -5,11 +5,11 @@
 
 import { newPod } from '../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../core/pods/ordinals.ts';
-import { sourceOf } from '../../core/revisions/dry-run-field.ts';
+import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { Revision } from '../../core/workload/plan/types.ts';
-import { selectorFault } from '../../core/workload/selector-validation.ts';
-import { sentence } from '../../core/workload/status/message.ts';
+import { validateSelector } from '../../core/workload/selector-validation.ts';
+import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
@@ -29,10 +29,10 @@ function dryRunPodName(workload: GameWorkload): string {
   return ordinalPodName(name, firstOrdinals(Math.max(1, replicas), new Set(reserveOrders)).at(-1) ?? 0);
 }
 
-type DryRunPorts = Pick<Ports, 'client' | 'lanes'>;
+type DryRunPorts = Pick<Ports, 'client' | 'limiter'>;
 
 function dryRunCreate(
-  { client, lanes: limiter }: DryRunPorts,
+  { client, limiter }: DryRunPorts,
   workload: GameWorkload,
   revision: Revision,
   signal: AbortSignal,
@@ -40,14 +40,14 @@ function dryRunCreate(
   const pod = newPod(workload, revision, dryRunPodName(workload));
   const { namespace = '' } = workload.metadata;
   const send = (): Promise<Pod> => client.create(pods, pod, { dryRun: true, signal });
-  return limiter.proofs(namespace, () => signal.aborted, send);
+  return limiter.runDryRun(namespace, () => signal.aborted, send);
 }
 
 /**
  * Returns a pod of the spec's template after defaulting and admission, or undefined if the API server rejects it.
  * @throws ApiError if the request fails for another reason.
  */
-export async function examplePod(ports: DryRunPorts, workload: GameWorkload, signal: AbortSignal) {
+export async function getAdmittedPod(ports: DryRunPorts, workload: GameWorkload, signal: AbortSignal) {
   try {
     return await dryRunCreate(
       ports,
@@ -67,14 +67,14 @@ export async function examplePod(ports: DryRunPorts, workload: GameWorkload, sig
  * time a pod is created.
  * @throws ApiError if the request fails for another reason.
  */
-export async function proveTemplate(
+export async function validatePodTemplate(
   ports: DryRunPorts,
   workload: GameWorkload,
   revision: Revision,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const mismatch = selectorFault(workload);
-  if (mismatch !== undefined) return sentence(mismatch);
+  const mismatch = validateSelector(workload);
+  if (mismatch !== undefined) return formatStatusMessage(mismatch);
   try {
     await dryRunCreate(ports, workload, revision, signal);
     return undefined;
@@ -87,8 +87,10 @@ export async function proveTemplate(
 
 function describeRejection(workload: GameWorkload, { message, details }: ApiError): string {
   const [first, ...others] = details?.causes ?? [];
-  if (first === undefined) return sentence(`The API server rejected spec.template: ${message}`);
+  if (first === undefined) return formatStatusMessage(`The API server rejected spec.template: ${message}`);
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
   const detail = first.message.replace(/[.\s]+$/, '');
-  return sentence(`The API server rejected ${sourceOf(workload, first.field ?? '')}: ${detail}${more}`);
+  return formatStatusMessage(
+    `The API server rejected ${toWorkloadFieldPath(workload, first.field ?? '')}: ${detail}${more}`,
+  );
 }

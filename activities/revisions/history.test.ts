@@ -1,14 +1,18 @@
 import { expect, test } from 'vitest';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
-import { anAttempt, KEY, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, templateOf } from '../../test/support/fixtures/pods.ts';
-import { SET_KEY, SET_UID, SetScene } from '../../test/support/fixtures/stateful-set-activities.ts';
+import {
+  STATEFUL_SET_KEY,
+  STATEFUL_SET_UID,
+  StatefulSetActivityFixture,
+} from '../../test/support/fixtures/stateful-set-activities.ts';
 import { report } from '../workload/report.ts';
 import type { ReportRequest } from '../workload/types.ts';
 
 /** Runs `report` for a workload that is stable at r2. */
-async function runReport(fixture: PodScene, changes: Partial<ReportRequest> = {}): Promise<void> {
+async function runReport(fixture: PodActivityFixture, changes: Partial<ReportRequest> = {}): Promise<void> {
   const request: ReportRequest = {
     ...{
       key: KEY,
@@ -22,15 +26,15 @@ async function runReport(fixture: PodScene, changes: Partial<ReportRequest> = {}
   await report({ ...fixture.ports, recorder: { record: () => undefined } }, request, anAttempt());
 }
 
-function createFixture(spec: Partial<GameDeployment['spec']>): PodScene {
-  const fixture = new PodScene(spec);
+function createFixture(spec: Partial<GameDeployment['spec']>): PodActivityFixture {
+  const fixture = new PodActivityFixture(spec);
   const { workload } = fixture;
   const updated = { ...workload, spec: { ...workload.spec, template: templateOf('game:r2') } };
   fixture.cluster.put<GameDeployment>('gamedeployments', updated);
   return fixture;
 }
 
-const revisionNames = ({ cluster }: PodScene) =>
+const revisionNames = ({ cluster }: PodActivityFixture) =>
   cluster.all<ControllerRevision>('controllerrevisions').map(({ metadata }) => metadata.name);
 
 test('truncates the history in the next report if only the limit was lowered', async () => {
@@ -40,12 +44,17 @@ test('truncates the history in the next report if only the limit was lowered', a
 });
 
 test('truncates the history of a GameStatefulSet, but not that of a GameDeployment with the same name', async () => {
-  const fixture = new SetScene();
-  const { set } = fixture;
-  const spec = { ...set.spec, revisionHistoryLimit: 0, template: templateOf('game:r2') };
-  fixture.cluster.put('gamestatefulsets', { ...set, spec });
+  const fixture = new StatefulSetActivityFixture();
+  const { statefulSet } = fixture;
+  const spec = { ...statefulSet.spec, revisionHistoryLimit: 0, template: templateOf('game:r2') };
+  fixture.cluster.put('gamestatefulsets', { ...statefulSet, spec });
   const revisions = { updateRevision: 'set-r2', stableRevision: 'set-r2' };
-  await runReport(fixture, { key: SET_KEY, uid: SET_UID, context: fixture.setContext(), ...revisions });
+  await runReport(fixture, {
+    key: STATEFUL_SET_KEY,
+    uid: STATEFUL_SET_UID,
+    context: fixture.statefulSetContext(),
+    ...revisions,
+  });
   expect(revisionNames(fixture)).toEqual(['r1', 'r2', 'set-r2']);
 });
 

@@ -5,7 +5,7 @@ import { isRevisionOfKind, revisionsToDelete, templateOf } from '../../core/revi
 import { isLabelValue } from '../../core/util/label-syntax.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
-import { sentence } from '../../core/workload/status/message.ts';
+import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -26,7 +26,7 @@ const isLostRace = (error: unknown): boolean => isApiError(error, 'conflict', 'n
  * selector, unless they were created for the other kind. The caller must have just read the workload, so that a deleted
  * workload adopts nothing.
  */
-export async function ownedRevisions(
+export async function claimRevisions(
   ports: RecorderPorts,
   workload: GameWorkload,
   signal: AbortSignal,
@@ -70,7 +70,7 @@ async function adopt(
  * Returns null if the name is taken by a revision that is terminating, or that has another owner or template.
  * @throws ApiError if the create fails. This includes rejections, which another name would not fix.
  */
-export async function createOrFind(
+export async function createOrGetRevision(
   { client }: RecorderPorts,
   workload: GameWorkload,
   wanted: ControllerRevision,
@@ -91,7 +91,7 @@ function warn({ recorder }: RecorderPorts, workload: GameWorkload, reason: strin
   recorder.record({ regarding: referenceTo(workload), type: 'Warning', reason, action: 'RecordRevision', note });
 }
 
-export const tellRecordedAgain = (ports: RecorderPorts, workload: GameWorkload, name: string): void =>
+export const warnRevisionRecreated = (ports: RecorderPorts, workload: GameWorkload, name: string): void =>
   warn(
     ports,
     workload,
@@ -100,7 +100,7 @@ export const tellRecordedAgain = (ports: RecorderPorts, workload: GameWorkload, 
   );
 
 /** Revisions that are kept even if no pod uses them: those named in the status, plus `extraNames`. */
-export function liveNames({ status }: GameWorkload, extraNames: (string | undefined)[]): Set<string> {
+export function protectedRevisionNames({ status }: GameWorkload, extraNames: (string | undefined)[]): Set<string> {
   const names = [...extraNames, status?.canary?.revision, status?.currentRevision];
   return new Set(names.filter((name) => name !== undefined));
 }
@@ -132,7 +132,12 @@ export async function truncateHistory(
         // Without a response the outcome is unknown, so retry. A webhook or policy rejection affects only this
         // revision.
         if (!isApiError(error) || error.status === undefined) throw error;
-        warn(ports, workload, 'RevisionKept', sentence(`Revision ${name} cannot be deleted: ${error.message}`));
+        warn(
+          ports,
+          workload,
+          'RevisionKept',
+          formatStatusMessage(`Revision ${name} cannot be deleted: ${error.message}`),
+        );
       });
   });
   await Promise.all(deletions);

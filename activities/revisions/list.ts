@@ -1,5 +1,5 @@
 /** Consistent reads of a workload's ControllerRevisions. */
-import { selectorText } from '../../core/util/label-selector.ts';
+import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -32,7 +32,7 @@ async function listBySelector(
   signal: AbortSignal,
 ): Promise<ControllerRevision[]> {
   try {
-    const labelSelector = selectorText(spec.selector);
+    const labelSelector = formatLabelSelector(spec.selector);
     return (await client.list(controllerRevisions, { namespace, labelSelector, signal })).items;
   } catch (error) {
     if (isApiError(error, 'badRequest')) return [];

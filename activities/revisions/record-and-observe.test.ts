@@ -7,15 +7,15 @@ import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, KEY, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { templateOf } from '../../test/support/fixtures/pods.ts';
-import { recordAndLook } from './record-and-observe.ts';
+import { recordAndObserve } from './record-and-observe.ts';
 
-let fixture: PodScene;
+let fixture: PodActivityFixture;
 let notes: EventNote[];
 
 beforeEach(() => {
-  fixture = new PodScene({ replicas: 2 });
+  fixture = new PodActivityFixture({ replicas: 2 });
   notes = [];
   const { workload } = fixture;
   const conditions = [{ type: 'Available', status: 'True', reason: 'Enough', message: '', lastTransitionTime: '' }];
@@ -25,7 +25,7 @@ beforeEach(() => {
 
 const record = () => {
   const ports = { ...fixture.ports, recorder: { record: (note: EventNote) => void notes.push(note) } };
-  return recordAndLook(ports, { key: KEY, uid: fixture.owner.uid, fence: { written: {}, gone: [] } }, anAttempt());
+  return recordAndObserve(ports, { key: KEY, uid: fixture.owner.uid, fence: { written: {}, gone: [] } }, anAttempt());
 };
 const rejectNextCreate = (message: string) =>
   fixture.cluster.fail({ verb: 'create', plural: 'controllerrevisions', error: apiError('forbidden', message) });

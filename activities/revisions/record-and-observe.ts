@@ -2,16 +2,20 @@
  * Entry point of the `recordRevision` activity. Adds a follow-up observation and the reporting of rejections to
  * record.ts.
  */
-import { sentence } from '../../core/workload/status/message.ts';
-import { isSaid, REVISION_REFUSED, refusedStatus } from '../../core/workload/status/stalled.ts';
+import { formatStatusMessage } from '../../core/workload/status/message.ts';
+import {
+  buildRevisionRejectedStatus,
+  hasStalledCondition,
+  REVISION_REFUSED,
+} from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import type { Attempt } from '../attempt.ts';
 import type { RecorderPorts } from '../ports.ts';
-import { lookOnce } from '../workload/observe.ts';
-import { sayStalled } from '../workload/report-stalled.ts';
+import { observeOnce } from '../workload/observe.ts';
+import { reportStalled } from '../workload/report-stalled.ts';
 import { joinFences } from '../workload/store-fence.ts';
-import { NOTHING_RECORDED, readLive, recordOf } from './record.ts';
+import { NOTHING_RECORDED, readLiveWorkload, recordWorkloadRevision } from './record.ts';
 import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
 
 /**
@@ -19,7 +23,7 @@ import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
  * @throws like `recordRevision`. A rejection is first written to the status, because the workflow is blocked on this
  * activity.
  */
-export async function recordAndLook(
+export async function recordAndObserve(
   ports: RecorderPorts,
   request: RecordRevisionRequest,
   attempt: Attempt,
@@ -35,7 +39,7 @@ export async function recordAndLook(
     fence: joinFences(fence, { written, gone: [] }),
     context: { ...context, ...validation },
   };
-  return { ...recorded, seen: await lookOnce(ports, observeRequest, attempt.signal) };
+  return { ...recorded, seen: await observeOnce(ports, observeRequest, attempt.signal) };
 }
 
 async function recordOrReportRejection(
@@ -43,10 +47,10 @@ async function recordOrReportRejection(
   request: RecordRevisionRequest,
   attempt: Attempt,
 ): Promise<RecordRevisionResult> {
-  const workload = await readLive(ports, request);
+  const workload = await readLiveWorkload(ports, request);
   if (workload === undefined) return NOTHING_RECORDED;
   try {
-    return await recordOf(ports, workload, request, attempt);
+    return await recordWorkloadRevision(ports, workload, request, attempt);
   } catch (error) {
     if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) await reportRejection(ports, workload, error, attempt);
     throw error;
@@ -64,13 +68,18 @@ async function reportRejection(
   { signal }: Attempt,
 ): Promise<void> {
   // Keep this wording: it is compared with the stored condition to avoid a duplicate write and event.
-  const message = sentence(
+  const message = formatStatusMessage(
     `The API server refuses to record the revision of this template: ${cause.replace(/\.$/, '')}. Nothing moves until it takes it; it is asked again by itself`,
   );
   try {
     const finding = { reason: REVISION_REFUSED, message };
-    if (isSaid(workload.status?.conditions, { ...finding, generation: workload.metadata.generation })) return;
-    await sayStalled(ports, workload, finding, { action: 'RecordRevision', statusOf: refusedStatus, signal });
+    if (hasStalledCondition(workload.status?.conditions, { ...finding, generation: workload.metadata.generation }))
+      return;
+    await reportStalled(ports, workload, finding, {
+      action: 'RecordRevision',
+      statusOf: buildRevisionRejectedStatus,
+      signal,
+    });
   } catch (error) {
     // The status write conflicted or was rejected too. The next attempt retries it.
     const { kind, metadata } = workload;

@@ -5,16 +5,16 @@ import type { GameDeployment, GameDeploymentSpec, GameDeploymentStatus } from '.
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, KEY, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, templateOf } from '../../test/support/fixtures/pods.ts';
 import { observe } from '../workload/observe.ts';
 import { recordRevision } from './record.ts';
 
-let fixture: PodScene;
+let fixture: PodActivityFixture;
 let notes: EventNote[];
 
 beforeEach(() => {
-  fixture = new PodScene({ replicas: 2 });
+  fixture = new PodActivityFixture({ replicas: 2 });
   notes = [];
 });
 
@@ -129,7 +129,7 @@ describe('when another revision is terminating', () => {
   });
 
   it('does not delete it again when truncating the history', async () => {
-    fixture = new PodScene({ replicas: 2, revisionHistoryLimit: 0 });
+    fixture = new PodActivityFixture({ replicas: 2, revisionHistoryLimit: 0 });
     setTemplate('r2', { currentRevision: 'r2', updateRevision: 'r2' });
     deleteRevision('r1');
     await record('r2');
@@ -140,7 +140,7 @@ describe('when another revision is terminating', () => {
 describe('when the store is behind', () => {
   it('waits for the store, so that the next observation does not trigger another recordRevision', async () => {
     setTemplate('r1', { currentRevision: 'r1', updateRevision: 'r2' });
-    fixture.cluster.isHeldBack = true;
+    fixture.cluster.isWatchPaused = true;
     fixture.cluster.remove('controllerrevisions', 'r2');
     let isSettled = false;
     const pending = record('r1').finally(() => {

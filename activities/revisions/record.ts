@@ -5,11 +5,11 @@
 
 import {
   findEqualRevision,
+  getReferencedRevisionNames,
   isRecorded,
   newControllerRevision,
   nextRevisionNumber,
   revisionName,
-  standingNames,
   toRevisions,
 } from '../../core/revisions/revisions.ts';
 import { isRevisionName } from '../../core/util/label-syntax.ts';
@@ -24,9 +24,15 @@ import type { Attempt } from '../attempt.ts';
 import { CONTROLLER_INDEX, type RecorderPorts } from '../ports.ts';
 import { readWorkload } from '../workload/sources.ts';
 import { FENCE_WAIT_MS, laterVersion } from '../workload/store-fence.ts';
-import { proveTemplate } from './dry-run.ts';
-import { createOrFind, liveNames, ownedRevisions, tellRecordedAgain, truncateHistory } from './history.ts';
-import { restoreProven } from './restore-missing.ts';
+import { validatePodTemplate } from './dry-run.ts';
+import {
+  claimRevisions,
+  createOrGetRevision,
+  protectedRevisionNames,
+  truncateHistory,
+  warnRevisionRecreated,
+} from './history.ts';
+import { restoreMissingRevisions } from './restore-missing.ts';
 import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
 
 /** How many name collisions to tolerate in one call. Each collision count gives a different hash. */
@@ -44,7 +50,7 @@ interface Recorded {
 interface RecordContext {
   ports: RecorderPorts;
   workload: GameWorkload;
-  standing: ReadonlySet<string>;
+  namesInUse: ReadonlySet<string>;
   signal: AbortSignal;
 }
 
@@ -58,8 +64,8 @@ export async function recordRevision(
   request: RecordRevisionRequest,
   attempt: Attempt,
 ): Promise<RecordRevisionResult> {
-  const workload = await readLive(ports, request);
-  return workload === undefined ? NOTHING_RECORDED : await recordOf(ports, workload, request, attempt);
+  const workload = await readLiveWorkload(ports, request);
+  return workload === undefined ? NOTHING_RECORDED : await recordWorkloadRevision(ports, workload, request, attempt);
 }
 
 export const NOTHING_RECORDED: RecordRevisionResult = { updateRevision: '', written: {} };
@@ -68,7 +74,7 @@ export const NOTHING_RECORDED: RecordRevisionResult = { updateRevision: '', writ
  * Consistent read. Returns undefined if the workload is gone, terminating or recreated.
  * @throws ApiError if the API server is unreachable.
  */
-export async function readLive(
+export async function readLiveWorkload(
   ports: RecorderPorts,
   { key, uid }: Pick<RecordRevisionRequest, 'key' | 'uid'>,
 ): Promise<GameWorkload | undefined> {
@@ -78,18 +84,29 @@ export async function readLive(
 }
 
 /** Like `recordRevision`, for a workload that the caller has just read. */
-export async function recordOf(
+export async function recordWorkloadRevision(
   ports: RecorderPorts,
   workload: GameWorkload,
   request: RecordRevisionRequest,
   { signal }: Attempt,
 ): Promise<RecordRevisionResult> {
-  const context = { ports, workload, standing: standingNames(workload.status, request.stableRevision), signal };
+  const context = {
+    ports,
+    workload,
+    namesInUse: getReferencedRevisionNames(workload.status, request.stableRevision),
+    signal,
+  };
   const recorded = await ensureRevision(context);
   const { name } = recorded.object.metadata;
-  await truncateHistory(ports, workload, recorded.all, liveNames(workload, [name, request.stableRevision]), signal);
+  await truncateHistory(
+    ports,
+    workload,
+    recorded.all,
+    protectedRevisionNames(workload, [name, request.stableRevision]),
+    signal,
+  );
   const revision: Revision = { name, number: recorded.object.revision, template: workload.spec.template };
-  const invalid = await proveTemplate(ports, workload, revision, signal);
+  const invalid = await validatePodTemplate(ports, workload, revision, signal);
   await awaitStore(context);
   return {
     updateRevision: name,
@@ -100,9 +117,9 @@ export async function recordOf(
 }
 
 async function ensureRevision(context: RecordContext): Promise<Recorded> {
-  const { workload, standing: namesInUse, signal, ports } = context;
-  const found = await ownedRevisions(ports, workload, signal);
-  const owned = [...found, ...(await restoreProven(ports, workload, found, signal))];
+  const { workload, namesInUse, signal, ports } = context;
+  const found = await claimRevisions(ports, workload, signal);
+  const owned = [...found, ...(await restoreMissingRevisions(ports, workload, found, signal))];
   const revisions = toRevisions(owned);
   const collisions = workload.status?.collisionCount ?? 0;
   const equal = findEqualRevision(revisions, workload.spec.template, namesInUse);
@@ -125,9 +142,9 @@ async function create(context: RecordContext, owned: ControllerRevision[]): Prom
   const number = nextRevisionNumber(owned);
   for (const { name, collisions } of namesToTry(workload)) {
     const wanted = newControllerRevision(workload, number, name);
-    const object = await createOrFind(context.ports, workload, wanted, context.signal);
+    const object = await createOrGetRevision(context.ports, workload, wanted, context.signal);
     if (object === null) continue;
-    if (context.standing.has(name)) tellRecordedAgain(context.ports, workload, name);
+    if (context.namesInUse.has(name)) warnRevisionRecreated(context.ports, workload, name);
     return { object, all: [...owned, object], collisions };
   }
   throw new Error(`No unused name found for a revision of ${workload.kind} ${workload.metadata.name}.`);
@@ -149,7 +166,7 @@ function* namesToTry({ metadata, spec, status = {} }: GameWorkload) {
  * Waits up to 10 s for the store to show the template as recorded. Otherwise the next observation would trigger
  * `recordRevision` again, in a hot loop. Does not wait for a stale store, because observations bypass it.
  */
-async function awaitStore({ ports, workload, standing: namesInUse, signal }: RecordContext): Promise<void> {
+async function awaitStore({ ports, workload, namesInUse, signal }: RecordContext): Promise<void> {
   const { controllerRevisions: store } = ports.stores;
   const isCached = () => {
     const revisions = toRevisions([...store.byIndex(CONTROLLER_INDEX, workload.metadata.uid ?? '')]);

@@ -6,17 +6,21 @@ import type { GameDeployment, GameDeploymentStatus } from '../../crds/game-deplo
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, KEY, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, templateOf } from '../../test/support/fixtures/pods.ts';
-import { SET_KEY, SET_UID, SetScene } from '../../test/support/fixtures/stateful-set-activities.ts';
+import {
+  STATEFUL_SET_KEY,
+  STATEFUL_SET_UID,
+  StatefulSetActivityFixture,
+} from '../../test/support/fixtures/stateful-set-activities.ts';
 import { observe } from '../workload/observe.ts';
 import { recordRevision } from './record.ts';
 
-let fixture: PodScene;
+let fixture: PodActivityFixture;
 let notes: EventNote[];
 
 beforeEach(() => {
-  fixture = new PodScene({ replicas: 2 });
+  fixture = new PodActivityFixture({ replicas: 2 });
   notes = [];
 });
 
@@ -68,15 +72,22 @@ describe('returning to a template whose revision was deleted', () => {
   });
 
   it('also restores the revision of a GameStatefulSet', async () => {
-    const set = new SetScene();
+    const set = new StatefulSetActivityFixture();
     fixture = set;
-    const spec = { ...set.set.spec, replicas: 1, volumeClaimTemplates: undefined, template: templateOf('game:r3') };
-    fixture.cluster.put('gamestatefulsets', { ...set.set, spec });
+    const spec = {
+      ...set.statefulSet.spec,
+      replicas: 1,
+      volumeClaimTemplates: undefined,
+      template: templateOf('game:r3'),
+    };
+    fixture.cluster.put('gamestatefulsets', { ...set.statefulSet, spec });
     const pod = podAtRevision('lobby-5d8', 'game:r3', 'lobby-0');
     pod.spec.hostname = 'lobby-0';
-    const owner = { ...fixture.owner, kind: 'GameStatefulSet', uid: SET_UID };
+    const owner = { ...fixture.owner, kind: 'GameStatefulSet', uid: STATEFUL_SET_UID };
     fixture.cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [owner] } });
-    expect(await record({ key: SET_KEY, uid: SET_UID })).toMatchObject({ updateRevision: 'lobby-5d8' });
+    expect(await record({ key: STATEFUL_SET_KEY, uid: STATEFUL_SET_UID })).toMatchObject({
+      updateRevision: 'lobby-5d8',
+    });
   });
 
   it('uses a new name if one of the pods runs another template', async () => {

@@ -4,19 +4,19 @@
  */
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
-import { isProven } from '../../core/revisions/match-pod-template.ts';
+import { matchesDryRunPod } from '../../core/revisions/match-pod-template.ts';
 import { equalTemplates } from '../../core/revisions/normalize-template.ts';
 import { newControllerRevision, nextRevisionNumber, templateOf } from '../../core/revisions/revisions.ts';
 import { isRevisionName } from '../../core/util/label-syntax.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import type { RecorderPorts } from '../ports.ts';
-import { belongingsInStores } from '../workload/sources.ts';
-import { examplePod } from './dry-run.ts';
-import { createOrFind, tellRecordedAgain } from './history.ts';
+import { getCachedRelatedObjects } from '../workload/sources.ts';
+import { getAdmittedPod } from './dry-run.ts';
+import { createOrGetRevision, warnRevisionRecreated } from './history.ts';
 
 /** Returns the restored revisions. Makes no request if none is missing. @throws ApiError (retryable). */
-export async function restoreProven(
+export async function restoreMissingRevisions(
   ports: RecorderPorts,
   workload: GameWorkload,
   owned: ControllerRevision[],
@@ -24,15 +24,15 @@ export async function restoreProven(
 ): Promise<ControllerRevision[]> {
   const missing = podsByMissingRevision(ports, workload, owned);
   if (missing.size === 0) return [];
-  const admitted = await examplePod(ports, workload, signal);
+  const admitted = await getAdmittedPod(ports, workload, signal);
   if (admitted === undefined) return [];
   const restored: ControllerRevision[] = [];
   for (const [name, pods] of missing) {
-    if (!pods.every((pod) => isProven(workload, admitted, pod))) continue;
+    if (!pods.every((pod) => matchesDryRunPod(workload, admitted, pod))) continue;
     const wanted = newControllerRevision(workload, chooseRevisionNumber([...owned, ...restored], workload), name);
-    const object = await createOrFind(ports, workload, wanted, signal);
+    const object = await createOrGetRevision(ports, workload, wanted, signal);
     if (object === null) continue;
-    tellRecordedAgain(ports, workload, name);
+    warnRevisionRecreated(ports, workload, name);
     restored.push(object);
   }
   return restored;
@@ -46,7 +46,7 @@ function podsByMissingRevision(
 ): Map<string, Pod[]> {
   const known = new Set(owned.map(({ metadata }) => metadata.name));
   const missing = new Map<string, Pod[]>();
-  for (const pod of belongingsInStores(stores, workload).pods) {
+  for (const pod of getCachedRelatedObjects(stores, workload).pods) {
     const name = revisionOf(pod);
     const isComparable = isActive(pod) && inPlaceStageOf(pod, nowMs()).stage === 'none';
     if (isComparable && isRevisionName(name) && !known.has(name))

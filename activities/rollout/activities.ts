@@ -1,5 +1,5 @@
 /** Temporal entry points of the rollout activities. */
-import { currentAttempt, whileBeating } from '../attempt.ts';
+import { currentAttempt, withHeartbeat } from '../attempt.ts';
 import { closeRollout } from './close.ts';
 import { type RolloutRuns, startRollout } from './start.ts';
 import { cancelStepHookRun, createStepHookRun, type StepHookPorts } from './step-hooks.ts';
@@ -14,19 +14,19 @@ export function createRolloutActivities(ports: RolloutPorts): RolloutActivities 
   return {
     async startRollout(request) {
       const attempt = currentAttempt();
-      return await whileBeating(attempt, () => startRollout(ports.runs, request, attempt));
+      return await withHeartbeat(attempt, () => startRollout(ports.runs, request, attempt));
     },
     async createStepHookRun(request) {
       const attempt = currentAttempt();
-      return await whileBeating(attempt, () => createStepHookRun(ports, request, attempt));
+      return await withHeartbeat(attempt, () => createStepHookRun(ports, request, attempt));
     },
     async cancelStepHookRun(request) {
       const attempt = currentAttempt();
-      await whileBeating(attempt, () => cancelStepHookRun(ports, request, attempt));
+      await withHeartbeat(attempt, () => cancelStepHookRun(ports, request, attempt));
     },
     async closeRollout(request) {
       const attempt = currentAttempt();
-      await whileBeating(attempt, () => closeRollout(ports, request, attempt));
+      await withHeartbeat(attempt, () => closeRollout(ports, request, attempt));
     },
   };
 }

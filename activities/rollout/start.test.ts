@@ -6,7 +6,7 @@ import type { StartRolloutRequest } from './types.ts';
 
 /** Fakes one workflow ID and records the calls. A start fails while a run is open, and a superseded run completes. */
 class FakeRuns implements RolloutRuns {
-  readonly story: string[] = [];
+  readonly calls: string[] = [];
   /** Runs that another caller starts just before each `start`. */
   racers: RolloutRun[] = [];
   run: RolloutRun | null;
@@ -20,16 +20,16 @@ class FakeRuns implements RolloutRuns {
   }
 
   async supersede(_key: WorkloadKey, runId: string, message: object) {
-    this.story.push(`supersede ${runId} ${JSON.stringify(message)}`);
+    this.calls.push(`supersede ${runId} ${JSON.stringify(message)}`);
   }
 
   async waitForEnd(_key: WorkloadKey, runId: string, _signal?: AbortSignal) {
-    this.story.push(`wait for ${runId}`);
+    this.calls.push(`wait for ${runId}`);
     if (this.run?.runId === runId) this.run = { ...this.run, state: 'completed' };
   }
 
   async terminate(_key: WorkloadKey, runId: string) {
-    this.story.push(`terminate ${runId}`);
+    this.calls.push(`terminate ${runId}`);
     if (this.run?.runId === runId) this.run = { ...this.run, state: 'lost' };
   }
 
@@ -37,7 +37,7 @@ class FakeRuns implements RolloutRuns {
     const racer = this.racers.shift();
     if (racer !== undefined) this.run = racer;
     if (this.run?.state === 'running') return false;
-    this.story.push(`start ${number}${resumeAt === undefined ? '' : ` at step ${resumeAt.stepIndex}`}`);
+    this.calls.push(`start ${number}${resumeAt === undefined ? '' : ` at step ${resumeAt.stepIndex}`}`);
     this.run = { runId: `run-${number}`, state: 'running', memo: { number, uid, toRevision } };
     return true;
   }
@@ -147,14 +147,14 @@ describe('startRollout', () => {
   it.each(ROWS)('%s', async (_name, existing, startRequest, calls, number, restarted = false) => {
     const runs = new FakeRuns(existing);
     expect(await startRollout(runs, startRequest, attempt())).toMatchObject({ number, restarted });
-    expect(runs.story).toEqual(calls);
+    expect(runs.calls).toEqual(calls);
   });
 
   it('checks again after losing the race to start', async () => {
     const runs = new FakeRuns(null);
     runs.racers = [run('running', 2)];
     expect(await startRollout(runs, request(2), attempt())).toMatchObject({ number: 2, restarted: false });
-    expect(runs.story).toEqual([]);
+    expect(runs.calls).toEqual([]);
   });
 
   it.each<[RolloutRun['state'], boolean]>([
@@ -165,7 +165,7 @@ describe('startRollout', () => {
   });
 
   it('fails as a local activity if the run has closed, because its final signal may be undelivered', async () => {
-    const localAttempt: Attempt = { ...attempt(), isBeside: true };
+    const localAttempt: Attempt = { ...attempt(), isLocal: true };
     await expect(startRollout(new FakeRuns(run('completed', 2)), request(2), localAttempt)).rejects.toThrow(
       'has closed',
     );
@@ -183,7 +183,7 @@ describe('startRollout', () => {
     const runs = new FakeRuns(run('running', 1));
     runs.waitForEnd = async (_key, _runId, signal) => signal?.throwIfAborted();
     await startRollout(runs, request(2), attempt());
-    expect(runs.story).toEqual([supersede('run-1', 2), 'terminate run-1', 'start 2']);
+    expect(runs.calls).toEqual([supersede('run-1', 2), 'terminate run-1', 'start 2']);
     expect(timeout).toHaveBeenCalledWith(30_000);
     vi.restoreAllMocks();
   });
@@ -191,9 +191,9 @@ describe('startRollout', () => {
   it('is idempotent', async () => {
     const runs = new FakeRuns(run('running', 1));
     await startRollout(runs, request(2), attempt());
-    const before = [...runs.story];
+    const before = [...runs.calls];
     await startRollout(runs, request(2), attempt());
-    expect(runs.story).toEqual(before);
+    expect(runs.calls).toEqual(before);
   });
 
   it('stops when it is canceled', async () => {

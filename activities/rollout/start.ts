@@ -56,7 +56,7 @@ type Choice =
 export async function startRollout(
   runs: RolloutRuns,
   request: StartRolloutRequest,
-  { signal, isBeside: isLocal = false }: Attempt,
+  { signal, isLocal = false }: Attempt,
 ): Promise<StartedRollout> {
   const { key, toRevision: revision, rolledBack } = request;
   for (;;) {

@@ -3,14 +3,14 @@
  * is a message with the field path. The rollout pauses with that message, and the workload keeps reconciling.
  */
 
-import { describeFault, traceFault } from '../../core/hooks/internal-error.ts';
+import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import { buildHookRun } from '../../core/hooks/new-hook-run.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { describeProblems, validateHookTemplate } from '../../core/hooks/validation.ts';
 import { hashSteps, stepsOf } from '../../core/rollout/steps-hash.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
-import { sentence } from '../../core/workload/status/message.ts';
+import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
@@ -41,7 +41,10 @@ class StaleStepsError extends Error {}
 
 type Blocked = Extract<StepHookResult, { blocked: string }>;
 
-const blocked = (reason: string, message: string): Blocked => ({ blocked: reason, message: sentence(message) });
+const blocked = (reason: string, message: string): Blocked => ({
+  blocked: reason,
+  message: formatStatusMessage(message),
+});
 
 /**
  * Idempotent: an existing HookRun for the same rollout, step and attempt is found by its name and label.
@@ -58,9 +61,9 @@ export async function createStepHookRun(
     if (attempt.signal.aborted || isApiError(error) || error instanceof StaleStepsError) throw error;
     // An internal error would recur on every retry and leave the rollout waiting with no explanation.
     const { namespace, name } = request.key;
-    ports.log.warn({ ...traceFault(error), namespace, name }, 'failed to create the HookRun of a step');
+    ports.log.warn({ ...internalErrorLogFields(error), namespace, name }, 'failed to create the HookRun of a step');
     const path = `spec.updateStrategy.canary.steps[${request.stepIndex}].hook`;
-    return blocked('HookRunNotCreated', `${path}: its HookRun could not be created: ${describeFault(error)}`);
+    return blocked('HookRunNotCreated', `${path}: its HookRun could not be created: ${describeInternalError(error)}`);
   }
 }
 
@@ -176,7 +179,7 @@ function toResult({ metadata, status }: HookRun): StepHookResult {
   return {
     hookRun: metadata.name,
     ...(phase === undefined ? {} : { phase }),
-    ...(message === undefined ? {} : { message: sentence(message) }),
+    ...(message === undefined ? {} : { message: formatStatusMessage(message) }),
   };
 }
 
@@ -187,7 +190,9 @@ function warnDroppedArgs(
   template: HookTemplate,
   dropped: string[],
 ): void {
-  const note = sentence(`HookTemplate ${template.metadata.name} does not declare ${dropped.join(', ')}: ignored`);
+  const note = formatStatusMessage(
+    `HookTemplate ${template.metadata.name} does not declare ${dropped.join(', ')}: ignored`,
+  );
   const regarding = referenceTo(workload);
   recorder.record({ regarding, type: 'Warning', reason: 'HookArgumentDropped', action: 'CreateHookRun', note });
 }

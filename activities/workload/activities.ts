@@ -1,6 +1,6 @@
 /** Temporal entry points of the activities that write a workload's revisions, status, events and `paused` field. */
-import { currentAttempt, whileBeating } from '../attempt.ts';
-import { recordAndLook } from '../revisions/record-and-observe.ts';
+import { currentAttempt, withHeartbeat } from '../attempt.ts';
+import { recordAndObserve } from '../revisions/record-and-observe.ts';
 import type { RevisionActivities } from '../revisions/types.ts';
 import { type ReportPorts, report } from './report.ts';
 import type { WorkloadActivities } from './types.ts';
@@ -13,15 +13,15 @@ export function createBookkeepingActivities(
   return {
     async report(request) {
       const attempt = currentAttempt();
-      return await whileBeating(attempt, () => report(ports, request, attempt));
+      return await withHeartbeat(attempt, () => report(ports, request, attempt));
     },
     async recordRevision(request) {
       const attempt = currentAttempt();
-      return await whileBeating(attempt, () => recordAndLook(ports, request, attempt));
+      return await withHeartbeat(attempt, () => recordAndObserve(ports, request, attempt));
     },
     async writePaused(request) {
       const attempt = currentAttempt();
-      return await whileBeating(attempt, () => writePaused(ports, request, attempt));
+      return await withHeartbeat(attempt, () => writePaused(ports, request, attempt));
     },
   };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
-import { aSet } from '../../test/support/fixtures/stateful-sets.ts';
-import { Changes } from './change-notifier.ts';
+import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { ChangeNotifier } from './change-notifier.ts';
 
 const claim = (name: string) => ({ metadata: { name, namespace: 'default' } });
 
@@ -9,8 +9,8 @@ const claim = (name: string) => ({ metadata: { name, namespace: 'default' } });
 async function wakes(name: string): Promise<boolean> {
   const cluster = new FakeCluster();
   cluster.put('persistentvolumeclaims', claim(name));
-  const set = aSet({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] });
-  const changes = new Changes(cluster.stores, set, () => 0);
+  const set = aGameStatefulSet({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] });
+  const changes = new ChangeNotifier(cluster.stores, set, () => 0);
   try {
     await changes.next(0, AbortSignal.timeout(1_000));
     let isAwake = false;

@@ -1,6 +1,6 @@
 /** Wakes a waiting observation when an object related to its workload changes in the stores. Changes are coalesced. */
 
-import { isConcernedBy } from '../../core/pods/adoption.ts';
+import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isClaimOf } from '../../core/pods/volume-claims.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -10,7 +10,7 @@ import { CONTROLLER_INDEX, NAMESPACE_INDEX, ORPHAN_INDEX, type Stores } from '..
 import { workloadStoreOf } from './kinds.ts';
 import { isNodeReady } from './sources.ts';
 
-export class Changes {
+export class ChangeNotifier {
   readonly #unsubscribes: (() => void)[];
   readonly #nowMs: () => number;
   /** Initially true, to cover changes between the caller's read and the subscription. */
@@ -27,7 +27,11 @@ export class Changes {
     this.#unsubscribes = [
       workloadStoreOf(stores, workload.kind).onChange(({ object }) => object.metadata.uid === uid && onChange()),
       stores.pods.subscribe(CONTROLLER_INDEX, uid, onChange),
-      stores.pods.subscribe(ORPHAN_INDEX, namespace, ({ object }) => isConcernedBy(workload, object) && onChange()),
+      stores.pods.subscribe(
+        ORPHAN_INDEX,
+        namespace,
+        ({ object }) => isAffectedByOrphan(workload, object) && onChange(),
+      ),
       stores.controllerRevisions.subscribe(CONTROLLER_INDEX, uid, onChange),
       stores.hookRuns.subscribe(CONTROLLER_INDEX, uid, onChange),
       stores.hookTemplates.subscribe(NAMESPACE_INDEX, namespace, onChange),

@@ -5,7 +5,7 @@ import { isFields } from '../../core/util/plain-json.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 
 /** Returns the manager that last changed the field and any that apply the same value. Empty without `managedFields`. */
-export function ownersOf({ metadata }: KubernetesObject, path: readonly string[]): string[] {
+export function getFieldManagers({ metadata }: KubernetesObject, path: readonly string[]): string[] {
   const { managedFields: entries } = metadata as { managedFields?: unknown };
   if (!Array.isArray(entries)) return [];
   const owning = entries.filter(isFields).filter(({ fieldsV1 }) => hasField(fieldsV1, path));

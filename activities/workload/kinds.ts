@@ -48,7 +48,7 @@ export const workloadStoreOf = (stores: WorkloadStores, kind: WorkloadKind): Sto
   KINDS[kind].store(stores);
 
 /** Lists the cached workloads of all kinds. */
-export const workloadsIn = (stores: WorkloadStores): GameWorkload[] =>
+export const listCachedWorkloads = (stores: WorkloadStores): GameWorkload[] =>
   WORKLOAD_KINDS.flatMap((kind) => workloadStoreOf(stores, kind).list());
 
 /** Returns the key of the object's controller, or undefined if that is not a GameDeployment or GameStatefulSet. */
@@ -60,9 +60,9 @@ export function ownerKeyOf(object: KubernetesObject): (WorkloadKey & { kind: Wor
 }
 
 /** Looks up the object's controlling workload in the stores. */
-export function ownerIn(stores: WorkloadStores, object: KubernetesObject): GameWorkload | undefined {
+export function getCachedOwner(stores: WorkloadStores, object: KubernetesObject): GameWorkload | undefined {
   const key = ownerKeyOf(object);
   return key === undefined ? undefined : workloadStoreOf(stores, key.kind).get(key);
 }
 
-export const planWorkloadOf = (input: PlanInput<GameWorkload>): Plan => KINDS[input.workload.kind].plan(input);
+export const planByKind = (input: PlanInput<GameWorkload>): Plan => KINDS[input.workload.kind].plan(input);

@@ -1,17 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { anAttempt, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { lookNow, observe, triggersOf } from './observe.ts';
+import { hashTriggerAnnotations, observe, observeLocal } from './observe.ts';
 import type { ObserveRequest } from './types.ts';
 
-const requestOf = (fixture: PodScene, changes: Partial<ObserveRequest> = {}) =>
-  fixture.observeRequest({ handled: { generation: 1, triggers: triggersOf(fixture.workload) }, ...changes });
-const runLocal = (fixture: PodScene, changes: Partial<ObserveRequest> = {}) =>
-  lookNow(fixture.ports, requestOf(fixture, changes), anAttempt().signal);
+const requestOf = (fixture: PodActivityFixture, changes: Partial<ObserveRequest> = {}) =>
+  fixture.observeRequest({
+    handled: { generation: 1, triggers: hashTriggerAnnotations(fixture.workload) },
+    ...changes,
+  });
+const runLocal = (fixture: PodActivityFixture, changes: Partial<ObserveRequest> = {}) =>
+  observeLocal(fixture.ports, requestOf(fixture, changes), anAttempt().signal);
 
 /** Two pods: one available and one still starting. */
-function withStartingPod(): PodScene {
-  const fixture = new PodScene({ replicas: 2 });
+function withStartingPod(): PodActivityFixture {
+  const fixture = new PodActivityFixture({ replicas: 2 });
   fixture.adopt(aPod('r2', 'lobby-a').build());
   fixture.adopt(aPod('r2', 'lobby-b').notReady(1_000).build());
   return fixture;
@@ -19,7 +22,7 @@ function withStartingPod(): PodScene {
 
 describe('observeLocal', () => {
   it('returns the same result as observe if observe would not wait', async () => {
-    const fixture = new PodScene({ replicas: 2 });
+    const fixture = new PodActivityFixture({ replicas: 2 });
     const { moves, ...observation } = (await runLocal(fixture))!;
     const regular = await observe(fixture.ports, requestOf(fixture), anAttempt());
     expect(observation).toEqual({ ...regular, moves: undefined, asOfMs: observation.asOfMs });
@@ -46,7 +49,7 @@ describe('observeLocal', () => {
   });
 
   it('reports a deleted workload', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.remove('gamedeployments', 'lobby');
     expect(await runLocal(fixture)).toMatchObject({ gone: true, moves: [] });
   });
@@ -54,7 +57,7 @@ describe('observeLocal', () => {
 
 describe('createdInFull', () => {
   const observeWithPods = async (pods: number, createdInFull?: true) => {
-    const fixture = new PodScene({ replicas: 2 });
+    const fixture = new PodActivityFixture({ replicas: 2 });
     for (let index = 0; index < pods; index += 1) fixture.adopt(aPod('r2', `lobby-${index}`).build());
     return await runLocal(fixture, { context: fixture.context(createdInFull === undefined ? {} : { createdInFull }) });
   };

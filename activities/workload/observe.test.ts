@@ -2,21 +2,24 @@ import { describe, expect, it } from 'vitest';
 import type { GameDeploymentStatus } from '../../crds/game-deployment.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, type FakeAttempt, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, type FakeAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { observe, triggersOf } from './observe.ts';
+import { hashTriggerAnnotations, observe } from './observe.ts';
 import type { Observation, ObserveRequest } from './types.ts';
 
-const runObserve = (fixture: PodScene, changes: Partial<ObserveRequest> = {}, attempt: FakeAttempt = anAttempt()) =>
-  observe(fixture.ports, fixture.observeRequest({ handled: handled(fixture), ...changes }), attempt);
+const runObserve = (
+  fixture: PodActivityFixture,
+  changes: Partial<ObserveRequest> = {},
+  attempt: FakeAttempt = anAttempt(),
+) => observe(fixture.ports, fixture.observeRequest({ handled: handled(fixture), ...changes }), attempt);
 
-const handled = ({ workload }: PodScene) => ({ generation: 1, triggers: triggersOf(workload) });
+const handled = ({ workload }: PodActivityFixture) => ({ generation: 1, triggers: hashTriggerAnnotations(workload) });
 
 const acts = ({ moves }: Observation) => moves.map(({ act, pod }) => `${act} ${pod}`);
 
 describe('observe', () => {
   it('returns immediately for a settled workload, without an API request', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').build());
     const observed = await runObserve(fixture);
     expect(observed).toMatchObject({
@@ -30,21 +33,21 @@ describe('observe', () => {
   });
 
   it('plans creates for missing pods', async () => {
-    const fixture = new PodScene({ replicas: 2 });
+    const fixture = new PodActivityFixture({ replicas: 2 });
     const observed = await runObserve(fixture);
     expect(observed.moves.map(({ act }) => act)).toEqual(['create', 'create']);
     expect(observed.firstCreation).toBe(true);
   });
 
   it('returns immediately with no moves if the UID differs', async () => {
-    const fixture = new PodScene({ replicas: 2 });
+    const fixture = new PodActivityFixture({ replicas: 2 });
     const observed = await runObserve(fixture, { uid: 'uid-before' });
     expect(observed).toMatchObject({ gone: false, uid: 'uid-lobby', moves: [] });
   });
 
   it('reports gone only after a consistent read', async () => {
-    const fixture = new PodScene();
-    fixture.cluster.isHeldBack = true;
+    const fixture = new PodActivityFixture();
+    fixture.cluster.isWatchPaused = true;
     fixture.cluster.remove('gamedeployments', 'lobby');
     expect((await runObserve(fixture)).gone).toBe(false);
     fixture.cluster.catchUp();
@@ -53,7 +56,7 @@ describe('observe', () => {
   });
 
   it('plans no moves for a terminating workload', async () => {
-    const fixture = new PodScene({ replicas: 3 });
+    const fixture = new PodActivityFixture({ replicas: 3 });
     fixture.cluster.put('gamedeployments', {
       ...fixture.workload,
       metadata: { ...fixture.workload.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
@@ -64,7 +67,7 @@ describe('observe', () => {
 
 describe('the fence that observe returns', () => {
   it('is reset if an etcd restore made it unreachable', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').build());
     const [alive] = fixture.cluster.all('pods');
     const fence = { written: { gamedeployments: '1000000' }, gone: [alive?.metadata.uid ?? ''] };
@@ -75,9 +78,9 @@ describe('the fence that observe returns', () => {
   });
 
   it('is raised to the consistent read that resolved a write', async () => {
-    const fixture = new PodScene({ replicas: 2 });
+    const fixture = new PodActivityFixture({ replicas: 2 });
     const [pod] = [fixture.adopt(aPod('r1', 'lobby-a').build()), fixture.adopt(aPod('r1', 'lobby-b').build())];
-    fixture.cluster.isHeldBack = true;
+    fixture.cluster.isWatchPaused = true;
     const committed = fixture.cluster.touch('lobby-a');
     const { uid, resourceVersion } = pod.metadata;
     const unresolved = [{ act: 'close-gate', pod: 'lobby-a', uid, resourceVersion, outcome: 'unknown' } as const];
@@ -87,14 +90,14 @@ describe('the fence that observe returns', () => {
   });
 
   it('is raised to the versions in the stores', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const pod = fixture.adopt(aPod('r2', 'lobby-a').build());
     const observed = await runObserve(fixture, { fence: { written: {}, gone: ['uid-gone'] } });
     expect(observed.fence).toMatchObject({ written: { pods: pod.metadata.resourceVersion }, gone: [] });
   });
 
   it('lists a pod as gone if it has an unresolved write and a consistent read omits it', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     const unresolved = [
       { act: 'delete', pod: 'lobby-x', uid: 'uid-x', resourceVersion: '5', outcome: 'unknown' } as const,
     ];
@@ -105,8 +108,8 @@ describe('the fence that observe returns', () => {
 
 describe('observe reads its own writes', () => {
   it('waits for the store to reach the written version', async () => {
-    const fixture = new PodScene({ replicas: 1 });
-    fixture.cluster.isHeldBack = true;
+    const fixture = new PodActivityFixture({ replicas: 1 });
+    fixture.cluster.isWatchPaused = true;
     const pod = fixture.adopt(aPod('r2', 'lobby-a').build());
     const written = { pods: pod.metadata.resourceVersion! };
     const pending = runObserve(fixture, { fence: { written, gone: [] } });
@@ -116,7 +119,7 @@ describe('observe reads its own writes', () => {
   });
 
   it('waits for the store to show a pod deletion', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').build());
     const pending = runObserve(fixture, { fence: { written: {}, gone: ['uid-lobby-a'] } });
     fixture.cluster.touch('lobby-a', ({ metadata }) => Object.assign(metadata, { deletionTimestamp: 'now' }));
@@ -124,28 +127,30 @@ describe('observe reads its own writes', () => {
   });
 
   it('uses a consistent read on request', async () => {
-    const fixture = new PodScene({ replicas: 1 });
-    fixture.cluster.isHeldBack = true;
+    const fixture = new PodActivityFixture({ replicas: 1 });
+    fixture.cluster.isWatchPaused = true;
     fixture.adopt(aPod('r2', 'lobby-a').build());
     expect(acts(await runObserve(fixture, { quorum: true }))).toEqual([]);
     expect(fixture.cluster.requests).toContain('list pods');
   });
 
   it('bypasses a store that has an older generation than the handled one', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').build());
-    fixture.cluster.isHeldBack = true;
+    fixture.cluster.isWatchPaused = true;
     fixture.cluster.put('gamedeployments', {
       ...fixture.workload,
       metadata: { ...fixture.workload.metadata, generation: 2 },
     });
-    const observed = await runObserve(fixture, { handled: { generation: 2, triggers: triggersOf(fixture.workload) } });
+    const observed = await runObserve(fixture, {
+      handled: { generation: 2, triggers: hashTriggerAnnotations(fixture.workload) },
+    });
     expect(observed.generation).toBe(2);
     expect(fixture.cluster.requests).toContain('get gamedeployments lobby');
   });
 
   it('throws instead of returning an empty observation if the API server times out', async () => {
-    const fixture = new PodScene();
+    const fixture = new PodActivityFixture();
     fixture.cluster.fail({ verb: 'list', plural: 'pods', error: apiError('timeout') });
     await expect(runObserve(fixture, { quorum: true })).rejects.toThrow('timeout');
   });
@@ -153,7 +158,7 @@ describe('observe reads its own writes', () => {
 
 describe('a waiting observation', () => {
   it('waits while pods start, and returns when another pod can be moved', async () => {
-    const fixture = new PodScene({ replicas: 2, updateStrategy: { maxUnavailable: 1 } });
+    const fixture = new PodActivityFixture({ replicas: 2, updateStrategy: { maxUnavailable: 1 } });
     fixture.runClock();
     fixture.adopt(aPod('r1', 'lobby-a').build());
     fixture.adopt(aPod('r2', 'lobby-b').notReady(1_000).build());
@@ -170,14 +175,14 @@ describe('a waiting observation', () => {
   });
 
   it('returns immediately for a new generation', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
     const observed = await runObserve(fixture, { handled: { generation: 0, triggers: '' } });
     expect(observed.inTransition).toBe(true);
   });
 
   it('returns when the resume annotation changes', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
     const pending = runObserve(fixture);
     fixture.cluster.put('gamedeployments', {
@@ -188,7 +193,7 @@ describe('a waiting observation', () => {
   });
 
   it('ends immediately on cancellation', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
     const attempt = anAttempt();
     const pending = runObserve(fixture, {}, attempt);
@@ -199,12 +204,15 @@ describe('a waiting observation', () => {
 
 describe('observe edge cases', () => {
   it('reports a template without a revision and plans no moves', async () => {
-    const fixture = new PodScene({ replicas: 3, template: { spec: { containers: [{ name: 'game', image: 'new' }] } } });
+    const fixture = new PodActivityFixture({
+      replicas: 3,
+      template: { spec: { containers: [{ name: 'game', image: 'new' }] } },
+    });
     expect(await runObserve(fixture)).toMatchObject({ updateRevision: null, moves: [] });
   });
 
   it('drops issued names whose pods exist', async () => {
-    const fixture = new PodScene({ replicas: 1 });
+    const fixture = new PodActivityFixture({ replicas: 1 });
     fixture.adopt(aPod('r2', 'lobby-a').build());
     const issued = [{ pod: 'lobby-a', revision: 'r2' }];
     expect((await runObserve(fixture, { context: fixture.context({ issued }) })).issued).toEqual([]);
@@ -218,7 +226,7 @@ describe('recovery after the workflow state is lost', () => {
     ['falls back to the oldest live revision', {}, 'r1'],
     ['ignores a revision that is not recorded', { canary: { revision: 'r0' } }, 'r1'],
   ])('%s', async (_title, status, want) => {
-    const fixture = new PodScene({ replicas: 2 });
+    const fixture = new PodActivityFixture({ replicas: 2 });
     fixture.cluster.put('gamedeployments', { ...fixture.workload, status });
     fixture.adopt(aPod('r1', 'lobby-a').build());
     fixture.adopt(aPod('r2', 'lobby-b').build());
@@ -227,7 +235,7 @@ describe('recovery after the workflow state is lost', () => {
   });
 
   async function recover(status: GameDeploymentStatus): Promise<Observation['recovered']> {
-    const fixture = new PodScene({ replicas: 2 });
+    const fixture = new PodActivityFixture({ replicas: 2 });
     const known = { canary: { revision: 'r1' }, updateRevision: 'r2', currentStepIndex: 3, ...status };
     fixture.cluster.put('gamedeployments', { ...fixture.workload, status: known });
     const labels = { 'holdfast.dev/attempt': '2' };

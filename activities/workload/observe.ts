@@ -13,19 +13,31 @@ import {
 } from '../../core/well-known-keys.ts';
 import { NO_PODS } from '../../core/workload/plan/counts.ts';
 import { isCreatedInFull } from '../../core/workload/plan/create-batch.ts';
-import { namesWithoutUse } from '../../core/workload/plan/hooks/deleted-pods.ts';
-import { askedPartition } from '../../core/workload/plan/limits.ts';
+import { findObsoleteCommandPods } from '../../core/workload/plan/hooks/deleted-pods.ts';
+import { getActiveSpecPartition } from '../../core/workload/plan/limits.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
-import { settleIssued, settleUnresolved } from '../../core/workload/plan/unresolved-writes.ts';
-import { MAX_BLOCKERS, shouldReturn, shownKey, usualTimeToReadyMs, waveOf } from '../../core/workload/plan/wave.ts';
-import { stagesOf } from '../../core/workload/progress.ts';
+import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
+import {
+  computeStatusKey,
+  MAX_BLOCKERS,
+  selectWave,
+  shouldReturn,
+  usualTimeToReadyMs,
+} from '../../core/workload/plan/wave.ts';
+import { progressScore } from '../../core/workload/progress.ts';
 import { isFirstCreation } from '../../core/workload/rollout-choice.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { type Attempt, LOOK_BEAT_MS, whileBeating } from '../attempt.ts';
+import { type Attempt, OBSERVE_HEARTBEAT_MS, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
-import { Changes } from './change-notifier.ts';
-import { type Facts, planOf, readFacts, recoverRollout, type Sighting } from './plan-input.ts';
-import { shownOf } from './status-key.ts';
+import { ChangeNotifier } from './change-notifier.ts';
+import {
+  type ObservedState,
+  type ObservedStateResult,
+  planWithBlockers,
+  readObservedState,
+  recoverRollout,
+} from './plan-input.ts';
+import { buildStatusKeyInput } from './status-key.ts';
 import type { Observation, ObserveRequest, RolloutSpec, WorkloadKey } from './types.ts';
 
 const MIN_PLAN_INTERVAL_MS = 250;
@@ -46,15 +58,15 @@ export async function observe(ports: Ports, request: ObserveRequest, attempt: At
       throw error;
     }
   };
-  return whileBeating(attempt, poll, LOOK_BEAT_MS);
+  return withHeartbeat(attempt, poll, OBSERVE_HEARTBEAT_MS);
 }
 
 /** Observes once, without waiting for work. @throws like `observe`. */
-export async function lookOnce(ports: Ports, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
-  const result = await readFacts(ports, { ...request, seenGeneration: request.handled.generation }, signal);
+export async function observeOnce(ports: Ports, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
+  const result = await readObservedState(ports, { ...request, minGeneration: request.handled.generation }, signal);
   if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
-  const plan = makePlan(ports, request.key, result.facts);
-  return buildObservation(request, result.facts, plan, hasNothingToDo(plan));
+  const plan = makePlan(ports, request.key, result.observed);
+  return buildObservation(request, result.observed, plan, hasNothingToDo(plan));
 }
 
 /** Signals are delayed while a local activity runs, so longer waits for the stores are left to `observe`. */
@@ -64,7 +76,7 @@ const LOCAL_TIMEOUT_MS = 2_000;
  * The `lookNow` activity. Returns undefined if `observe` would wait, for work or for the stores. @throws like
  * `observe`.
  */
-export async function lookNow(
+export async function observeLocal(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
@@ -84,9 +96,9 @@ async function observeIfReady(
   request: ObserveRequest,
   signal: AbortSignal,
 ): Promise<Observation | undefined> {
-  const result = await readFacts(ports, { ...request, seenGeneration: request.handled.generation }, signal);
+  const result = await readObservedState(ports, { ...request, minGeneration: request.handled.generation }, signal);
   if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
-  const { facts: observed } = result;
+  const { observed } = result;
   const plan = makePlan(ports, request.key, observed);
   const { asOfMs } = observed;
   const movesSinceMs = plan.moves.length === 0 ? undefined : (request.cutShortSinceMs ?? asOfMs);
@@ -100,19 +112,19 @@ async function longPoll(ports: Ports, request: ObserveRequest, signal: AbortSign
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
   const minGeneration = request.handled.generation;
-  let changes: Changes | undefined;
+  let changes: ChangeNotifier | undefined;
   let movesSinceMs: number | undefined;
   try {
     for (;;) {
-      const result = await readFacts(ports, { ...request, fence, quorum, seenGeneration: minGeneration }, signal);
+      const result = await readObservedState(ports, { ...request, fence, quorum, minGeneration }, signal);
       if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
-      const { facts: observed } = result;
+      const { observed } = result;
       fence = observed.fence;
       quorum = false;
       const plannedAt = ports.monotonicMs();
       const plan = makePlan(ports, request.key, observed);
       movesSinceMs = plan.moves.length === 0 ? undefined : (movesSinceMs ?? request.cutShortSinceMs ?? observed.asOfMs);
-      changes ??= new Changes(ports.stores, observed.workload, ports.nowMs);
+      changes ??= new ChangeNotifier(ports.stores, observed.workload, ports.nowMs);
       const times = { movesSinceMs, changedAtMs: changes.changedAtMs, startedAtMs };
       const untilMs = decideWait(request, observed, plan, times);
       if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);
@@ -124,11 +136,11 @@ async function longPoll(ports: Ports, request: ObserveRequest, signal: AbortSign
   }
 }
 
-function makePlan(ports: Ports, key: WorkloadKey, observed: Facts): Plan {
+function makePlan(ports: Ports, key: WorkloadKey, observed: ObservedState): Plan {
   const startedAt = ports.monotonicMs();
   let succeeded = false;
   try {
-    const plan = planOf(observed);
+    const plan = planWithBlockers(observed);
     succeeded = true;
     return plan;
   } finally {
@@ -145,7 +157,7 @@ interface WaitTimes {
 /** Returns the time until which to keep waiting, or an object if the observation should return now. */
 function decideWait(
   request: ObserveRequest,
-  observed: Facts,
+  observed: ObservedState,
   plan: Plan,
   times: WaitTimes,
 ): number | { isQuiet: boolean } {
@@ -154,12 +166,16 @@ function decideWait(
   const { generation = 0 } = workload.metadata;
   const decision = shouldReturn({
     plan,
-    isSpecNew: !observed.isRecorded || generation !== handled.generation || triggersOf(workload) !== handled.triggers,
-    toldReached: request.toldReached,
-    toldBlocked: request.toldBlocked,
-    isShown: request.shown === undefined || request.shown.key === shownKey(shownOf(observed, plan)),
-    showAtMs: request.shown?.againAtMs ?? 0,
-    progressFromMs: stagesOf(plan.counts) > (request.progress?.stages ?? 0) ? request.progress?.fromMs : undefined,
+    isSpecNew:
+      !observed.isRecorded ||
+      generation !== handled.generation ||
+      hashTriggerAnnotations(workload) !== handled.triggers,
+    isReachedReported: request.toldReached,
+    reportedBlockerKey: request.toldBlocked,
+    isStatusCurrent:
+      request.shown === undefined || request.shown.key === computeStatusKey(buildStatusKeyInput(observed, plan)),
+    nextStatusAtMs: request.shown?.againAtMs ?? 0,
+    progressFromMs: progressScore(plan.counts) > (request.progress?.stages ?? 0) ? request.progress?.fromMs : undefined,
     movesSinceMs: times.movesSinceMs,
     changedAtMs: times.changedAtMs,
     usualTimeToReadyMs: usualTimeToReadyMs(input.pods, input.updateRevision),
@@ -171,7 +187,7 @@ function decideWait(
 }
 
 /** Hashes the annotations through which users control the workload. */
-export function triggersOf({ metadata }: GameWorkload): string {
+export function hashTriggerAnnotations({ metadata }: GameWorkload): string {
   const { annotations = {} } = metadata;
   const values = [RESUME_ANNOTATION, SUSPEND_ANNOTATION].map((key) => annotations[key] ?? null);
   // These are hashed only if present. Workflow state stores the digest, so its format must not change.
@@ -203,17 +219,22 @@ function buildRolloutSpec({ spec, metadata }: GameWorkload): RolloutSpec {
   };
 }
 
-function buildObservation({ context }: ObserveRequest, observed: Facts, plan: Plan, isQuiet: boolean): Observation {
+function buildObservation(
+  { context }: ObserveRequest,
+  observed: ObservedState,
+  plan: Plan,
+  isQuiet: boolean,
+): Observation {
   const { workload, input, asOfMs } = observed;
   const { retired } = plan;
-  const { hooks } = shownOf(observed, plan);
+  const { hooks } = buildStatusKeyInput(observed, plan);
   const isRecorded = observed.isRecorded;
   const isFirst = isFirstCreation(input);
   const isNew = context.stableRevision === undefined && isFirst && workload.status?.currentRevision === undefined;
   const needsRecovery = context.stableRevision === undefined && !isFirst && isRecorded;
-  const unresolved = settleUnresolved(observed.unresolved, input.pods, retired);
-  const staleCommandPods = namesWithoutUse(input);
-  const partition = askedPartition(input);
+  const unresolved = pruneUnresolvedWrites(observed.unresolved, input.pods, retired);
+  const staleCommandPods = findObsoleteCommandPods(input);
+  const partition = getActiveSpecPartition(input);
   return {
     ...identityOf(workload),
     gone: false,
@@ -224,7 +245,7 @@ function buildObservation({ context }: ObserveRequest, observed: Facts, plan: Pl
     ...(isNew ? { isNew } : {}),
     recovered: needsRecovery ? recoverRollout(observed) : undefined,
     // The revision must be recorded as the newest before pods move to it.
-    moves: isRecorded ? waveOf(plan.moves) : [],
+    moves: isRecorded ? selectWave(plan.moves) : [],
     counts: plan.counts,
     partition: plan.resolved.partition,
     asked: { replicas: plan.resolved.replicas, ...(partition === undefined ? {} : { partition }) },
@@ -237,7 +258,7 @@ function buildObservation({ context }: ObserveRequest, observed: Facts, plan: Pl
     lookAgainAtMs: plan.lookAgainAtMs,
     replacesFailed: plan.replacesFailed,
     unresolved,
-    issued: settleIssued(observed.issued, input.pods, { unresolved, isQuorum: false, retired }),
+    issued: pruneIssuedPods(observed.issued, input.pods, { unresolved, isQuorum: false, retired }),
     ...(staleCommandPods.length === 0 ? {} : { idleWords: staleCommandPods }),
     fence: observed.fence,
     asOfMs,
@@ -248,7 +269,7 @@ function buildObservation({ context }: ObserveRequest, observed: Facts, plan: Pl
 function buildEmptyObservation(
   ports: Ports,
   { context, uid, fence }: ObserveRequest,
-  result: Exclude<Sighting, { state: 'live' }>,
+  result: Exclude<ObservedStateResult, { state: 'live' }>,
 ): Observation {
   const isGone = result.state === 'gone';
   const emptySpec: RolloutSpec = { steps: [], stepsHash: '', pausedByUser: false, retryGates: false };
@@ -278,7 +299,7 @@ function identityOf(workload: GameWorkload): Pick<Observation, 'uid' | 'generati
   return {
     uid: workload.metadata.uid ?? '',
     generation: workload.metadata.generation ?? 0,
-    triggers: triggersOf(workload),
+    triggers: hashTriggerAnnotations(workload),
     spec: buildRolloutSpec(workload),
   };
 }

@@ -3,39 +3,39 @@
  * server (docs/architecture.md#write-protocol). Used by `observe`, by `report` and when moves are replanned.
  */
 
-import { isStray } from '../../core/pods/adoption.ts';
+import { shouldReleasePod } from '../../core/pods/adoption.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import {
   findEqualRevision,
+  getReferencedRevisionNames,
+  getTerminatingRevisionBlocker,
   isRecorded,
-  leavingBlocker,
   oldestLiveRevision,
-  standingNames,
   toRevisions,
 } from '../../core/revisions/revisions.ts';
-import { namedNamespace } from '../../core/rollout/command-text.ts';
+import { nonDefaultNamespace } from '../../core/rollout/command-text.ts';
 import { ATTEMPT_LABEL } from '../../core/well-known-keys.ts';
-import type { Blocker, Issued, Plan, PlanInput, Revision, Unresolved } from '../../core/workload/plan/types.ts';
-import { settleIssued, settleUnresolved } from '../../core/workload/plan/unresolved-writes.ts';
+import type { Blocker, IssuedPod, Plan, PlanInput, Revision, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { PauseCondition } from '../../crds/workload-status.ts';
 import type { Ports } from '../ports.ts';
-import { planWorkloadOf, workloadStoreOf, workloadTypeOf } from './kinds.ts';
+import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
 import {
-  type Belongings,
-  belongingsInStores,
-  claimFacts,
+  findTakenNames,
+  getCachedRelatedObjects,
   hookTemplatesOf,
-  listBelongings,
-  nodesOf,
+  listRelatedObjects,
+  type RelatedObjects,
   readWorkload,
-  takenNames,
+  summarizeClaims,
+  summarizeNodes,
 } from './sources.ts';
-import { joinFences, laterVersion, unlessPutBack, versionsOf, waitForFence } from './store-fence.ts';
+import { getStoreVersions, joinFences, laterVersion, resetFenceIfRestored, waitForFence } from './store-fence.ts';
 import type { Fence, Observation, PlanContext, WorkloadKey } from './types.ts';
 
-export interface FactsRequest {
+export interface ObservedStateRequest {
   key: WorkloadKey;
   /** If absent, any UID is accepted. */
   uid?: string;
@@ -44,13 +44,13 @@ export interface FactsRequest {
   /** Bypasses the stores and makes a consistent read. */
   quorum: boolean;
   /** The newest generation observed so far. A store with an older one is behind. */
-  seenGeneration?: number;
+  minGeneration?: number;
   /** A wave is in progress. Issued names whose pods are not visible yet are kept, whichever batch they belong to. */
   isWithinWave?: boolean;
 }
 
 /** A workload and its related objects at one point in time. */
-export interface Facts {
+export interface ObservedState {
   workload: GameWorkload;
   /** `updateRevision` is empty if no revision equals the template. `stableRevision` is empty if there is none yet. */
   input: PlanInput<GameWorkload>;
@@ -59,26 +59,30 @@ export interface Facts {
   /** Blockers that the planner cannot derive from `input`. */
   blockers: Blocker[];
   controllerRevisions: ControllerRevision[];
-  unresolved: Unresolved[];
-  issued: Issued[];
+  unresolved: UnresolvedWrite[];
+  issued: IssuedPod[];
   /** The request's fence, raised to the observed versions. Stores in any process must reach it before the next read. */
   fence: Fence;
   asOfMs: number;
 }
 
-export type Sighting =
+export type ObservedStateResult =
   /** A consistent read found no such object. */
   | { state: 'gone' }
   /** The workload is terminating or was recreated with another UID. Nothing is planned. */
   | { state: 'inactive'; workload: GameWorkload; asOfMs: number }
-  | { state: 'live'; facts: Facts };
+  | { state: 'live'; observed: ObservedState };
 
 /**
  * Waits up to 10 s for the stores, then falls back to the API server.
  * @throws ApiError if the fallback fails.
  * @throws the signal's reason on cancellation.
  */
-export async function readFacts(ports: Ports, request: FactsRequest, signal: AbortSignal): Promise<Sighting> {
+export async function readObservedState(
+  ports: Ports,
+  request: ObservedStateRequest,
+  signal: AbortSignal,
+): Promise<ObservedStateResult> {
   const { key, uid, fence } = request;
   const isReached = !request.quorum && (await waitForFence(ports.stores, key.kind, fence, signal));
   const cached = isReached ? workloadStoreOf(ports.stores, key.kind).get(key) : undefined;
@@ -92,24 +96,27 @@ export async function readFacts(ports: Ports, request: FactsRequest, signal: Abo
     return { state: 'inactive', workload, asOfMs };
   }
   if (isFromStores) {
-    const related = belongingsInStores(ports.stores, workload);
+    const related = getCachedRelatedObjects(ports.stores, workload);
     // The stores already reflect the deletions in `gone`, so their versions replace that list.
-    const storeFence = joinFences({ ...fence, gone: [] }, { written: versionsOf(ports.stores, key.kind), gone: [] });
+    const storeFence = joinFences(
+      { ...fence, gone: [] },
+      { written: getStoreVersions(ports.stores, key.kind), gone: [] },
+    );
     return {
       state: 'live',
-      facts: buildObservedState(ports, request, { workload, belongings: related, asOfMs, fence: storeFence }),
+      observed: buildObservedState(ports, request, { workload, related, asOfMs, fence: storeFence }),
     };
   }
   const [related, validFence] = await Promise.all([
-    listBelongings(ports, workload, signal),
-    unlessPutBack(ports, key, fence, signal),
+    listRelatedObjects(ports, workload, signal),
+    resetFenceIfRestored(ports, key, fence, signal),
   ]);
   const isStillGone = (uid: string) => !isUnselected(ports, workload, uid) && !isAlive(related, uid);
   const gone = [...fence.gone, ...findDeletedPodUids(related, request)].filter(isStillGone);
   const raised = joinFences({ ...validFence, gone }, { written: highestVersions(workload, related), gone: [] });
   return {
     state: 'live',
-    facts: buildObservedState(ports, request, { workload, belongings: related, asOfMs, fence: raised }),
+    observed: buildObservedState(ports, request, { workload, related, asOfMs, fence: raised }),
   };
 }
 
@@ -117,37 +124,41 @@ export async function readFacts(ports: Ports, request: FactsRequest, signal: Abo
  * Reads the stores without checking the fence, so the result must not be used for planning. Returns undefined unless
  * they have the workload with this UID.
  */
-export function factsInStores(ports: Ports, request: Omit<FactsRequest, 'quorum'>): Facts | undefined {
+export function getCachedState(ports: Ports, request: Omit<ObservedStateRequest, 'quorum'>): ObservedState | undefined {
   const { key, uid, fence } = request;
   const workload = workloadStoreOf(ports.stores, key.kind).get(key);
   if (workload === undefined || !isSameUid(workload, uid)) return undefined;
-  const related = belongingsInStores(ports.stores, workload);
+  const related = getCachedRelatedObjects(ports.stores, workload);
   return buildObservedState(
     ports,
     { ...request, quorum: false, isWithinWave: true },
-    { workload, belongings: related, asOfMs: ports.nowMs(), fence },
+    { workload, related, asOfMs: ports.nowMs(), fence },
   );
 }
 
 interface StateSources {
   workload: GameWorkload;
-  belongings: Belongings;
+  related: RelatedObjects;
   asOfMs: number;
   fence: Fence;
 }
 
-function buildObservedState(ports: Ports, { context, key, isWithinWave }: FactsRequest, sources: StateSources): Facts {
-  const { workload, belongings: related, asOfMs, fence } = sources;
+function buildObservedState(
+  ports: Ports,
+  { context, key, isWithinWave }: ObservedStateRequest,
+  sources: StateSources,
+): ObservedState {
+  const { workload, related, asOfMs, fence } = sources;
   const { pods, orphans, strays, controllerRevisions, hookRuns, claims } = related;
   const revisions = toRevisions(controllerRevisions);
-  const namesInUse = standingNames(workload.status, context.stableRevision);
+  const namesInUse = getReferencedRevisionNames(workload.status, context.stableRevision);
   const update = findEqualRevision(revisions, workload.spec.template, namesInUse);
   const updateRevision = update?.name ?? '';
   const stableRevision = context.stableRevision ?? recoverStable(workload, related, revisions, updateRevision);
-  const terminating = leavingBlocker(update, stableRevision);
-  const unresolved = settleUnresolved(context.unresolved, pods);
+  const terminating = getTerminatingRevisionBlocker(update, stableRevision);
+  const unresolved = pruneUnresolvedWrites(context.unresolved, pods);
   // A store that has reached the fence includes every acknowledged create, so a missing pod has since been deleted.
-  const issued = settleIssued(context.issued, pods, { unresolved, isQuorum: isWithinWave !== true });
+  const issued = pruneIssuedPods(context.issued, pods, { unresolved, isQuorum: isWithinWave !== true });
   const input: PlanInput<GameWorkload> = {
     workload,
     revisions,
@@ -157,10 +168,10 @@ function buildObservedState(ports: Ports, { context, key, isWithinWave }: FactsR
     pods,
     orphans,
     strays,
-    takenNames: takenNames(ports.stores, workload, related),
-    nodes: nodesOf(ports.stores, pods),
+    takenNames: findTakenNames(ports.stores, workload, related),
+    nodes: summarizeNodes(ports.stores, pods),
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),
-    claims: claimFacts(claims),
+    claims: summarizeClaims(claims),
     hookRuns,
     hookTemplates: hookTemplatesOf(ports.stores, key.namespace),
     unresolved,
@@ -170,7 +181,7 @@ function buildObservedState(ports: Ports, { context, key, isWithinWave }: FactsR
     gates: context.gates,
     ...(context.createdInFull === true ? { createdInFull: true as const } : {}),
     ...(context.hasNeverServed === true ? { hasNeverServed: true as const } : {}),
-    ...namedNamespace(ports.temporalNamespace),
+    ...nonDefaultNamespace(ports.temporalNamespace),
     // A terminating revision is treated as invalid, so that no pod moves to it.
     invalidRevision: terminating === null ? context.invalid?.revision : updateRevision,
     nowMs: asOfMs,
@@ -190,8 +201,8 @@ function buildObservedState(ports: Ports, { context, key, isWithinWave }: FactsR
 }
 
 /** Runs the planner and prepends the blockers that were found outside it. */
-export function planOf({ input, blockers }: Pick<Facts, 'input' | 'blockers'>): Plan {
-  const plan = planWorkloadOf(input);
+export function planWithBlockers({ input, blockers }: Pick<ObservedState, 'input' | 'blockers'>): Plan {
+  const plan = planByKind(input);
   return { ...plan, blockers: [...blockers, ...plan.blockers] };
 }
 
@@ -202,7 +213,7 @@ export function planOf({ input, blockers }: Pick<Facts, 'input' | 'blockers'>): 
  */
 function recoverStable(
   { status, spec }: GameWorkload,
-  { pods }: Belongings,
+  { pods }: RelatedObjects,
   revisions: Revision[],
   updateRevision: string,
 ): string {
@@ -218,7 +229,7 @@ function recoverStable(
 }
 
 /** Recovers the step, pause and abort state from the status, for a workflow that lost its state. */
-export function recoverRollout({ workload, input }: Facts): NonNullable<Observation['recovered']> {
+export function recoverRollout({ workload, input }: ObservedState): NonNullable<Observation['recovered']> {
   const { status } = workload;
   const isSameRollout = status?.updateRevision === input.updateRevision;
   const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
@@ -249,10 +260,8 @@ function findFailedHook({ status }: GameWorkload, { hookRuns }: PlanInput<GameWo
   return { hookRun, ...(attempt > 1 ? { hookAttempt: attempt } : {}) };
 }
 
-const isBehind = (
-  cached: GameWorkload | undefined,
-  { uid, seenGeneration: minGeneration = 0 }: FactsRequest,
-): boolean => cached !== undefined && isSameUid(cached, uid) && (cached.metadata.generation ?? 0) < minGeneration;
+const isBehind = (cached: GameWorkload | undefined, { uid, minGeneration = 0 }: ObservedStateRequest): boolean =>
+  cached !== undefined && isSameUid(cached, uid) && (cached.metadata.generation ?? 0) < minGeneration;
 
 const isSameUid = (object: KubernetesObject, uid: string | undefined): boolean =>
   uid === undefined || object.metadata.uid === uid;
@@ -260,22 +269,22 @@ const isSameUid = (object: KubernetesObject, uid: string | undefined): boolean =
 /**
  * UIDs of pods that have an unresolved write but are missing from a consistent read. A store that has them is behind.
  */
-function findDeletedPodUids({ pods }: Belongings, { context }: FactsRequest): string[] {
+function findDeletedPodUids({ pods }: RelatedObjects, { context }: ObservedStateRequest): string[] {
   const present = new Set(pods.map(({ metadata }) => metadata.uid));
   return context.unresolved.flatMap(({ uid }) => (uid === undefined || present.has(uid) ? [] : [uid]));
 }
 
 /** A deleted pod can reappear after an etcd restore. */
-const isAlive = ({ pods }: Belongings, uid: string): boolean =>
+const isAlive = ({ pods }: RelatedObjects, uid: string): boolean =>
   pods.some(({ metadata }) => metadata.uid === uid && metadata.deletionTimestamp === undefined);
 
 /** A pod that no longer matches the selector is missing from `pods` too, but no store will ever show it as deleted. */
 function isUnselected({ stores }: Ports, workload: GameWorkload, uid: string): boolean {
   const pod = stores.pods.getByUid(uid);
-  return pod !== undefined && isStray(workload, pod);
+  return pod !== undefined && shouldReleasePod(workload, pod);
 }
 
-function highestVersions(workload: GameWorkload, related: Belongings): Record<string, string> {
+function highestVersions(workload: GameWorkload, related: RelatedObjects): Record<string, string> {
   const highest: Record<string, string> = {};
   const include = (plural: string, objects: KubernetesObject[]) => {
     for (const { metadata } of objects)

@@ -20,7 +20,7 @@ interface StallOptions {
 }
 
 /** Writes the conditions and records an event. @throws ApiError if the status cannot be written. */
-export async function sayStalled(
+export async function reportStalled(
   { client, recorder, nowMs }: StallPorts,
   workload: GameWorkload,
   finding: Finding,

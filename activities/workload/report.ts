@@ -3,21 +3,21 @@
  * that is at least as new as the fence.
  */
 import type { Plan } from '../../core/workload/plan/types.ts';
-import { shownKey } from '../../core/workload/plan/wave.ts';
-import { transitionsOf } from '../../core/workload/status/events.ts';
-import { sentence } from '../../core/workload/status/message.ts';
+import { computeStatusKey } from '../../core/workload/plan/wave.ts';
+import { computeStatusEvents } from '../../core/workload/status/events.ts';
+import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import type { Attempt } from '../attempt.ts';
-import { removeStrayRuns } from '../pods/unused-hook-runs.ts';
+import { deleteUnusedHookRuns } from '../pods/unused-hook-runs.ts';
 import type { RecorderPorts } from '../ports.ts';
-import { liveNames, truncateHistory } from '../revisions/history.ts';
+import { protectedRevisionNames, truncateHistory } from '../revisions/history.ts';
 import { workloadTypeOf } from './kinds.ts';
-import { type Facts, planOf, readFacts } from './plan-input.ts';
-import { shownOf } from './status-key.ts';
+import { type ObservedState, planWithBlockers, readObservedState } from './plan-input.ts';
+import { buildStatusKeyInput } from './status-key.ts';
 import type { EventNote, ReportRequest, ReportResult } from './types.ts';
 
 /** Read-and-write attempts on conflict. After that, Temporal retries the activity. */
@@ -31,9 +31,9 @@ interface StatusDraft {
   workload: GameWorkload;
   status: GameWorkloadStatus | null;
   /** The status key of `status`. */
-  shown: string;
+  statusKey: string;
   revisions: ControllerRevision[];
-  input: Facts['input'];
+  input: ObservedState['input'];
 }
 
 /**
@@ -55,8 +55,8 @@ export async function report(
       recordEvents(ports, draft.workload, await writeDraft(ports, draft, request, attempt.signal));
       await pruneRevisions(ports, draft, request, attempt.signal);
       recordEvents(ports, draft.workload, request.events);
-      await removeStrayRuns(ports, draft.input, attempt.signal);
-      return draft.status === null ? undefined : { shown: draft.shown };
+      await deleteUnusedHookRuns(ports, draft.input, attempt.signal);
+      return draft.status === null ? undefined : { shown: draft.statusKey };
     } catch (error) {
       if (isApiError(error, 'notFound')) return undefined;
       if (!isApiError(error, 'conflict') || round === MAX_ROUNDS) throw error;
@@ -71,15 +71,21 @@ async function buildDraft(
   quorum: boolean,
   signal: AbortSignal,
 ): Promise<StatusDraft | null> {
-  const result = await readFacts(ports, { ...request, quorum }, signal);
+  const result = await readObservedState(ports, { ...request, quorum }, signal);
   if (result.state !== 'live') return null;
-  const { controllerRevisions: revisions, blockers } = result.facts;
-  const workload = withHandledGeneration(result.facts.workload, request.generation);
-  const input = { ...result.facts.input, workload, stableRevision: request.stableRevision };
-  const plan = planOf({ input, blockers });
+  const { controllerRevisions: revisions, blockers } = result.observed;
+  const workload = withHandledGeneration(result.observed.workload, request.generation);
+  const input = { ...result.observed.input, workload, stableRevision: request.stableRevision };
+  const plan = planWithBlockers({ input, blockers });
   const isKnownSpec = input.updateRevision === request.updateRevision;
   const status = isKnownSpec ? buildStatus(input, plan, request) : null;
-  return { workload, status, shown: shownKey(shownOf({ workload, input }, plan)), revisions, input };
+  return {
+    workload,
+    status,
+    statusKey: computeStatusKey(buildStatusKeyInput({ workload, input }, plan)),
+    revisions,
+    input,
+  };
 }
 
 /**
@@ -98,15 +104,15 @@ async function pruneRevisions(ports: ReportPorts, draft: StatusDraft, request: R
   const { workload, status, revisions } = draft;
   if (status === null) return;
   const issued = request.context.issued.map(({ revision }) => revision);
-  const live = liveNames(workload, [request.updateRevision, request.stableRevision, ...issued]);
+  const live = protectedRevisionNames(workload, [request.updateRevision, request.stableRevision, ...issued]);
   await truncateHistory(ports, workload, revisions, live, signal);
 }
 
-function buildStatus(input: Facts['input'], plan: Plan, request: ReportRequest): GameWorkloadStatus {
+function buildStatus(input: ObservedState['input'], plan: Plan, request: ReportRequest): GameWorkloadStatus {
   const { view, moving, consumedResume, collisionCount, pauseTrouble, since, context } = request;
   const { invalid } = context;
   return computeStatus({
-    facts: input,
+    planInput: input,
     plan,
     view,
     invalid,
@@ -130,11 +136,11 @@ async function writeDraft(
   // The cast is safe, because the status was computed for this workload's kind.
   const next = { ...workload, status } as GameWorkload;
   await client.replaceStatus(workloadTypeOf(workload.kind), next, { signal });
-  return transitionsOf(previous, status, rolledTo);
+  return computeStatusEvents(previous, status, rolledTo);
 }
 
 function recordEvents({ recorder }: ReportPorts, workload: GameWorkload, notes: EventNote[]): void {
   const regarding = referenceTo(workload);
   for (const { type, reason, message } of notes)
-    recorder.record({ regarding, type, reason, action: EVENT_ACTION, note: sentence(message) });
+    recorder.record({ regarding, type, reason, action: EVENT_ACTION, note: formatStatusMessage(message) });
 }

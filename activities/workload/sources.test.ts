@@ -1,30 +1,30 @@
 import { expect, it } from 'vitest';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
-import { anAttempt, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { belongingsInStores, listBelongings } from './sources.ts';
+import { getCachedRelatedObjects, listRelatedObjects } from './sources.ts';
 
 it('returns the same objects from the stores and from a consistent read, including a relabeled pod', async () => {
-  const fixture = new PodScene();
+  const fixture = new PodActivityFixture();
   fixture.adopt(aPod('r1', 'lobby-a').build());
   fixture.adopt(aPod('r1', 'lobby-b').build());
   fixture.cluster.put('pods', aPod('r1', 'lobby-c').build());
   fixture.cluster.touch('lobby-b', ({ metadata }) => Object.assign(metadata.labels ?? {}, { app: 'debug' }));
-  const listed = await listBelongings(fixture.ports, fixture.workload, anAttempt().signal);
-  expect(listed).toEqual(belongingsInStores(fixture.cluster.stores, fixture.workload));
+  const listed = await listRelatedObjects(fixture.ports, fixture.workload, anAttempt().signal);
+  expect(listed).toEqual(getCachedRelatedObjects(fixture.cluster.stores, fixture.workload));
   const own = Object.values(listed).flat();
   const names = new Set(own.map(({ metadata }) => metadata.name));
   expect(['lobby-a', 'lobby-b'].filter((name) => names.has(name))).toEqual(['lobby-a', 'lobby-b']);
 });
 
 it('lists owned revisions that do not match the selector, and omits deleted ones', async () => {
-  const fixture = new PodScene();
+  const fixture = new PodActivityFixture();
   const [first] = fixture.cluster.all<ControllerRevision>('controllerrevisions');
   fixture.cluster.put('controllerrevisions', { ...first!, metadata: { ...first!.metadata, labels: { app: 'x' } } });
-  const listed = await listBelongings(fixture.ports, fixture.workload, anAttempt().signal);
+  const listed = await listRelatedObjects(fixture.ports, fixture.workload, anAttempt().signal);
   expect(listed).toMatchObject({ controllerRevisions: [{ revision: 2 }, { revision: 1 }] });
-  fixture.cluster.isHeldBack = true;
+  fixture.cluster.isWatchPaused = true;
   fixture.cluster.remove('controllerrevisions', 'r1');
-  const { controllerRevisions } = await listBelongings(fixture.ports, fixture.workload, anAttempt().signal);
+  const { controllerRevisions } = await listRelatedObjects(fixture.ports, fixture.workload, anAttempt().signal);
   expect(controllerRevisions).toMatchObject([{ revision: 2 }]);
 });

@@ -1,11 +1,11 @@
 /** Reads the objects of one workload, in the same shape from either the stores or a consistent read. */
 
-import { isAdoptable, isStray, type KnownRevisions } from '../../core/pods/adoption.ts';
+import { isAdoptable, type KnownRevisions, shouldReleasePod } from '../../core/pods/adoption.ts';
 import { ordinalOf } from '../../core/pods/ordinals.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
-import type { ClaimFacts, NodeFacts } from '../../core/workload/plan/types.ts';
+import type { ClaimSummary, NodeSummary } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
@@ -20,7 +20,7 @@ import type { WorkloadKey } from './types.ts';
 /**
  * The pods, revisions and HookRuns of one workload. If its pods mount claims, `claims` has all claims in the namespace.
  */
-export interface Belongings {
+export interface RelatedObjects {
   /** Includes `orphans`, the pods to adopt. */
   pods: Pod[];
   orphans: Pod[];
@@ -39,11 +39,14 @@ export function readWorkload(ports: Ports, key: WorkloadKey): Promise<GameWorklo
   return findObject(ports.client, workloadTypeOf(key.kind), key);
 }
 
-export function belongingsInStores(stores: Stores, workload: GameWorkload): Belongings {
+export function getCachedRelatedObjects(stores: Stores, workload: GameWorkload): RelatedObjects {
   const { uid = '', namespace = '' } = workload.metadata;
   const controllerRevisions = [...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)];
   const { pods: store } = stores;
-  const found = { controlled: store.byIndex(CONTROLLER_INDEX, uid), loose: store.byIndex(ORPHAN_INDEX, namespace) };
+  const found = {
+    controlled: store.byIndex(CONTROLLER_INDEX, uid),
+    uncontrolled: store.byIndex(ORPHAN_INDEX, namespace),
+  };
   return {
     ...classifyPods(workload, knownRevisions(stores, workload, controllerRevisions), found),
     controllerRevisions,
@@ -56,7 +59,7 @@ interface FoundPods {
   /** Pods that this workload controls. */
   controlled: readonly Pod[];
   /** Pods without a controller. */
-  loose: readonly Pod[];
+  uncontrolled: readonly Pod[];
 }
 
 /** Revisions with another owner, or none, are looked up in `listed` and in the store. */
@@ -75,10 +78,10 @@ function knownRevisions(
 function classifyPods(
   workload: GameWorkload,
   revisions: KnownRevisions,
-  { controlled, loose: uncontrolled }: FoundPods,
-): Pick<Belongings, 'pods' | 'orphans' | 'strays'> {
+  { controlled, uncontrolled }: FoundPods,
+): Pick<RelatedObjects, 'pods' | 'orphans' | 'strays'> {
   const orphans = uncontrolled.filter((pod) => isAdoptable(workload, pod, revisions));
-  const strays = controlled.filter((pod) => isStray(workload, pod));
+  const strays = controlled.filter((pod) => shouldReleasePod(workload, pod));
   const own = strays.length === 0 ? controlled : controlled.filter((pod) => !strays.includes(pod));
   return { pods: [...own, ...orphans], orphans, strays };
 }
@@ -87,7 +90,11 @@ function classifyPods(
  * Consistent read of all related objects. Like the stores, it filters by controller and not by the selector. Claims are
  * not filtered, because claims created by users lack the workload's labels.
  */
-export async function listBelongings(ports: Ports, workload: GameWorkload, signal: AbortSignal): Promise<Belongings> {
+export async function listRelatedObjects(
+  ports: Ports,
+  workload: GameWorkload,
+  signal: AbortSignal,
+): Promise<RelatedObjects> {
   const { client, stores } = ports;
   const { namespace, uid } = workload.metadata;
   const [pods, revisions, runs, claims] = await Promise.all([
@@ -99,7 +106,7 @@ export async function listBelongings(ports: Ports, workload: GameWorkload, signa
   const isOwn = (object: KubernetesObject) => isControlledBy(object, uid);
   const ownRevisions = revisions.filter(isOwn);
   const isUncontrolled = (pod: Pod) => !hasController(pod);
-  const found = { controlled: pods.items.filter(isOwn), loose: pods.items.filter(isUncontrolled) };
+  const found = { controlled: pods.items.filter(isOwn), uncontrolled: pods.items.filter(isUncontrolled) };
   return {
     ...classifyPods(workload, knownRevisions(stores, workload, ownRevisions, revisions), found),
     controllerRevisions: ownRevisions,
@@ -112,7 +119,7 @@ export async function listBelongings(ports: Ports, workload: GameWorkload, signa
  * Returns the GameStatefulSet pod names that are held by pods without a controller or by pods to be released. Reads the
  * store, because the workload's own pod list omits them.
  */
-export function takenNames(stores: Stores, workload: GameWorkload, { pods, strays }: Belongings): string[] {
+export function findTakenNames(stores: Stores, workload: GameWorkload, { pods, strays }: RelatedObjects): string[] {
   if (!isGameStatefulSet(workload)) return [];
   const { namespace = '', name: workloadName } = workload.metadata;
   const own = new Set(pods.map(({ metadata }) => metadata.name));
@@ -121,8 +128,8 @@ export function takenNames(stores: Stores, workload: GameWorkload, { pods, stray
 }
 
 /** Summarizes the nodes that the pods run on, by name. Omits nodes that do not exist. */
-export function nodesOf(stores: Stores, pods: Pod[]): Record<string, NodeFacts> {
-  const nodes: Record<string, NodeFacts> = {};
+export function summarizeNodes(stores: Stores, pods: Pod[]): Record<string, NodeSummary> {
+  const nodes: Record<string, NodeSummary> = {};
   for (const name of new Set(pods.map((pod) => pod.spec.nodeName))) {
     const node = name ? stores.nodes.get({ name }) : undefined;
     if (node === undefined) continue;
@@ -137,7 +144,7 @@ export function nodesOf(stores: Stores, pods: Pod[]): Record<string, NodeFacts> 
 export const isNodeReady = (node: Node): boolean =>
   node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
 
-export const claimFacts = (claims: KubernetesObject[]): Record<string, ClaimFacts> =>
+export const summarizeClaims = (claims: KubernetesObject[]): Record<string, ClaimSummary> =>
   Object.fromEntries(
     claims.map(({ metadata }) => [metadata.name, { isTerminating: metadata.deletionTimestamp !== undefined }]),
   );

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
-import { shownKey } from '../../core/workload/plan/wave.ts';
+import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
-import { anAttempt, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { observe, triggersOf } from './observe.ts';
+import { hashTriggerAnnotations, observe } from './observe.ts';
 import type { Observation, ObserveRequest } from './types.ts';
 
 const API_VERSION = 'tkex.tencent.com/v1alpha1';
 
 /** A pod that waits for a newly created HookRun before its in-place update. */
 function podWaitingForHook() {
-  const fixture = new PodScene({
+  const fixture = new PodActivityFixture({
     ...{ replicas: 1, updateStrategy: { type: 'InplaceUpdate' } },
     preInplaceUpdateStrategy: { hook: { templateName: 'drain' } },
   });
@@ -32,16 +32,16 @@ function podWaitingForHook() {
       status,
     });
   putRun({});
-  const handled = { generation: 1, triggers: triggersOf(fixture.workload) };
+  const handled = { generation: 1, triggers: hashTriggerAnnotations(fixture.workload) };
   const runObserve = (changes: Partial<ObserveRequest>): Promise<Observation> =>
     observe(fixture.ports, fixture.observeRequest({ handled, ...changes }), anAttempt());
-  return { look: runObserve, putRun };
+  return { runObserve, putRun };
 }
 
 it('returns from observe when a HookRun starts, even if nothing else changed', async () => {
-  const { look: runObserve, putRun } = podWaitingForHook();
+  const { runObserve, putRun } = podWaitingForHook();
   const pending = await runObserve({ shown: { key: '', againAtMs: 0 } });
-  const next = runObserve({ shown: { key: shownKey(pending), againAtMs: 0 } });
+  const next = runObserve({ shown: { key: computeStatusKey(pending), againAtMs: 0 } });
   putRun({ phase: 'Running' });
   const running = await next;
   expect(running.hooks).not.toBe(pending.hooks);

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { isFenceReached, joinFences, laterVersion, unlessPutBack } from './store-fence.ts';
+import { isFenceReached, joinFences, laterVersion, resetFenceIfRestored } from './store-fence.ts';
 
 const noFence = { written: {}, gone: [] };
 
 describe('isFenceReached', () => {
   it('is true once the store has the written version', () => {
-    const { cluster } = new PodScene();
+    const { cluster } = new PodActivityFixture();
     const pod = cluster.put('pods', aPod('r1', 'lobby-a').build());
     const written = { pods: pod.metadata.resourceVersion! };
     expect(isFenceReached(cluster.stores, 'GameDeployment', { written, gone: [] })).toBe(true);
   });
 
   it('compares each resource separately', () => {
-    const { cluster } = new PodScene();
+    const { cluster } = new PodActivityFixture();
     const pod = cluster.put('pods', aPod('r1', 'lobby-a').build());
     const written = { hookruns: pod.metadata.resourceVersion! };
     expect(isFenceReached(cluster.stores, 'GameDeployment', { written, gone: [] })).toBe(false);
@@ -24,7 +24,7 @@ describe('isFenceReached', () => {
     ['is false while a deleted pod is still active in the store', undefined, false],
     ['is true once a deleted pod is terminating', '2026-01-01T00:00:00Z', true],
   ])('%s', (_title, deletionTimestamp, want) => {
-    const { cluster } = new PodScene();
+    const { cluster } = new PodActivityFixture();
     cluster.put(
       'pods',
       aPod('r1', 'lobby-a')
@@ -35,25 +35,25 @@ describe('isFenceReached', () => {
   });
 
   it('is false while a watch is stale', () => {
-    const { cluster } = new PodScene();
+    const { cluster } = new PodActivityFixture();
     expect(isFenceReached(cluster.stores, 'GameDeployment', noFence)).toBe(true);
-    cluster.stores.hookRuns.health.disconnected();
+    cluster.stores.hookRuns.health.markDisconnected();
     expect(isFenceReached(cluster.stores, 'GameDeployment', noFence)).toBe(false);
   });
 });
 
 it('ignores the claim watch for a GameDeployment', () => {
-  const { cluster } = new PodScene();
-  cluster.stores.persistentVolumeClaims.health.disconnected();
+  const { cluster } = new PodActivityFixture();
+  cluster.stores.persistentVolumeClaims.health.markDisconnected();
   expect(isFenceReached(cluster.stores, 'GameDeployment', noFence)).toBe(true);
   expect(isFenceReached(cluster.stores, 'GameStatefulSet', noFence)).toBe(false);
 });
 
 describe('a fence after a possible etcd restore', () => {
   const checkFence = (written: Record<string, string>) => {
-    const { ports, workload } = new PodScene();
+    const { ports, workload } = new PodActivityFixture();
     const key = { kind: 'GameDeployment', namespace: 'default', name: workload.metadata.name } as const;
-    return unlessPutBack(ports, key, { written, gone: ['a'] }, AbortSignal.timeout(5_000));
+    return resetFenceIfRestored(ports, key, { written, gone: ['a'] }, AbortSignal.timeout(5_000));
   };
 
   it.each(['pods', 'gamedeployments', 'controllerrevisions', 'hookruns'])(

@@ -38,7 +38,7 @@ function storesByPlural(stores: Stores, kind: WorkloadKind): Record<string, AnyS
 }
 
 /** The highest object resourceVersion in each store, by resource plural. */
-export function versionsOf(stores: Stores, kind: WorkloadKind): Record<string, string> {
+export function getStoreVersions(stores: Stores, kind: WorkloadKind): Record<string, string> {
   const versions = Object.entries(storesByPlural(stores, kind)).map(([plural, store]) => [
     plural,
     store.highestResourceVersion,
@@ -87,7 +87,7 @@ const POD_WATCH_WAIT_MS = 10_000;
  * Returns a function that waits until the pod store is fresh or `shouldStop` is true. All its calls share one 10 s
  * budget.
  */
-export function patienceWithPods(
+export function createPodWatchWaiter(
   { stores, monotonicMs }: Pick<Ports, 'monotonicMs'> & { stores: Pick<Stores, 'pods'> },
   shouldStop: () => boolean,
 ): () => Promise<void> {
@@ -123,7 +123,7 @@ export function joinFences(left: Fence, right: Fence): Fence {
  * consistent read.
  * @throws ApiError if the API server is unreachable.
  */
-export async function unlessPutBack(
+export async function resetFenceIfRestored(
   { client }: Pick<Ports, 'client'>,
   { kind, namespace }: WorkloadKey,
   fence: Fence,

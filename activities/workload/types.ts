@@ -9,13 +9,13 @@ import type {
   BackOff,
   Blocker,
   Counts,
-  GateDecisions,
-  Issued,
+  HookCommandState,
+  IssuedPod,
   Move,
-  Unresolved,
+  UnresolvedWrite,
 } from '../../core/workload/plan/types.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
-import type { FirstMoments } from '../../core/workload/status/blocked-since.ts';
+import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
 
 export interface WorkloadKey {
@@ -41,13 +41,13 @@ export interface PlanContext {
   allowance: Allowance | null;
   /** A revision that failed dry-run validation. No pod is created at it or updated to it. */
   invalid?: { revision: string; message: string; sinceMs?: number };
-  unresolved: Unresolved[];
+  unresolved: UnresolvedWrite[];
   /** Names assigned to creates whose pods have not been observed yet. */
-  issued: Issued[];
+  issued: IssuedPod[];
   backOff: BackOff;
   failures?: BackOff;
   /** User commands and other workflow state for lifecycle hooks. */
-  gates: GateDecisions;
+  gates: HookCommandState;
   /** All desired pods have existed at the same time at least once. */
   createdInFull?: true;
   /** No pod has been ready since the first template became the stable revision. */
@@ -103,7 +103,7 @@ export interface RolloutSpec {
 }
 
 /** The scale requested in the spec. */
-export interface AskedFor {
+export interface DesiredScale {
   replicas: number;
   /** Present if the spec sets a partition that keeps pods at the old revision. */
   partition?: IntOrString;
@@ -131,7 +131,7 @@ export interface Observation {
   counts: Counts;
   partition: number;
   /** The replicas and partition as written in the spec. */
-  asked?: AskedFor;
+  asked?: DesiredScale;
   reached: boolean;
   blockers: Blocker[];
   /** A key of the pods that wait for lifecycle hooks and of their HookRun phases. Absent if no pod waits. */
@@ -145,8 +145,8 @@ export interface Observation {
   lookAgainAtMs?: number;
   replacesFailed: number;
   /** The unresolved writes and issued names from the request that this observation did not resolve. */
-  unresolved: Unresolved[];
-  issued: Issued[];
+  unresolved: UnresolvedWrite[];
+  issued: IssuedPod[];
   /** Pods named in user commands for which neither a pod nor a HookRun remains. Absent if there are none. */
   idleWords?: string[];
   /** The request's fence, raised to the observed versions. No later observation, in any process, may be older. */
@@ -175,7 +175,7 @@ export interface ReportRequest {
   /** Error message if `spec.updateStrategy.paused` could not be set or cleared. */
   pauseTrouble?: string;
   /** When the workload became blocked, by reason, in epoch milliseconds. */
-  since?: FirstMoments;
+  since?: FirstSeenTimes;
   events: EventNote[];
 }
 

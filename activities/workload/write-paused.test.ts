@@ -3,19 +3,19 @@ import { PAUSED_AT_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import { apiError, type Fault } from '../../test/support/fixtures/fake-cluster.ts';
-import { anAttempt, KEY, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import type { WritePausedResult } from './types.ts';
 import { writePaused } from './write-paused.ts';
 
 const MARK = 'r2/1/1000';
 
-class PauseFixture extends PodScene {
+class PauseFixture extends PodActivityFixture {
   get live(): GameDeployment {
     return this.cluster.all<GameDeployment>('gamedeployments')[0]!;
   }
 
   /** The `paused` field and the paused-at annotation. */
-  get says(): [boolean | undefined, string | undefined] {
+  get pauseState(): [boolean | undefined, string | undefined] {
     const { metadata, spec } = this.live;
     return [spec.updateStrategy?.paused, metadata.annotations?.[PAUSED_AT_ANNOTATION]];
   }
@@ -51,7 +51,7 @@ describe('setting paused', () => {
   it('writes the field and the annotation in one patch and returns the new state', async () => {
     const fixture = new PauseFixture();
     const result = await fixture.write('set');
-    expect(fixture.says).toEqual([true, MARK]);
+    expect(fixture.pauseState).toEqual([true, MARK]);
     const { resourceVersion } = fixture.live.metadata;
     expect(result).toEqual({ pausedAt: MARK, written: { gamedeployments: resourceVersion } });
   });
@@ -61,21 +61,21 @@ describe('setting paused', () => {
     await expect(fixture.write('set')).rejects.toThrow();
     fixture.edit(false, MARK);
     expect(await fixture.write('set')).toMatchObject({ pausedAt: MARK });
-    expect(fixture.says).toEqual([false, MARK]);
+    expect(fixture.pauseState).toEqual([false, MARK]);
   });
 
   it('skips a spec with another generation', async () => {
     const fixture = new PauseFixture();
     fixture.edit(false, undefined, 99);
     expect(await fixture.write('set')).toEqual({ written: expect.anything() });
-    expect(fixture.says).toEqual([false, undefined]);
+    expect(fixture.pauseState).toEqual([false, undefined]);
   });
 
   it('does not overwrite a concurrent edit', async () => {
     const before = () => fixture.edit(false, undefined, 99);
     const fixture = failing({ error: apiError('network'), commits: true, before });
     expect(await fixture.write('set')).toEqual({ written: expect.anything() });
-    expect([fixture.says, fixture.writes]).toEqual([[false, undefined], 1]);
+    expect([fixture.pauseState, fixture.writes]).toEqual([[false, undefined], 1]);
   });
 
   it('skips a workload with another UID', async () => {
@@ -104,7 +104,7 @@ describe('clearing paused', () => {
     const fixture = new PauseFixture();
     fixture.edit(true, MARK);
     expect(await fixture.write('take-back')).toEqual({ written: expect.anything() });
-    expect(fixture.says).toEqual([false, undefined]);
+    expect(fixture.pauseState).toEqual([false, undefined]);
   });
 
   it.each<[string, boolean, string | undefined]>([
@@ -114,7 +114,7 @@ describe('clearing paused', () => {
     const fixture = new PauseFixture();
     fixture.edit(paused, mark);
     await fixture.write('take-back');
-    expect([fixture.says, fixture.writes]).toEqual([[paused, mark], 0]);
+    expect([fixture.pauseState, fixture.writes]).toEqual([[paused, mark], 0]);
   });
 
   it('skips a spec with another generation, because the user may have resumed and paused again', async () => {
@@ -122,7 +122,7 @@ describe('clearing paused', () => {
       const fixture = new PauseFixture();
       fixture.edit(paused, MARK, 99);
       expect(await fixture.write('take-back')).toMatchObject({ pausedAt: MARK });
-      expect([fixture.says, fixture.writes]).toEqual([[paused, MARK], 0]);
+      expect([fixture.pauseState, fixture.writes]).toEqual([[paused, MARK], 0]);
     }
   });
 
@@ -156,20 +156,20 @@ describe('clearing paused', () => {
       metadata: { ...metadata, managedFields },
     } as GameDeployment);
     expect(await fixture.write('take-back')).toEqual({ written: expect.anything() });
-    expect(fixture.says).toEqual([stays, undefined]);
+    expect(fixture.pauseState).toEqual([stays, undefined]);
   });
 
   it('forget removes only the annotation, in any generation', async () => {
     const fixture = new PauseFixture();
     fixture.edit(false, MARK, 99);
     await fixture.write('forget');
-    expect(fixture.says).toEqual([false, undefined]);
+    expect(fixture.pauseState).toEqual([false, undefined]);
   });
 
   it('forget keeps paused: true', async () => {
     const fixture = new PauseFixture();
     fixture.edit(true, MARK);
     await fixture.write('forget');
-    expect(fixture.says).toEqual([true, undefined]);
+    expect(fixture.pauseState).toEqual([true, undefined]);
   });
 });

@@ -4,14 +4,14 @@
  */
 import { PAUSED_AT_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
-import { sentence } from '../../core/workload/status/message.ts';
+import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch, type PatchBody } from '../../kubernetes/patches.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
-import { ownersOf } from './field-owners.ts';
+import { getFieldManagers } from './field-owners.ts';
 import { workloadTypeOf } from './kinds.ts';
 import { readWorkload } from './sources.ts';
 import type { WritePausedRequest, WritePausedResult } from './types.ts';
@@ -72,7 +72,7 @@ function buildPatch(
  * but the user now owns the field. Removing only the annotation leaves the pause to the user.
  */
 function isSetByOthers(workload: GameWorkload): boolean {
-  const owners = ownersOf(workload, PAUSED_PATH);
+  const owners = getFieldManagers(workload, PAUSED_PATH);
   return owners.length > 0 && !owners.includes(FIELD_MANAGER);
 }
 
@@ -91,8 +91,8 @@ const isRejection = (error: unknown): error is ApiError => isApiError(error, 'fo
 function describeRejection({ kind }: GameWorkload, { act }: PauseWrite, error: ApiError): string {
   const action = act === 'set' ? 'set to true' : 'cleared';
   const field = `spec.updateStrategy.paused could not be ${action}`;
-  if (error.reason !== 'forbidden') return sentence(`${field}: ${error.message}`);
+  if (error.reason !== 'forbidden') return formatStatusMessage(`${field}: ${error.message}`);
   const { plural } = workloadTypeOf(kind);
   const hint = `the annotation holdfast.dev/write-paused works only if the controller may patch ${plural}, which \`holdfast install --write-paused\` allows`;
-  return sentence(`${field}, because ${hint} (${error.message.slice(0, 200)})`);
+  return formatStatusMessage(`${field}, because ${hint} (${error.message.slice(0, 200)})`);
 }

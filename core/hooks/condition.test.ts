@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
-import { assess } from './condition.ts';
+import { evaluateConditions } from './condition.ts';
 import type { Value } from './expression/syntax.ts';
 
 describe('evaluateConditions (S: successCondition, F: failureCondition)', () => {
@@ -42,11 +42,11 @@ describe('evaluateConditions (S: successCondition, F: failureCondition)', () => 
     ['a type error in F is an Error', undefined, 'result > 45', '45', 'Error'],
   ];
   it.each(table)('%s', (_title, successCondition, failureCondition, result, want) => {
-    expect(assess({ successCondition, failureCondition }, result).phase).toBe(want);
+    expect(evaluateConditions({ successCondition, failureCondition }, result).phase).toBe(want);
   });
 
   it('reports the field and column without the value', () => {
-    const { message } = assess({ successCondition: 'result > 30' }, 'secret');
+    const { message } = evaluateConditions({ successCondition: 'result > 30' }, 'secret');
     expect(message).toBe('successCondition: > cannot compare a string with a number, use asInt or asFloat (column 8)');
   });
 });

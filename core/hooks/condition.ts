@@ -28,7 +28,7 @@ type Conditions = Pick<Metric, 'successCondition' | 'failureCondition'>;
  *
  * A condition that fails to evaluate to a boolean yields Error.
  */
-export function assess({ successCondition, failureCondition }: Conditions, result: Value): Assessment {
+export function evaluateConditions({ successCondition, failureCondition }: Conditions, result: Value): Assessment {
   const failed = failureCondition ? evaluateCondition(failureCondition, result) : undefined;
   if (typeof failed === 'string') return { phase: 'Error', message: `failureCondition: ${failed}` };
   const succeeded = successCondition ? evaluateCondition(successCondition, result) : undefined;

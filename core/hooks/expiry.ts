@@ -22,10 +22,10 @@ export function expiresAtMs({
   if (ttlSecondsAfterFinished === undefined || !isTerminal(status?.phase) || Number.isNaN(finishedAtMs))
     return undefined;
   const ttlMs = ttlSecondsAfterFinished * 1000;
-  return finishedAtMs + (isOfStep({ metadata }) ? Math.max(ttlMs, MIN_STEP_RUN_TTL_MS) : ttlMs);
+  return finishedAtMs + (isCanaryStepRun({ metadata }) ? Math.max(ttlMs, MIN_STEP_RUN_TTL_MS) : ttlMs);
 }
 
-export const isOfStep = ({ metadata }: Pick<HookRun, 'metadata'>): boolean =>
+export const isCanaryStepRun = ({ metadata }: Pick<HookRun, 'metadata'>): boolean =>
   metadata.labels?.[HOOK_RUN_TYPE_LABEL] === 'canary-step';
 
 /**
@@ -33,7 +33,7 @@ export const isOfStep = ({ metadata }: Pick<HookRun, 'metadata'>): boolean =>
  * until the rollout passes the step, changes revision or is aborted. A status that names the run does not rule out a
  * retry.
  */
-export function isStepOpen({ metadata: { labels = {} } }: HookRun, { status = {} }: GameWorkload): boolean {
+export function isRunNeededByRollout({ metadata: { labels = {} } }: HookRun, { status = {} }: GameWorkload): boolean {
   const { updateRevision, currentStepIndex, conditions = [] } = status;
   if (updateRevision !== labels[WORKLOAD_REVISION_LABEL] || currentStepIndex === undefined) return false;
   if (conditions.some(({ type, reason }) => type === 'Progressing' && reason === 'RolloutAborted')) return false;

@@ -14,10 +14,10 @@ export interface HookProblem {
   message: string;
 }
 
-export type Complain = (path: string, message: string, kind?: HookProblem['kind']) => void;
+export type ReportHookProblem = (path: string, message: string, kind?: HookProblem['kind']) => void;
 
 /** Argument values during validation. They are known for a HookRun and unknown for a HookTemplate. */
-export interface Knowledge {
+export interface ArgumentContext {
   /** Substitutes arguments into `text`. Returns undefined if their values are unknown. @throws TemplateError */
   fill: (path: string, text: string) => string | undefined;
   /** Set only for a HookRun. */
@@ -27,7 +27,7 @@ export interface Knowledge {
 const PARSE_ERRORS = [ExpressionError, JsonPathError, TemplateError, FieldPathError];
 
 /** Runs `parse` and reports a parse error at `path`. Any other error is a bug and is rethrown. */
-export function attempt(path: string, report: Complain, parse: () => unknown): void {
+export function reportParseError(path: string, report: ReportHookProblem, parse: () => unknown): void {
   try {
     parse();
   } catch (error) {

@@ -3,7 +3,7 @@
  * contain dots and slashes. Other fields, such as `status.containerStatuses[0].ready`, are read-only.
  */
 
-import { cutText } from '../util/truncate.ts';
+import { truncateText } from '../util/truncate.ts';
 import {
   HOT_PATCH_STATE_ANNOTATION,
   IN_PLACE_GRACE_ANNOTATION,
@@ -68,4 +68,4 @@ export function parsePatchPath(path: string): FieldPath & { type: 'metadata' } {
   return parsed;
 }
 
-const quote = (text: string) => JSON.stringify(cutText(text, MAX_QUOTED_LENGTH));
+const quote = (text: string) => JSON.stringify(truncateText(text, MAX_QUOTED_LENGTH));

@@ -16,16 +16,16 @@ import type { HookRunType } from './new-hook-run.ts';
  * The BCS operators never remove their deletion annotation, so a matching HookRun must exist too. That run's result
  * cannot be reused, because it is not bound to a pod UID.
  */
-export function isChosenBefore(pod: Pod, hookRuns: HookRun[]): boolean {
+export function isSelectedForDeletionByBcs(pod: Pod, hookRuns: HookRun[]): boolean {
   const { annotations = {} } = pod.metadata;
   if (annotations[POD_DELETING_ANNOTATION] !== 'true' || annotations[MOVE_ANNOTATION] !== undefined) return false;
-  return runsAskedBefore(pod, hookRuns, ['pre-delete-step']).length > 0;
+  return findInheritedRuns(pod, hookRuns, ['pre-delete-step']).length > 0;
 }
 
 const PRE_HOOK_TYPES: readonly HookRunType[] = ['pre-delete-step', 'pre-inplace-step'];
 
 /** Returns the HookRuns that a BCS operator created for this pod. */
-export const runsAskedBefore = (
+export const findInheritedRuns = (
   pod: Pod,
   hookRuns: HookRun[],
   types: readonly HookRunType[] = PRE_HOOK_TYPES,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeFault, traceFault } from './internal-error.ts';
+import { describeInternalError, internalErrorLogFields } from './internal-error.ts';
 
 const SECRET = 'hunter2';
 
@@ -9,12 +9,12 @@ it.each([
   [SECRET, 'Error'],
   [undefined, 'Error'],
 ])('reports only the name of %o', (error, name) => {
-  expect(describeFault(error)).toBe(`internal error: ${name}`);
-  expect(JSON.stringify(traceFault(error))).not.toContain(SECRET);
+  expect(describeInternalError(error)).toBe(`internal error: ${name}`);
+  expect(JSON.stringify(internalErrorLogFields(error))).not.toContain(SECRET);
 });
 
 it('logs stack frames but omits a message that looks like a frame', () => {
-  const { at } = traceFault(new RangeError(`${SECRET}\n    at ${SECRET}`));
+  const { at } = internalErrorLogFields(new RangeError(`${SECRET}\n    at ${SECRET}`));
   expect(at.join()).toContain('internal-error.test.ts');
   expect(at.join()).not.toContain(SECRET);
 });

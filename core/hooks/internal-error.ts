@@ -1,9 +1,9 @@
 /** Reports unexpected errors by name only, because their messages may contain measured values or Secret data. */
 
-export const describeFault = (error: unknown): string => `internal error: ${getErrorName(error)}`;
+export const describeInternalError = (error: unknown): string => `internal error: ${getErrorName(error)}`;
 
 /** Returns the error name (`fault`) and stack frames (`at`) as log fields. */
-export function traceFault(error: unknown): { fault: string; at: string[] } {
+export function internalErrorLogFields(error: unknown): { fault: string; at: string[] } {
   const frames = getStackLines(error).filter((line) => STACK_FRAME.test(line));
   return { fault: getErrorName(error), at: frames.slice(0, MAX_FRAMES).map((line) => line.trim()) };
 }

@@ -33,7 +33,7 @@ export interface MetricRules {
   consecutiveSuccesses: number;
 }
 
-export function metricRules(metric: Metric): MetricRules {
+export function resolveMetricRules(metric: Metric): MetricRules {
   const mode = metricMode(metric);
   const isPoll = mode === 'poll';
   const intervalMs = durationOr(metric.interval, ERROR_RETRY_MS);

@@ -3,8 +3,8 @@
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
-import { cutText } from '../util/truncate.ts';
-import { type MetricRules, metricRules } from './metric-defaults.ts';
+import { truncateText } from '../util/truncate.ts';
+import { type MetricRules, resolveMetricRules } from './metric-defaults.ts';
 import { isTerminal } from './phases.ts';
 
 /** How many recent measurements the status retains. The counters cover all measurements. */
@@ -21,7 +21,7 @@ export interface FinishedMeasurement extends Measurement {
 }
 
 /** An asynchronous measurement, such as a Job. It is polled again at `resumeAt` and counted only when it finishes. */
-export interface OpenMeasurement extends Measurement {
+export interface RunningMeasurement extends Measurement {
   phase: 'Running';
   message: string;
   /** Set once the measured operation is known to have started. */
@@ -44,24 +44,24 @@ export function applyMeasurement(
 ): MetricResult {
   if (result !== undefined && isTerminal(result.phase)) return result;
   const counters = updateCounters(result, measurement.phase);
-  const { phase, message } = computePhase(metricRules(metric), counters, measurement);
-  const measurements = keptMeasurements([...finishedMeasurements(result), measurement]);
+  const { phase, message } = computePhase(resolveMetricRules(metric), counters, measurement);
+  const measurements = trimMeasurements([...finishedMeasurements(result), measurement]);
   return { name: metric.name, phase, ...counters, ...(message !== undefined && { message }), measurements };
 }
 
 /** Records a running measurement, replacing its previous entry. */
-export function holdMeasurement(
+export function applyRunningMeasurement(
   metric: Metric,
   result: MetricResult | undefined,
-  measurement: OpenMeasurement,
+  measurement: RunningMeasurement,
 ): MetricResult {
   if (result !== undefined && isTerminal(result.phase)) return result;
-  const measurements = keptMeasurements([...finishedMeasurements(result), measurement]);
+  const measurements = trimMeasurements([...finishedMeasurements(result), measurement]);
   return { ...result, name: metric.name, phase: 'Running', message: measurement.message, measurements };
 }
 
 /** Returns the most recent measurements, oldest first. */
-export function keptMeasurements(measurements: readonly Measurement[]): Measurement[] {
+export function trimMeasurements(measurements: readonly Measurement[]): Measurement[] {
   const kept = measurements.slice(-KEPT_MEASUREMENTS);
   return kept.map((measurement, index) => (index === kept.length - 1 ? measurement : truncateMeasurement(measurement)));
 }
@@ -69,8 +69,8 @@ export function keptMeasurements(measurements: readonly Measurement[]): Measurem
 function truncateMeasurement({ value, message, ...measurement }: Measurement): Measurement {
   return {
     ...measurement,
-    ...(message !== undefined && { message: cutText(message, EARLIER_MESSAGE_LENGTH) }),
-    ...(value !== undefined && { value: cutText(value, EARLIER_VALUE_LENGTH) }),
+    ...(message !== undefined && { message: truncateText(message, EARLIER_MESSAGE_LENGTH) }),
+    ...(value !== undefined && { value: truncateText(value, EARLIER_VALUE_LENGTH) }),
   };
 }
 
@@ -78,13 +78,13 @@ export function finishedMeasurements(result: MetricResult | undefined): Measurem
   return (result?.measurements ?? []).filter(({ finishedAt }) => finishedAt !== undefined);
 }
 
-export function openMeasurement({ measurements }: Pick<MetricResult, 'measurements'>): Measurement | undefined {
+export function findRunningMeasurement({ measurements }: Pick<MetricResult, 'measurements'>): Measurement | undefined {
   const last = measurements?.at(-1);
   return last !== undefined && last.finishedAt === undefined && last.resumeAt !== undefined ? last : undefined;
 }
 
 /** Includes errors. The total is monotonic, so it shows which of two results is newer. */
-export function measurementsMade({ count = 0, error = 0 }: MetricResult): number {
+export function countMeasurements({ count = 0, error = 0 }: MetricResult): number {
   return count + error;
 }
 

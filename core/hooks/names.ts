@@ -5,7 +5,7 @@ import { shortHash } from '../util/hash.ts';
 /** Object names are DNS subdomains. */
 const MAX_NAME_LENGTH = 253;
 
-export type GateType = 'predelete' | 'preinplace' | 'postinplace';
+export type LifecycleHookType = 'predelete' | 'preinplace' | 'postinplace';
 
 export interface CanaryRunName {
   updateRevision: string;
@@ -15,8 +15,8 @@ export interface CanaryRunName {
   attempt: number;
 }
 
-export interface GateRunName {
-  gate: GateType;
+export interface LifecycleRunName {
+  gate: LifecycleHookType;
   podRevision: string;
   /** Instance id of a GameDeployment's pod, ordinal of a GameStatefulSet's. */
   instanceId: string;
@@ -32,7 +32,7 @@ export function canaryRunName({ updateRevision, stepIndex, templateName, attempt
 }
 
 /** `<hook type>-<podRevision>-<id>-<template>-<attempt>`. */
-export function gateRunName({ gate, podRevision, instanceId, templateName, attempt }: GateRunName): string {
+export function lifecycleRunName({ gate, podRevision, instanceId, templateName, attempt }: LifecycleRunName): string {
   return fitName([gate, podRevision, instanceId, templateName, attempt]);
 }
 

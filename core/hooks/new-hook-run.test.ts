@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { HookTemplate, HookTemplateSpec } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { podArguments, resolveArguments } from './arguments.ts';
-import { canaryRunName, gateRunName } from './names.ts';
+import { canaryRunName, lifecycleRunName } from './names.ts';
 import { buildHookRun } from './new-hook-run.ts';
 
 describe('arguments', () => {
@@ -68,10 +68,12 @@ describe('names', () => {
     expect(canaryRunName({ ...canary, attempt: 2 })).toBe('canary-lobby-6f7-1-drain-2');
   });
   it('always appends the attempt to a lifecycle hook run', () => {
-    expect(gateRunName({ ...lifecycleHook, attempt: '812' })).toBe('predelete-lobby-6f7-x2k9p-drain-812');
+    expect(lifecycleRunName({ ...lifecycleHook, attempt: '812' })).toBe('predelete-lobby-6f7-x2k9p-drain-812');
   });
   it('truncates long names to distinct, valid DNS names', () => {
-    const names = [1, 2].map((attempt) => gateRunName({ ...lifecycleHook, templateName: 't'.repeat(253), attempt }));
+    const names = [1, 2].map((attempt) =>
+      lifecycleRunName({ ...lifecycleHook, templateName: 't'.repeat(253), attempt }),
+    );
     expect(names[0]).not.toBe(names[1]);
     for (const name of names) expect(name).toMatch(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/);
     expect(Math.max(...names.map(({ length }) => length))).toBeLessThanOrEqual(253);

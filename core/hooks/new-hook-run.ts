@@ -14,7 +14,7 @@ import {
   WORKLOAD_REVISION_LABEL,
 } from '../well-known-keys.ts';
 import { describeUnresolved, type GivenArgument, isBuiltInArgument, resolveArguments } from './arguments.ts';
-import { canaryRunName, type GateType, gateRunName } from './names.ts';
+import { canaryRunName, type LifecycleHookType, lifecycleRunName } from './names.ts';
 
 /** Comma-separated arguments that the template does not declare. The run reports them in its status message. */
 export const DROPPED_ARGUMENTS_ANNOTATION = 'holdfast.dev/dropped-arguments';
@@ -25,9 +25,16 @@ export type HookRunType = 'canary-step' | 'pre-delete-step' | 'pre-inplace-step'
 /** Determines the name and labels of a run. `gate` denotes a lifecycle hook. */
 export type HookRunPurpose =
   | { type: 'canary'; revision: string; stepIndex: number; attempt: number }
-  | { type: 'gate'; gate: GateType; podRevision: string; instanceId: string; podUid: string; attempt: number | string };
+  | {
+      type: 'gate';
+      gate: LifecycleHookType;
+      podRevision: string;
+      instanceId: string;
+      podUid: string;
+      attempt: number | string;
+    };
 
-export interface HookRunOrder {
+export interface BuildHookRunOptions {
   template: HookTemplate;
   /** The canary step or lifecycle hook from the workload spec. */
   step: HookStep;
@@ -42,20 +49,20 @@ export interface HookRunOrder {
 export type BuiltHookRun = { hookRun: HookRun; dropped: string[] } | { unresolved: string[]; message: string };
 
 /** The `hookrun-type` label value for each lifecycle hook. */
-export const GATE_RUN_TYPES: Readonly<Record<GateType, HookRunType>> = {
+export const LIFECYCLE_RUN_TYPES: Readonly<Record<LifecycleHookType, HookRunType>> = {
   predelete: 'pre-delete-step',
   preinplace: 'pre-inplace-step',
   postinplace: 'post-inplace-step',
 };
 
 /** Undefined for a run of a canary step. */
-export function gateTypeOf({ metadata }: HookRun): GateType | undefined {
+export function getLifecycleHookType({ metadata }: HookRun): LifecycleHookType | undefined {
   const type = metadata.labels?.[HOOK_RUN_TYPE_LABEL];
-  return (Object.keys(GATE_RUN_TYPES) as GateType[]).find((gate) => GATE_RUN_TYPES[gate] === type);
+  return (Object.keys(LIFECYCLE_RUN_TYPES) as LifecycleHookType[]).find((gate) => LIFECYCLE_RUN_TYPES[gate] === type);
 }
 
 /** The step's deadline and TTL override those of the template. */
-export function buildHookRun({ template, step, owner, purpose, builtIns = [] }: HookRunOrder): BuiltHookRun {
+export function buildHookRun({ template, step, owner, purpose, builtIns = [] }: BuildHookRunOptions): BuiltHookRun {
   const declared = (template.spec.args ?? []).filter((argument) => !isUnusedBuiltIn(template, purpose, argument));
   const resolution = resolveArguments(declared, step.args ?? [], builtIns);
   if (!resolution.resolved) {
@@ -82,10 +89,14 @@ function hookRunName(purpose: HookRunPurpose, templateName: string): string {
     return canaryRunName({ updateRevision: revision, stepIndex, templateName, attempt });
   }
   const { gate, podRevision, instanceId, attempt } = purpose;
-  return gateRunName({ gate, podRevision, instanceId, templateName, attempt });
+  return lifecycleRunName({ gate, podRevision, instanceId, templateName, attempt });
 }
 
-function assemble({ template, step, owner, purpose }: HookRunOrder, args: GivenArgument[], dropped: string[]): HookRun {
+function assemble(
+  { template, step, owner, purpose }: BuildHookRunOptions,
+  args: GivenArgument[],
+  dropped: string[],
+): HookRun {
   const { metrics, policy } = template.spec;
   const activeDeadlineSeconds = step.activeDeadlineSeconds ?? template.spec.activeDeadlineSeconds;
   const ttlSecondsAfterFinished = step.ttlSecondsAfterFinished ?? template.spec.ttlSecondsAfterFinished;
@@ -119,7 +130,7 @@ function buildLabels(purpose: HookRunPurpose): Record<string, string> {
     };
   }
   return {
-    [HOOK_RUN_TYPE_LABEL]: GATE_RUN_TYPES[purpose.gate],
+    [HOOK_RUN_TYPE_LABEL]: LIFECYCLE_RUN_TYPES[purpose.gate],
     [WORKLOAD_REVISION_LABEL]: purpose.podRevision,
     [INSTANCE_LABEL]: purpose.instanceId,
     [POD_UID_LABEL]: purpose.podUid,

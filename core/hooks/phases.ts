@@ -21,7 +21,7 @@ export function isTerminal(phase: HookPhase | undefined): boolean {
   return phase !== undefined && TERMINAL.has(phase);
 }
 
-export function isBroken(phase: HookPhase | undefined): phase is FailurePhase {
+export function isFailurePhase(phase: HookPhase | undefined): phase is FailurePhase {
   return phase === 'Failed' || phase === 'Error' || phase === 'Inconclusive';
 }
 

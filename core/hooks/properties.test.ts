@@ -6,8 +6,15 @@ import type { Metric } from '../../crds/metric.ts';
 import { Random } from '../../test/model/random.ts';
 import { applyMeasurement, type FinishedMeasurement } from './metric-result.ts';
 import { isTerminal } from './phases.ts';
-import { addMeasurement, beginRun, briefStatus, isFurther, settleRun, takeUp } from './run-status.ts';
-import { planMeasurements, resultOf } from './schedule.ts';
+import {
+  addMeasurement,
+  beginRun,
+  isNewerRunStatus,
+  mergeHeartbeatStatus,
+  settleRun,
+  toHeartbeatStatus,
+} from './run-status.ts';
+import { findMetricResult, planMeasurements } from './schedule.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const PHASES = ['Successful', 'Failed', 'Error', 'Inconclusive'] as const;
@@ -154,9 +161,9 @@ describe.each([4, 5, 6])('every run (seed %i)', (seed) => {
       const crashes = new Random(runSeed + 1);
       const resumed = (status: HookRunStatus) =>
         crashes.chance(0.5) && !isTerminal(status.phase)
-          ? takeUp(
+          ? mergeHeartbeatStatus(
               beginRun(undefined, START + 99_000),
-              JSON.parse(JSON.stringify(briefStatus(status))) as HookRunStatus,
+              JSON.parse(JSON.stringify(toHeartbeatStatus(status))) as HookRunStatus,
             )
           : status;
       const phasesOf = ({ phase, message, metricResults = [] }: HookRunStatus) => [
@@ -173,12 +180,12 @@ describe.each([4, 5, 6])('every run (seed %i)', (seed) => {
   it('never changes a terminal phase, and succeeds only if all metrics do', () => {
     each((spec, runSeed) => {
       const status = simulateRun(spec, new Random(runSeed));
-      const phases = spec.metrics.map(({ name }) => resultOf(status, name)?.phase);
+      const phases = spec.metrics.map(({ name }) => findMetricResult(status, name)?.phase);
       expect(status.phase === 'Successful').toBe(phases.every((phase) => phase === 'Successful'));
       if (!isTerminal(status.phase)) return;
       expect(phases.every(isTerminal)).toBe(true);
       expect(settleRun({ ...spec, terminate: true }, status, START + 1e9)).toEqual(status);
-      expect(isFurther({ ...status, phase: 'Successful' }, status)).toBe(false);
+      expect(isNewerRunStatus({ ...status, phase: 'Successful' }, status)).toBe(false);
     });
   });
 

@@ -11,15 +11,15 @@ import type {
   WebHeader,
   WebProvider,
 } from '../../crds/provider.ts';
-import { attempt, type Complain, type Knowledge } from './field-errors.ts';
+import { type ArgumentContext, type ReportHookProblem, reportParseError } from './field-errors.ts';
 import { parseFieldPath, parsePatchPath } from './field-path.ts';
 import { mapJobTexts } from './job-spec.ts';
 import { parseJsonPath } from './json-path.ts';
 import { isObjectName } from './object-name.ts';
 
-interface ValidationContext extends Knowledge {
+interface ValidationContext extends ArgumentContext {
   path: string;
-  report: Complain;
+  report: ReportHookProblem;
 }
 
 type Check<P> = (provider: P, context: ValidationContext) => void;
@@ -38,7 +38,12 @@ const CHECKS: { [Name in keyof MetricProvider]-?: Check<NonNullable<MetricProvid
 };
 
 /** `path` is the field path of `metric.provider`. */
-export function checkProvider(metric: Metric, path: string, report: Complain, argumentContext: Knowledge): void {
+export function checkProvider(
+  metric: Metric,
+  path: string,
+  report: ReportHookProblem,
+  argumentContext: ArgumentContext,
+): void {
   const provider = metric.provider ?? {};
   const configured = (Object.keys(CHECKS) as (keyof MetricProvider)[]).filter((name) => provider[name] !== undefined);
   const [name] = configured;
@@ -59,7 +64,7 @@ function checkWeb(web: WebProvider, context: ValidationContext): void {
   if (body !== undefined) checkTemplate(body, { ...context, path: `${path}.body` });
   if (body !== undefined && (method === 'GET' || method === 'HEAD')) report(`${path}.body`, `A ${method} has no body.`);
   if (jsonPath && method === 'HEAD') report(`${path}.jsonPath`, 'A HEAD response has no body.');
-  if (jsonPath) attempt(`${path}.jsonPath`, report, () => parseJsonPath(jsonPath));
+  if (jsonPath) reportParseError(`${path}.jsonPath`, report, () => parseJsonPath(jsonPath));
   if (expectedStatuses?.some((status) => status >= 300 && status <= 399) === true) {
     report(`${path}.expectedStatuses`, 'A redirect is followed, it cannot be expected.');
   }
@@ -100,7 +105,7 @@ function checkKubernetes(
   }
   const parse = verb === 'patch' ? parsePatchPath : parseFieldPath;
   for (const [index, field] of fields.entries()) {
-    attempt(`${path}.fields[${index}].path`, report, () => parse(field.path ?? ''));
+    reportParseError(`${path}.fields[${index}].path`, report, () => parse(field.path ?? ''));
   }
 }
 
@@ -133,22 +138,22 @@ function isUrlPrefix(start: string): boolean {
 /** Returns the rendered string, or undefined if it cannot be rendered. */
 function checkTemplate(text: string, { path, report, fill }: ValidationContext): string | undefined {
   let rendered: string | undefined;
-  attempt(path, report, () => {
+  reportParseError(path, report, () => {
     rendered = fill(path, text);
   });
   return rendered;
 }
 
-function checkTls(tls: ProviderTls | undefined, path: string, report: Complain): void {
+function checkTls(tls: ProviderTls | undefined, path: string, report: ReportHookProblem): void {
   checkSecret(tls?.caSecret, `${path}.tls.caSecret`, report);
 }
 
-function checkSecret(key: SecretKey | undefined, path: string, report: Complain): void {
+function checkSecret(key: SecretKey | undefined, path: string, report: ReportHookProblem): void {
   if (key === undefined || isObjectName(key.name ?? '')) return;
   report(`${path}.name`, `${JSON.stringify(key.name)} cannot be the name of a Secret.`);
 }
 
-function checkTimeout(seconds: number | undefined, path: string, report: Complain): void {
+function checkTimeout(seconds: number | undefined, path: string, report: ReportHookProblem): void {
   if (seconds === undefined || (seconds >= 0 && seconds <= MAX_TIMEOUT_SECONDS)) return;
   report(`${path}.timeoutSeconds`, `Must be between 0 and ${MAX_TIMEOUT_SECONDS}.`);
 }

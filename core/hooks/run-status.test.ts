@@ -4,8 +4,15 @@ import type { HookRunSpec, HookRunStatus } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import type { FinishedMeasurement } from './metric-result.ts';
 import { runPhase } from './phases.ts';
-import { addMeasurement, beginRun, briefStatus, isFurther, settleRun, takeUp } from './run-status.ts';
-import { planMeasurements, resultOf } from './schedule.ts';
+import {
+  addMeasurement,
+  beginRun,
+  isNewerRunStatus,
+  mergeHeartbeatStatus,
+  settleRun,
+  toHeartbeatStatus,
+} from './run-status.ts';
+import { findMetricResult, planMeasurements } from './schedule.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const LETTERS = { S: 'Successful', F: 'Failed', E: 'Error', I: 'Inconclusive' } as const;
@@ -120,7 +127,7 @@ describe('a run of parallel metrics', () => {
     const outcomes = orders
       .map((order) => runWith(run, order))
       .map((status) => {
-        return [status.phase, status.message, ...run.metrics.map(({ name }) => resultOf(status, name)?.phase)];
+        return [status.phase, status.message, ...run.metrics.map(({ name }) => findMetricResult(status, name)?.phase)];
       });
     expect(outcomes).toEqual(Array(3).fill(['Failed', 'metric m1 failed', 'Successful', 'Failed', 'Terminated']));
   });
@@ -145,7 +152,7 @@ describe('resuming a run', () => {
       },
       START + 5000,
     );
-    expect(resultOf(status, 'm0')?.measurements).toEqual([measured('S')]);
+    expect(findMetricResult(status, 'm0')?.measurements).toEqual([measured('S')]);
     expect(status.startedAt).toBe('2026-01-01T00:00:00Z');
   });
 
@@ -159,9 +166,17 @@ describe('resuming a run', () => {
       ]),
     ];
     const done: HookRunStatus = { phase: 'Failed' };
-    expect([isFurther(two, one), isFurther(one, two), isFurther(one, one)]).toEqual([true, false, false]);
-    expect([isFurther(done, two), isFurther(two, done), isFurther(done, done)]).toEqual([true, false, false]);
-    expect(isFurther(one, undefined)).toBe(true);
+    expect([isNewerRunStatus(two, one), isNewerRunStatus(one, two), isNewerRunStatus(one, one)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    expect([isNewerRunStatus(done, two), isNewerRunStatus(two, done), isNewerRunStatus(done, done)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    expect(isNewerRunStatus(one, undefined)).toBe(true);
   });
 });
 
@@ -175,28 +190,36 @@ describe('resuming from heartbeat details', () => {
     return settleRun(run, status, START);
   };
   const phasesOf = (status: HookRunStatus) =>
-    resultOf(status, 'm0')
+    findMetricResult(status, 'm0')
       ?.measurements?.map(({ phase }) => phase[0])
       .join('');
 
   it('combines newer heartbeat counters with stored measurements', () => {
-    const merged = takeUp(statusAfter('F E F'), briefStatus(statusAfter('F E F E F S')));
-    expect([resultOf(merged, 'm0')?.count, phasesOf(merged)]).toEqual([4, 'FEFS']);
+    const merged = mergeHeartbeatStatus(statusAfter('F E F'), toHeartbeatStatus(statusAfter('F E F E F S')));
+    expect([findMetricResult(merged, 'm0')?.count, phasesOf(merged)]).toEqual([4, 'FEFS']);
   });
 
   it('deduplicates overlapping measurements', () => {
-    expect(phasesOf(takeUp(statusAfter('F E F'), statusAfter('F E F S')))).toBe('FEFS');
+    expect(phasesOf(mergeHeartbeatStatus(statusAfter('F E F'), statusAfter('F E F S')))).toBe('FEFS');
   });
 
   it('keeps the last ten measurements', () => {
     expect(
-      phasesOf(takeUp(statusAfter(Array(10).fill('E').join(' ')), briefStatus(statusAfter('E E E E E E E E E E F')))),
+      phasesOf(
+        mergeHeartbeatStatus(
+          statusAfter(Array(10).fill('E').join(' ')),
+          toHeartbeatStatus(statusAfter('E E E E E E E E E E F')),
+        ),
+      ),
     ).toBe('EEEEEEEEEF');
   });
 
   it('keeps the stored status if the heartbeat is stale or missing', () => {
     const stored = statusAfter('F E F S');
-    expect([takeUp(stored, briefStatus(statusAfter('F'))), takeUp(stored, undefined)]).toEqual([stored, stored]);
+    expect([
+      mergeHeartbeatStatus(stored, toHeartbeatStatus(statusAfter('F'))),
+      mergeHeartbeatStatus(stored, undefined),
+    ]).toEqual([stored, stored]);
   });
 });
 

@@ -2,20 +2,20 @@
 
 import type { HookRunSpec, HookRunStatus, Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
-import { cutText } from '../util/truncate.ts';
+import { truncateText } from '../util/truncate.ts';
 import {
   applyMeasurement,
+  applyRunningMeasurement,
+  countMeasurements,
   type FinishedMeasurement,
+  findRunningMeasurement,
   finishedMeasurements,
-  holdMeasurement,
-  keptMeasurements,
-  measurementsMade,
-  type OpenMeasurement,
-  openMeasurement,
+  type RunningMeasurement,
+  trimMeasurements,
 } from './metric-result.ts';
-import { isBroken, isTerminal, runPhase } from './phases.ts';
-import { deadlineMs, resultOf } from './schedule.ts';
-import { tellingResult } from './summary.ts';
+import { isFailurePhase, isTerminal, runPhase } from './phases.ts';
+import { deadlineMs, findMetricResult } from './schedule.ts';
+import { findPrimaryResult } from './summary.ts';
 
 /** Keeps messages readable in conditions. The API server's limit is much higher. */
 const MAX_MESSAGE_LENGTH = 1024;
@@ -38,12 +38,16 @@ export function beginRun(status: HookRunStatus | undefined, nowMs: number): Hook
 }
 
 export function addMeasurement(status: HookRunStatus, metric: Metric, measurement: FinishedMeasurement): HookRunStatus {
-  return replaceResult(status, applyMeasurement(metric, resultOf(status, metric.name), measurement));
+  return replaceResult(status, applyMeasurement(metric, findMetricResult(status, metric.name), measurement));
 }
 
 /** Records an asynchronous measurement that has not finished. */
-export function addOpenMeasurement(status: HookRunStatus, metric: Metric, running: OpenMeasurement): HookRunStatus {
-  return replaceResult(status, holdMeasurement(metric, resultOf(status, metric.name), running));
+export function addRunningMeasurement(
+  status: HookRunStatus,
+  metric: Metric,
+  running: RunningMeasurement,
+): HookRunStatus {
+  return replaceResult(status, applyRunningMeasurement(metric, findMetricResult(status, metric.name), running));
 }
 
 /**
@@ -57,28 +61,28 @@ export function settleRun(spec: HookRunSpec, status: HookRunStatus, nowMs: numbe
   if (stop !== undefined) {
     for (const { name } of spec.metrics) settled = stopMetric(settled, name, stop);
   }
-  const phase = runPhase(spec.metrics.map(({ name }) => resultOf(settled, name)?.phase));
+  const phase = runPhase(spec.metrics.map(({ name }) => findMetricResult(settled, name)?.phase));
   const message = runMessage(spec, settled);
   return {
     ...settled,
     phase,
-    ...(message !== undefined && { message: cutText(message, MAX_MESSAGE_LENGTH) }),
+    ...(message !== undefined && { message: truncateText(message, MAX_MESSAGE_LENGTH) }),
     ...(isTerminal(phase) && { finishedAt: toTimestamp(nowMs) }),
   };
 }
 
 /** Ends a run that cannot be executed with phase Error. */
-export function refuseRun(status: HookRunStatus | undefined, message: string, nowMs: number): HookRunStatus {
+export function rejectHookRun(status: HookRunStatus | undefined, message: string, nowMs: number): HookRunStatus {
   const at = toTimestamp(nowMs);
   const startedAt = status?.startedAt ?? at;
-  return { ...status, phase: 'Error', message: cutText(message, MAX_MESSAGE_LENGTH), startedAt, finishedAt: at };
+  return { ...status, phase: 'Error', message: truncateText(message, MAX_MESSAGE_LENGTH), startedAt, finishedAt: at };
 }
 
 /**
  * Compares two copies of a status. A terminal status is never replaced and supersedes a non-terminal one. Otherwise the
  * copy with more measurements is newer. This stops a stalled worker from overwriting progress with its stale copy.
  */
-export function isFurther(status: HookRunStatus, other: HookRunStatus | undefined): boolean {
+export function isNewerRunStatus(status: HookRunStatus, other: HookRunStatus | undefined): boolean {
   if (other === undefined) return true;
   if (isTerminal(other.phase)) return false;
   return isTerminal(status.phase) || progress(status) > progress(other);
@@ -88,22 +92,22 @@ export function isFurther(status: HookRunStatus, other: HookRunStatus | undefine
  * Returns the status to resume from, which is the newer of the two. A heartbeat carries only the last measurement of
  * each metric, so earlier ones come from the stored status.
  */
-export function takeUp(stored: HookRunStatus, heartbeat: HookRunStatus | undefined): HookRunStatus {
-  if (heartbeat === undefined || !isFurther(heartbeat, stored)) return stored;
+export function mergeHeartbeatStatus(stored: HookRunStatus, heartbeat: HookRunStatus | undefined): HookRunStatus {
+  if (heartbeat === undefined || !isNewerRunStatus(heartbeat, stored)) return stored;
   const metricResults = heartbeat.metricResults?.map((result) => {
     const { measurements = [] } = result;
     const isInHeartbeat = ({ finishedAt }: Measurement) =>
       measurements.some((measurement) => measurement.finishedAt === finishedAt);
-    const before = finishedMeasurements(resultOf(stored, result.name)).filter(
+    const before = finishedMeasurements(findMetricResult(stored, result.name)).filter(
       (measurement) => !isInHeartbeat(measurement),
     );
-    return { ...result, measurements: keptMeasurements([...before, ...measurements]) };
+    return { ...result, measurements: trimMeasurements([...before, ...measurements]) };
   });
   return { ...heartbeat, ...(metricResults !== undefined && { metricResults }) };
 }
 
 /** Keeps the counters and each metric's last measurement, so that the status fits in heartbeat details. */
-export function briefStatus(status: HookRunStatus): HookRunStatus {
+export function toHeartbeatStatus(status: HookRunStatus): HookRunStatus {
   const metricResults = status.metricResults?.map((result) => ({
     ...result,
     ...(result.measurements !== undefined && { measurements: result.measurements.slice(-1) }),
@@ -112,7 +116,7 @@ export function briefStatus(status: HookRunStatus): HookRunStatus {
 }
 
 function progress(status: HookRunStatus): number {
-  const total = (status.metricResults ?? []).reduce((sum, result) => sum + measurementsMade(result), 0);
+  const total = (status.metricResults ?? []).reduce((sum, result) => sum + countMeasurements(result), 0);
   return status.startedAt === undefined ? total : total + 1;
 }
 
@@ -120,7 +124,7 @@ function progress(status: HookRunStatus): number {
 type Stop = { phase: 'Terminated' | 'Error'; whenUnstarted: 'Skipped' | 'Error'; message: string };
 
 function stopReason(spec: HookRunSpec, status: HookRunStatus, nowMs: number): Stop | undefined {
-  const failed = spec.metrics.find(({ name }) => isBroken(resultOf(status, name)?.phase));
+  const failed = spec.metrics.find(({ name }) => isFailurePhase(findMetricResult(status, name)?.phase));
   if (failed !== undefined) return terminateWith(`stopped because metric ${failed.name} ended`);
   if (spec.terminate === true) return terminateWith('stopped by spec.terminate');
   const { activeDeadlineSeconds } = spec;
@@ -135,10 +139,11 @@ function terminateWith(message: string): Stop {
 }
 
 function stopMetric(status: HookRunStatus, name: string, stop: Stop): HookRunStatus {
-  const result = resultOf(status, name);
+  const result = findMetricResult(status, name);
   if (isTerminal(result?.phase)) return status;
   const { message } = stop;
-  const hasBegun = result !== undefined && (measurementsMade(result) > 0 || openMeasurement(result) !== undefined);
+  const hasBegun =
+    result !== undefined && (countMeasurements(result) > 0 || findRunningMeasurement(result) !== undefined);
   if (!hasBegun) return replaceResult(status, { name, phase: stop.whenUnstarted, message });
   return replaceResult(status, { ...result, phase: stop.phase, message, measurements: finishedMeasurements(result) });
 }
@@ -153,7 +158,7 @@ function replaceResult(status: HookRunStatus, result: MetricResult): HookRunStat
 
 /** Describes the first unsuccessful metric. */
 function runMessage(spec: HookRunSpec, status: HookRunStatus): string | undefined {
-  const primary = tellingResult(spec, status);
+  const primary = findPrimaryResult(spec, status);
   if (primary === undefined) return undefined;
   if (primary.phase === 'Successful') return '';
   return `metric ${primary.name} ${primary.message ?? describeProgress(primary)}`;
@@ -162,7 +167,7 @@ function runMessage(spec: HookRunSpec, status: HookRunStatus): string | undefine
 function describeProgress({ measurements = [], ...result }: MetricResult): string {
   const last = measurements.at(-1);
   const detail = last?.message ? `: ${last.message}` : '';
-  return `was measured ${measurementsMade(result as MetricResult)} times, last ${last?.phase ?? 'unknown'}${detail}`;
+  return `was measured ${countMeasurements(result as MetricResult)} times, last ${last?.phase ?? 'unknown'}${detail}`;
 }
 
 function toTimestamp(ms: number): string {

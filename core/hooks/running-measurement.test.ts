@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { HookRunSpec, HookRunStatus } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
-import type { OpenMeasurement } from './metric-result.ts';
-import { addMeasurement, addOpenMeasurement, beginRun, isFurther, settleRun } from './run-status.ts';
+import type { RunningMeasurement } from './metric-result.ts';
+import { addMeasurement, addRunningMeasurement, beginRun, isNewerRunStatus, settleRun } from './run-status.ts';
 import { planMeasurements } from './schedule.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
@@ -12,12 +12,12 @@ const metric: Metric = { name: 'm', provider: { web: { url: 'http://localhost' }
 const other: Metric = { ...metric, name: 'other' };
 const spec: HookRunSpec = { metrics: [metric] };
 
-const running = (seconds: number, fields: Partial<OpenMeasurement> = {}): OpenMeasurement => ({
+const running = (seconds: number, fields: Partial<RunningMeasurement> = {}): RunningMeasurement => ({
   ...{ phase: 'Running', message: 'waits for Job j', startedAt: at(0), resumeAt: at(seconds) },
   ...fields,
 });
 const waiting = (seconds: number, begun = beginRun(undefined, START)): HookRunStatus =>
-  settleRun(spec, addOpenMeasurement(begun, metric, running(seconds)), START);
+  settleRun(spec, addRunningMeasurement(begun, metric, running(seconds)), START);
 
 describe('a running measurement', () => {
   it('appears in the status and message without being counted', () => {
@@ -49,16 +49,16 @@ describe('a running measurement', () => {
     const poll: Metric = { ...metric, interval: '1s' };
     const failed = { phase: 'Failed', startedAt: at(0), finishedAt: at(1) } as const;
     const begun = addMeasurement(beginRun(undefined, START), poll, failed);
-    expect(addOpenMeasurement(begun, poll, running(2)).metricResults?.[0]).toMatchObject({
+    expect(addRunningMeasurement(begun, poll, running(2)).metricResults?.[0]).toMatchObject({
       ...{ count: 1, failed: 1 },
       measurements: [failed, running(2)],
     });
     const finished = addMeasurement(beginRun(undefined, START), metric, failed);
-    expect(addOpenMeasurement(finished, metric, running(2))).toEqual(finished);
+    expect(addRunningMeasurement(finished, metric, running(2))).toEqual(finished);
   });
 
   it('does not make a status newer', () => {
-    expect(isFurther(waiting(4), waiting(2))).toBe(false);
+    expect(isNewerRunStatus(waiting(4), waiting(2))).toBe(false);
   });
 
   it('is dropped on terminate, and its metric is Terminated instead of Skipped', () => {

@@ -3,7 +3,7 @@
 import type { HookRun, HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { expiresAtMs } from './expiry.ts';
-import { metricRules } from './metric-defaults.ts';
+import { resolveMetricRules } from './metric-defaults.ts';
 import { isTerminal } from './phases.ts';
 
 /** Work overdue by this long suggests that no workflow is running. An active run writes its status every 10 s. */
@@ -20,7 +20,7 @@ export interface MeasurementPlan {
 /** With the Ordered policy, only the first unfinished metric is eligible. */
 export function planMeasurements(spec: HookRunSpec, status: HookRunStatus, nowMs: number): MeasurementPlan {
   const unfinished = spec.metrics
-    .map((metric) => ({ metric, result: resultOf(status, metric.name) }))
+    .map((metric) => ({ metric, result: findMetricResult(status, metric.name) }))
     .filter(({ result }) => !isTerminal(result?.phase));
   const candidates = spec.policy === 'Ordered' ? unfinished.slice(0, 1) : unfinished;
   const startedAtMs = Date.parse(status.startedAt ?? '') || nowMs;
@@ -41,7 +41,7 @@ export function deadlineMs({ activeDeadlineSeconds }: HookRunSpec, startedAtMs: 
 
 /** Returns the next measurement time of an unfinished metric, in epoch milliseconds. */
 function dueAtMs(metric: Metric, result: MetricResult | undefined, startedAtMs: number): number {
-  const { initialDelayMs, intervalMs } = metricRules(metric);
+  const { initialDelayMs, intervalMs } = resolveMetricRules(metric);
   const last = result?.measurements?.at(-1);
   if (last === undefined) return startedAtMs + initialDelayMs;
   const resumeAtMs = Date.parse(last.resumeAt ?? '');
@@ -53,7 +53,7 @@ function dueAtMs(metric: Metric, result: MetricResult | undefined, startedAtMs: 
  * Reports whether the run appears to have no workflow: it has not started, its termination is pending, or a
  * measurement, its deadline or its deletion is overdue.
  */
-export function isLeftAlone(run: Pick<HookRun, 'metadata' | 'spec' | 'status'>, nowMs: number): boolean {
+export function isHookRunUnattended(run: Pick<HookRun, 'metadata' | 'spec' | 'status'>, nowMs: number): boolean {
   const { spec, status } = run;
   const expiresAt = expiresAtMs(run);
   if (isTerminal(status?.phase)) return expiresAt !== undefined && nowMs > expiresAt + OVERDUE_MS;
@@ -63,6 +63,6 @@ export function isLeftAlone(run: Pick<HookRun, 'metadata' | 'spec' | 'status'>, 
   return planMeasurements(spec, status, cutoffMs).due.length > 0;
 }
 
-export function resultOf(status: HookRunStatus, metricName: string): MetricResult | undefined {
+export function findMetricResult(status: HookRunStatus, metricName: string): MetricResult | undefined {
   return status.metricResults?.find(({ name }) => name === metricName);
 }

@@ -1,9 +1,9 @@
 /** The summary fields that `kubectl get` and `holdfast get` print: metric, value and next measurement time. */
 
 import type { HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
-import { cutText } from '../util/truncate.ts';
-import { isBroken, isTerminal } from './phases.ts';
-import { planMeasurements, resultOf } from './schedule.ts';
+import { truncateText } from '../util/truncate.ts';
+import { isFailurePhase, isTerminal } from './phases.ts';
+import { findMetricResult, planMeasurements } from './schedule.ts';
 
 /** Fits a table column. */
 const MAX_VALUE_LENGTH = 64;
@@ -14,10 +14,10 @@ export type HookRunSummary = Pick<HookRunStatus, 'metric' | 'value' | 'nextMeasu
  * Returns the first result in a failure phase, else the first unsuccessful one, else the last. Undefined if nothing was
  * measured.
  */
-export function tellingResult(spec: HookRunSpec, status: HookRunStatus): MetricResult | undefined {
-  const results = spec.metrics.flatMap(({ name }) => resultOf(status, name) ?? []);
+export function findPrimaryResult(spec: HookRunSpec, status: HookRunStatus): MetricResult | undefined {
+  const results = spec.metrics.flatMap(({ name }) => findMetricResult(status, name) ?? []);
   return (
-    results.find(({ phase }) => isBroken(phase)) ??
+    results.find(({ phase }) => isFailurePhase(phase)) ??
     results.find(({ phase }) => phase !== 'Successful') ??
     results.at(-1)
   );
@@ -26,13 +26,13 @@ export function tellingResult(spec: HookRunSpec, status: HookRunStatus): MetricR
 /** Returns `status` with its summary fields recomputed. */
 export function summarize(spec: HookRunSpec, status: HookRunStatus, nowMs: number): HookRunStatus {
   const { metric: _metric, value: _value, nextMeasurementAt: _next, ...base } = status;
-  const primary = tellingResult(spec, base);
+  const primary = findPrimaryResult(spec, base);
   const value = primary?.measurements?.findLast((measurement) => measurement.value !== undefined)?.value;
   const nextAtMs = isTerminal(base.phase) ? undefined : nextMeasurementMs(spec, base, nowMs);
   return {
     ...base,
     ...(primary !== undefined && { metric: primary.name }),
-    ...(value !== undefined && { value: cutText(value, MAX_VALUE_LENGTH) }),
+    ...(value !== undefined && { value: truncateText(value, MAX_VALUE_LENGTH) }),
     ...(nextAtMs !== undefined && { nextMeasurementAt: new Date(nextAtMs).toISOString() }),
   };
 }

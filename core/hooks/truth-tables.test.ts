@@ -5,7 +5,7 @@ import type { HookRunSpec, HookRunStatus } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import type { FinishedMeasurement } from './metric-result.ts';
 import { addMeasurement, beginRun, settleRun } from './run-status.ts';
-import { planMeasurements, resultOf } from './schedule.ts';
+import { findMetricResult, planMeasurements } from './schedule.ts';
 import { validateHookRun } from './validation.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
@@ -29,7 +29,7 @@ function statusAfter(spec: HookRunSpec, letters: string, nowMs = START): HookRun
   let status = beginRun(undefined, START);
   for (const [index, part] of letters.split('|').entries()) {
     for (const letter of part.trim().split(' ').filter(Boolean)) {
-      const result = resultOf(status, `m${index}`);
+      const result = findMetricResult(status, `m${index}`);
       if (result !== undefined && result.phase !== 'Running') break;
       status = addMeasurement(status, spec.metrics[index] as Metric, measured(letter as Letter));
     }
@@ -38,7 +38,7 @@ function statusAfter(spec: HookRunSpec, letters: string, nowMs = START): HookRun
 }
 
 const phaseAfter = (metric: Partial<Metric>, letters: string, fields: Partial<HookRunSpec> = {}) =>
-  resultOf(statusAfter(run(fields, metric), letters), 'm0')?.phase;
+  findMetricResult(statusAfter(run(fields, metric), letters), 'm0')?.phase;
 
 describe('metric phase with and without terminate', () => {
   const poll = { interval: '1s' };

@@ -10,8 +10,8 @@ import { isBuiltInArgument } from './arguments.ts';
 import { CONDITION_VARIABLES } from './condition.ts';
 import { parseDurationMs } from './duration.ts';
 import { parseExpression } from './expression/parser.ts';
-import { attempt, type Complain, type HookProblem, type Knowledge } from './field-errors.ts';
-import { describeFault } from './internal-error.ts';
+import { type ArgumentContext, type HookProblem, type ReportHookProblem, reportParseError } from './field-errors.ts';
+import { describeInternalError } from './internal-error.ts';
 import { checkProvider } from './provider-validation.ts';
 import { argumentNames, templateRenderer } from './template.ts';
 
@@ -59,19 +59,23 @@ export function argumentMap(args: readonly HookArgument[] = []): ReadonlyMap<str
   return new Map(args.flatMap(({ name, value }) => (value === undefined ? [] : [[name, value] as const])));
 }
 
-function collectProblems(check: (report: Complain) => void): HookProblem[] {
+function collectProblems(check: (report: ReportHookProblem) => void): HookProblem[] {
   const problems: HookProblem[] = [];
-  const report: Complain = (path, message, kind = 'Invalid') => problems.push({ kind, path, message });
+  const report: ReportHookProblem = (path, message, kind = 'Invalid') => problems.push({ kind, path, message });
   try {
     check(report);
   } catch (error) {
-    report('spec', `Validation failed: ${describeFault(error)}.`);
+    report('spec', `Validation failed: ${describeInternalError(error)}.`);
   }
   return problems;
 }
 
 /** Calls `createContext` per metric, so that each has its own rendered length limit. */
-function checkMetrics(metrics: readonly Metric[] = [], report: Complain, createContext: () => Knowledge): void {
+function checkMetrics(
+  metrics: readonly Metric[] = [],
+  report: ReportHookProblem,
+  createContext: () => ArgumentContext,
+): void {
   if (metrics.length === 0) report('spec.metrics', 'At least one metric is needed.');
   const names = new Set<string>();
   for (const [index, metric] of metrics.entries()) {
@@ -85,7 +89,7 @@ function checkMetrics(metrics: readonly Metric[] = [], report: Complain, createC
   }
 }
 
-function checkTiming(metric: Metric, path: string, report: Complain): void {
+function checkTiming(metric: Metric, path: string, report: ReportHookProblem): void {
   for (const field of ['interval', 'initialDelay'] as const) {
     const text = metric[field];
     const durationMs = text ? parseDurationMs(text) : 0;
@@ -106,7 +110,7 @@ const INTEGER_FIELDS = [
   'consecutiveSuccessfulLimit',
 ] as const;
 
-function checkLimits(metric: Metric, path: string, report: Complain): void {
+function checkLimits(metric: Metric, path: string, report: ReportHookProblem): void {
   for (const field of INTEGER_FIELDS) {
     const value = metric[field];
     const min = field === 'consecutiveSuccessfulLimit' ? 1 : 0;
@@ -122,10 +126,10 @@ function checkLimits(metric: Metric, path: string, report: Complain): void {
   }
 }
 
-function checkConditions(metric: Metric, path: string, report: Complain): void {
+function checkConditions(metric: Metric, path: string, report: ReportHookProblem): void {
   for (const field of ['successCondition', 'failureCondition'] as const) {
     const source = metric[field];
     if (!source) continue;
-    attempt(`${path}.${field}`, report, () => parseExpression(source, CONDITION_VARIABLES));
+    reportParseError(`${path}.${field}`, report, () => parseExpression(source, CONDITION_VARIABLES));
   }
 }

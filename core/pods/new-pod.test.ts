@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
-import { aSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
 import type { Revision } from '../workload/plan/types.ts';
 import { newPod } from './new-pod.ts';
 import { newClaim } from './volume-claims.ts';
@@ -85,7 +85,7 @@ describe('newPod for a GameStatefulSet', () => {
     serviceName: 'lobby-dns',
     volumeClaimTemplates: [{ metadata: { name: 'data', labels: { tier: 'fast' } }, spec: { storageClassName: 'ssd' } }],
   };
-  const set = aSet(spec);
+  const set = aGameStatefulSet(spec);
   const template = (): Revision => ({
     name: 'lobby-5f6',
     number: 3,
@@ -108,7 +108,7 @@ describe('newPod for a GameStatefulSet', () => {
       { name: 'data', persistentVolumeClaim: { claimName: 'data-lobby-0' } },
       volumes[0],
     ]);
-    expect(newPod(aSet({ serviceName: '' }), revision(), 'lobby-0').spec).not.toHaveProperty('volumes');
+    expect(newPod(aGameStatefulSet({ serviceName: '' }), revision(), 'lobby-0').spec).not.toHaveProperty('volumes');
   });
 
   it('truncates a long name before the ordinal and replaces dots in the hostname', () => {

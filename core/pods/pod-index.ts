@@ -10,7 +10,7 @@ import {
   INDEX_RANGE_ANNOTATION,
   UNNUMBERED_ANNOTATION,
 } from '../well-known-keys.ts';
-import type { Numbering } from '../workload/plan/types.ts';
+import type { IndexAssignment } from '../workload/plan/types.ts';
 
 export const INDEX_VARIABLE = 'POD_INDEX';
 
@@ -27,7 +27,10 @@ export type IndexRequest =
   | { kind: 'refused'; message: string };
 
 /** Parses the workload's index annotations. The range must contain at least `replicas` indexes. */
-export function indexRequestOf({ metadata: { annotations = {} } }: KubernetesObject, replicas: number): IndexRequest {
+export function parseIndexRequest(
+  { metadata: { annotations = {} } }: KubernetesObject,
+  replicas: number,
+): IndexRequest {
   if (annotations[INDEX_ON_ANNOTATION] !== 'true') return { kind: 'none' };
   const range = parseRange(annotations[INDEX_RANGE_ANNOTATION]);
   if (range === undefined)
@@ -60,7 +63,7 @@ function parseRange(text = ''): IndexRange | undefined {
 }
 
 /** Undefined if the index annotation is missing or not a number. */
-export function indexOf({ metadata }: Pod): number | undefined {
+export function getPodIndex({ metadata }: Pod): number | undefined {
   const text = metadata.annotations?.[INDEX_ID_ANNOTATION] ?? '';
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
@@ -74,7 +77,7 @@ const withAnnotations = (pod: Pod, annotations: Record<string, string>): Pod => 
 });
 
 /** Sets the index annotation and POD_INDEX. The variable comes first, so that other variables can reference it. */
-export function withIndex(pod: Pod, numbering: Numbering): Pod {
+export function withIndex(pod: Pod, numbering: IndexAssignment): Pod {
   const { index } = numbering;
   if (index === undefined)
     return numbering.isUnnumbered ? withAnnotations(pod, { [UNNUMBERED_ANNOTATION]: 'true' }) : pod;

@@ -1,6 +1,6 @@
 /** Pod predicates and accessors shared by the planners. */
 import type { Condition, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
-import { momentOf } from '../util/timestamps.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
 import { INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
 
 /** A pod counts as broken after it has been unready for this long on a Ready node. */
@@ -33,18 +33,18 @@ export const isScheduled = (pod: Pod): boolean => pod.spec.nodeName !== undefine
 
 export const isReady = (pod: Pod): boolean => conditionOf(pod, 'Ready')?.status === 'True';
 
-export const hasGate = (pod: Pod): boolean =>
+export const hasReadinessGate = (pod: Pod): boolean =>
   pod.spec.readinessGates?.some((gate) => gate.conditionType === READINESS_GATE) ?? false;
 
 /** Checks the condition first: it is True on most pods, which saves the scan of `spec.readinessGates`. */
 function isReadinessGateClosed(pod: Pod): boolean {
   const gate = conditionOf(pod, READINESS_GATE);
-  return gate !== undefined && gate.status !== 'True' && hasGate(pod);
+  return gate !== undefined && gate.status !== 'True' && hasReadinessGate(pod);
 }
 
 /** `none`: the pod has no readiness gate. `absent`: it has one, but the condition has not been set yet. */
-export function gateOf(pod: Pod): 'none' | 'absent' | 'open' | 'closed' {
-  if (!hasGate(pod)) return 'none';
+export function getReadinessGateState(pod: Pod): 'none' | 'absent' | 'open' | 'closed' {
+  if (!hasReadinessGate(pod)) return 'none';
   const condition = conditionOf(pod, READINESS_GATE);
   if (condition === undefined) return 'absent';
   return condition.status === 'True' ? 'open' : 'closed';
@@ -57,13 +57,13 @@ export function gateOf(pod: Pod): 'none' | 'absent' | 'open' | 'closed' {
 export const hasStarted = (pod: Pod): boolean => pod.status?.phase === 'Running';
 
 /** Whether the scheduler or the kubelet has yet to process the pod, and is therefore about to write to it. */
-export const isComingUp = (pod: Pod): boolean =>
+export const awaitsSchedulerOrKubelet = (pod: Pod): boolean =>
   isScheduled(pod) ? pod.status?.containerStatuses === undefined : conditionOf(pod, 'PodScheduled') === undefined;
 
 /** When the pod became Ready, in epoch milliseconds. Undefined if it is not Ready. */
 export function readySinceMs(pod: Pod, ready = conditionOf(pod, 'Ready')): number | undefined {
   if (ready?.status !== 'True') return undefined;
-  return momentOf(ready.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
+  return parseTimestampMs(ready.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 }
 
 /**
@@ -74,11 +74,11 @@ export function servingSinceMs(pod: Pod, since = readySinceMs(pod)): number | un
   return since === undefined || !isActive(pod) || isReadinessGateClosed(pod) ? undefined : since;
 }
 
-export const servesLongEnough = (sinceMs: number | undefined, minReadySeconds: number, nowMs: number): boolean =>
+export const meetsMinReadySeconds = (sinceMs: number | undefined, minReadySeconds: number, nowMs: number): boolean =>
   sinceMs !== undefined && sinceMs + minReadySeconds * 1000 <= nowMs;
 
 export const isAvailable = (pod: Pod, minReadySeconds: number, nowMs: number): boolean =>
-  servesLongEnough(servingSinceMs(pod), minReadySeconds, nowMs);
+  meetsMinReadySeconds(servingSinceMs(pod), minReadySeconds, nowMs);
 
 /** When a Ready pod reaches minReadySeconds, in epoch milliseconds. Undefined if it is not Ready. */
 export function availableAtMs(pod: Pod, minReadySeconds: number): number | undefined {
@@ -93,7 +93,7 @@ const getFailureReason = ({ state }: ContainerStatus): string | undefined => {
 };
 
 /** Describes the first failing container, if any, e.g. `game: ImagePullBackOff`. */
-export function faultOf(pod: Pod): string | undefined {
+export function describeContainerFailure(pod: Pod): string | undefined {
   for (const status of pod.status?.containerStatuses ?? []) {
     const reason = getFailureReason(status);
     if (reason !== undefined) return `${status.name}: ${reason}`;
@@ -108,9 +108,10 @@ export function faultOf(pod: Pod): string | undefined {
 export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready = conditionOf(pod, 'Ready')): boolean {
   if (!isScheduled(pod)) return true;
   if (!isNodeReady) return false;
-  if (pod.status?.phase === undefined || pod.status.phase === 'Pending' || faultOf(pod) !== undefined) return true;
+  if (pod.status?.phase === undefined || pod.status.phase === 'Pending' || describeContainerFailure(pod) !== undefined)
+    return true;
   if (ready === undefined || ready.status === 'True') return false;
-  return momentOf(ready.lastTransitionTime) + BROKEN_AFTER_MS <= nowMs;
+  return parseTimestampMs(ready.lastTransitionTime) + BROKEN_AFTER_MS <= nowMs;
 }
 
 /** The name suffix that identifies a pod within its GameDeployment. */

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { aWorkload, templateOf } from '../../test/support/fixtures/pods.ts';
-import { aSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
 import { newPod } from '../pods/new-pod.ts';
-import { sourceOf } from './dry-run-field.ts';
+import { toWorkloadFieldPath } from './dry-run-field.ts';
 
 const template = templateOf('game:1');
 const volumes = ['scratch', 'saves', 'maps'].map((name) => ({ name, emptyDir: {} }));
-const set = aSet({
+const set = aGameStatefulSet({
   volumeClaimTemplates: ['saves', 'logs'].map((name) => ({ metadata: { name }, spec: {} })),
   template: { ...template, spec: { ...template.spec, volumes } },
 });
@@ -24,7 +24,7 @@ it.each([
   ['spec.volumes[3].emptyDir.sizeLimit', 'spec.template.spec.volumes[2].emptyDir.sizeLimit'],
   ['spec.volumes', 'spec.template.spec.volumes'],
 ])('GameStatefulSet: maps pod field %j to %s', (field, want) => {
-  expect(sourceOf(set, field)).toBe(want);
+  expect(toWorkloadFieldPath(set, field)).toBe(want);
 });
 
 it('assumes the same volume order as newPod', () => {
@@ -38,7 +38,9 @@ it('assumes the same volume order as newPod', () => {
 });
 
 it('maps the subdomain to the template if serviceName is empty', () => {
-  expect(sourceOf(aSet({ serviceName: '' }), 'spec.subdomain')).toBe('spec.template.spec.subdomain');
+  expect(toWorkloadFieldPath(aGameStatefulSet({ serviceName: '' }), 'spec.subdomain')).toBe(
+    'spec.template.spec.subdomain',
+  );
 });
 
 it.each([
@@ -46,5 +48,5 @@ it.each([
   ['spec.subdomain', 'spec.template.spec.subdomain'],
   ['spec.volumes[0].name', 'spec.template.spec.volumes[0].name'],
 ])('GameDeployment: maps pod field %s to %s', (field, want) => {
-  expect(sourceOf(aWorkload({}), field)).toBe(want);
+  expect(toWorkloadFieldPath(aWorkload({}), field)).toBe(want);
 });

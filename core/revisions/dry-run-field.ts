@@ -6,7 +6,7 @@ import { isGameStatefulSet } from '../workload/kinds.ts';
 const VOLUME = /^spec\.volumes\[(\d+)\](.*)$/;
 
 /** `field` is a path in the pod, or empty if the API server's error has none. */
-export function sourceOf(workload: GameWorkload, field: string): string {
+export function toWorkloadFieldPath(workload: GameWorkload, field: string): string {
   // A pod's name begins with the name of its workload.
   if (field === 'metadata.name') return field;
   const statefulSetPath = isGameStatefulSet(workload) ? toStatefulSetFieldPath(workload, field) : undefined;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { aPod, aWorkload, templateOf } from '../../test/support/fixtures/pods.ts';
-import { aSet, aSetPod } from '../../test/support/fixtures/stateful-sets.ts';
+import { aGameStatefulSet, aStatefulPod } from '../../test/support/fixtures/stateful-sets.ts';
 import { newPod } from '../pods/new-pod.ts';
-import { isContradicted, isProven } from './match-pod-template.ts';
+import { conflictsWithRevision, matchesDryRunPod } from './match-pod-template.ts';
 
 const TEMPLATE: PodTemplateSpec = {
   metadata: { labels: { app: 'lobby' }, annotations: { team: 'red' } },
@@ -36,7 +36,7 @@ const game = (pod: Pod) => pod.spec.containers[0]! as unknown as Record<string, 
 
 describe('conflictsWithRevision', () => {
   const conflicts = (pod: Pod, template = TEMPLATE) =>
-    isContradicted(aWorkload({ template }), { name: 'r2', number: 2, template }, pod);
+    conflictsWithRevision(aWorkload({ template }), { name: 'r2', number: 2, template }, pod);
 
   it.each<[string, (pod: Pod) => void, boolean]>([
     ['ignores fields added by the API server', () => undefined, false],
@@ -89,15 +89,18 @@ describe('matchesDryRunPod', () => {
     ['rejects a different image', (pod) => Object.assign(game(pod), { image: 'game:r1' }), false],
     ['rejects a pod that lacks a template annotation', (pod) => (pod.metadata.annotations = {}), false],
   ])('%s', (_title, change, want) => {
-    expect(isProven(workload, dryRunPod, buildStoredPod(TEMPLATE, change))).toBe(want);
+    expect(matchesDryRunPod(workload, dryRunPod, buildStoredPod(TEMPLATE, change))).toBe(want);
   });
 
   it('ignores the per-pod claims and hostname of a GameStatefulSet', () => {
-    const set = aSet({ serviceName: 'lobby', volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] });
+    const set = aGameStatefulSet({
+      serviceName: 'lobby',
+      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],
+    });
     const podOf = (ordinal: number) =>
       newPod(set, { name: 'r2', number: 2, template: set.spec.template }, `lobby-${ordinal}`);
-    expect(isProven(set, podOf(4), podOf(0))).toBe(true);
-    expect(isProven(set, podOf(4), aSetPod(0, 'r2').build())).toBe(false);
+    expect(matchesDryRunPod(set, podOf(4), podOf(0))).toBe(true);
+    expect(matchesDryRunPod(set, podOf(4), aStatefulPod(0, 'r2').build())).toBe(false);
   });
 });
 
@@ -109,7 +112,7 @@ it('a pod with more fields than the template neither conflicts nor matches', () 
     .build();
   const dryRunPod = newPod(workload, { name: 'r2', number: 2, template }, 'lobby-x');
   expect([
-    isContradicted(workload, { name: 'r2', number: 2, template }, pod),
-    isProven(workload, dryRunPod, pod),
+    conflictsWithRevision(workload, { name: 'r2', number: 2, template }, pod),
+    matchesDryRunPod(workload, dryRunPod, pod),
   ]).toEqual([false, false]);
 });

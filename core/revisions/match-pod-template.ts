@@ -22,13 +22,13 @@ const PER_POD_FIELDS = ['nodeName', 'hostname', 'subdomain', 'schedulingGates', 
 const TOKEN_VOLUME_PREFIX = 'kube-api-access-';
 
 /** Whether the pod differs in a field that the revision's template sets. */
-export function isContradicted(workload: GameWorkload, revision: Revision, pod: Pod): boolean {
+export function conflictsWithRevision(workload: GameWorkload, revision: Revision, pod: Pod): boolean {
   const expected = toComparableSpec(workload, newPod(workload, revision, pod.metadata.name));
   return !hasMetadataOf(revision.template, pod) || !isSubset(expected, toComparableSpec(workload, pod));
 }
 
 /** Whether the pod equals `dryRunPod`, the API server's response to a dry run of the current template. */
-export function isProven(workload: GameWorkload, dryRunPod: Pod, pod: Pod): boolean {
+export function matchesDryRunPod(workload: GameWorkload, dryRunPod: Pod, pod: Pod): boolean {
   const serialize = (candidate: Pod) => canonicalJson(withPodDefaults(toComparableSpec(workload, candidate)));
   return hasMetadataOf(workload.spec.template, pod) && serialize(dryRunPod) === serialize(pod);
 }

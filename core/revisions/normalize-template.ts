@@ -31,7 +31,7 @@ const ZERO_IS_UNSET = new Set([
 const EMPTY_IS_SIGNIFICANT = new Set(['storageClassName', 'runtimeClassName', 'volumeAttributesClassName', 'apiGroup']);
 
 /** Removes unset values, canonicalizes quantities and fills in the API server's static defaults. */
-export function normaliseTemplate(template: PodTemplateSpec): Fields {
+export function normalizeTemplate(template: PodTemplateSpec): Fields {
   const cleaned = withoutUnset(fieldsOf(template));
   return { ...cleaned, metadata: fieldsOf(cleaned.metadata), spec: withPodDefaults(fieldsOf(cleaned.spec)) };
 }
@@ -41,7 +41,7 @@ export const equalTemplates = (left: PodTemplateSpec, right: PodTemplateSpec): b
   comparableTemplate(left) === comparableTemplate(right);
 
 /** Equal templates produce the same string. Never store it: it may change between releases. */
-export const comparableTemplate = (template: PodTemplateSpec): string => canonicalJson(normaliseTemplate(template));
+export const comparableTemplate = (template: PodTemplateSpec): string => canonicalJson(normalizeTemplate(template));
 
 /** Removes values that are equivalent to an absent field and canonicalizes quantities. Applies no defaults. */
 export function withoutUnset(fields: Fields): Fields {

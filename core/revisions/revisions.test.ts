@@ -2,15 +2,15 @@ import { describe, expect, it } from 'vitest';
 import type { ControllerRevision, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import {
   findEqualRevision,
+  getReferencedRevisionNames,
+  getTerminatingRevisionBlocker,
   isRecorded,
-  leavingBlocker,
   newControllerRevision,
   nextRevisionNumber,
   oldestLiveRevision,
   type RecordedRevision,
   revisionName,
   revisionsToDelete,
-  standingNames,
   templateOf,
   toRevisions,
 } from './revisions.ts';
@@ -47,7 +47,7 @@ const recorded = (
 /** Returns the revision as deleted but held by a finalizer. */
 const terminating = (revision: RecordedRevision): RecordedRevision => ({
   ...revision,
-  leaving: { finalizers: ['example.com/backup'] },
+  terminating: { finalizers: ['example.com/backup'] },
 });
 
 const NO_NAMES: ReadonlySet<string> = new Set();
@@ -121,7 +121,7 @@ describe('a revision that is being deleted', () => {
   it('is detected by its deletionTimestamp and lists its finalizers', () => {
     const metadata = { deletionTimestamp: '2026-01-02T00:00:00Z', finalizers: ['example.com/backup'] };
     const [read] = toRevisions([object('a', 1, { spec: { template: template('game:1') } }, metadata)]);
-    expect(read?.leaving).toEqual({ finalizers: ['example.com/backup'] });
+    expect(read?.terminating).toEqual({ finalizers: ['example.com/backup'] });
   });
 
   it.each<[string, RecordedRevision[], ReadonlySet<string>, string | undefined]>([
@@ -141,18 +141,20 @@ describe('a revision that is being deleted', () => {
   });
 
   it('blocks updates to it, unless it is the stable revision', () => {
-    expect(leavingBlocker(two, 'r1')).toBeNull();
-    expect(leavingBlocker(terminating(two), 'r2')).toBeNull();
-    expect(leavingBlocker(terminating(two), 'r1')?.message).toBe(
+    expect(getTerminatingRevisionBlocker(two, 'r1')).toBeNull();
+    expect(getTerminatingRevisionBlocker(terminating(two), 'r2')).toBeNull();
+    expect(getTerminatingRevisionBlocker(terminating(two), 'r1')?.message).toBe(
       'Revision r2 is being deleted and held by example.com/backup: no more pods move to it until it is gone and recorded again.',
     );
-    expect(leavingBlocker({ ...two, leaving: { finalizers: [] } }, 'r1')?.message).toMatch(/ being deleted: no more /);
+    expect(getTerminatingRevisionBlocker({ ...two, terminating: { finalizers: [] } }, 'r1')?.message).toMatch(
+      / being deleted: no more /,
+    );
   });
 
   it('is referenced if it is in the status or is the stable revision', () => {
     const status = { currentRevision: 'a', updateRevision: 'b', canary: { revision: 'a' } };
-    expect(standingNames(status, 'c')).toEqual(new Set(['a', 'b', 'c']));
-    expect(standingNames(undefined)).toEqual(new Set());
+    expect(getReferencedRevisionNames(status, 'c')).toEqual(new Set(['a', 'b', 'c']));
+    expect(getReferencedRevisionNames(undefined)).toEqual(new Set());
   });
 });
 

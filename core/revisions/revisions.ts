@@ -25,7 +25,7 @@ export interface RecordedRevision extends Revision {
    * Set while the revision is being deleted. It stays readable until its finalizers are removed, but the deletion
    * cannot be undone.
    */
-  leaving?: { finalizers: string[] };
+  terminating?: { finalizers: string[] };
 }
 
 /** An object with a pod template. */
@@ -59,7 +59,7 @@ export function toRevisions(objects: ControllerRevision[]): RecordedRevision[] {
     const template = templateOf(object);
     if (template === null) return [];
     const { name, creationTimestamp: createdAt = '', deletionTimestamp, finalizers = [] } = object.metadata;
-    const deletion: Partial<RecordedRevision> = deletionTimestamp === undefined ? {} : { leaving: { finalizers } };
+    const deletion: Partial<RecordedRevision> = deletionTimestamp === undefined ? {} : { terminating: { finalizers } };
     return [{ name, number: object.revision, template, createdAt, ...deletion }];
   });
   return revisions.sort(byNumber);
@@ -91,7 +91,7 @@ export function findEqualRevision<R extends RecordedRevision>(
   );
 }
 
-const isActive = ({ leaving }: RecordedRevision): boolean => leaving === undefined;
+const isActive = ({ terminating }: RecordedRevision): boolean => terminating === undefined;
 
 /** The highest-numbered revision that is not being deleted. */
 const findNewestActive = <R extends RecordedRevision>(revisions: R[]): R | undefined =>
@@ -105,7 +105,10 @@ export const isRecorded = (revisions: RecordedRevision[], revision: RecordedRevi
   revision !== null && (!isActive(revision) || findNewestActive(revisions)?.name === revision.name);
 
 /** The names of the revisions that the workload references: the stable revision and those in its status. */
-export function standingNames(status: GameWorkloadStatus | undefined, stableRevision?: string): Set<string> {
+export function getReferencedRevisionNames(
+  status: GameWorkloadStatus | undefined,
+  stableRevision?: string,
+): Set<string> {
   const { currentRevision, updateRevision, canary } = status ?? {};
   const names = [stableRevision, currentRevision, updateRevision, canary?.revision];
   return new Set(names.filter((name) => name !== undefined));
@@ -115,9 +118,9 @@ export function standingNames(status: GameWorkloadStatus | undefined, stableRevi
  * Blocks pod updates while the update revision is being deleted. A terminating stable revision does not block, because
  * replacement pods would use its template in any case.
  */
-export function leavingBlocker(update: RecordedRevision | null, stableRevision: string): Blocker | null {
-  if (update?.leaving === undefined || update.name === stableRevision) return null;
-  const { finalizers } = update.leaving;
+export function getTerminatingRevisionBlocker(update: RecordedRevision | null, stableRevision: string): Blocker | null {
+  if (update?.terminating === undefined || update.name === stableRevision) return null;
+  const { finalizers } = update.terminating;
   const held = finalizers.length === 0 ? '' : ` and held by ${finalizers.join(', ')}`;
   // Keep the wording: blocker messages are part of the status key that workflows store and compare.
   const message = `Revision ${update.name} is being deleted${held}: no more pods move to it until it is gone and recorded again.`;

@@ -3,18 +3,18 @@
  * change to a rollout ends with `advance`.
  */
 import { allowanceOf, isSameAllowance } from './allowance.ts';
-import { goBack } from './exit-steps.ts';
-import { wantHook } from './hook-step.ts';
+import { abortRollout } from './exit-steps.ts';
+import { requestHookRun } from './hook-step.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
-import { currentStep, isHalted, type Part, type RolloutState, type StepHook } from './state.ts';
+import { currentStep, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
 import { closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import type { Step } from './types.ts';
 import { viewOf } from './view.ts';
 
-const NEXT_PART: Record<Part, Part | undefined> = { partition: 'hook', hook: 'pause', pause: undefined };
+const NEXT_PART: Record<StepPart, StepPart | undefined> = { partition: 'hook', hook: 'pause', pause: undefined };
 
 /** Passes all completed step parts, then updates the allowance, the progress deadline and the view. */
-export function settle(state: RolloutState, nowMs: number): void {
+export function advance(state: RolloutState, nowMs: number): void {
   do {
     syncAllowance(state, nowMs);
   } while (!isHalted(state) && passPart(state, nowMs));
@@ -24,7 +24,7 @@ export function settle(state: RolloutState, nowMs: number): void {
 }
 
 /** Moves to the start of a step part and clears the previous part's pause and hook. */
-export function enter(state: RolloutState, stepIndex: number, part: Part, nowMs: number): void {
+export function enterPart(state: RolloutState, stepIndex: number, part: StepPart, nowMs: number): void {
   if (stepIndex !== state.stepIndex || part === 'partition') resetClock(state);
   state.stepIndex = stepIndex;
   state.part = part;
@@ -36,8 +36,8 @@ export function enter(state: RolloutState, stepIndex: number, part: Part, nowMs:
 /** Moves to the next part of this step, or to the next step. */
 export function leavePart(state: RolloutState, nowMs: number): void {
   const next = NEXT_PART[state.part];
-  if (next) enter(state, state.stepIndex, next, nowMs);
-  else enter(state, state.stepIndex + 1, 'partition', nowMs);
+  if (next) enterPart(state, state.stepIndex, next, nowMs);
+  else enterPart(state, state.stepIndex + 1, 'partition', nowMs);
 }
 
 /** Step log name of the current wait for pods. */
@@ -82,7 +82,7 @@ function isPartitionDone(state: RolloutState, nowMs: number): boolean {
 }
 
 function isHookDone(state: RolloutState, nowMs: number): boolean {
-  const hook = state.hook ?? wantHook(state, nowMs);
+  const hook = state.hook ?? requestHookRun(state, nowMs);
   if (hook.status === 'failed' && !state.pause) handleHookFailure(state, hook, nowMs);
   return hook.status === 'successful';
 }
@@ -95,7 +95,7 @@ function handleHookFailure(
 ): void {
   if (currentStep(state)?.onFailure === 'abort') {
     const because = `${message} at step ${state.stepIndex}`;
-    goBack(state, { by: 'onFailure: abort', reason: because }, nowMs, because);
+    abortRollout(state, { by: 'onFailure: abort', reason: because }, nowMs, because);
     return;
   }
   state.pause = { reason: 'PausedByStepBasedHook', startedAtMs: nowMs };
@@ -135,7 +135,7 @@ function syncAllowance(state: RolloutState, nowMs: number): void {
   const allowance = allowanceOf(state);
   if (isSameAllowance(allowance, state.allowance)) return;
   state.allowance = allowance;
-  tellAgain(state, nowMs);
+  scheduleAllowSignal(state, nowMs);
   state.allowanceSequence = state.sequence;
   delete state.reached;
 }
@@ -145,11 +145,11 @@ function syncView(state: RolloutState, nowMs: number): void {
   const view = viewOf(state);
   if (JSON.stringify(view) === JSON.stringify(state.view)) return;
   state.view = view;
-  if (!state.closed || state.closed.outcome === 'Completed') tellAgain(state, nowMs);
+  if (!state.closed || state.closed.outcome === 'Completed') scheduleAllowSignal(state, nowMs);
 }
 
 /** Schedules another `allow` signal, unless one is already waiting to be sent. */
-export function tellAgain(state: RolloutState, nowMs: number): void {
+export function scheduleAllowSignal(state: RolloutState, nowMs: number): void {
   if (state.sentSequence === state.sequence) state.sequence = nextSequence(state, nowMs);
 }
 

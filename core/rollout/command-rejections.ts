@@ -1,13 +1,13 @@
 /** Decides whether a user command is valid in the rollout's current state. */
 import { currentStep, isoSeconds, type RolloutState } from './state.ts';
-import type { HumanMessage, HumanVerb } from './types.ts';
-import { phaseOf, sentenceOf } from './view.ts';
+import type { CommandInput, RolloutCommand } from './types.ts';
+import { describeRollout, phaseOf } from './view.ts';
 
 /** Returns why the command is rejected and what the user can do instead, or undefined if it is accepted. */
-export function refuse(
+export function findRejection(
   state: RolloutState,
-  command: HumanVerb,
-  message: HumanMessage,
+  command: RolloutCommand,
+  message: CommandInput,
   nowMs: number,
 ): string | undefined {
   if (state.closed) return `The rollout has ended (${phaseOf(state)}): change the template to start another`;
@@ -19,22 +19,22 @@ export function refuse(
 }
 
 /** Commands for one pod go to the workload, so the rollout's current step does not matter. */
-function findPodRejection({ workload }: RolloutState, command: HumanVerb): string | undefined {
+function findPodRejection({ workload }: RolloutState, command: RolloutCommand): string | undefined {
   if (command === 'retry' || command === 'skip') return undefined;
   const hint = command === 'abort' ? `; to abort the hook of a pod, send abort to ${workload}` : '';
   return `Only retry and skip take a pod${hint}`;
 }
 
-type RejectionCheck = (state: RolloutState, nowMs: number, message: HumanMessage) => string | undefined;
+type RejectionCheck = (state: RolloutState, nowMs: number, message: CommandInput) => string | undefined;
 
 /** Two users who resume within this time mean the same pause. The second resume must not end the next one. */
 const CONCURRENT_RESUME_MS = 1_000;
 
-const REJECTION_CHECKS: Record<HumanVerb, RejectionCheck> = {
+const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
   pause: (state) => {
-    if (state.hold?.isLoss) return `Already held. ${sentenceOf(state)}`;
+    if (state.hold?.isLoss) return `Already held. ${describeRollout(state)}`;
     if (state.hold) return `Already paused by a command since ${isoSeconds(state.hold.startedAtMs)}`;
-    if (state.pause && state.pause.endsAtMs === undefined) return `Already paused. ${sentenceOf(state)}`;
+    if (state.pause && state.pause.endsAtMs === undefined) return `Already paused. ${describeRollout(state)}`;
     return undefined;
   },
   resume: (state, nowMs, { step }) => {
@@ -45,21 +45,21 @@ const REJECTION_CHECKS: Record<HumanVerb, RejectionCheck> = {
     if (state.hold || state.pause) return undefined;
     if (state.userPausedSinceMs !== undefined)
       return 'The pause is in the spec: set spec.updateStrategy.paused to false';
-    return `Nothing to resume. ${sentenceOf(state)}`;
+    return `Nothing to resume. ${describeRollout(state)}`;
   },
   skip: (state) => {
     if (state.part !== 'partition' || hasFailedLifecycleHook(state)) return undefined;
-    return `Nothing to skip: only a hook step, a pause or a failed lifecycle hook can be skipped. ${sentenceOf(state)}`;
+    return `Nothing to skip: only a hook step, a pause or a failed lifecycle hook can be skipped. ${describeRollout(state)}`;
   },
   retry: (state) => {
     if (state.aborted || state.hook?.status === 'failed') return undefined;
     if (state.part === 'partition' || hasFailedLifecycleHook(state)) return undefined;
-    return `Nothing to retry: only a failed hook or an aborted rollout can be retried. ${sentenceOf(state)}`;
+    return `Nothing to retry: only a failed hook or an aborted rollout can be retried. ${describeRollout(state)}`;
   },
   abort: () => undefined,
   promote: (state) => {
     if (currentStep(state)) return undefined;
-    return `No steps remain. ${sentenceOf(state)}`;
+    return `No steps remain. ${describeRollout(state)}`;
   },
 };
 

@@ -8,16 +8,17 @@ interface Named {
 const DEFAULT_NAMESPACE = 'default';
 
 /** Omits the default namespace, which commands need not name. */
-export const namedNamespace = (temporalNamespace?: string): { temporalNamespace?: string } =>
+export const nonDefaultNamespace = (temporalNamespace?: string): { temporalNamespace?: string } =>
   temporalNamespace === undefined || temporalNamespace === DEFAULT_NAMESPACE ? {} : { temporalNamespace };
 
 function namespaceFlags(flag: string, namespace?: string): string[] {
-  const { temporalNamespace } = namedNamespace(namespace);
+  const { temporalNamespace } = nonDefaultNamespace(namespace);
   return temporalNamespace === undefined ? [] : [`${flag} ${temporalNamespace}`];
 }
 
 /** Pass these to `holdfastCommand` before other flags. */
-export const inTemporalNamespace = (namespace?: string): string[] => namespaceFlags('--temporal-namespace', namespace);
+export const temporalNamespaceFlags = (namespace?: string): string[] =>
+  namespaceFlags('--temporal-namespace', namespace);
 
 /** `temporal workflow describe -w gamedeployment/games/lobby --namespace staging` */
 export const temporalCommand = (
@@ -41,7 +42,11 @@ export interface SignalOptions {
 }
 
 /** `temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input '{"step":1}'` */
-export function signalText(workflowId: string, command: string, { step, temporalNamespace }: SignalOptions): string {
+export function temporalSignalCommand(
+  workflowId: string,
+  command: string,
+  { step, temporalNamespace }: SignalOptions,
+): string {
   const input = step === undefined ? [] : [`--input '{"step":${step}}'`];
   return temporalCommand('signal', workflowId, temporalNamespace, `--name ${command}`, ...input);
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
-import { HUMAN_VERBS, type HumanVerb, type Step } from './types.ts';
+import { ROLLOUT_COMMANDS, type RolloutCommand, type Step } from './types.ts';
 
 const hook = { templateName: 'check' };
 const STEPS: Step[] = [{ partition: 3 }, { pause: {} }, { partition: 2 }, { pause: { durationSeconds: 60 } }, { hook }];
@@ -26,7 +26,7 @@ const final = () => {
 const over = () => final().reach(0);
 
 /** What each verb does in each situation: the new place, or why it is refused. */
-const TABLE: [string, () => RolloutStory, Record<HumanVerb, string>][] = [
+const TABLE: [string, () => RolloutStory, Record<RolloutCommand, string>][] = [
   [
     'while pods move',
     moving,
@@ -114,15 +114,15 @@ const TABLE: [string, () => RolloutStory, Record<HumanVerb, string>][] = [
   [
     'when it is over',
     over,
-    Object.fromEntries(HUMAN_VERBS.map((verb) => [verb, 'refused: The rollout is over (Completed)'])) as Record<
-      HumanVerb,
+    Object.fromEntries(ROLLOUT_COMMANDS.map((verb) => [verb, 'refused: The rollout is over (Completed)'])) as Record<
+      RolloutCommand,
       string
     >,
   ],
 ];
 
 describe.each(TABLE)('%s', (_, situation, wants) => {
-  test.each(HUMAN_VERBS)('%s', (verb) => {
+  test.each(ROLLOUT_COMMANDS)('%s', (verb) => {
     const story = situation();
     const answer = story.say(verb);
     const place = story.state.aborted ? 'aborted' : story.at;
@@ -130,7 +130,7 @@ describe.each(TABLE)('%s', (_, situation, wants) => {
   });
 
   test('an answer says each thing once', () => {
-    for (const verb of HUMAN_VERBS) {
+    for (const verb of ROLLOUT_COMMANDS) {
       const sentences = situation().say(verb).split('. ');
       const beginnings = sentences.map((sentence) => sentence.split(/[ :]/)[0]);
       expect(beginnings).toEqual([...new Set(beginnings)]);
@@ -140,7 +140,7 @@ describe.each(TABLE)('%s', (_, situation, wants) => {
   test('another step than the present one is refused', () => {
     const story = situation();
     const why = story.state.closed ? /^refused: The rollout is over/ : /^refused: .*not at step 9$/;
-    for (const verb of HUMAN_VERBS) expect(story.say(verb, { step: 9 })).toMatch(why);
+    for (const verb of ROLLOUT_COMMANDS) expect(story.say(verb, { step: 9 })).toMatch(why);
   });
 });
 

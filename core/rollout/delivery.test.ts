@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutStory, STORY_BEGAN_MS } from '../../test/support/fixtures/rollout.ts';
 import { applySent, applyTick, applyUndelivered } from './events.ts';
-import { wants } from './next-action.ts';
+import { nextAction } from './next-action.ts';
 import type { RolloutState } from './state.ts';
 
 /** A rollout whose first allowance found nobody. */
@@ -13,9 +13,9 @@ const unheard = (): RolloutState => {
 describe('a workload whose workflow is not there', () => {
   test('is told again after a while', () => {
     const state = unheard();
-    expect(wants(state, STORY_BEGAN_MS)).toMatchObject({ act: 'wait', alarm: { untilMs: STORY_BEGAN_MS + 1000 } });
+    expect(nextAction(state, STORY_BEGAN_MS)).toMatchObject({ act: 'wait', retry: { untilMs: STORY_BEGAN_MS + 1000 } });
     const later = STORY_BEGAN_MS + 1000;
-    expect(wants(applyTick(state, later), later)).toMatchObject({ act: 'allow', sequence: state.sequence });
+    expect(nextAction(applyTick(state, later), later)).toMatchObject({ act: 'allow', sequence: state.sequence });
   });
 
   test('that stays away for ten minutes ends the rollout', () => {
@@ -26,7 +26,7 @@ describe('a workload whose workflow is not there', () => {
       state = applyUndelivered(applySent(applyTick(state, nowMs), state.sequence), nowMs);
     }
     expect((nowMs - STORY_BEGAN_MS) / 60_000).toBeGreaterThan(7);
-    expect(wants(state, nowMs)).toMatchObject({ act: 'close', result: { outcome: 'Superseded' } });
+    expect(nextAction(state, nowMs)).toMatchObject({ act: 'close', result: { outcome: 'Superseded' } });
     expect(state.log.at(-1)?.reason).toBe('no workflow gamedeployment/default/lobby is there to carry it out');
   });
 });

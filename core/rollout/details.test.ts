@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
-import { noteRefusal } from './commands.ts';
-import { detailsOf } from './details.ts';
+import { recordIgnoredMessage } from './commands.ts';
+import { renderRolloutDetails } from './details.ts';
 
 const STEPS = [{ partition: 3 }, { pause: {} }, { hook: { templateName: 'check' }, pause: { durationSeconds: 60 } }];
 
 describe('current details', () => {
   test('of a pause: what it waits for, the exact command, the steps and what happened', () => {
     const story = new RolloutStory(STEPS).reach(3);
-    expect(detailsOf(story.state)).toMatchInlineSnapshot(`
+    expect(renderRolloutDetails(story.state)).toMatchInlineSnapshot(`
       "**gamedeployment/default/lobby** rollout 3: lobby-old → lobby-new
 
       **Paused**: Step 1 is paused since 2026-01-01T00:00:00Z until someone resumes it; resume with holdfast resume, with temporal workflow signal -w gamedeployment/default/lobby/rollout --name resume --input '{"step":1}', or with the annotation holdfast.dev/resume: lobby-new/1.
@@ -32,19 +32,19 @@ describe('current details', () => {
   test('name retry and skip after a failed hook', () => {
     const story = new RolloutStory([{ hook: { templateName: 'check' } }]).hookEnds('Failed');
     const command = (verb: string) => `-w gamedeployment/default/lobby/rollout --name ${verb} --input '{"step":0}'`;
-    for (const verb of ['retry', 'skip']) expect(detailsOf(story.state)).toContain(command(verb));
+    for (const verb of ['retry', 'skip']) expect(renderRolloutDetails(story.state)).toContain(command(verb));
   });
 
   test('show why nothing moves', () => {
     const story = new RolloutStory(STEPS).block('PodsNotReady', 'lobby-7 is not ready');
-    expect(detailsOf(story.state)).toContain(
+    expect(renderRolloutDetails(story.state)).toContain(
       'Nothing moves since 2026-01-01T00:00:00Z: lobby-7 is not ready (PodsNotReady).',
     );
   });
 
   test('show what was ignored, without letting its text break the page', () => {
-    const state = noteRefusal(new RolloutStory(STEPS).state, 'unknown signal a|b\n# c', 0);
-    expect(detailsOf(state)).toContain('- 1970-01-01T00:00:00Z unknown signal a\\|b # c');
+    const state = recordIgnoredMessage(new RolloutStory(STEPS).state, 'unknown signal a|b\n# c', 0);
+    expect(renderRolloutDetails(state)).toContain('- 1970-01-01T00:00:00Z unknown signal a\\|b # c');
   });
 });
 

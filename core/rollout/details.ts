@@ -1,14 +1,14 @@
 /** Renders the rollout's "current details" in the Temporal UI as Markdown. */
 import { currentStep, isoSeconds, type RolloutState } from './state.ts';
 import type { Step, StepLogEntry } from './types.ts';
-import { phaseOf, resumeCommand, sentenceOf } from './view.ts';
+import { describeRollout, phaseOf, resumeCommand } from './view.ts';
 
 const MAX_LOG_ROWS = 40;
 
-export function detailsOf(state: RolloutState): string {
+export function renderRolloutDetails(state: RolloutState): string {
   return [
     `**${state.workload}** rollout ${state.number}: ${state.fromRevision} → ${state.toRevision}`,
-    `**${phaseOf(state)}**: ${escapeCell(sentenceOf(state))}.`,
+    `**${phaseOf(state)}**: ${escapeCell(describeRollout(state))}.`,
     ...blockedLines(state),
     ...commandLines(state),
     stepTable(state),

@@ -3,8 +3,8 @@
  * returns a new state. Events for another rollout, allowance or HookRun are ignored.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import { settle } from './advance.ts';
-import { dropHook, failHook, judgeHook } from './hook-step.ts';
+import { advance } from './advance.ts';
+import { dropHook, failHook, recordHookResult } from './hook-step.ts';
 import { resetClock } from './progress-deadline.ts';
 import { copyState, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';
@@ -19,7 +19,7 @@ type Change = (draft: RolloutState) => void;
 function change(state: RolloutState, nowMs: number, mutate: Change): RolloutState {
   const draft = copyState(state);
   if (!state.closed) mutate(draft);
-  settle(draft, nowMs);
+  advance(draft, nowMs);
   return draft;
 }
 
@@ -111,7 +111,7 @@ export function applyFinished(
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
     const { hookRun, phase, message } = finished;
-    if (draft.hook?.hookRun === hookRun) judgeHook(draft, phase, message, nowMs);
+    if (draft.hook?.hookRun === hookRun) recordHookResult(draft, phase, message, nowMs);
     else if (draft.hook?.status === 'creating')
       draft.earlyVerdict = { hookRun, phase, ...(message ? { message } : {}) };
   });
@@ -144,7 +144,7 @@ export function applyTick(state: RolloutState, nowMs: number): RolloutState {
   const draft = copyState(state);
   if (draft.delivery && nowMs >= draft.delivery.retryAtMs)
     draft.sentSequence = Math.min(draft.sentSequence, draft.sequence - 1);
-  settle(draft, nowMs);
+  advance(draft, nowMs);
   return draft;
 }
 
@@ -197,7 +197,7 @@ export function applyHookRun(
   } else {
     draft.unwantedHookRuns.push(result.hookRun);
   }
-  settle(draft, nowMs);
+  advance(draft, nowMs);
   return draft;
 }
 
@@ -209,8 +209,8 @@ function recordHookRun(
   Object.assign(draft.hook!, { status: 'running', hookRun: run.hookRun });
   const early = draft.earlyVerdict;
   delete draft.earlyVerdict;
-  if (early?.hookRun === run.hookRun) judgeHook(draft, early.phase, early.message, nowMs);
-  else if (run.phase !== undefined) judgeHook(draft, run.phase, run.message, nowMs);
+  if (early?.hookRun === run.hookRun) recordHookResult(draft, early.phase, early.message, nowMs);
+  else if (run.phase !== undefined) recordHookResult(draft, run.phase, run.message, nowMs);
 }
 
 export function applyCancelRequested(state: RolloutState, hookRun: string): RolloutState {

@@ -19,7 +19,7 @@ export function hookEntry(state: RolloutState, attempt: number): string {
 }
 
 /** Requests a HookRun for the current step. Attempt numbers are never reused, because they are part of its name. */
-export function wantHook(state: RolloutState, nowMs: number): StepHook {
+export function requestHookRun(state: RolloutState, nowMs: number): StepHook {
   const attempt = (state.hookAttempts[state.stepIndex] ?? 0) + 1;
   state.hookAttempts[state.stepIndex] = attempt;
   state.hook = { attempt, status: 'wanted' };
@@ -35,7 +35,7 @@ export function dropHook(state: RolloutState): void {
 }
 
 /** Ignores phases that are not terminal. */
-export function judgeHook(state: RolloutState, phase: string, message: string | undefined, nowMs: number): void {
+export function recordHookResult(state: RolloutState, phase: string, message: string | undefined, nowMs: number): void {
   const { hook } = state;
   if (!hook || hook.status === 'successful' || hook.status === 'failed') return;
   if (phase === 'Successful') {

@@ -1,8 +1,8 @@
 /** Builds the initial state of a new rollout, or of one that replaces a terminated workflow run. */
 
-import { beginPause, enter, settle } from './advance.ts';
+import { advance, beginPause, enterPart } from './advance.ts';
 import { allowanceOf } from './allowance.ts';
-import { namedNamespace } from './command-text.ts';
+import { nonDefaultNamespace } from './command-text.ts';
 import { limitMsOf } from './progress-deadline.ts';
 import { currentStep, type RolloutStart, type RolloutState } from './state.ts';
 import { holdEntry, openEntry } from './step-log.ts';
@@ -13,11 +13,11 @@ import { viewOf } from './view.ts';
  * A resume annotation that already exists counts as consumed: it was meant for an earlier rollout or has already been
  * applied.
  */
-export function begin(start: RolloutStart, nowMs: number): RolloutState {
+export function createRolloutState(start: RolloutStart, nowMs: number): RolloutState {
   const state = emptyState(start, nowMs);
   state.allowance = allowanceOf(state);
   if (start.resumeAt) restorePosition(state, start.resumeAt, nowMs);
-  settle(state, nowMs);
+  advance(state, nowMs);
   state.allowanceSequence = state.sequence;
   return state;
 }
@@ -35,7 +35,7 @@ function emptyState(start: RolloutStart, nowMs: number): RolloutState {
     steps,
     stepsHash,
     stepIndex,
-    ...namedNamespace(start.temporalNamespace),
+    ...nonDefaultNamespace(start.temporalNamespace),
     startedAtMs: nowMs,
     ...(start.resumeAt ? {} : { movesSinceMs: nowMs }),
     part: 'partition',
@@ -69,10 +69,10 @@ function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): v
     state.aborted = { atMs: nowMs };
     openEntry(state, `back to ${state.fromRevision}`, nowMs);
   } else if (at.paused && at.pausedBy === 'PausedByStepBasedHook' && step?.hook) {
-    enter(state, state.stepIndex, 'hook', nowMs);
+    enterPart(state, state.stepIndex, 'hook', nowMs);
     restoreHookFailure(state, at);
   } else if (at.paused && step?.pause && (at.pausedBy === 'PausedByCanaryPauseStep' || isOnlyPause(step))) {
-    enter(state, state.stepIndex, 'pause', nowMs);
+    enterPart(state, state.stepIndex, 'pause', nowMs);
     beginPause(state, step.pause.durationSeconds, nowMs);
   } else if (at.paused) {
     hold(state, at, nowMs);

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
 import { allowanceOf } from './allowance.ts';
-import { HUMAN_VERBS, type Step } from './types.ts';
+import { ROLLOUT_COMMANDS, type Step } from './types.ts';
 import { viewOf } from './view.ts';
 
 const WALKS = 600;
@@ -29,7 +29,7 @@ const ACTS: ((story: RolloutStory, pick: Pick) => unknown)[] = [
   (story) => story.reach(0),
   (story) => story.reach(0),
   (story, pick) => story.reach(0, pick(20)),
-  (story, pick) => story.say(HUMAN_VERBS[pick(HUMAN_VERBS.length)]!),
+  (story, pick) => story.say(ROLLOUT_COMMANDS[pick(ROLLOUT_COMMANDS.length)]!),
   (story, pick) => story.say('resume', { step: pick(5) }),
   (story, pick) => story.pass(pick(40)),
   (story) => story.hookEnds('Successful'),

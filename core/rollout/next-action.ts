@@ -2,16 +2,16 @@
 import type { Allowance } from '../workload/plan/types.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
 import { currentStep, partitionPath, type RolloutState } from './state.ts';
-import type { HumanMessage, RolloutResult, RolloutView } from './types.ts';
+import type { CommandInput, RolloutResult, RolloutView } from './types.ts';
 
-export type Want =
+export type RolloutAction =
   | { act: 'allow'; sequence: number; allowance: Allowance; view: RolloutView }
-  | { act: 'forward'; verb: 'retry' | 'skip'; message: HumanMessage }
+  | { act: 'forward'; verb: 'retry' | 'skip'; message: CommandInput }
   | { act: 'cancel-hook-run'; hookRun: string }
   | { act: 'create-hook-run'; stepIndex: number; attempt: number; stepsHash: string; template: string }
   | { act: 'close'; result: RolloutResult }
   /** Wait for a message, the step timer or `retry`. */
-  | { act: 'wait'; alarm?: Wait };
+  | { act: 'wait'; retry?: Wait };
 
 /**
  * Describes a timer. It keeps running while `key` is unchanged. Without `untilMs` it has no deadline. `summary` labels
@@ -24,10 +24,10 @@ export interface Wait {
 }
 
 /** A changed allowance comes first, because it may have to stop pod updates. */
-export function wants(state: RolloutState, nowMs: number): Want {
+export function nextAction(state: RolloutState, nowMs: number): RolloutAction {
   const { delivery } = state;
   if (mustSendAllowance(state)) {
-    if (delivery && nowMs < delivery.retryAtMs) return { act: 'wait', alarm: retryWait(state, delivery.retryAtMs) };
+    if (delivery && nowMs < delivery.retryAtMs) return { act: 'wait', retry: retryWait(state, delivery.retryAtMs) };
     return { act: 'allow', sequence: state.sequence, allowance: state.allowance, view: state.view };
   }
   const [forward] = state.forwards;
@@ -44,7 +44,7 @@ function mustSendAllowance(state: RolloutState): boolean {
   return isCurrent && (state.sequence > state.sentSequence || state.delivery !== undefined);
 }
 
-function createHookRunAction(state: RolloutState): Want | undefined {
+function createHookRunAction(state: RolloutState): RolloutAction | undefined {
   const template = currentStep(state)?.hook?.templateName;
   if (state.hook?.status !== 'wanted' || state.hold || template === undefined) return undefined;
   const { stepIndex, stepsHash } = state;

@@ -43,7 +43,7 @@ const spentMs = ({ clock }: RolloutState, nowMs: number): number =>
 const MAX_SIGNALS_PER_DEADLINE = 10;
 
 /** The minimum time between two `progressed` signals. The clock does not count it. */
-export const restMsOf = (limitMs: number): number => limitMs / MAX_SIGNALS_PER_DEADLINE;
+export const progressSignalIntervalMs = (limitMs: number): number => limitMs / MAX_SIGNALS_PER_DEADLINE;
 
 export const limitMsOf = (seconds: number | null | undefined): number | undefined =>
   typeof seconds === 'number' ? seconds * 1000 : undefined;
@@ -53,7 +53,7 @@ export function changeLimit(state: RolloutState, seconds: number | null, nowMs: 
   const { clock } = state;
   clock.limitMs = limitMsOf(seconds);
   // A negative `spentMs` is the signal interval of the old deadline. Cap it at that of the new one.
-  clock.spentMs = Math.max(clock.spentMs, -restMsOf(clock.limitMs ?? 0));
+  clock.spentMs = Math.max(clock.spentMs, -progressSignalIntervalMs(clock.limitMs ?? 0));
   if (clock.limitMs === undefined || spentMs(state, nowMs) < clock.limitMs) delete clock.exceededAtMs;
 }
 

@@ -3,8 +3,8 @@
  * deadline.
  */
 import { canonicalJson } from '../util/canonical-json.ts';
-import { enter, settle, tellAgain } from './advance.ts';
-import { applyHuman, type HumanAnswer } from './commands.ts';
+import { advance, enterPart, scheduleAllowSignal } from './advance.ts';
+import { applyCommand, type CommandResult } from './commands.ts';
 import { dropHook } from './hook-step.ts';
 import { changeLimit } from './progress-deadline.ts';
 import { copyState, type RolloutState, resumeToken } from './state.ts';
@@ -12,7 +12,7 @@ import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './
 import type { Step } from './types.ts';
 
 /** Payload of the `revise` signal. If `steps` is absent, they are unchanged. */
-export interface Revision {
+export interface SpecChange {
   steps?: Step[];
   stepsHash?: string;
   pausedByUser: boolean;
@@ -31,15 +31,15 @@ const MAX_CONSUMED_TOKENS = 20;
  * Always sends the allowance again, because a workload that lost its state uses `revise` to request it. Clearing
  * `paused`, or a resume annotation for the current step, acts like the `resume` command.
  */
-export function applyRevise(state: RolloutState, change: Revision, nowMs: number): RolloutState {
+export function applyRevise(state: RolloutState, change: SpecChange, nowMs: number): RolloutState {
   const draft = copyState(state);
   draft.messages += 1;
   if (draft.closed) return draft;
   if (change.steps && change.stepsHash !== draft.stepsHash) editSteps(draft, change, nowMs);
   setUserPause(draft, change.pausedByUser, nowMs);
   if (change.progressDeadlineSeconds !== undefined) changeLimit(draft, change.progressDeadlineSeconds, nowMs);
-  tellAgain(draft, nowMs);
-  settle(draft, nowMs);
+  scheduleAllowSignal(draft, nowMs);
+  advance(draft, nowMs);
   const isLifted = change.pauseLifted === true || isCurrentPause(draft, change.liftedPause);
   const lifted = isLifted ? resumeBy(draft, 'spec.updateStrategy.paused', nowMs) : draft;
   return consumeResumeToken(lifted, change.resumeToken, nowMs);
@@ -48,7 +48,7 @@ export function applyRevise(state: RolloutState, change: Revision, nowMs: number
 /**
  * Continues at the current step or at the first changed step, whichever is earlier. An unchanged step keeps its state.
  */
-function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: Revision, nowMs: number): void {
+function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: SpecChange, nowMs: number): void {
   const differs = firstDifference(draft.steps, steps);
   const stepIndex = draft.rolledBack ? steps.length : Math.min(draft.stepIndex, differs);
   const isSameStep = stepIndex === draft.stepIndex && stepIndex < differs;
@@ -56,7 +56,7 @@ function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: Revision
   if (!isSameStep && !draft.aborted) abandonStep(draft, nowMs);
   draft.steps = steps;
   if (draft.aborted) draft.stepIndex = stepIndex;
-  else if (!isSameStep) enter(draft, stepIndex, 'partition', nowMs);
+  else if (!isSameStep) enterPart(draft, stepIndex, 'partition', nowMs);
 }
 
 /** Returns Infinity for equal lists. */
@@ -86,13 +86,13 @@ function setUserPause(draft: RolloutState, isPaused: boolean, nowMs: number): vo
 }
 
 /** A `pause` command is never written to the spec, so a spec change cannot end it. */
-function isCurrentPause({ stepIndex, pause, hold }: RolloutState, lifted: Revision['liftedPause']): boolean {
+function isCurrentPause({ stepIndex, pause, hold }: RolloutState, lifted: SpecChange['liftedPause']): boolean {
   return hold === undefined && lifted?.step === stepIndex && lifted.startedAtMs === pause?.startedAtMs;
 }
 
 /** Ignores a rejection, because `paused` may change while the rollout is not at a pause. */
 function resumeBy(state: RolloutState, by: string, nowMs: number): RolloutState {
-  const applied = applyHuman(state, 'resume', { by, step: state.stepIndex }, nowMs);
+  const applied = applyCommand(state, 'resume', { by, step: state.stepIndex }, nowMs);
   return 'state' in applied ? applied.state : state;
 }
 
@@ -106,19 +106,19 @@ function consumeResumeToken(state: RolloutState, token: string | undefined, nowM
   if ('state' in applied)
     return changeTokens(applied.state, [...state.consumedTokens, token].slice(-MAX_CONSUMED_TOKENS), nowMs);
   const draft = copyState(state);
-  addNotice(draft, `annotation holdfast.dev/resume: ${token} is ignored: ${applied.refusal}`, nowMs);
+  addNotice(draft, `annotation holdfast.dev/resume: ${token} is ignored: ${applied.rejection}`, nowMs);
   return draft;
 }
 
-function resumeByToken(state: RolloutState, token: string, nowMs: number): HumanAnswer {
+function resumeByToken(state: RolloutState, token: string, nowMs: number): CommandResult {
   const expected = resumeToken(state);
-  if (token !== expected) return { refusal: `the value for the current step is ${expected}` };
-  return applyHuman(state, 'resume', { by: 'annotation holdfast.dev/resume', step: state.stepIndex }, nowMs);
+  if (token !== expected) return { rejection: `the value for the current step is ${expected}` };
+  return applyCommand(state, 'resume', { by: 'annotation holdfast.dev/resume', step: state.stepIndex }, nowMs);
 }
 
 function changeTokens(state: RolloutState, consumedTokens: string[], nowMs: number): RolloutState {
   const draft = copyState(state);
   draft.consumedTokens = consumedTokens;
-  settle(draft, nowMs);
+  advance(draft, nowMs);
   return draft;
 }

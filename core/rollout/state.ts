@@ -1,16 +1,16 @@
 /** The state of a rollout. It is plain JSON and is passed whole to continue-as-new, so field names must not change. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { Allowance } from '../workload/plan/types.ts';
-import type { HumanMessage, PauseReason, ResumePoint, RolloutPhase, RolloutView, Step, StepLogEntry } from './types.ts';
+import type { CommandInput, PauseReason, ResumePoint, RolloutPhase, RolloutView, Step, StepLogEntry } from './types.ts';
 
 /**
  * The rollout workflow version, stored in each run as `rulesVersion`. A run keeps its version to the end. 6 is the
  * oldest released version.
  */
-export const RULES_VERSION = 6;
+export const ROLLOUT_VERSION = 6;
 
 /** The parts of a step, in execution order. After the last step there is only `partition`. */
-export type Part = 'partition' | 'hook' | 'pause';
+export type StepPart = 'partition' | 'hook' | 'pause';
 
 /** The current step's hook. `wanted`: its HookRun has yet to be created. `creating`: the activity is running. */
 export interface StepHook {
@@ -81,7 +81,7 @@ export interface RolloutState {
   stepsHash: string;
   /** Equals the number of steps once all are done. */
   stepIndex: number;
-  part: Part;
+  part: StepPart;
   /** When the current part was entered. */
   partSinceMs: number;
 
@@ -116,7 +116,7 @@ export interface RolloutState {
   /** Running activities. The workflow waits for them before it closes or continues as new. */
   callsInFlight: number;
   /** Commands about lifecycle hooks that have yet to be forwarded to the workload. */
-  forwards: { verb: 'retry' | 'skip'; message: HumanMessage }[];
+  forwards: { verb: 'retry' | 'skip'; message: CommandInput }[];
 
   clock: ProgressClock;
   /** `because` is set if a failed hook aborted the rollout. */

@@ -4,7 +4,7 @@
  * names from JSON output.
  */
 import type { RolloutState } from './state.ts';
-import type { HumanMessage, StepLogEntry } from './types.ts';
+import type { CommandInput, StepLogEntry } from './types.ts';
 
 /** A script may pause and resume for days. Beyond this limit the oldest entries are dropped, except the first. */
 const MAX_ENTRIES = 400;
@@ -15,7 +15,7 @@ type Outcome = NonNullable<StepLogEntry['outcome']>;
 const iso = (ms: number) => new Date(ms).toISOString();
 
 /** Adds an open entry for the current step. */
-export function openEntry(state: RolloutState, what: string, nowMs: number, message: HumanMessage = {}): void {
+export function openEntry(state: RolloutState, what: string, nowMs: number, message: CommandInput = {}): void {
   if (state.log.length >= MAX_ENTRIES) state.log.splice(1, 1);
   state.log.push({ step: state.stepIndex, what, startedAt: iso(nowMs), ...attribution(message) });
 }
@@ -31,7 +31,7 @@ export function closeEntry(
   what: string,
   outcome: Outcome,
   nowMs: number,
-  message: HumanMessage = {},
+  message: CommandInput = {},
 ): void {
   const entry = findOpen(state, what);
   if (entry) end(entry, outcome, nowMs, message);
@@ -41,7 +41,7 @@ export function closeAllEntries(
   state: RolloutState,
   outcome: Outcome,
   nowMs: number,
-  message: HumanMessage = {},
+  message: CommandInput = {},
 ): void {
   for (const entry of state.log) if (!entry.endedAt) end(entry, outcome, nowMs, message);
 }
@@ -54,11 +54,11 @@ function findOpen(state: RolloutState, what: string): StepLogEntry | undefined {
   return state.log.findLast((entry) => entry.what === what && entry.endedAt === undefined);
 }
 
-function end(entry: StepLogEntry, outcome: Outcome, nowMs: number, message: HumanMessage): void {
+function end(entry: StepLogEntry, outcome: Outcome, nowMs: number, message: CommandInput): void {
   Object.assign(entry, { endedAt: iso(nowMs), outcome, ...attribution(message) });
 }
 
-function attribution({ by, reason }: HumanMessage): { by?: string; reason?: string } {
+function attribution({ by, reason }: CommandInput): { by?: string; reason?: string } {
   return { ...(by === undefined ? {} : { by }), ...(reason === undefined ? {} : { reason }) };
 }
 

@@ -1,6 +1,6 @@
 /** Serializes a rollout's result for an annotation on its ControllerRevision. */
 
-import { bytesOf, cutToBytes } from '../workload/status/message.ts';
+import { truncateToBytes, utf8ByteLength } from '../workload/status/message.ts';
 import type { RolloutResult, StepLogEntry } from './types.ts';
 
 /** An object's annotations share 256 KiB, and a workload keeps many revisions. */
@@ -10,20 +10,20 @@ const MAX_TEXT_BYTES = 200;
 /** Drops entries from the middle of a long step log until the JSON fits. `left` is the number of dropped entries. */
 export function summaryText(result: RolloutResult): string {
   const whole = JSON.stringify(result);
-  if (bytesOf(whole) <= MAX_SUMMARY_BYTES) return whole;
+  if (utf8ByteLength(whole) <= MAX_SUMMARY_BYTES) return whole;
   const steps = result.steps.map(truncateEntry);
   for (let kept = steps.length; kept > 0; kept -= 1) {
     const text = JSON.stringify({ ...result, steps: firstAndLast(steps, kept), left: steps.length - kept });
-    if (bytesOf(text) <= MAX_SUMMARY_BYTES) return text;
+    if (utf8ByteLength(text) <= MAX_SUMMARY_BYTES) return text;
   }
   return JSON.stringify({ ...result, steps: [], left: steps.length });
 }
 
 const truncateEntry = (entry: StepLogEntry): StepLogEntry => ({
   ...entry,
-  what: cutToBytes(entry.what, MAX_TEXT_BYTES),
-  ...(entry.by === undefined ? {} : { by: cutToBytes(entry.by, MAX_TEXT_BYTES) }),
-  ...(entry.reason === undefined ? {} : { reason: cutToBytes(entry.reason, MAX_TEXT_BYTES) }),
+  what: truncateToBytes(entry.what, MAX_TEXT_BYTES),
+  ...(entry.by === undefined ? {} : { by: truncateToBytes(entry.by, MAX_TEXT_BYTES) }),
+  ...(entry.reason === undefined ? {} : { reason: truncateToBytes(entry.reason, MAX_TEXT_BYTES) }),
 });
 
 const firstAndLast = <T>(list: T[], kept: number): T[] => [

@@ -14,14 +14,14 @@ export interface Step {
 export type RolloutPhase = 'Progressing' | 'Paused' | 'Aborted' | 'Completed' | 'RolledBack' | 'Superseded';
 
 /** User commands. Each is available as a signal and as an update of the same name. */
-export const HUMAN_VERBS = ['pause', 'resume', 'skip', 'retry', 'abort', 'promote'] as const;
-export type HumanVerb = (typeof HUMAN_VERBS)[number];
+export const ROLLOUT_COMMANDS = ['pause', 'resume', 'skip', 'retry', 'abort', 'promote'] as const;
+export type RolloutCommand = (typeof ROLLOUT_COMMANDS)[number];
 
 /**
  * Input of a user command. With `step`, the command is rejected at any other step. With `pod`, it applies only to the
  * lifecycle hooks of that pod.
  */
-export interface HumanMessage {
+export interface CommandInput {
   by?: string;
   reason?: string;
   step?: number;

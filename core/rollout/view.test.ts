@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
-import { detailsOf } from './details.ts';
-import { withoutWays } from './view.ts';
+import { renderRolloutDetails } from './details.ts';
+import { withoutResumeHint } from './view.ts';
 
 const STEPS = [{ partition: 3 }, { pause: {} }];
 const COMMAND = '-w gamedeployment/default/lobby/rollout --namespace staging --name';
@@ -15,9 +15,9 @@ describe('a rollout in a Temporal namespace other than default', () => {
   });
 
   test('keeps it in the commands of its page, whatever the verb', () => {
-    expect(detailsOf(state)).toContain(`${COMMAND} resume`);
+    expect(renderRolloutDetails(state)).toContain(`${COMMAND} resume`);
     const failed = new RolloutStory([{ hook: { templateName: 'check' } }], { temporalNamespace: 'staging' });
-    const page = detailsOf(failed.hookEnds('Failed').state);
+    const page = renderRolloutDetails(failed.hookEnds('Failed').state);
     for (const verb of ['retry', 'skip']) expect(page).toContain(`${COMMAND} ${verb}`);
   });
 });
@@ -35,6 +35,6 @@ test('the sentence of a pause can be told without its ways on', () => {
   const failed = new RolloutStory([{ hook: { templateName: 'check' } }]).hookEnds('Failed');
   for (const { state } of [held, new RolloutStory(STEPS).reach(3), failed]) {
     expect(state.view.message).toMatch(/resume/);
-    expect(withoutWays(state.view.message)).not.toMatch(/resume with|resume passes/);
+    expect(withoutResumeHint(state.view.message)).not.toMatch(/resume with|resume passes/);
   }
 });

@@ -1,5 +1,5 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
-import { namedNamespace, signalText } from './command-text.ts';
+import { nonDefaultNamespace, temporalSignalCommand } from './command-text.ts';
 import { currentStep, isoSeconds, partitionPath, type RolloutState, resumeToken } from './state.ts';
 import type { RolloutPhase, RolloutView } from './types.ts';
 
@@ -13,7 +13,7 @@ export function viewOf(state: RolloutState): RolloutView {
     stepIndex: state.stepIndex,
     stepCount: state.steps.length,
     stepsHash: state.stepsHash,
-    ...namedNamespace(state.temporalNamespace),
+    ...nonDefaultNamespace(state.temporalNamespace),
     ...(state.movesSinceMs === undefined ? {} : { movesSinceMs: state.movesSinceMs }),
     ...(pause ? { pause } : {}),
     ...(state.hook?.hookRun ? { hookRun: state.hook.hookRun } : {}),
@@ -21,7 +21,7 @@ export function viewOf(state: RolloutState): RolloutView {
     ...(blocked ? { blocked } : {}),
     ...(state.aborted?.because === undefined ? {} : { abortedBecause: state.aborted.because }),
     ...(state.consumedTokens.length > 0 ? { consumedResume: state.consumedTokens } : {}),
-    message: sentenceOf(state),
+    message: describeRollout(state),
   };
 }
 
@@ -32,7 +32,7 @@ export function phaseOf(state: RolloutState): RolloutPhase {
 }
 
 export const resumeCommand = ({ workload, temporalNamespace, stepIndex: step }: RolloutState): string =>
-  signalText(`${workload}/rollout`, 'resume', { step, temporalNamespace });
+  temporalSignalCommand(`${workload}/rollout`, 'resume', { step, temporalNamespace });
 
 /** In order of precedence: a `pause` command, a step's pause, `paused` in the spec. */
 function pauseOf(state: RolloutState): RolloutView['pause'] {
@@ -53,7 +53,7 @@ function deadlineOf(state: RolloutState): RolloutView['blocked'] {
   return { reason: 'ProgressDeadlineExceeded', message, sinceMs: exceededAtMs };
 }
 
-export function sentenceOf(state: RolloutState): string {
+export function describeRollout(state: RolloutState): string {
   if (state.closed) return describeClosed(state);
   if (state.aborted) return describeAborted(state);
   if (state.hold) return describeHold(state);
@@ -100,7 +100,7 @@ function describePause(state: RolloutState, pause: NonNullable<RolloutState['pau
 }
 
 /** For callers that print the commands themselves. Must also match messages stored by earlier releases. */
-export const withoutWays = (message: string): string => message.replace(/; (?:resume with|retry runs) .*$/s, '');
+export const withoutResumeHint = (message: string): string => message.replace(/; (?:resume with|retry runs) .*$/s, '');
 
 function resumeHint(state: RolloutState): string {
   return `resume with holdfast resume, with ${resumeCommand(state)}, or with the annotation holdfast.dev/resume: ${resumeToken(state)}`;

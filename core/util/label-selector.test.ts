@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { LabelSelector } from '../../crds/kubernetes.ts';
-import { isSelected, selectorText } from './label-selector.ts';
+import { formatLabelSelector, matchesLabelSelector } from './label-selector.ts';
 
 const cases: [string, LabelSelector, string][] = [
   ['an empty selector', {}, ''],
@@ -26,7 +26,7 @@ const cases: [string, LabelSelector, string][] = [
 
 describe('formatLabelSelector', () => {
   it.each(cases)('%s', (_title, selector, want) => {
-    expect(selectorText(selector)).toBe(want);
+    expect(formatLabelSelector(selector)).toBe(want);
   });
 });
 
@@ -49,7 +49,7 @@ describe('matchesLabelSelector', () => {
     ],
     ['an empty selector', {}, true, true, true],
   ])('%s: evaluates tier=x, tier=y and a missing label', (_title, selector, x, y, none) => {
-    const results = [{ tier: 'x' }, { tier: 'y' }, undefined].map((labels) => isSelected(selector, labels));
+    const results = [{ tier: 'x' }, { tier: 'y' }, undefined].map((labels) => matchesLabelSelector(selector, labels));
     expect(results).toEqual([x, y, none]);
   });
 });

@@ -5,7 +5,7 @@ import type { LabelSelector, LabelSelectorRequirement } from '../../crds/kuberne
  * Formats a selector for the `labelSelector` query parameter and the scale subresource. Terms are sorted, so that equal
  * selectors produce the same string. An empty selector produces an empty string.
  */
-export function selectorText(selector: LabelSelector): string {
+export function formatLabelSelector(selector: LabelSelector): string {
   const equalities = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
   const requirements = (selector.matchExpressions ?? []).map(formatRequirement);
   return [...equalities.sort(), ...requirements.sort()].join(',');
@@ -26,7 +26,10 @@ function formatRequirement({ key, operator, values = [] }: LabelSelectorRequirem
 }
 
 /** As in Kubernetes, `NotIn` also matches if the label is absent. */
-export function isSelected({ matchLabels = {}, matchExpressions = [] }: LabelSelector, labels: Labels = {}): boolean {
+export function matchesLabelSelector(
+  { matchLabels = {}, matchExpressions = [] }: LabelSelector,
+  labels: Labels = {},
+): boolean {
   const isEqual = ([key, value]: [string, string]) => labels[key] === value;
   return (
     Object.entries(matchLabels).every(isEqual) && matchExpressions.every((each) => matchesRequirement(each, labels))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { momentOf } from './timestamps.ts';
+import { parseTimestampMs } from './timestamps.ts';
 
 test.each([
   ['2026-11-30T12:00:00Z', Date.UTC(2026, 10, 30, 12)],
@@ -9,8 +9,8 @@ test.each([
   [undefined, Number.NaN],
   [null, Number.NaN],
 ])('%s', (text, want) => {
-  expect(momentOf(text)).toBe(want);
-  expect(momentOf(text), 'again').toBe(want);
+  expect(parseTimestampMs(text)).toBe(want);
+  expect(parseTimestampMs(text), 'again').toBe(want);
 });
 
 test.each([
@@ -30,5 +30,5 @@ test.each([
   '2026-01-01T00:00:00z',
   '2026-01-01T00:00:00.123456Z',
 ])('agrees with Date.parse on %s', (text) => {
-  expect(momentOf(text)).toBe(Date.parse(text));
+  expect(parseTimestampMs(text)).toBe(Date.parse(text));
 });

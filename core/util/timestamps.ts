@@ -1,7 +1,7 @@
 /** Parses Kubernetes timestamps to epoch milliseconds. */
 
 /** Returns NaN for a missing or invalid timestamp. The API server serializes an unset time as null. */
-export function momentOf(text: string | null | undefined): number {
+export function parseTimestampMs(text: string | null | undefined): number {
   if (text === undefined || text === null) return Number.NaN;
   return isUtcSecondsFormat(text) ? parseUtcSeconds(text) : Date.parse(text);
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cutText } from './truncate.ts';
+import { truncateText } from './truncate.ts';
 
 it.each<[title: string, text: string, length: number, want: string]>([
   ['keeps text that fits', 'abc', 3, 'abc'],
@@ -9,6 +9,6 @@ it.each<[title: string, text: string, length: number, want: string]>([
   ['replaces lone surrogates', '\uDC00a\uD800', 9, '\uFFFDa\uFFFD'],
   ['replaces lone surrogates in truncated text', '\uDC00abcd', 3, '\uFFFDa…'],
 ])('%s', (_title, text, length, want) => {
-  const truncated = cutText(text, length);
+  const truncated = truncateText(text, length);
   expect([truncated, truncated.isWellFormed(), truncated.length <= length]).toEqual([want, true, true]);
 });

@@ -2,7 +2,7 @@
  * Truncates `text` to at most `length` UTF-16 code units, ending in an ellipsis if anything was removed. The result
  * never contains a lone surrogate, which cannot be encoded as UTF-8 and therefore cannot be sent to Temporal.
  */
-export function cutText(text: string, length: number): string {
+export function truncateText(text: string, length: number): string {
   if (text.length <= length) return text.toWellFormed();
   const head = text.slice(0, length - 1).replace(/[\uD800-\uDBFF]$/, '');
   return `${head.toWellFormed()}…`;

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { forgetWords, refuseGateWord, refuseIdleWord, takeGateWord, takeSpecRetry } from './hook-commands.ts';
+import {
+  findHookCommandRejection,
+  findNoOpRejection,
+  pruneHookCommands,
+  recordHookCommand,
+  recordSpecRetry,
+} from './hook-commands.ts';
 import { newWorkloadState, type RolloutLink, type WorkloadState } from './state.ts';
 
 const open = { isOpen: true } as RolloutLink;
@@ -7,11 +13,13 @@ const open = { isOpen: true } as RolloutLink;
 describe('words about hooks of pods', () => {
   it('are about all pods, or about one; each remembers its moment', () => {
     const state = newWorkloadState();
-    expect(takeGateWord(state, 'retry', { by: 'ana' }, 10)).toBe('failed hooks of all pods are asked again');
-    expect(takeGateWord(state, 'skip', { pod: 'a', reason: 'empty' }, 20)).toBe('failed hooks of pod a are passed');
-    takeGateWord(state, 'retry', { pod: 'a' }, 30);
-    takeGateWord(state, 'abort', { pod: 'b' }, 40);
-    expect(state.gates).toEqual({
+    expect(recordHookCommand(state, 'retry', { by: 'ana' }, 10)).toBe('failed hooks of all pods are asked again');
+    expect(recordHookCommand(state, 'skip', { pod: 'a', reason: 'empty' }, 20)).toBe(
+      'failed hooks of pod a are passed',
+    );
+    recordHookCommand(state, 'retry', { pod: 'a' }, 30);
+    recordHookCommand(state, 'abort', { pod: 'b' }, 40);
+    expect(state.hookCommands).toEqual({
       retriedAtMs: 10,
       pods: { a: { skippedAtMs: 20, retriedAtMs: 30 }, b: { abortedAtMs: 40 } },
     });
@@ -21,10 +29,10 @@ describe('words about hooks of pods', () => {
 
   it('the last hundred pods are remembered', () => {
     const state = newWorkloadState();
-    for (let at = 0; at < 101; at += 1) takeGateWord(state, 'skip', { pod: `pod-${at}` }, at);
-    takeGateWord(state, 'skip', { pod: 'pod-1' }, 200);
-    takeGateWord(state, 'skip', { pod: 'new' }, 201);
-    const names = Object.keys(state.gates.pods ?? {});
+    for (let at = 0; at < 101; at += 1) recordHookCommand(state, 'skip', { pod: `pod-${at}` }, at);
+    recordHookCommand(state, 'skip', { pod: 'pod-1' }, 200);
+    recordHookCommand(state, 'skip', { pod: 'new' }, 201);
+    const names = Object.keys(state.hookCommands.pods ?? {});
     expect([names.length, names.at(-1), names.includes('pod-1'), names.includes('pod-2')]).toEqual([
       100,
       'new',
@@ -40,38 +48,38 @@ describe('words about hooks of pods', () => {
       ['there', 10],
       ['new', 30_000],
     ] as const)
-      takeGateWord(state, 'skip', { pod }, at);
-    takeGateWord(state, 'retry', {}, 40);
-    forgetWords(state, { asOfMs: 70_000 });
-    expect(Object.keys(state.gates.pods ?? {})).toEqual(['gone', 'there', 'new']);
-    forgetWords(state, { idleWords: ['gone', 'new', 'never'], asOfMs: 70_000 });
-    expect(state.gates).toEqual({
+      recordHookCommand(state, 'skip', { pod }, at);
+    recordHookCommand(state, 'retry', {}, 40);
+    pruneHookCommands(state, { asOfMs: 70_000 });
+    expect(Object.keys(state.hookCommands.pods ?? {})).toEqual(['gone', 'there', 'new']);
+    pruneHookCommands(state, { idleWords: ['gone', 'new', 'never'], asOfMs: 70_000 });
+    expect(state.hookCommands).toEqual({
       retriedAtMs: 40,
       pods: { there: { skippedAtMs: 10 }, new: { skippedAtMs: 30_000 } },
     });
-    forgetWords(state, { idleWords: ['there', 'new'], asOfMs: 100_000 });
-    expect(state.gates).toEqual({ retriedAtMs: 40 });
+    pruneHookCommands(state, { idleWords: ['there', 'new'], asOfMs: 100_000 });
+    expect(state.hookCommands).toEqual({ retriedAtMs: 40 });
   });
 
   it('retry and skip would do nothing where no hook is known to have failed', () => {
     const state = newWorkloadState();
-    expect(refuseIdleWord(state, 'skip')).toMatch(/^Nothing to skip: no hook of a pod has failed/);
-    state.told.blockers = 'GateWaiting,PodsNotReady';
-    expect(refuseIdleWord(state, 'retry')).toMatch(/^Nothing to retry/);
-    expect(refuseIdleWord(state, 'abort')).toBeUndefined();
+    expect(findNoOpRejection(state, 'skip')).toMatch(/^Nothing to skip: no hook of a pod has failed/);
+    state.sent.blockers = 'GateWaiting,PodsNotReady';
+    expect(findNoOpRejection(state, 'retry')).toMatch(/^Nothing to retry/);
+    expect(findNoOpRejection(state, 'abort')).toBeUndefined();
     for (const reason of ['GateFailed', 'PostInplaceHookFailed']) {
-      state.told.blockers = `${reason},GateWaiting`;
-      expect(refuseIdleWord(state, 'retry')).toBeUndefined();
+      state.sent.blockers = `${reason},GateWaiting`;
+      expect(findNoOpRejection(state, 'retry')).toBeUndefined();
     }
   });
 
   it('abort without a pod is for the rollout, while one is open', () => {
     const state = newWorkloadState();
-    expect(refuseGateWord(state, 'abort', {})).toBeUndefined();
+    expect(findHookCommandRejection(state, 'abort', {})).toBeUndefined();
     state.rollout = open;
-    expect(refuseGateWord(state, 'abort', {})).toMatch(/^A rollout is open/);
-    expect(refuseGateWord(state, 'abort', { pod: 'a' })).toBeUndefined();
-    expect(refuseGateWord(state, 'retry', {})).toBeUndefined();
+    expect(findHookCommandRejection(state, 'abort', {})).toMatch(/^A rollout is open/);
+    expect(findHookCommandRejection(state, 'abort', { pod: 'a' })).toBeUndefined();
+    expect(findHookCommandRejection(state, 'retry', {})).toBeUndefined();
   });
 });
 
@@ -81,32 +89,32 @@ describe('retry: true in the spec (decision 10)', () => {
     retried: string[] | undefined,
     nowMs: number,
     retryGates = retried !== undefined,
-  ) => takeSpecRetry(state, { retryGates, ...(retried && { retried }) }, nowMs);
+  ) => recordSpecRetry(state, { retryGates, ...(retried && { retried }) }, nowMs);
 
   it('is a word when it turns true, about the runs of that hook, and not again', () => {
     const state = newWorkloadState();
     const [before, after] = ['preDeleteUpdateStrategy', 'postInplaceUpdateStrategy'];
     const moments = [[], [before], [before], [before, after], [after], [], [before]].map((retried, at) => {
       look(state, retried, at, retried.length > 0);
-      const { predelete, postinplace } = state.gates.hooks ?? {};
+      const { predelete, postinplace } = state.hookCommands.hooks ?? {};
       return [predelete?.retriedAtMs, postinplace?.retriedAtMs];
     });
     expect(moments).toEqual([[], [1], [1], [1, 3], [1, 3], [1, 3], [6, 3]].map(([a, b]) => [a, b]));
-    expect(state.gates.retriedAtMs).toBeUndefined();
+    expect(state.hookCommands.retriedAtMs).toBeUndefined();
   });
 
   it('one that is there at the first look is none: the state of before may be lost, and it acts once', () => {
     const state = newWorkloadState();
     look(state, ['preDeleteUpdateStrategy'], 1);
-    expect(state.gates).toEqual({});
+    expect(state.hookCommands).toEqual({});
     look(state, ['preDeleteUpdateStrategy', 'preInplaceUpdateStrategy'], 2);
-    expect(state.gates.hooks).toEqual({ preinplace: { retriedAtMs: 2 } });
+    expect(state.hookCommands.hooks).toEqual({ preinplace: { retriedAtMs: 2 } });
   });
 
   it('observations of an earlier release are read as before', () => {
     const state = newWorkloadState();
     look(state, undefined, 1, true);
     look(state, undefined, 2, true);
-    expect(state.gates.retriedAtMs).toBe(1);
+    expect(state.hookCommands.retriedAtMs).toBe(1);
   });
 });

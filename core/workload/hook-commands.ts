@@ -1,33 +1,33 @@
 /** Records the user commands retry, skip and abort for the lifecycle hooks of one pod or of all pods. */
 
-import type { HumanMessage } from '../rollout/types.ts';
-import { gateOfField } from './plan/hooks/pod-hooks.ts';
-import type { Blocker, GateDecisions, GateWord } from './plan/types.ts';
-import { notice, type WorkloadState } from './state.ts';
+import type { CommandInput } from '../rollout/types.ts';
+import { getHookTypeForField } from './plan/hooks/pod-hooks.ts';
+import type { Blocker, HookCommandState, HookCommandTimes } from './plan/types.ts';
+import { addWorkloadNotice, type WorkloadState } from './state.ts';
 
-export const GATE_VERBS = ['retry', 'skip', 'abort'] as const;
-export type GateVerb = (typeof GATE_VERBS)[number];
+export const HOOK_COMMANDS = ['retry', 'skip', 'abort'] as const;
+export type HookCommand = (typeof HOOK_COMMANDS)[number];
 
 /** The oldest entries are dropped. A command applies only to earlier hook runs and is acted on soon. */
 const MAX_POD_COMMANDS = 100;
 
-const TIMESTAMP_FIELDS: Record<GateVerb, keyof GateWord> = {
+const TIMESTAMP_FIELDS: Record<HookCommand, keyof HookCommandTimes> = {
   retry: 'retriedAtMs',
   skip: 'skippedAtMs',
   abort: 'abortedAtMs',
 };
 
-const RESPONSES: Record<GateVerb, (pods: string) => string> = {
+const RESPONSES: Record<HookCommand, (pods: string) => string> = {
   retry: (pods) => `failed hooks of ${pods} are asked again`,
   skip: (pods) => `failed hooks of ${pods} are passed`,
   abort: (pods) => `hooks that run for ${pods} are ended, and count as failed until retry or skip`,
 };
 
 /** Returns why the command is rejected, or undefined if it is accepted. */
-export function refuseGateWord(
+export function findHookCommandRejection(
   { rollout }: WorkloadState,
-  command: GateVerb,
-  { pod }: HumanMessage,
+  command: HookCommand,
+  { pod }: CommandInput,
 ): string | undefined {
   if (command !== 'abort' || pod !== undefined || rollout?.isOpen !== true) return undefined;
   return 'A rollout is open: send abort to it (the same id with /rollout), or name the pod whose hook is to be ended';
@@ -39,23 +39,29 @@ const FAILED: ReadonlySet<string> = new Set<Blocker['reason']>(['GateFailed', 'P
  * Rejects a command that would have no effect. Used only for updates: a signal that the rollout forwards may arrive
  * before the failure is observed.
  */
-export function refuseIdleWord({ told }: WorkloadState, command: GateVerb): string | undefined {
-  if (command === 'abort' || told.blockers.split(',').some((reason) => FAILED.has(reason))) return undefined;
+export function findNoOpRejection({ sent }: WorkloadState, command: HookCommand): string | undefined {
+  if (command === 'abort' || sent.blockers.split(',').some((reason) => FAILED.has(reason))) return undefined;
   return `Nothing to ${command}: no lifecycle hook had failed when the pods were last observed`;
 }
 
 /** Stores the time of the command and returns the response for the user. */
-export function takeGateWord(state: WorkloadState, command: GateVerb, message: HumanMessage, nowMs: number): string {
+export function recordHookCommand(
+  state: WorkloadState,
+  command: HookCommand,
+  message: CommandInput,
+  nowMs: number,
+): string {
   const { by, reason, pod } = message;
   const times = { [TIMESTAMP_FIELDS[command]]: nowMs };
-  state.gates = pod === undefined ? { ...state.gates, ...times } : withPod(state.gates, pod, times);
+  state.hookCommands =
+    pod === undefined ? { ...state.hookCommands, ...times } : withPod(state.hookCommands, pod, times);
   const who = `${by === undefined ? '' : ` by ${by}`}${reason === undefined ? '' : ` (${reason})`}`;
   const response = RESPONSES[command](pod === undefined ? 'all pods' : `pod ${pod}`);
-  notice(state, `${command}${who}: ${response}`);
+  addWorkloadNotice(state, `${command}${who}: ${response}`);
   return response;
 }
 
-function withPod(commands: GateDecisions, pod: string, times: GateWord): GateDecisions {
+function withPod(commands: HookCommandState, pod: string, times: HookCommandTimes): HookCommandState {
   const { [pod]: before, ...others } = commands.pods ?? {};
   const pods = [...Object.entries(others), [pod, { ...before, ...times }] as const].slice(-MAX_POD_COMMANDS);
   return { ...commands, pods: Object.fromEntries(pods) };
@@ -71,26 +77,29 @@ interface CommandObservation {
 }
 
 /** Drops commands for pods that no longer exist. */
-export function forgetWords(state: WorkloadState, { idleWords = [], asOfMs = 0 }: CommandObservation): void {
-  const { pods, ...others } = state.gates;
+export function pruneHookCommands(state: WorkloadState, { idleWords = [], asOfMs = 0 }: CommandObservation): void {
+  const { pods, ...others } = state.hookCommands;
   if (pods === undefined || idleWords.length === 0) return;
-  const isFresh = (times: GateWord) => Math.max(...Object.values(times)) + FRESH_MS > asOfMs;
+  const isFresh = (times: HookCommandTimes) => Math.max(...Object.values(times)) + FRESH_MS > asOfMs;
   const kept = Object.entries(pods).filter(([pod, times]) => !idleWords.includes(pod) || isFresh(times));
-  state.gates = kept.length === 0 ? others : { ...others, pods: Object.fromEntries(kept) };
+  state.hookCommands = kept.length === 0 ? others : { ...others, pods: Object.fromEntries(kept) };
 }
 
 /**
  * A hook's `retry` field acts as a retry command when it changes to true. The first observation only records the value,
  * so that a restarted workflow does not retry a second time.
  */
-export function takeSpecRetry(state: WorkloadState, { retried = [] }: { retried?: string[] }, nowMs: number): void {
+export function recordSpecRetry(state: WorkloadState, { retried = [] }: { retried?: string[] }, nowMs: number): void {
   const known = state.retried ?? retried;
   for (const field of retried) if (!known.includes(field)) retryHook(state, field, nowMs);
   state.retried = retried;
 }
 
 function retryHook(state: WorkloadState, field: string, nowMs: number): void {
-  const hook = gateOfField(field);
+  const hook = getHookTypeForField(field);
   if (hook !== undefined)
-    state.gates = { ...state.gates, hooks: { ...state.gates.hooks, [hook]: { retriedAtMs: nowMs } } };
+    state.hookCommands = {
+      ...state.hookCommands,
+      hooks: { ...state.hookCommands.hooks, [hook]: { retriedAtMs: nowMs } },
+    };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import { takeProgress } from './progress.ts';
-import { askedOf, isAnswerDue, takeNews } from './rollout-notifications.ts';
+import { recordProgress } from './progress.ts';
+import { collectRolloutSignals, currentBasis, recordFirstReached } from './rollout-notifications.ts';
 import { newWorkloadState } from './state.ts';
 
 interface Pods {
@@ -30,13 +30,13 @@ function looks(spec: { progressDeadlineSeconds?: number } = { progressDeadlineSe
     { replicas = 1_000, partition = 0, reached = false, written }: Told = {},
   ) => {
     const { updated, updatedReady = updated, updatedAvailable = updatedReady } = pods;
-    const counts = { updated, updatedReady, updatedAvailable } as Parameters<typeof takeNews>[2]['counts'];
+    const counts = { updated, updatedReady, updatedAvailable } as Parameters<typeof collectRolloutSignals>[2]['counts'];
     const inSpec = { replicas, partition: written };
     const seen = { counts, asOfMs: atSeconds * 1000, spec, reached, partition, asked: inSpec };
-    const asked = askedOf(state);
-    const news = takeNews(state, asked, { ...seen, blockers: [], moves: [] });
-    if (news.reached !== undefined) isAnswerDue(state, asked, news.reached.heldBy ?? partition);
-    const progress = news.reached === undefined ? takeProgress(state, asked, seen) : undefined;
+    const asked = currentBasis(state);
+    const news = collectRolloutSignals(state, asked, { ...seen, blockers: [], moves: [] });
+    if (news.reached !== undefined) recordFirstReached(state, asked, news.reached.heldBy ?? partition);
+    const progress = news.reached === undefined ? recordProgress(state, asked, seen) : undefined;
     return progress?.isReopened ? 'reopened' : progress && progress.goodForMs / 1000;
   };
   return look;

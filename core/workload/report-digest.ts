@@ -16,7 +16,7 @@ interface StatusObservation {
  * so its format must not change.
  */
 export function reportDigest(state: WorkloadState, observation: StatusObservation, isMoving: boolean): string {
-  const { stableRevision, updateRevision, invalid, rollout, notices, collisionCount, pauseTrouble } = state;
+  const { stableRevision, updateRevision, invalid, rollout, notices, collisionCount, pauseWriteError } = state;
   const { generation, counts, partition, reached, blockers, hooks } = observation;
   const observed = { generation, counts, partition, reached, blockers, hooks };
   const own = {
@@ -25,7 +25,7 @@ export function reportDigest(state: WorkloadState, observation: StatusObservatio
     invalid,
     view: rollout?.view,
     collisionCount,
-    trouble: pauseTrouble?.message,
+    trouble: pauseWriteError?.message,
   };
   return JSON.stringify([own, observed, isMoving, notices]);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isProofDue, isRefusalOutdated, isSettledAtOnce, settleTemplate } from './rollout-choice.ts';
+import { canSkipRollout, isRejectionOutdated, markRevisionStable, needsDryRun } from './rollout-choice.ts';
 import { newWorkloadState, type WorkloadState } from './state.ts';
 
 const seen = (changes: object = {}) => ({ updateRevision: 'r2', stableRevision: 'r1', generation: 4, ...changes });
@@ -10,12 +10,12 @@ const invalid = { revision: 'r2', message: 'The API refuses spec.template' };
 describe('the API is asked about a template', () => {
   it.each<[string, WorkloadState, ReturnType<typeof seen>, boolean]>([
     ['before pods move to it', state(), seen(), true],
-    ['once', state({ proof }), seen({ generation: 5 }), false],
+    ['once', state({ dryRun: proof }), seen({ generation: 5 }), false],
     ['not where pods run it already', state(), seen({ updateRevision: 'r1' }), false],
-    ['again at the next edit, where it was refused', state({ proof, invalid }), seen({ generation: 5 }), true],
-    ['not again without one', state({ proof, invalid }), seen(), false],
+    ['again at the next edit, where it was refused', state({ dryRun: proof, invalid }), seen({ generation: 5 }), true],
+    ['not again without one', state({ dryRun: proof, invalid }), seen(), false],
   ])('%s', (_sentence, given, looked, want) => {
-    expect(isProofDue(given, looked)).toBe(want);
+    expect(needsDryRun(given, looked)).toBe(want);
   });
 });
 
@@ -25,23 +25,28 @@ describe('a template that was refused is outdated news', () => {
   it.each<[string, WorkloadState, ReturnType<typeof seen>, boolean]>([
     [
       'at a first creation, where it is stable at once, after an edit',
-      state({ proof, invalid }),
+      state({ dryRun: proof, invalid }),
       first({ generation: 5 }),
       true,
     ],
-    ['not without one', state({ proof, invalid }), first(), false],
-    ['after a resync', state({ proof: { ...proof, isOutdated: true }, invalid }), first(), true],
-    ['after a resync in a rollout', state({ proof: { ...proof, isOutdated: true }, invalid }), seen(), true],
+    ['not without one', state({ dryRun: proof, invalid }), first(), false],
+    ['after a resync', state({ dryRun: { ...proof, isOutdated: true }, invalid }), first(), true],
+    ['after a resync in a rollout', state({ dryRun: { ...proof, isOutdated: true }, invalid }), seen(), true],
     [
       'not where another one was refused',
-      state({ proof, invalid }),
+      state({ dryRun: proof, invalid }),
       seen({ updateRevision: 'r3', generation: 5 }),
       false,
     ],
-    ['not where none was', state({ proof: { ...proof, isOutdated: true } }), seen({ generation: 5 }), false],
-    ['not before it is recorded', state({ proof, invalid }), first({ updateRevision: null, generation: 5 }), false],
+    ['not where none was', state({ dryRun: { ...proof, isOutdated: true } }), seen({ generation: 5 }), false],
+    [
+      'not before it is recorded',
+      state({ dryRun: proof, invalid }),
+      first({ updateRevision: null, generation: 5 }),
+      false,
+    ],
   ])('%s', (_sentence, given, looked, want) => {
-    expect(isRefusalOutdated(given, looked)).toBe(want);
+    expect(isRejectionOutdated(given, looked)).toBe(want);
   });
 });
 
@@ -52,7 +57,7 @@ describe('a template that is settled at once (decision 12)', () => {
     ['that was stable before has served', 'r2', {}, undefined],
   ])('%s', (_sentence, stableRevision, more, want) => {
     const settled = state({ stableRevision });
-    settleTemplate(settled, { updateRevision: 'r2', ...more });
+    markRevisionStable(settled, { updateRevision: 'r2', ...more });
     expect([settled.stableRevision, settled.hasNeverServed]).toEqual(['r2', want]);
   });
 
@@ -61,19 +66,19 @@ describe('a template that is settled at once (decision 12)', () => {
   const rollout = { rolledBack: true, isOpen: true } as WorkloadState['rollout'];
 
   it('also while pods go to the one before, of which none has served', () => {
-    expect(isSettledAtOnce(state({ rollout }), first)).toBe(false);
-    expect(isSettledAtOnce(state({ rollout, hasNeverServed: true }), first)).toBe(true);
+    expect(canSkipRollout(state({ rollout }), first)).toBe(false);
+    expect(canSkipRollout(state({ rollout, hasNeverServed: true }), first)).toBe(true);
   });
 
   const refused = { invalid, stableRevision: 'r1' };
   it.each<[string, WorkloadState, boolean]>([
     ['takes the place of none that was accepted, though its last pod is lost', state(refused), false],
     ['nor though none has served', state({ ...refused, hasNeverServed: true }), false],
-    ['takes that of another refused one', state({ ...refused, refusedStable: 'r1' }), true],
+    ['takes that of another refused one', state({ ...refused, rejectedStable: 'r1' }), true],
     ['stays the stable one', state({ ...refused, stableRevision: 'r2' }), true],
   ])('one that the API refuses %s', (_sentence, given, want) => {
-    expect(isSettledAtOnce(given, first)).toBe(want);
-    if (want) settleTemplate(given, first);
-    expect(given.refusedStable).toBe(want ? 'r2' : undefined);
+    expect(canSkipRollout(given, first)).toBe(want);
+    if (want) markRevisionStable(given, first);
+    expect(given.rejectedStable).toBe(want ? 'r2' : undefined);
   });
 });

@@ -33,7 +33,7 @@ export function isFirstCreation(creation: Creation): boolean {
 }
 
 /** True if the update revision becomes the stable revision without a rollout. */
-export function isSettledAtOnce(state: WorkloadState, observation: RevisionObservation): boolean {
+export function canSkipRollout(state: WorkloadState, observation: RevisionObservation): boolean {
   const { rollout, hasNeverServed = false } = state;
   const isFree = rollout?.isOpen !== true || (hasNeverServed && rollout.rolledBack);
   return observation.firstCreation && isFree && !wouldReplaceValidTemplate(state, observation);
@@ -41,43 +41,43 @@ export function isSettledAtOnce(state: WorkloadState, observation: RevisionObser
 
 /** No pod can be created from a rejected template, so it must not replace a valid stable revision. */
 const wouldReplaceValidTemplate = (
-  { stableRevision, invalid, refusedStable }: WorkloadState,
+  { stableRevision, invalid, rejectedStable }: WorkloadState,
   { updateRevision }: RevisionObservation,
 ): boolean =>
-  stableRevision !== updateRevision && invalid?.revision === updateRevision && refusedStable !== stableRevision;
+  stableRevision !== updateRevision && invalid?.revision === updateRevision && rejectedStable !== stableRevision;
 
 /** Makes the update revision stable. Until one of its pods is ready, another template can replace it the same way. */
-export function settleTemplate(state: WorkloadState, observation: { updateRevision: string; isNew?: true }): void {
+export function markRevisionStable(state: WorkloadState, observation: { updateRevision: string; isNew?: true }): void {
   const { updateRevision, isNew } = observation;
   if (isNew === true || state.stableRevision !== updateRevision) state.hasNeverServed = true;
   state.stableRevision = updateRevision;
-  if (state.invalid?.revision === updateRevision) state.refusedStable = updateRevision;
+  if (state.invalid?.revision === updateRevision) state.rejectedStable = updateRevision;
 }
 
 /**
  * A template is validated by a dry run before any pod is updated to it. A rejected one is validated again at the next
  * generation, because the cause (such as a policy) may be gone.
  */
-export function isProofDue(
-  { proof, invalid }: WorkloadState,
+export function needsDryRun(
+  { dryRun, invalid }: WorkloadState,
   observation: { updateRevision: string | null; stableRevision: string; generation: number },
 ): boolean {
   if (observation.updateRevision === null || observation.updateRevision === observation.stableRevision) return false;
-  if (proof.revision !== observation.updateRevision) return true;
-  return invalid?.revision === observation.updateRevision && proof.generation !== observation.generation;
+  if (dryRun.revision !== observation.updateRevision) return true;
+  return invalid?.revision === observation.updateRevision && dryRun.generation !== observation.generation;
 }
 
 /**
  * Also covers a rejected template that is already stable, as on initial creation. The cause may be another spec field
  * that has since been edited. It may also be a policy, which changes no generation, so each resync validates again.
  */
-export const isRefusalOutdated = (
-  { proof, invalid }: WorkloadState,
+export const isRejectionOutdated = (
+  { dryRun, invalid }: WorkloadState,
   observation: { updateRevision: string | null; generation: number },
 ): boolean =>
   invalid !== undefined &&
   invalid.revision === observation.updateRevision &&
-  (proof.generation !== observation.generation || proof.isOutdated === true);
+  (dryRun.generation !== observation.generation || dryRun.isOutdated === true);
 
 /** Returns null if no new rollout is needed. */
 export function chooseRollout(state: WorkloadState, observation: RevisionObservation): RolloutChoice | null {

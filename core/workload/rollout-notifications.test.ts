@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Allowance, Counts } from './plan/types.ts';
 import {
-  askedOf,
-  forbidsMore,
-  isReachedTold,
+  collectRolloutSignals,
+  collectSpecChange,
+  currentBasis,
+  isAllowanceStricter,
+  isReachedSent,
   isStillAllowed,
-  PASSES_WITHIN_MS,
-  takeNews,
-  takeSpecNews,
+  TRANSIENT_BLOCKER_MS,
 } from './rollout-notifications.ts';
 import { newWorkloadState, type RolloutLink, type WorkloadState } from './state.ts';
 
@@ -30,16 +30,16 @@ const waiting = { reason: 'GateWaiting' as const, message: 'Pod lobby-a waits.' 
 describe('what was seen is told', () => {
   it('once per allowance', () => {
     const state = stateWith(link(5));
-    const asked = askedOf(state);
-    expect(takeNews(state, asked, seen()).reached?.partition).toBe(3);
-    expect(isReachedTold(state, asked)).toBe(true);
-    expect(takeNews(state, asked, seen())).toEqual({});
+    const asked = currentBasis(state);
+    expect(collectRolloutSignals(state, asked, seen()).reached?.partition).toBe(3);
+    expect(isReachedSent(state, asked)).toBe(true);
+    expect(collectRolloutSignals(state, asked, seen())).toEqual({});
   });
 
   it('again when replicas gave the partition another number', () => {
     const state = stateWith(link(5, { partition: 'spec' }));
-    takeNews(state, askedOf(state), seen());
-    expect(takeNews(state, askedOf(state), seen({ partition: 2 })).reached?.partition).toBe(2);
+    collectRolloutSignals(state, currentBasis(state), seen());
+    expect(collectRolloutSignals(state, currentBasis(state), seen({ partition: 2 })).reached?.partition).toBe(2);
   });
 
   describe('a partition of the spec that keeps no pod for now (decision 12)', () => {
@@ -47,7 +47,11 @@ describe('what was seen is told', () => {
     const hear = (...looks: [partition: number, written?: number | string, reached?: boolean][]) => {
       const state = stateWith(link(5, { partition: 'spec' }));
       return looks.map(([partition, written, reached = true]) => {
-        const news = takeNews(state, askedOf(state), seen({ partition, asked: { partition: written }, reached }));
+        const news = collectRolloutSignals(
+          state,
+          currentBasis(state),
+          seen({ partition, asked: { partition: written }, reached }),
+        );
         return news.reached && (news.reached.heldBy ?? news.reached.partition);
       });
     };
@@ -89,32 +93,32 @@ describe('what was seen is told', () => {
 
   it('under the allowance of the look, not under one that came since: the next step is not passed unseen', () => {
     const state = stateWith(link(5));
-    const asked = askedOf(state);
+    const asked = currentBasis(state);
     state.rollout = link(6, { partition: 1 });
-    expect(takeNews(state, asked, seen()).reached).toBeDefined();
+    expect(collectRolloutSignals(state, asked, seen()).reached).toBeDefined();
     expect(asked).toMatchObject({ number: 7, sequence: 5 });
-    expect(isReachedTold(state, askedOf(state))).toBe(false);
-    expect(takeNews(state, askedOf(state), seen({ partition: 1 })).reached?.partition).toBe(1);
+    expect(isReachedSent(state, currentBasis(state))).toBe(false);
+    expect(collectRolloutSignals(state, currentBasis(state), seen({ partition: 1 })).reached?.partition).toBe(1);
   });
 
   it('not to another rollout than the one that asked', () => {
     const state = stateWith(link(5));
-    const asked = askedOf(state);
+    const asked = currentBasis(state);
     state.rollout = link(1, {}, 8);
-    expect(takeNews(state, asked, seen())).toEqual({});
-    expect(takeNews(state, askedOf(state), seen()).reached).toBeDefined();
+    expect(collectRolloutSignals(state, asked, seen())).toEqual({});
+    expect(collectRolloutSignals(state, currentBasis(state), seen()).reached).toBeDefined();
   });
 
   it('not in a pause', () => {
     const state = stateWith(link(5, { paused: true }));
-    expect(takeNews(state, askedOf(state), seen()).reached).toBeUndefined();
+    expect(collectRolloutSignals(state, currentBasis(state), seen()).reached).toBeUndefined();
   });
 
   it('since when it is blocked is remembered, as long as it is', () => {
     const state = stateWith(null);
     const look = (asOfMs: number, ...blockers: object[]) => {
-      takeNews(state, askedOf(state), seen({ asOfMs, blockers }));
-      return state.told.since;
+      collectRolloutSignals(state, currentBasis(state), seen({ asOfMs, blockers }));
+      return state.sent.since;
     };
     const refused = { reason: 'PodCreateFailed', message: 'No.' };
     expect(look(1_000, refused)).toEqual({ PodCreateFailed: 1_000 });
@@ -124,7 +128,8 @@ describe('what was seen is told', () => {
 
   it('what blocks is told once, and its end too', () => {
     const state = stateWith(link(5));
-    const look = (changes: object) => takeNews(state, askedOf(state), seen({ reached: false, ...changes })).blocked;
+    const look = (changes: object) =>
+      collectRolloutSignals(state, currentBasis(state), seen({ reached: false, ...changes })).blocked;
     expect(look({ blockers: [waiting] })).toEqual(waiting);
     expect(look({ blockers: [waiting] })).toBeUndefined();
     expect(look({})).toEqual({ reason: '', message: '' });
@@ -133,9 +138,9 @@ describe('what was seen is told', () => {
   it('what blocked before the rollout spoke is told when it has spoken', () => {
     const state = stateWith(link(0, null));
     const blocked = seen({ reached: false, blockers: [waiting] });
-    expect(takeNews(state, askedOf(state), blocked)).toEqual({});
+    expect(collectRolloutSignals(state, currentBasis(state), blocked)).toEqual({});
     state.rollout = link(1);
-    expect(takeNews(state, askedOf(state), blocked).blocked).toEqual(waiting);
+    expect(collectRolloutSignals(state, currentBasis(state), blocked).blocked).toEqual(waiting);
   });
 });
 
@@ -146,13 +151,13 @@ describe('what waits for a person', () => {
   it('is told while other pods move, also behind what only waits', () => {
     const state = stateWith(link(5));
     const look = seen({ reached: false, moves, blockers: [waiting, failed] });
-    expect(takeNews(state, askedOf(state), look).blocked).toEqual(failed);
+    expect(collectRolloutSignals(state, currentBasis(state), look).blocked).toEqual(failed);
   });
 
   it('is all that is told then', () => {
     const state = stateWith(link(5));
     expect(
-      takeNews(state, askedOf(state), seen({ reached: false, moves, blockers: [waiting] })).blocked,
+      collectRolloutSignals(state, currentBasis(state), seen({ reached: false, moves, blockers: [waiting] })).blocked,
     ).toBeUndefined();
   });
 });
@@ -170,9 +175,9 @@ describe('a wave', () => {
     ['ends where that word is a pause', null, { paused: true }, true],
   ])('%s', (_sentence, then, now, want) => {
     const state = stateWith(link(5, then));
-    const asked = askedOf(state);
+    const asked = currentBasis(state);
     state.rollout = link(6, now);
-    expect(forbidsMore(state, asked)).toBe(want);
+    expect(isAllowanceStricter(state, asked)).toBe(want);
   });
 });
 
@@ -184,7 +189,7 @@ describe('moves of a look', () => {
     ['are not made when another rollout is being started', link(0, null, 8), false],
   ])('%s', (_sentence, rollout, want) => {
     const state = stateWith(link(5));
-    const asked = askedOf(state);
+    const asked = currentBasis(state);
     state.rollout = rollout;
     expect(isStillAllowed(state, asked)).toBe(want);
   });
@@ -201,38 +206,38 @@ describe('what the spec says is told', () => {
 
   it.each(edits)('once, when it changes: %s', (_sentence, edit, want) => {
     const state = stateWith(link(5));
-    takeSpecNews(state, spec);
-    expect(takeSpecNews(state, spec)).toBeUndefined();
-    expect(takeSpecNews(state, { ...spec, ...edit })).toMatchObject(want);
-    expect(takeSpecNews(state, { ...spec, ...edit })).toBeUndefined();
+    collectSpecChange(state, spec);
+    expect(collectSpecChange(state, spec)).toBeUndefined();
+    expect(collectSpecChange(state, { ...spec, ...edit })).toMatchObject(want);
+    expect(collectSpecChange(state, { ...spec, ...edit })).toBeUndefined();
   });
 
   it('a deadline that was taken away', () => {
     const state = stateWith(link(5));
-    takeSpecNews(state, { ...spec, progressDeadlineSeconds: 60 });
-    expect(takeSpecNews(state, spec)).toMatchObject({ progressDeadlineSeconds: null });
+    collectSpecChange(state, { ...spec, progressDeadlineSeconds: 60 });
+    expect(collectSpecChange(state, spec)).toMatchObject({ progressDeadlineSeconds: null });
   });
 
   it('that a pause was lifted, where the rollout knew of it', () => {
     const lifted = (isKnown: boolean) => {
       const state = { ...stateWith(link(5)), pausedByUser: true };
-      if (isKnown) takeSpecNews(state, { ...spec, pausedByUser: true });
-      return takeSpecNews(state, spec)?.pauseLifted;
+      if (isKnown) collectSpecChange(state, { ...spec, pausedByUser: true });
+      return collectSpecChange(state, spec)?.pauseLifted;
     };
     expect([lifted(true), lifted(false)]).toEqual([true, false]);
   });
 
   it('to nobody where no rollout is open; the next one hears it', () => {
     const state = stateWith({ ...link(5), isOpen: false });
-    expect(takeSpecNews(state, spec)).toBeUndefined();
+    expect(collectSpecChange(state, spec)).toBeUndefined();
     state.rollout = link(1, {}, 8);
-    expect(takeSpecNews(state, spec)).toBeDefined();
+    expect(collectSpecChange(state, spec)).toBeDefined();
   });
 
   it('not again by a release that tells deadlines, where none is given', () => {
     const state = stateWith(link(5));
-    state.told.spec = JSON.stringify(['h', false, '']);
-    expect(takeSpecNews(state, spec)).toBeUndefined();
+    state.sent.spec = JSON.stringify(['h', false, '']);
+    expect(collectSpecChange(state, spec)).toBeUndefined();
   });
 });
 
@@ -242,7 +247,9 @@ describe('a reason that passes by itself', () => {
   /** What is told of each look, one after another. */
   const told = (...looks: ReturnType<typeof at>[]) => {
     const state = stateWith(link(5));
-    return looks.map((look) => takeNews(state, askedOf(state), look, PASSES_WITHIN_MS).blocked?.reason);
+    return looks.map(
+      (look) => collectRolloutSignals(state, currentBasis(state), look, TRANSIENT_BLOCKER_MS).blocked?.reason,
+    );
   };
 
   it('is told when it has lasted', () => {
@@ -266,6 +273,6 @@ describe('a reason that passes by itself', () => {
 
   it('is told at once in a run of earlier rules', () => {
     const state = stateWith(link(5));
-    expect(takeNews(state, askedOf(state), at(0, [starting])).blocked?.reason).toBe('PodsNotReady');
+    expect(collectRolloutSignals(state, currentBasis(state), at(0, [starting])).blocked?.reason).toBe('PodsNotReady');
   });
 });

@@ -3,19 +3,19 @@
  * allowed.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { Revision } from '../rollout/spec-changes.ts';
+import type { SpecChange } from '../rollout/spec-changes.ts';
 import type { Step } from '../rollout/types.ts';
 import type { Allowance, Blocker, Counts, Move } from './plan/types.ts';
-import { blockedKey, needsPerson } from './plan/wave.ts';
+import { getBlockerKey, isActionableBlocker } from './plan/wave.ts';
 import { liftedPause } from './spec-pause.ts';
 import type { WorkloadState } from './state.ts';
-import { dated, firstMoments } from './status/blocked-since.ts';
+import { updateFirstSeenTimes, withFirstSeenTime } from './status/blocked-since.ts';
 
 /**
  * The allowance in effect when an observation was requested. The plan and the signals refer to this allowance, even if
  * a newer one arrives in the meantime.
  */
-export interface Asked {
+export interface PlanBasis {
   /** The rollout number, or 0 if there is no rollout. */
   number: number;
   sequence: number;
@@ -47,7 +47,7 @@ export interface Reached {
   counts: Counts;
 }
 
-export interface News {
+export interface RolloutSignals {
   reached?: Reached;
   /** Empty strings clear the blocker. */
   blocked?: { reason: string; message: string };
@@ -55,30 +55,32 @@ export interface News {
 
 const allowanceText = ({ rollout }: WorkloadState): string => JSON.stringify(rollout?.allowance ?? null);
 
-export const askedOf = (state: WorkloadState): Asked => ({
+export const currentBasis = (state: WorkloadState): PlanBasis => ({
   number: state.rollout?.number ?? 0,
   sequence: state.rollout?.sequence ?? 0,
   isPaused: state.rollout?.allowance?.paused === true,
   allowance: allowanceText(state),
 });
 
-const keyOf = ({ number, sequence }: Asked): string => `${number}/${sequence}`;
+const keyOf = ({ number, sequence }: PlanBasis): string => `${number}/${sequence}`;
 
-export const isAwaited = ({ rollout }: WorkloadState): boolean => rollout?.isOpen === true && rollout.sequence === 0;
+export const isAwaitingAllowance = ({ rollout }: WorkloadState): boolean =>
+  rollout?.isOpen === true && rollout.sequence === 0;
 
 /** Until the first allowance arrives, missing pods would be created at the old revision. */
-export const areCreatesEarly = (state: WorkloadState, moves: Move[]): boolean =>
-  isAwaited(state) && moves.some(({ act }) => act === 'create');
+export const mustDelayCreates = (state: WorkloadState, moves: Move[]): boolean =>
+  isAwaitingAllowance(state) && moves.some(({ act }) => act === 'create');
 
 /** A paused rollout does not need `reached`, so it counts as sent. */
-export const isReachedTold = ({ told }: WorkloadState, basis: Asked): boolean =>
-  basis.isPaused || told.reached === keyOf(basis);
+export const isReachedSent = ({ sent }: WorkloadState, basis: PlanBasis): boolean =>
+  basis.isPaused || sent.reached === keyOf(basis);
 
 /** If false, the moves must be planned again. */
-export const isStillAllowed = (state: WorkloadState, basis: Asked): boolean => allowanceText(state) === basis.allowance;
+export const isStillAllowed = (state: WorkloadState, basis: PlanBasis): boolean =>
+  allowanceText(state) === basis.allowance;
 
 /** True if the current allowance permits less than the one a wave was planned under. The wave must then stop. */
-export function forbidsMore({ rollout }: WorkloadState, basis: Asked): boolean {
+export function isAllowanceStricter({ rollout }: WorkloadState, basis: PlanBasis): boolean {
   const planned = JSON.parse(basis.allowance) as Allowance | null;
   const current = rollout?.allowance ?? null;
   if (planned === null || current === null) return current?.paused === true;
@@ -92,34 +94,39 @@ export function forbidsMore({ rollout }: WorkloadState, basis: Asked): boolean {
 const TRANSIENT_REASONS: ReadonlySet<Blocker['reason']> = new Set(['PodsNotReady', 'PodTerminating']);
 
 /** Transient blockers are signaled only after this time, since each signal costs a task in both workflows. */
-export const PASSES_WITHIN_MS = 10_000;
+export const TRANSIENT_BLOCKER_MS = 10_000;
 
 /**
  * Returns the signals to send and records them as sent. `reached` is sent once per allowance and partition, and
  * `blocked` once per reason.
  */
-export function takeNews(state: WorkloadState, basis: Asked, observation: PlanObservation, passesWithinMs = 0): News {
-  const { told, rollout } = state;
-  told.blockers = blockedKey(observation.blockers);
-  told.since = firstMoments(observation.blockers, told.since, observation.asOfMs);
+export function collectRolloutSignals(
+  state: WorkloadState,
+  basis: PlanBasis,
+  observation: PlanObservation,
+  passesWithinMs = 0,
+): RolloutSignals {
+  const { sent, rollout } = state;
+  sent.blockers = getBlockerKey(observation.blockers);
+  sent.since = updateFirstSeenTimes(observation.blockers, sent.since, observation.asOfMs);
   if (rollout !== null && rollout.number !== basis.number) return {};
   const written = observation.asked?.partition;
-  if (observation.partition > 0 && written !== undefined) told.kept = keptPartitionKey(state, written);
+  if (observation.partition > 0 && written !== undefined) sent.kept = keptPartitionKey(state, written);
   const heldBy = partitionHeldAtZero(state, observation);
   const partition = heldBy ?? observation.partition;
-  const isNewlyReached = observation.reached && (!isReachedTold(state, basis) || told.partition !== partition);
-  if (observation.reached) Object.assign(told, { reached: keyOf(basis), partition, written });
+  const isNewlyReached = observation.reached && (!isReachedSent(state, basis) || sent.partition !== partition);
+  if (observation.reached) Object.assign(sent, { reached: keyOf(basis), partition, written });
   if (rollout === null || !rollout.isOpen || basis.sequence === 0) return {};
   const isStalled = observation.moves.length === 0 && !observation.reached;
   // A blocker that needs the user is sent even while other pods move, because the rollout rejects `skip` without it.
-  const first = observation.blockers.find(needsPerson) ?? (isStalled ? observation.blockers[0] : undefined);
+  const first = observation.blockers.find(isActionableBlocker) ?? (isStalled ? observation.blockers[0] : undefined);
   const isBrief =
     first !== undefined &&
     TRANSIENT_REASONS.has(first.reason) &&
     blockedForMs(first, state, observation) < passesWithinMs;
   const { reason, message } = first === undefined || isBrief ? { reason: '', message: '' } : first;
-  const isBlockerChanged = reason !== told.blocked;
-  told.blocked = reason;
+  const isBlockerChanged = reason !== sent.blocked;
+  sent.blocked = reason;
   return {
     ...(isNewlyReached && !basis.isPaused ? { reached: reachedSignal(observation, heldBy) } : {}),
     ...(isBlockerChanged ? { blocked: { reason, message } } : {}),
@@ -142,26 +149,26 @@ const keptPartitionKey = ({ rollout }: WorkloadState, written: IntOrString): str
 function partitionHeldAtZero(state: WorkloadState, observation: Partitions): IntOrString | undefined {
   const written = observation.asked?.partition;
   if (written === undefined || observation.partition > 0) return undefined;
-  return typeof written === 'number' || state.told.kept === keptPartitionKey(state, written) ? written : undefined;
+  return typeof written === 'number' || state.sent.kept === keptPartitionKey(state, written) ? written : undefined;
 }
 
 /** A start time in the future (a node clock that is ahead) counts as long ago. */
-function blockedForMs(blocker: Blocker, { told }: WorkloadState, { asOfMs }: PlanObservation): number {
-  const { sinceMs = asOfMs } = dated(blocker, told.since ?? {}, asOfMs);
+function blockedForMs(blocker: Blocker, { sent }: WorkloadState, { asOfMs }: PlanObservation): number {
+  const { sinceMs = asOfMs } = withFirstSeenTime(blocker, sent.since ?? {}, asOfMs);
   return sinceMs > asOfMs ? Number.POSITIVE_INFINITY : asOfMs - sinceMs;
 }
 
-export const answeredText = ({ number, allowance }: Asked, partition: IntOrString): string =>
+export const reachedKey = ({ number, allowance }: PlanBasis, partition: IntOrString): string =>
   `${number} ${partition} ${allowance}`;
 
 /**
  * Records the `reached` signal and returns true if it is the first for this allowance and partition. The rollout will
  * then respond with a new allowance.
  */
-export function isAnswerDue({ told }: WorkloadState, basis: Asked, partition: IntOrString): boolean {
-  const answered = answeredText(basis, partition);
-  const isDue = told.answered !== answered;
-  told.answered = answered;
+export function recordFirstReached({ sent }: WorkloadState, basis: PlanBasis, partition: IntOrString): boolean {
+  const answered = reachedKey(basis, partition);
+  const isDue = sent.answered !== answered;
+  sent.answered = answered;
   return isDue;
 }
 
@@ -184,20 +191,20 @@ const specKey = ({
   JSON.stringify([stepsHash, pausedByUser, resumeToken, ...(seconds === undefined ? [] : [seconds])]);
 
 /** A rollout that was just started with this spec does not need a `revise` signal. */
-export function rememberSpec(state: WorkloadState, spec: ObservedSpec): void {
-  if (liftedPause(state) === undefined) state.told.spec = specKey(spec);
+export function recordSpecSent(state: WorkloadState, spec: ObservedSpec): void {
+  if (liftedPause(state) === undefined) state.sent.spec = specKey(spec);
 }
 
 /** Returns the `revise` signal to send if the spec has changed, and records it as sent. */
-export function takeSpecNews(state: WorkloadState, spec: ObservedSpec): Revision | undefined {
-  const { rollout, told, pausedByUser } = state;
+export function collectSpecChange(state: WorkloadState, spec: ObservedSpec): SpecChange | undefined {
+  const { rollout, sent, pausedByUser } = state;
   const text = specKey(spec);
   const lifted = liftedPause(state);
-  const isNewlyLifted = lifted !== undefined && told.lifted !== lifted.mark;
-  if (rollout?.isOpen !== true || (told.spec === text && !isNewlyLifted)) return undefined;
-  const isNew = told.spec === '';
-  told.spec = text;
-  if (lifted !== undefined) told.lifted = lifted.mark;
+  const isNewlyLifted = lifted !== undefined && sent.lifted !== lifted.mark;
+  if (rollout?.isOpen !== true || (sent.spec === text && !isNewlyLifted)) return undefined;
+  const isNew = sent.spec === '';
+  sent.spec = text;
+  if (lifted !== undefined) sent.lifted = lifted.mark;
   return {
     steps: spec.steps,
     stepsHash: spec.stepsHash,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { LabelSelector, LabelSelectorRequirement } from '../../crds/kubernetes.ts';
 import { aWorkload, templateOf } from '../../test/support/fixtures/pods.ts';
-import { selectorFault } from './selector-validation.ts';
+import { validateSelector } from './selector-validation.ts';
 
 const MISMATCH = 'spec.template.metadata.labels: the selector would not match a pod, it requires';
 
@@ -67,5 +67,5 @@ it.each<[string, LabelSelector, Record<string, string> | undefined, string | und
   ],
 ])('a template that %s', (_title, selector, labels, want) => {
   const template = { ...templateOf('game:1'), metadata: labels === undefined ? {} : { labels } };
-  expect(selectorFault(aWorkload({ selector, template }))).toBe(want);
+  expect(validateSelector(aWorkload({ selector, template }))).toBe(want);
 });

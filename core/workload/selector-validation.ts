@@ -4,7 +4,7 @@
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { LabelSelector, LabelSelectorRequirement } from '../../crds/kubernetes.ts';
-import { isSelected } from '../util/label-selector.ts';
+import { matchesLabelSelector } from '../util/label-selector.ts';
 import { isLabelKey, isLabelValue } from '../util/label-syntax.ts';
 
 const SELECTOR = 'spec.selector';
@@ -13,7 +13,7 @@ const SELECTOR = 'spec.selector';
  * Returns an error message that starts with the field path and has no final period. Returns undefined if the selector
  * is valid and matches the template.
  */
-export function selectorFault({ spec: { selector, template } }: Pick<GameWorkload, 'spec'>): string | undefined {
+export function validateSelector({ spec: { selector, template } }: Pick<GameWorkload, 'spec'>): string | undefined {
   return (
     validateMatchLabels(selector) ??
     validateMatchExpressions(selector) ??
@@ -45,27 +45,27 @@ function validateRequirement({ key, operator, values = [] }: LabelSelectorRequir
 
 /** The workload must select the pods that it creates. */
 function validateTemplateLabels(selector: LabelSelector, labels: Record<string, string> = {}): string | undefined {
-  const unmet = splitSelector(selector).find(({ alone }) => !isSelected(alone, labels));
-  return unmet && `spec.template.metadata.labels: the selector would not match a pod, it requires ${unmet.words}`;
+  const unmet = splitSelector(selector).find(({ termSelector }) => !matchesLabelSelector(termSelector, labels));
+  return unmet && `spec.template.metadata.labels: the selector would not match a pod, it requires ${unmet.description}`;
 }
 
 interface SelectorTerm {
-  words: string;
+  description: string;
   /** A selector with only this term. */
-  alone: LabelSelector;
+  termSelector: LabelSelector;
 }
 
 function splitSelector({ matchLabels = {}, matchExpressions = [] }: LabelSelector): SelectorTerm[] {
   const labels = Object.entries(matchLabels).map(
     ([key, value]): SelectorTerm => ({
-      words: `the label ${key}=${value}`,
-      alone: { matchLabels: { [key]: value } },
+      description: `the label ${key}=${value}`,
+      termSelector: { matchLabels: { [key]: value } },
     }),
   );
   const requirements = matchExpressions.map(
     (requirement): SelectorTerm => ({
-      words: describeRequirement(requirement),
-      alone: { matchExpressions: [requirement] },
+      description: describeRequirement(requirement),
+      termSelector: { matchExpressions: [requirement] },
     }),
   );
   return [...labels, ...requirements];

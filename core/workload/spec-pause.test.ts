@@ -4,12 +4,12 @@ import type { RolloutView } from '../rollout/types.ts';
 import {
   isPauseWriteDue,
   liftedPause,
-  pauseWriteOf,
+  observeSpecPause,
+  planPauseWrite,
+  recordPauseWriteError,
+  recordPauseWriteStarted,
+  recordPauseWritten,
   type SpecPause,
-  sendPauseWrite,
-  takePauseTrouble,
-  takePauseWritten,
-  takeSpecPause,
 } from './spec-pause.ts';
 import { newWorkloadState, type RolloutLink, type WorkloadState } from './state.ts';
 
@@ -48,7 +48,7 @@ class Scene {
 
   /** What a look says: does the user pause, and which pause was lifted. */
   look(): { byUser: boolean; lifted: string | undefined } {
-    const { pausedByUser } = takeSpecPause(this.state, this.object, () => this.remembers);
+    const { pausedByUser } = observeSpecPause(this.state, this.object);
     const lifted = liftedPause(this.state)?.mark;
     this.state.pausedByUser = pausedByUser;
     return { byUser: pausedByUser, lifted };
@@ -57,20 +57,20 @@ class Scene {
   /** Looks, and sends what is due, which does not come through. */
   send(): void {
     this.look();
-    const write = pauseWriteOf(this.state, this.object);
-    if (write !== null) sendPauseWrite(this.state, write);
+    const write = planPauseWrite(this.state, this.object);
+    if (write !== null) recordPauseWriteStarted(this.state, write);
   }
 
   /** Looks, and writes what is due; the object is then as the API would have it. */
   keep(isAnswered = true): string {
     this.look();
-    const write = pauseWriteOf(this.state, this.object);
+    const write = planPauseWrite(this.state, this.object);
     if (write === null) return 'nothing';
-    sendPauseWrite(this.state, write);
+    recordPauseWriteStarted(this.state, write);
     if (write.act === 'set') this.object = { ...this.object, pausedByUser: true, pausedAt: write.mark };
     if (write.act === 'take-back') this.object.pausedByUser = false;
     if (write.act !== 'set') delete this.object.pausedAt;
-    if (isAnswered) takePauseWritten(this.state, write);
+    if (isAnswered) recordPauseWritten(this.state, write);
     return `${write.act} ${write.mark}`;
   }
 }
@@ -234,7 +234,7 @@ describe('a user who decides himself', () => {
     const scene = paused().edit({ writePaused: false });
     expect(scene.keep(false)).toBe(`take-back ${FIRST}`);
     expect(scene.look()).toEqual({ byUser: false, lifted: undefined });
-    takePauseWritten(scene.state, { act: 'take-back', mark: FIRST });
+    recordPauseWritten(scene.state, { act: 'take-back', mark: FIRST });
     expect(scene.edit({ writePaused: true }).keep()).toBe(`set ${FIRST}`);
   });
 
@@ -271,11 +271,11 @@ it('a write that is refused is tried again less and less often, and told once', 
   const { state } = new Scene();
   const write = { act: 'set', mark: FIRST } as const;
   const dueAfter = (ms: number) => [isPauseWriteDue(state, write, ms - 1), isPauseWriteDue(state, write, ms)];
-  takePauseTrouble(state, write, 'No', 0);
+  recordPauseWriteError(state, write, 'No', 0);
   expect(dueAfter(30_000)).toEqual([false, true]);
-  takePauseTrouble(state, write, 'No', 0);
+  recordPauseWriteError(state, write, 'No', 0);
   expect(dueAfter(60_000)).toEqual([false, true]);
-  for (let tries = 0; tries < 20; tries += 1) takePauseTrouble(state, write, 'No', 0);
+  for (let tries = 0; tries < 20; tries += 1) recordPauseWriteError(state, write, 'No', 0);
   expect(dueAfter(600_000)).toEqual([false, true]);
   expect(isPauseWriteDue(state, { ...write, mark: SECOND }, 0)).toBe(true);
   expect(state.events).toEqual([{ type: 'Warning', reason: 'PauseNotWritten', message: 'No.' }]);

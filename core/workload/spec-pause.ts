@@ -7,7 +7,7 @@
  */
 import type { PauseReason } from '../rollout/types.ts';
 import type { OwnPause, RolloutLink, WorkloadState } from './state.ts';
-import { sentence } from './status/message.ts';
+import { formatStatusMessage } from './status/message.ts';
 
 export interface SpecPause {
   /** `spec.updateStrategy.paused`, whoever wrote it. */
@@ -54,7 +54,7 @@ function isOwn({ ownPause }: WorkloadState, { pausedByUser, pausedAt }: SpecPaus
  * Updates `ownPause` from the observed spec and returns whether the user has paused the workload. Holdfast's own
  * `paused: true` does not count.
  */
-export function takeSpecPause(state: WorkloadState, spec: SpecPause): { pausedByUser: boolean } {
+export function observeSpecPause(state: WorkloadState, spec: SpecPause): { pausedByUser: boolean } {
   const own = isOwn(state, spec);
   const pausedByUser = spec.pausedByUser && !own;
   if (isReverted(state, spec)) delete state.ownPause;
@@ -111,7 +111,7 @@ export function liftedPause({ ownPause, rollout }: WorkloadState): { mark: strin
 }
 
 /** Returns null if the object needs no write. */
-export function pauseWriteOf(state: WorkloadState, spec: SpecPause): PauseWrite | null {
+export function planPauseWrite(state: WorkloadState, spec: SpecPause): PauseWrite | null {
   const current = currentPause(state.rollout);
   if (current === undefined) return null;
   const wanted = spec.writePaused === true ? current?.mark : undefined;
@@ -129,12 +129,12 @@ export function pauseWriteOf(state: WorkloadState, spec: SpecPause): PauseWrite 
 }
 
 /** Call before the write, so that the next observation is interpreted correctly even if the response is lost. */
-export function sendPauseWrite(state: WorkloadState, { act, mark }: PauseWrite): void {
+export function recordPauseWriteStarted(state: WorkloadState, { act, mark }: PauseWrite): void {
   if (act === 'take-back') state.ownPause = { mark, standing: 'leaving' };
 }
 
 /** After a revert, the same pause can be written again if the user re-enables write-paused. */
-export function takePauseWritten(state: WorkloadState, { act, mark }: PauseWrite): void {
+export function recordPauseWritten(state: WorkloadState, { act, mark }: PauseWrite): void {
   if (act === 'set') state.ownPause = { mark, standing: 'written' };
   else if (state.ownPause?.mark === mark) delete state.ownPause;
 }
@@ -145,20 +145,20 @@ const MAX_RETRY_MS = 600_000;
 const keyOf = ({ act, mark }: PauseWrite): string => `${act} ${mark}`;
 
 /** The backoff applies only to the write that failed. */
-export function isPauseWriteDue({ pauseTrouble }: WorkloadState, write: PauseWrite, nowMs: number): boolean {
-  return pauseTrouble?.write !== keyOf(write) || nowMs >= pauseTrouble.retryAtMs;
+export function isPauseWriteDue({ pauseWriteError }: WorkloadState, write: PauseWrite, nowMs: number): boolean {
+  return pauseWriteError?.write !== keyOf(write) || nowMs >= pauseWriteError.retryAtMs;
 }
 
 /** Emits one event, keeps the error in the conditions until a write succeeds, and backs off. */
-export function takePauseTrouble(state: WorkloadState, write: PauseWrite, error: string, nowMs: number): void {
-  const message = sentence(error);
-  const before = state.pauseTrouble?.write === keyOf(write) ? state.pauseTrouble : undefined;
+export function recordPauseWriteError(state: WorkloadState, write: PauseWrite, error: string, nowMs: number): void {
+  const message = formatStatusMessage(error);
+  const before = state.pauseWriteError?.write === keyOf(write) ? state.pauseWriteError : undefined;
   const tries = (before?.tries ?? 0) + 1;
   const retryAtMs = nowMs + Math.min(FIRST_RETRY_MS * 2 ** (tries - 1), MAX_RETRY_MS);
   if (before === undefined) state.events.push({ type: 'Warning', reason: 'PauseNotWritten', message });
-  state.pauseTrouble = { write: keyOf(write), message, tries, retryAtMs };
+  state.pauseWriteError = { write: keyOf(write), message, tries, retryAtMs };
 }
 
-export function endPauseTrouble(state: WorkloadState): void {
-  delete state.pauseTrouble;
+export function clearPauseWriteError(state: WorkloadState): void {
+  delete state.pauseWriteError;
 }

@@ -1,8 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import type { RolloutView } from '../rollout/types.ts';
-import type { Counts, GateDecisions, Move, Unresolved } from './plan/types.ts';
+import type { Counts, HookCommandState, Move, UnresolvedWrite } from './plan/types.ts';
 import { newWorkloadState } from './state.ts';
-import { calmDown, restMs, takeAllowance, takeEfforts, takeOutcomes, takeSight } from './state-updates.ts';
+import {
+  increaseBackoffs,
+  noProgressDelayMs,
+  recordAllowance,
+  recordObservation,
+  recordWaveResults,
+  resetBackoffs,
+} from './state-updates.ts';
 
 const deletion: Move = {
   ...{ act: 'delete', pod: 'lobby-a', uid: 'u-a', resourceVersion: '40', reason: 'test', spends: true },
@@ -13,13 +20,13 @@ const outcome = (changes: object = {}) => ({ unresolved: [], written: {}, gone: 
 describe('the fence of a workload', () => {
   it('is no more than an observation saw that finds etcd put back to a state of before', () => {
     const state = newWorkloadState();
-    takeSight(state, {
+    recordObservation(state, {
       fence: { written: { pods: '90', hookruns: '91' }, gone: [] },
       unresolved: [],
       issued: [],
       counts: { ready: 0 },
     });
-    takeSight(state, {
+    recordObservation(state, {
       fence: { written: { pods: '9' }, gone: [], isReset: true },
       unresolved: [],
       issued: [],
@@ -30,13 +37,13 @@ describe('the fence of a workload', () => {
 
   it('else rises by what an observation saw, and never falls', () => {
     const state = newWorkloadState();
-    takeSight(state, {
+    recordObservation(state, {
       fence: { written: { pods: '90' }, gone: [] },
       unresolved: [],
       issued: [],
       counts: { ready: 0 },
     });
-    takeSight(state, {
+    recordObservation(state, {
       fence: { written: { pods: '9', hookruns: '3' }, gone: [] },
       unresolved: [],
       issued: [],
@@ -47,10 +54,10 @@ describe('the fence of a workload', () => {
 
   it('keeps what must be gone over waves, until an observation has seen it', () => {
     const state = newWorkloadState();
-    takeOutcomes(state, [deletion], [outcome({ gone: ['u-a'] })]);
-    takeOutcomes(state, [], [outcome({ gone: ['u-b'] })]);
+    recordWaveResults(state, [deletion], [outcome({ gone: ['u-a'] })]);
+    recordWaveResults(state, [], [outcome({ gone: ['u-b'] })]);
     expect(state.fence.gone).toEqual(['u-a', 'u-b']);
-    takeSight(state, { fence: { written: {}, gone: [] }, unresolved: [], issued: [], counts: { ready: 0 } });
+    recordObservation(state, { fence: { written: {}, gone: [] }, unresolved: [], issued: [], counts: { ready: 0 } });
     expect(state.fence.gone).toEqual([]);
   });
 });
@@ -72,9 +79,9 @@ describe('a rollout that wanted to end, and heard more', () => {
       ...{ view: null, allowance: null },
     };
     const state = { ...newWorkloadState(), uid: 'u', stableRevision: 'r1', rollout };
-    takeAllowance(state, word(2, 'Completed'), 0);
+    recordAllowance(state, word(2, 'Completed'), 0);
     expect([state.rollout.isOpen, state.stableRevision]).toEqual([false, 'r2']);
-    takeAllowance(state, word(3, 'Aborted'), 0);
+    recordAllowance(state, word(3, 'Aborted'), 0);
     expect([state.rollout.isOpen, state.stableRevision]).toEqual([true, 'r1']);
   });
 });
@@ -89,14 +96,14 @@ describe('since when pods move to a target', () => {
     message: '',
   };
   const link = { number: 1, fromRevision: 'r1', toRevision: 'r2', rolledBack: false, isOpen: true };
-  const taken = (gates: GateDecisions, ...targets: string[]) => {
+  const taken = (hookCommands: HookCommandState, ...targets: string[]) => {
     const state = newWorkloadState();
-    Object.assign(state, { gates, rollout: { ...link, sequence: 0, allowance: null, view: null } });
+    Object.assign(state, { hookCommands, rollout: { ...link, sequence: 0, allowance: null, view: null } });
     targets.forEach((revision, index) => {
       const allowance = { revision, partition: 1, paused: false };
-      takeAllowance(state, { uid: '', number: 1, sequence: index + 1, allowance, view: VIEW }, (index + 1) * 1_000);
+      recordAllowance(state, { uid: '', number: 1, sequence: index + 1, allowance, view: VIEW }, (index + 1) * 1_000);
     });
-    return state.gates.target;
+    return state.hookCommands.target;
   };
 
   it('each change of it counts: an abort, and a new start after that', () => {
@@ -112,12 +119,12 @@ describe('since when pods move to a target', () => {
     const said = (movesSinceMs: number, at: number, state = newWorkloadState()) => {
       state.rollout = { ...link, sequence: 0, allowance: null, view: null };
       const allowance = { revision: 'r2', partition: 0, paused: false };
-      takeAllowance(state, { uid: '', number: 1, sequence: 1, allowance, view: { ...VIEW, movesSinceMs } }, at);
+      recordAllowance(state, { uid: '', number: 1, sequence: 1, allowance, view: { ...VIEW, movesSinceMs } }, at);
       return state;
     };
     const lost = said(500, 9_000);
-    expect(lost.gates.target).toEqual({ revision: 'r2', sinceMs: 500 });
-    expect(said(9_500, 10_000, lost).gates.target).toEqual({ revision: 'r2', sinceMs: 9_500 });
+    expect(lost.hookCommands.target).toEqual({ revision: 'r2', sinceMs: 500 });
+    expect(said(9_500, 10_000, lost).hookCommands.target).toEqual({ revision: 'r2', sinceMs: 9_500 });
   });
 
   it('stays with the words of people', () => {
@@ -133,22 +140,22 @@ const calm = () => ({
 });
 
 describe('trying less often', () => {
-  const refused: Unresolved = { act: 'create', pod: 'lobby-a', outcome: 'refused', message: 'exceeded quota' };
+  const refused: UnresolvedWrite = { act: 'create', pod: 'lobby-a', outcome: 'refused', message: 'exceeded quota' };
 
   it('a refused create waits 10 s, then 20 s', () => {
     const state = newWorkloadState();
-    takeEfforts(state, [{ done: 0, unresolved: [refused] }], 0, 1_000);
+    increaseBackoffs(state, [{ done: 0, unresolved: [refused] }], 0, 1_000);
     expect(state.backOff).toEqual({ count: 1, untilMs: 11_000 });
-    takeEfforts(state, [{ done: 0, unresolved: [refused] }], 0, 11_000);
+    increaseBackoffs(state, [{ done: 0, unresolved: [refused] }], 0, 11_000);
     expect(state.backOff).toEqual({ count: 2, untilMs: 31_000 });
   });
 
   it('each refused name waits for itself, for as long as it stays refused', () => {
     const state = newWorkloadState();
     const create: Move = { act: 'create', pod: 'lobby-a', revision: 'r1', reason: 'test' };
-    const wave = (unresolved: Unresolved[], nowMs: number, moves = [create]) => {
-      takeOutcomes(state, moves, [outcome({ unresolved })]);
-      takeEfforts(state, [{ done: 0, unresolved }], 0, nowMs);
+    const wave = (unresolved: UnresolvedWrite[], nowMs: number, moves = [create]) => {
+      recordWaveResults(state, moves, [outcome({ unresolved })]);
+      increaseBackoffs(state, [{ done: 0, unresolved }], 0, nowMs);
       return state.unresolved.map(({ pod, backOff }) => [pod, backOff?.count, backOff?.untilMs]);
     };
     expect(wave([refused], 1_000)).toEqual([['lobby-a', 1, 11_000]]);
@@ -164,28 +171,28 @@ describe('trying less often', () => {
   it('waves that create nothing do not put off what waits: a rollout does not starve healing', () => {
     const state = newWorkloadState();
     state.unresolved = [refused];
-    takeEfforts(state, [{ done: 3, unresolved: [] }], 0, 1_000);
+    increaseBackoffs(state, [{ done: 3, unresolved: [] }], 0, 1_000);
     expect(state.backOff.untilMs).toBe(0);
   });
 
   it('failed pods that are deleted do not put off creates', () => {
     const state = newWorkloadState();
-    takeEfforts(state, [{ done: 1, unresolved: [] }], 1, 1_000);
+    increaseBackoffs(state, [{ done: 1, unresolved: [] }], 1, 1_000);
     expect([state.failures.untilMs, state.backOff.untilMs]).toEqual([11_000, 0]);
-    calmDown(state, calm());
+    resetBackoffs(state, calm());
     expect(state.failures).toEqual({ count: 0, untilMs: 0 });
   });
 
   describe('where the surge alone funds an update, all replicas are available all the time', () => {
     const create: Move = { act: 'create', pod: 'lobby-a', revision: 'r2', reason: 'test' };
-    const refusedTwice = (open: Unresolved[]) => {
+    const refusedTwice = (open: UnresolvedWrite[]) => {
       const state = newWorkloadState();
       Object.assign(state, { backOff: { count: 2, untilMs: 31_000 }, unresolved: open });
-      calmDown(state, calm());
+      resetBackoffs(state, calm());
       return state.backOff.count;
     };
 
-    it.each<[string, Unresolved[], number]>([
+    it.each<[string, UnresolvedWrite[], number]>([
       ['a create that is refused goes on waiting', [refused], 2],
       [
         'also when its last attempt was not answered',
@@ -207,7 +214,7 @@ describe('trying less often', () => {
     ])('failures: %s', (_, changes, want) => {
       const state = newWorkloadState();
       state.failures = { count: 2, untilMs: 31_000 };
-      calmDown(state, { ...calm(), ...changes });
+      resetBackoffs(state, { ...calm(), ...changes });
       expect(state.failures.count).toBe(want);
     });
   });
@@ -215,11 +222,11 @@ describe('trying less often', () => {
   it('waves that bring nothing about are followed by longer and longer rests, until one does', () => {
     const state = newWorkloadState();
     const rests = Array.from({ length: 9 }, () => {
-      takeEfforts(state, [{ done: 0, unresolved: [] }], 0, 0);
-      return restMs(state);
+      increaseBackoffs(state, [{ done: 0, unresolved: [] }], 0, 0);
+      return noProgressDelayMs(state);
     });
     expect(rests).toEqual([0, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]);
-    takeEfforts(
+    increaseBackoffs(
       state,
       [
         { done: 0, unresolved: [] },
@@ -228,6 +235,6 @@ describe('trying less often', () => {
       0,
       0,
     );
-    expect(restMs(state)).toBe(0);
+    expect(noProgressDelayMs(state)).toBe(0);
   });
 });

@@ -1,9 +1,9 @@
 /** Updates the workload state from allowances, observations and wave results. */
 
 import type { RolloutView } from '../rollout/types.ts';
-import { forgetWords } from './hook-commands.ts';
-import type { Allowance, BackOff, Counts, Issued, Move, Unresolved } from './plan/types.ts';
-import { issuedOf } from './plan/unresolved-writes.ts';
+import { pruneHookCommands } from './hook-commands.ts';
+import type { Allowance, BackOff, Counts, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
+import { toIssuedPod } from './plan/unresolved-writes.ts';
 import type { RolloutLink, WorkloadState } from './state.ts';
 
 const INITIAL_BACKOFF_MS = 10_000;
@@ -23,13 +23,13 @@ interface AllowMessage {
  * Returns false if the signal is stale or from another rollout. When a rollout completes, its revision becomes the
  * stable one.
  */
-export function takeAllowance(state: WorkloadState, message: AllowMessage, nowMs: number): boolean {
+export function recordAllowance(state: WorkloadState, message: AllowMessage, nowMs: number): boolean {
   const { rollout } = state;
   if (message.uid !== state.uid || rollout === null || !isFrom(rollout, message)) return false;
   if (message.sequence <= rollout.sequence) return false;
   const { number, sequence, allowance, view } = message;
   Object.assign(rollout, { number, sequence, allowance, view });
-  noteTarget(state, allowance.revision, nowMs, view.movesSinceMs);
+  recordTarget(state, allowance.revision, nowMs, view.movesSinceMs);
   if (view.phase === 'Completed') {
     state.stableRevision = rollout.toRevision;
     rollout.isOpen = false;
@@ -46,11 +46,12 @@ export function takeAllowance(state: WorkloadState, message: AllowMessage, nowMs
  * rollout's `sinceMs` survives a loss of this state. If neither is available the time is 0, so that losing the state
  * does not clear a failure.
  */
-export function noteTarget(state: WorkloadState, revision: string, nowMs: number, sinceMs?: number): void {
-  const { target } = state.gates;
+export function recordTarget(state: WorkloadState, revision: string, nowMs: number, sinceMs?: number): void {
+  const { target } = state.hookCommands;
   const fallbackMs = target?.revision === revision ? target.sinceMs : nowMs;
   const next = { revision, sinceMs: sinceMs ?? (target === undefined ? 0 : fallbackMs) };
-  if (target?.revision !== revision || target.sinceMs !== next.sinceMs) state.gates = { ...state.gates, target: next };
+  if (target?.revision !== revision || target.sinceMs !== next.sinceMs)
+    state.hookCommands = { ...state.hookCommands, target: next };
 }
 
 /** Number 0 means unknown, and matches the first rollout between the same revisions. */
@@ -60,10 +61,10 @@ function isFrom({ number, fromRevision, toRevision }: RolloutLink, message: Allo
 }
 
 /** A name counts as a pod from the time its create is sent, so that a stale cache cannot cause a second create. */
-export function issueNames(state: WorkloadState, moves: Move[]): void {
+export function recordIssuedNames(state: WorkloadState, moves: Move[]): void {
   const known = new Set(state.issued.map(({ pod }) => pod));
   for (const move of moves) {
-    if (move.act === 'create' && !known.has(move.pod)) state.issued.push(issuedOf(move));
+    if (move.act === 'create' && !known.has(move.pod)) state.issued.push(toIssuedPod(move));
   }
 }
 
@@ -78,8 +79,8 @@ export function raiseFence(state: WorkloadState, written: Record<string, string>
 
 interface ObservedWrites {
   fence: { written: Record<string, string>; gone: string[]; isReset?: true };
-  unresolved: Unresolved[];
-  issued: Issued[];
+  unresolved: UnresolvedWrite[];
+  issued: IssuedPod[];
   idleWords?: string[];
   createdInFull?: true;
   counts: { ready: number };
@@ -90,7 +91,7 @@ interface ObservedWrites {
  * The next observation may run in another process. Raising the fence keeps it from using an older cache, in which a
  * resolved write would not appear and the disruption budget would be used twice.
  */
-export function takeSight(state: WorkloadState, observation: ObservedWrites): void {
+export function recordObservation(state: WorkloadState, observation: ObservedWrites): void {
   const { fence, unresolved, issued } = observation;
   if (fence.isReset === true) state.fence.written = {};
   raiseFence(state, fence.written);
@@ -98,11 +99,11 @@ export function takeSight(state: WorkloadState, observation: ObservedWrites): vo
   Object.assign(state, { unresolved, issued });
   if (observation.createdInFull === true) state.createdInFull = true;
   if (observation.counts.ready > 0) delete state.hasNeverServed;
-  forgetWords(state, observation);
+  pruneHookCommands(state, observation);
 }
 
 interface Outcome {
-  unresolved: Unresolved[];
+  unresolved: UnresolvedWrite[];
   written: Record<string, string>;
   gone: string[];
   /** Some writes are unaccounted for, so the next observation needs a consistent read. */
@@ -110,16 +111,16 @@ interface Outcome {
   refusal?: string;
 }
 
-const keyOf = ({ act, pod, uid = '' }: Unresolved): string => `${act}/${pod}/${uid}`;
+const keyOf = ({ act, pod, uid = '' }: UnresolvedWrite): string => `${act}/${pod}/${uid}`;
 
 /** Keeps the backoff of a write that was rejected before. */
-function withBackOff(item: Unresolved, before: ReadonlyMap<string, Unresolved>): Unresolved {
+function withBackOff(item: UnresolvedWrite, before: ReadonlyMap<string, UnresolvedWrite>): UnresolvedWrite {
   const { backOff } = before.get(keyOf(item)) ?? {};
   return backOff === undefined ? item : { ...item, backOff };
 }
 
 /** The wave's results replace the unresolved writes that it retried. Others stay. */
-export function takeOutcomes(state: WorkloadState, moves: Move[], outcomes: Outcome[]): void {
+export function recordWaveResults(state: WorkloadState, moves: Move[], outcomes: Outcome[]): void {
   const tried = new Set(moves.map((move) => keyOf({ ...move, outcome: 'unknown' })));
   const untouched = state.unresolved.filter((item) => !tried.has(keyOf(item)));
   const before = new Map(state.unresolved.map((item) => [keyOf(item), item]));
@@ -127,29 +128,34 @@ export function takeOutcomes(state: WorkloadState, moves: Move[], outcomes: Outc
   state.unresolved = [...untouched, ...remaining];
   state.fence.gone = [...new Set([...state.fence.gone, ...outcomes.flatMap(({ gone }) => gone)])];
   for (const { written } of outcomes) raiseFence(state, written);
-  if (outcomes.some(({ quorum }) => quorum)) state.needsQuorum = true;
+  if (outcomes.some(({ quorum }) => quorum)) state.needsConsistentRead = true;
 }
 
 interface BatchResult {
   done: number;
-  unresolved: Unresolved[];
+  unresolved: UnresolvedWrite[];
 }
 
 /**
  * Increases the backoff for rejected creates and for replacing Failed pods, counting only what this wave attempted.
  * GameDeployment pods are interchangeable and share one backoff. Each GameStatefulSet ordinal has its own.
  */
-export function takeEfforts(state: WorkloadState, results: BatchResult[], replacesFailed: number, nowMs: number): void {
+export function increaseBackoffs(
+  state: WorkloadState,
+  results: BatchResult[],
+  replacesFailed: number,
+  nowMs: number,
+): void {
   const rejected = new Set(results.flatMap(({ unresolved }) => unresolved.filter(isRejectedCreate)).map(keyOf));
   if (rejected.size > 0) state.backOff = nextBackoff(state.backOff, nowMs);
   state.unresolved = state.unresolved.map((item) =>
     rejected.has(keyOf(item)) ? { ...item, backOff: nextBackoff(item.backOff, nowMs) } : item,
   );
   if (replacesFailed > 0) state.failures = nextBackoff(state.failures, nowMs);
-  state.fruitless = results.some(({ done }) => done > 0) ? 0 : state.fruitless + 1;
+  state.noProgressCount = results.some(({ done }) => done > 0) ? 0 : state.noProgressCount + 1;
 }
 
-const isRejectedCreate = ({ act, outcome }: Unresolved): boolean => act === 'create' && outcome === 'refused';
+const isRejectedCreate = ({ act, outcome }: UnresolvedWrite): boolean => act === 'create' && outcome === 'refused';
 
 function nextBackoff(before: BackOff | undefined, nowMs: number): BackOff {
   const { count } = before ?? { count: 0 };
@@ -160,11 +166,13 @@ function nextBackoff(before: BackOff | undefined, nowMs: number): BackOff {
  * The delay before the next observation. One wave without effect is usually a conflict and gets none. After that the
  * delay doubles, so that a rejection or a stale cache cannot cause a hot loop.
  */
-export const restMs = ({ fruitless }: Pick<WorkloadState, 'fruitless'>): number =>
-  fruitless < 2 ? 0 : Math.min(INITIAL_NO_PROGRESS_DELAY_MS * 2 ** (fruitless - 2), MAX_NO_PROGRESS_DELAY_MS);
+export const noProgressDelayMs = ({ noProgressCount }: Pick<WorkloadState, 'noProgressCount'>): number =>
+  noProgressCount < 2
+    ? 0
+    : Math.min(INITIAL_NO_PROGRESS_DELAY_MS * 2 ** (noProgressCount - 2), MAX_NO_PROGRESS_DELAY_MS);
 
 /** A create that was rejected once and has not succeeded since. */
-const isStillRejected = (item: Unresolved): boolean =>
+const isStillRejected = (item: UnresolvedWrite): boolean =>
   isRejectedCreate(item) || (item.act === 'create' && item.backOff !== undefined);
 
 interface ObservedPods {
@@ -181,7 +189,7 @@ const isReplacing = ({ counts, moves, inTransition }: ObservedPods): boolean =>
  * Resets the backoffs once all replicas are available. During a surge-only update they always are, so a backoff is kept
  * while its cause persists.
  */
-export function calmDown(state: WorkloadState, observation: ObservedPods): void {
+export function resetBackoffs(state: WorkloadState, observation: ObservedPods): void {
   if (observation.counts.unavailable > 0) return;
   if (state.backOff.count > 0 && !state.unresolved.some(isStillRejected)) state.backOff = { count: 0, untilMs: 0 };
   if (state.failures.count > 0 && !isReplacing(observation)) state.failures = { count: 0, untilMs: 0 };

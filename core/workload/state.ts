@@ -4,8 +4,8 @@
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { RolloutView } from '../rollout/types.ts';
-import type { Allowance, BackOff, GateDecisions, Issued, Unresolved } from './plan/types.ts';
-import type { FirstMoments } from './status/blocked-since.ts';
+import type { Allowance, BackOff, HookCommandState, IssuedPod, UnresolvedWrite } from './plan/types.ts';
+import type { FirstSeenTimes } from './status/blocked-since.ts';
 
 /** The workload's record of its current or last rollout. */
 export interface RolloutLink {
@@ -28,7 +28,7 @@ export interface EventNote {
 }
 
 /** The highest progress under the allowance identified by `of`. */
-export interface ProgressMark {
+export interface PeakProgress {
   of: string;
   /** Each pod scores one point when it is updated, one when it is ready and one when it is available. */
   stages: number;
@@ -52,21 +52,21 @@ export interface WorkloadState {
   /** The revision that failed dry-run validation, and when it first failed. */
   invalid?: { revision: string; message: string; sinceMs?: number };
   /** The last dry-run validation. A resync sets `isOutdated`. */
-  proof: { revision: string; generation: number; isOutdated?: true };
+  dryRun: { revision: string; generation: number; isOutdated?: true };
   rollout: RolloutLink | null;
-  unresolved: Unresolved[];
-  issued: Issued[];
+  unresolved: UnresolvedWrite[];
+  issued: IssuedPod[];
   /** Backoff for rejected creates. */
   backOff: BackOff;
   /** Backoff for replacing Failed pods. */
   failures: BackOff;
   /** Consecutive waves in which no write succeeded. */
-  fruitless: number;
-  gates: GateDecisions;
+  noProgressCount: number;
+  hookCommands: HookCommandState;
   /** No pod has been ready yet, so a new template becomes stable without a rollout. */
   hasNeverServed?: true;
   /** A rejected revision that became stable because there was no other. */
-  refusedStable?: string;
+  rejectedStable?: string;
   /**
    * All replicas have existed at the same time. Kept here because that status write may have been skipped
    * (docs/adr/0018).
@@ -74,10 +74,10 @@ export interface WorkloadState {
   createdInFull?: true;
   fence: { written: Record<string, string>; gone: string[] };
   /** The next observation must read from the API server instead of the cache. */
-  needsQuorum: boolean;
+  needsConsistentRead: boolean;
   handled: { generation: number; triggers: string };
   /** What was last sent to the rollout and written to the status, to avoid duplicates. */
-  told: {
+  sent: {
     reached: string;
     partition: IntOrString;
     blockers: string;
@@ -86,7 +86,7 @@ export interface WorkloadState {
     report: string;
     shown: string;
     /** When each blocker reason was first observed, for blockers without their own timestamp. */
-    since?: FirstMoments;
+    since?: FirstSeenTimes;
     /** The allowance and partition of the last `reached` signal. */
     answered?: string;
     /** That partition as written in the spec. Absent if a step's partition applied. */
@@ -94,7 +94,7 @@ export interface WorkloadState {
     /** The revision and spec partition that last kept pods at an old revision. */
     kept?: string;
     /** Absent if there is no progress deadline. */
-    progress?: ProgressMark;
+    progress?: PeakProgress;
     /** The mark of the last pause that was signaled as lifted. */
     lifted?: string;
   };
@@ -105,13 +105,13 @@ export interface WorkloadState {
   /** Only used with `holdfast.dev/write-paused`. */
   ownPause?: OwnPause;
   /** The last failed write of `spec.updateStrategy.paused`. */
-  pauseTrouble?: { write: string; message: string; tries: number; retryAtMs: number };
+  pauseWriteError?: { write: string; message: string; tries: number; retryAtMs: number };
   /** The hooks whose `retry` field was true at the last observation. */
   retried?: string[];
   /** Events to emit with the next status write. */
   events: EventNote[];
   /** A reconcile request, allowance or command arrived after the last observation started. */
-  isRung: boolean;
+  needsReconcile: boolean;
   /** A resync was requested, which also checks that the rollout workflow is running. */
   isResync: boolean;
   /** Signals received by this run. Triggers continue-as-new. */
@@ -134,21 +134,21 @@ export const newWorkloadState = (): WorkloadState => ({
   uid: '',
   stableRevision: '',
   updateRevision: '',
-  proof: { revision: '', generation: 0 },
+  dryRun: { revision: '', generation: 0 },
   rollout: null,
   unresolved: [],
   issued: [],
   backOff: { count: 0, untilMs: 0 },
   failures: { count: 0, untilMs: 0 },
-  fruitless: 0,
-  gates: {},
+  noProgressCount: 0,
+  hookCommands: {},
   fence: { written: {}, gone: [] },
-  needsQuorum: true,
+  needsConsistentRead: true,
   handled: { generation: 0, triggers: '' },
-  told: { reached: '', partition: 0, blockers: '', blocked: '', spec: '', report: '', shown: '' },
+  sent: { reached: '', partition: 0, blockers: '', blocked: '', spec: '', report: '', shown: '' },
   pausedByUser: false,
   events: [],
-  isRung: false,
+  needsReconcile: false,
   isResync: false,
   signals: 0,
   notices: [],
@@ -156,6 +156,6 @@ export const newWorkloadState = (): WorkloadState => ({
 
 const MAX_NOTICES = 5;
 
-export function notice(state: WorkloadState, text: string): void {
+export function addWorkloadNotice(state: WorkloadState, text: string): void {
   state.notices = [...state.notices, text].slice(-MAX_NOTICES);
 }

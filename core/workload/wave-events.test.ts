@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Mark, Move, Unresolved } from './plan/types.ts';
+import type { Mark, Move, UnresolvedWrite } from './plan/types.ts';
 import { waveEvents } from './wave-events.ts';
 
 const item = (pod: string) => ({ pod, uid: `uid-${pod}`, resourceVersion: '1', reason: 'test' });
@@ -51,7 +51,7 @@ describe('events of a wave, under the names of the existing operators (game-work
     ]);
   });
 
-  const refused = (move: Move, outcome: Unresolved['outcome'] = 'refused') => ({
+  const refused = (move: Move, outcome: UnresolvedWrite['outcome'] = 'refused') => ({
     done: 0,
     unresolved: [{ act: move.act, pod: move.pod, outcome }],
     refusal: 'it was refused',

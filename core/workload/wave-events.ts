@@ -1,26 +1,26 @@
 /** Builds the Kubernetes events for a wave. Event reasons match those of the BCS operators. */
-import type { Act, Move, Unresolved } from './plan/types.ts';
+import type { Move, MoveAction, UnresolvedWrite } from './plan/types.ts';
 import type { EventNote } from './state.ts';
 
 const MAX_NAMES_PER_EVENT = 5;
 
 interface WaveResult {
   done: number;
-  unresolved: Unresolved[];
+  unresolved: UnresolvedWrite[];
   /** The message of the first rejected write. */
   refusal?: string;
 }
 
 interface EventRule {
-  is: (move: Move) => boolean;
+  matches: (move: Move) => boolean;
   reason: string;
   /** Text before and after the pod names. */
-  verb: string;
-  after?: string;
+  prefix: string;
+  suffix?: string;
 }
 
 const isAct =
-  (act: Act) =>
+  (act: MoveAction) =>
   (move: Move): boolean =>
     move.act === act;
 const isDelete = (move: Move, cause?: 'update' | 'failed'): boolean =>
@@ -30,42 +30,46 @@ const startsPostUpdateHook = (move: Move): boolean => move.act === 'mark' && mov
 
 const EVENT_RULES: readonly EventRule[] = [
   {
-    is: (move) => move.act === 'create' && move.claims !== undefined,
+    matches: (move) => move.act === 'create' && move.claims !== undefined,
     reason: 'SuccessfulCreate',
-    verb: 'Created the missing claims of',
+    prefix: 'Created the missing claims of',
   },
-  { is: isAct('create'), reason: 'SuccessfulCreate', verb: 'Created' },
-  { is: (move) => isDelete(move), reason: 'SuccessfulDelete', verb: 'Deleted' },
+  { matches: isAct('create'), reason: 'SuccessfulCreate', prefix: 'Created' },
+  { matches: (move) => isDelete(move), reason: 'SuccessfulDelete', prefix: 'Deleted' },
   {
-    is: (move) => isDelete(move, 'update'),
+    matches: (move) => isDelete(move, 'update'),
     reason: 'SuccessfulUpdatePodReCreate',
-    verb: 'Deleted',
-    after: ' for the update',
+    prefix: 'Deleted',
+    suffix: ' for the update',
   },
   {
-    is: (move) => isDelete(move, 'failed'),
+    matches: (move) => isDelete(move, 'failed'),
     reason: 'RecreatingFailedPod',
-    verb: 'Deleted',
-    after: ', which will not run again',
+    prefix: 'Deleted',
+    suffix: ', which will not run again',
   },
   // BCS spells this reason with a space.
   {
-    is: (move) => move.act === 'delete' && move.force === true,
+    matches: (move) => move.act === 'delete' && move.force === true,
     reason: 'SuccessfulForce Delete',
-    verb: 'Force-deleted',
+    prefix: 'Force-deleted',
   },
-  { is: isAct('adopt'), reason: 'SuccessfulAdopt', verb: 'Adopted' },
-  { is: isAct('release'), reason: 'SuccessfulRelease', verb: 'Released' },
-  { is: isAct('close-gate'), reason: 'UpdatingPodInPlace', verb: 'Started the in-place update of' },
-  { is: isHot, reason: 'SuccessfulUpdatePodHotPatch', verb: 'Hot-patched the images of' },
-  { is: isAct('patch-metadata'), reason: 'SuccessfulUpdatePodInPlace', verb: 'Changed labels and annotations of' },
-  { is: isAct('open-gate'), reason: 'SuccessfulUpdatePodInPlace', verb: 'Opened the readiness gate of' },
+  { matches: isAct('adopt'), reason: 'SuccessfulAdopt', prefix: 'Adopted' },
+  { matches: isAct('release'), reason: 'SuccessfulRelease', prefix: 'Released' },
+  { matches: isAct('close-gate'), reason: 'UpdatingPodInPlace', prefix: 'Started the in-place update of' },
+  { matches: isHot, reason: 'SuccessfulUpdatePodHotPatch', prefix: 'Hot-patched the images of' },
   {
-    is: (move) => isAct('mark')(move) && !startsPostUpdateHook(move),
-    reason: 'HookAsked',
-    verb: 'Started the lifecycle hook of',
+    matches: isAct('patch-metadata'),
+    reason: 'SuccessfulUpdatePodInPlace',
+    prefix: 'Changed labels and annotations of',
   },
-  { is: startsPostUpdateHook, reason: 'SuccessfulCreatePostHookRun', verb: 'Started the post-update hook of' },
+  { matches: isAct('open-gate'), reason: 'SuccessfulUpdatePodInPlace', prefix: 'Opened the readiness gate of' },
+  {
+    matches: (move) => isAct('mark')(move) && !startsPostUpdateHook(move),
+    reason: 'HookAsked',
+    prefix: 'Started the lifecycle hook of',
+  },
+  { matches: startsPostUpdateHook, reason: 'SuccessfulCreatePostHookRun', prefix: 'Started the post-update hook of' },
 ];
 
 /** Returns one event per type of move, listing the first few pods, and at most one warning for rejected writes. */
@@ -77,15 +81,15 @@ export function waveEvents(moves: Move[], results: WaveResult[]): EventNote[] {
   return [...EVENT_RULES.flatMap((rule) => successEvent(rule, settled)), ...warnings];
 }
 
-const keyOf = ({ act, pod }: Pick<Unresolved, 'act' | 'pod'>): string => `${act}/${pod}`;
+const keyOf = ({ act, pod }: Pick<UnresolvedWrite, 'act' | 'pod'>): string => `${act}/${pod}`;
 
-function successEvent({ is, reason, verb, after = '' }: EventRule, moves: Move[]): EventNote[] {
-  const names = moves.filter(is).map(({ pod }) => pod);
+function successEvent({ matches, reason, prefix, suffix = '' }: EventRule, moves: Move[]): EventNote[] {
+  const names = moves.filter(matches).map(({ pod }) => pod);
   if (names.length === 0) return [];
   const rest = names.length > MAX_NAMES_PER_EVENT ? ` and ${names.length - MAX_NAMES_PER_EVENT} more` : '';
   const pods = names.length === 1 ? 'pod' : `${names.length} pods:`;
   const listed = names.slice(0, MAX_NAMES_PER_EVENT).join(', ');
-  return [{ type: 'Normal', reason, message: `${verb} ${pods} ${listed}${rest}${after}` }];
+  return [{ type: 'Normal', reason, message: `${prefix} ${pods} ${listed}${rest}${suffix}` }];
 }
 
 function rejectionEvent(moves: Move[], { unresolved, refusal }: WaveResult): EventNote[] {

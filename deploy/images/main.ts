@@ -2,7 +2,7 @@
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildBinaries } from '../../devstack/build.ts';
-import { interruption } from '../../devstack/interruption.ts';
+import { abortOnInterrupt } from '../../devstack/interruption.ts';
 import { readVersion } from '../../workers/version.ts';
 import { buildImage, IMAGE_PREREQUISITES, type ImageDefinition, log, pushImage } from './build.ts';
 import { holdfastImage } from './holdfast.ts';
@@ -41,7 +41,7 @@ async function main(): Promise<void> {
     throw new Error(
       `--push must be a registry with an optional path, such as registry.example.com/games, not "${push}"`,
     );
-  const signal = interruption();
+  const signal = abortOnInterrupt();
   await buildBinaries(push ? ['umoci', 'crane'] : ['umoci'], log, { prerequisites: IMAGE_PREREQUISITES, signal });
   for (const [name, image] of IMAGES) {
     if (!(positionals.length > 0 ? positionals : DEFAULT_NAMES).includes(name)) continue;

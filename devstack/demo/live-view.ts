@@ -1,10 +1,10 @@
 /** Displays a rollout: a page redrawn in place on a terminal, otherwise one line per change. */
-import { type RolloutFacts, readRolloutFacts, targetOf } from '../../cli/rollout-data.ts';
-import { rolloutPage } from '../../cli/rollout-page.ts';
+import { getRolloutTarget, type RolloutOverview, readRolloutOverview } from '../../cli/rollout-data.ts';
+import { renderRollout } from '../../cli/rollout-page.ts';
 import { Screen } from '../../cli/screen.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { waitFor } from '../wait.ts';
-import type { Stage } from './environment.ts';
+import type { DemoEnvironment } from './environment.ts';
 
 const POLL_INTERVAL_MS = 500;
 
@@ -18,16 +18,16 @@ export interface WatchOptions {
 
 /** Displays the rollout until `isDone` is true, and returns that state. @throws Error with the last page on timeout. */
 export async function watchRollout(
-  demo: Stage,
-  isDone: (data: RolloutFacts) => boolean,
+  demo: DemoEnvironment,
+  isDone: (data: RolloutOverview) => boolean,
   { what, timeoutMs, footer = '' }: WatchOptions,
-): Promise<RolloutFacts> {
+): Promise<RolloutOverview> {
   const render = process.stdout.isTTY ? createScreenRenderer(footer) : createLogRenderer(demo.startedAt);
   let page = '';
   const poll = async () => {
     const key = { kind: 'GameDeployment', ...demo.workload } as const;
-    const data = await readRolloutFacts(demo.cluster, demo.temporal, key);
-    page = rolloutPage(data, Date.now());
+    const data = await readRolloutOverview(demo.cluster, demo.temporal, key);
+    page = renderRollout(data, Date.now());
     render(page, data);
     return isDone(data) && data;
   };
@@ -38,7 +38,7 @@ export async function watchRollout(
   }
 }
 
-type Renderer = (page: string, data: RolloutFacts) => void;
+type Renderer = (page: string, data: RolloutOverview) => void;
 
 function createScreenRenderer(footer: string): Renderer {
   const screen = new Screen();
@@ -56,16 +56,16 @@ function createLogRenderer(startedAt: number): Renderer {
 }
 
 /** Pods per revision, the current step, and what the step is waiting for. */
-function formatLine(data: RolloutFacts): string {
+function formatLine(data: RolloutOverview): string {
   const { revisions, rollout } = data;
-  const target = targetOf(data);
+  const target = getRolloutTarget(data);
   const counts = revisions.map(({ name, pods, ready }) => {
     return `${name === target ? 'new' : 'old'} ${pods} (${ready} ready)`;
   });
   return [counts.reverse().join(', '), formatRolloutState(rollout)].filter((part) => part !== '').join(' | ');
 }
 
-function formatRolloutState(rollout: RolloutFacts['rollout']): string {
+function formatRolloutState(rollout: RolloutOverview['rollout']): string {
   if (rollout.from === 'run') return formatCurrentStep(rollout.report);
   return rollout.from === 'result' ? rollout.result.outcome : '';
 }

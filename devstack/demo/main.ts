@@ -1,8 +1,8 @@
 /** npm run demo: runs a complete canary rollout on a devstack, with a pause that the user resumes. */
 import { parseArgs } from 'node:util';
-import { interruption } from '../interruption.ts';
-import { onStage } from './environment.ts';
-import { tellStory } from './scenario.ts';
+import { abortOnInterrupt } from '../interruption.ts';
+import { withDemoEnvironment } from './environment.ts';
+import { runDemoScenario } from './scenario.ts';
 
 const HELP = `Usage: npm run demo -- [options]
 
@@ -22,8 +22,8 @@ async function main(): Promise<void> {
     process.stdout.write(HELP);
     return;
   }
-  await onStage(log, interruption(), async (demo) => {
-    await tellStory(demo, values.yes);
+  await withDemoEnvironment(log, abortOnInterrupt(), async (demo) => {
+    await runDemoScenario(demo, values.yes);
     log('stopping the servers');
   });
 }

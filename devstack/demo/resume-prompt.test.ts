@@ -4,7 +4,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Devstack } from '../stack.ts';
-import { invitation } from './resume-prompt.ts';
+import { formatResumePrompt } from './resume-prompt.ts';
 
 let home: string;
 beforeEach(() => {
@@ -25,7 +25,7 @@ const stack = {
 const workload = { namespace: 'default', name: 'lobby' };
 
 const commandsFor = (inherited: NodeJS.ProcessEnv) =>
-  invitation(stack, workload, { HOME: home, ...inherited })
+  formatResumePrompt(stack, workload, { HOME: home, ...inherited })
     .split('\n')
     .filter((line) => line.startsWith('  '))
     .map((line) => line.trim());

@@ -2,24 +2,24 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { userName } from '../../cli/user-name.ts';
+import { getLocalUserName } from '../../cli/user-name.ts';
 import { rolloutId } from '../../workflows/ids.ts';
-import { shellWord } from '../environment.ts';
+import { quoteShellArg } from '../environment.ts';
 import type { Devstack } from '../stack.ts';
-import type { Stage } from './environment.ts';
+import type { DemoEnvironment } from './environment.ts';
 
-type Workload = Stage['workload'];
+type Workload = DemoEnvironment['workload'];
 
 const getRolloutId = (workload: Workload): string => rolloutId({ kind: 'gamedeployment', ...workload });
 
 /** Arguments of the `temporal` CLI that send the resume signal. `by` appears in the rollout summary. */
-export function signalOf(workload: Workload, by: string): string[] {
+export function buildResumeSignalArgs(workload: Workload, by: string): string[] {
   const message = JSON.stringify({ by, step: 1 });
   return ['workflow', 'signal', '-w', getRolloutId(workload), '--name', 'resume', '--input', message];
 }
 
 /** The commands work regardless of the other terminal's PATH and of Temporal settings in `inherited`. */
-export function invitation(
+export function formatResumePrompt(
   { binaries, env, kubeconfig }: Pick<Devstack, 'binaries' | 'env' | 'kubeconfig'>,
   workload: Workload,
   inherited: NodeJS.ProcessEnv,
@@ -27,7 +27,7 @@ export function invitation(
   const { TEMPORAL_ADDRESS: address = '', TEMPORAL_NAMESPACE: namespace = '', TEMPORAL_UI: ui } = env;
   const envPrefix = buildEnvPrefix(inherited, env.TEMPORAL_CONFIG_FILE ?? '');
   const temporalCommand = [
-    ...[binaries.temporal, ...signalOf(workload, userName() ?? 'somebody')],
+    ...[binaries.temporal, ...buildResumeSignalArgs(workload, getLocalUserName() ?? 'somebody')],
     ...['--address', address, '--namespace', namespace],
   ];
   const holdfastCommand = [
@@ -36,8 +36,8 @@ export function invitation(
   ];
   return [
     'The canary is paused. Resume it from another terminal with one of:',
-    `  ${[...envPrefix, ...temporalCommand].map(shellWord).join(' ')}`,
-    `  ${[...envPrefix, ...holdfastCommand].map(shellWord).join(' ')}`,
+    `  ${[...envPrefix, ...temporalCommand].map(quoteShellArg).join(' ')}`,
+    `  ${[...envPrefix, ...holdfastCommand].map(quoteShellArg).join(' ')}`,
     `Workflow history: ${ui}/namespaces/${namespace}/workflows/${encodeURIComponent(getRolloutId(workload))}`,
     'Ctrl-C stops everything.',
   ].join('\n');

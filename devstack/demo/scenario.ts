@@ -1,12 +1,12 @@
 /** The demo scenario: deploy a lobby, change its image, and let the user (or `--yes`) resume the canary. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { RolloutFacts } from '../../cli/rollout-data.ts';
+import type { RolloutOverview } from '../../cli/rollout-data.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
-import type { Stage } from './environment.ts';
+import type { DemoEnvironment } from './environment.ts';
 import { type WatchOptions, watchRollout } from './live-view.ts';
-import { invitation, signalOf } from './resume-prompt.ts';
-import { summaryOf } from './summary.ts';
+import { buildResumeSignalArgs, formatResumePrompt } from './resume-prompt.ts';
+import { formatDemoSummary } from './summary.ts';
 
 const EXAMPLE = join(dirname(dirname(import.meta.dirname)), 'examples', 'lobby');
 const STEP_TIMEOUT_MS = 120_000;
@@ -14,61 +14,61 @@ const STEP_TIMEOUT_MS = 120_000;
 const RESUME_TIMEOUT_MS = 12 * 3_600_000;
 
 /** @throws Error if the rollout does not complete. */
-export async function tellStory(demo: Stage, autoResume: boolean): Promise<void> {
+export async function runDemoScenario(demo: DemoEnvironment, autoResume: boolean): Promise<void> {
   await deployLobby(demo);
   await changeImage(demo);
   await resumeRollout(demo, autoResume);
   const result = await waitForResult(demo);
-  console.log(`\n${summaryOf(result)}\n`);
+  console.log(`\n${formatDemoSummary(result)}\n`);
   if (result.outcome !== 'Completed') throw new Error(`the rollout ended as ${result.outcome}, not as Completed`);
 }
 
-async function deployLobby(demo: Stage): Promise<void> {
+async function deployLobby(demo: DemoEnvironment): Promise<void> {
   const hooks = await readFile(join(EXAMPLE, 'hooktemplates.yaml'), 'utf8');
   const path = join(demo.stack.dir, 'hooktemplates.yaml');
   await writeFile(path, hooks.replaceAll('lobby-admin.example:8080', demo.admin.address));
-  await demo.type('kubectl', 'apply', '-f', path, '-f', 'examples/lobby/gamedeployment.yaml');
+  await demo.runCommand('kubectl', 'apply', '-f', path, '-f', 'examples/lobby/gamedeployment.yaml');
   await watchRollout(demo, isReady, { what: 'readiness of the lobby', timeoutMs: STEP_TIMEOUT_MS });
-  await demo.type('kubectl', 'get', 'gamedeployment', 'lobby');
+  await demo.runCommand('kubectl', 'get', 'gamedeployment', 'lobby');
 }
 
-async function changeImage(demo: Stage): Promise<void> {
+async function changeImage(demo: DemoEnvironment): Promise<void> {
   const path = '/spec/template/spec/containers/0/image';
   const patch = JSON.stringify([{ op: 'replace', path, value: 'example/lobby:2' }]);
-  await demo.type('kubectl', 'patch', 'gamedeployment', 'lobby', '--type=json', '-p', patch);
+  await demo.runCommand('kubectl', 'patch', 'gamedeployment', 'lobby', '--type=json', '-p', patch);
   const options = { what: 'the canary pause', timeoutMs: STEP_TIMEOUT_MS };
   await watchRollout(demo, isAtManualPause, options);
 }
 
-async function resumeRollout(demo: Stage, autoResume: boolean): Promise<void> {
+async function resumeRollout(demo: DemoEnvironment, autoResume: boolean): Promise<void> {
   const { stack, workload } = demo;
   if (autoResume) {
-    await demo.type('temporal', ...signalOf(workload, 'demo'));
+    await demo.runCommand('temporal', ...buildResumeSignalArgs(workload, 'demo'));
     return;
   }
-  const footer = invitation(stack, workload, process.env);
+  const footer = formatResumePrompt(stack, workload, process.env);
   if (!process.stdout.isTTY) console.log(`\n${footer}\n`);
   const options: WatchOptions = { what: 'the resume command', timeoutMs: RESUME_TIMEOUT_MS, footer };
   await watchRollout(demo, (data) => !isAtManualPause(data), options);
 }
 
-async function waitForResult(demo: Stage): Promise<RolloutResult> {
-  const isFinished = (data: RolloutFacts) => data.rollout.from === 'result' && isReady(data);
+async function waitForResult(demo: DemoEnvironment): Promise<RolloutResult> {
+  const isFinished = (data: RolloutOverview) => data.rollout.from === 'result' && isReady(data);
   const { rollout } = await watchRollout(demo, isFinished, {
     what: 'the end of the rollout',
     timeoutMs: STEP_TIMEOUT_MS,
   });
-  await demo.type('kubectl', 'get', 'gamedeployment', 'lobby');
+  await demo.runCommand('kubectl', 'get', 'gamedeployment', 'lobby');
   if (rollout.from !== 'result') throw new Error('the rollout has no result');
   return rollout.result;
 }
 
-function isReady({ workload: { metadata, status } }: RolloutFacts): boolean {
+function isReady({ workload: { metadata, status } }: RolloutOverview): boolean {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return status?.observedGeneration === metadata.generation && ready?.status === 'True';
 }
 
-function isAtManualPause({ rollout }: RolloutFacts): boolean {
+function isAtManualPause({ rollout }: RolloutOverview): boolean {
   if (rollout.from !== 'run') return false;
   const { pause, stepIndex } = rollout.report.view;
   return pause !== undefined && pause.endsAtMs === undefined && stepIndex === 1;

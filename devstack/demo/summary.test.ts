@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { summaryOf } from './summary.ts';
+import { formatDemoSummary } from './summary.ts';
 
 test('lists the outcome, user and duration of each step', () => {
-  const text = summaryOf({
+  const text = formatDemoSummary({
     ...{ outcome: 'Completed', number: 2, fromRevision: 'lobby-a', toRevision: 'lobby-b' },
     ...{ startedAt: '2026-01-01T10:00:00.000Z', endedAt: '2026-01-01T10:00:20.500Z' },
     steps: [

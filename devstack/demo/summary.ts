@@ -1,9 +1,9 @@
 /** Formats a finished rollout as a table with the outcome, user and duration of each step. */
-import { table } from '../../cli/table.ts';
+import { formatTable } from '../../cli/table.ts';
 import type { RolloutResult, StepLogEntry } from '../../core/rollout/types.ts';
 
 /** The result has no trailing newline. */
-export function summaryOf(result: RolloutResult): string {
+export function formatDemoSummary(result: RolloutResult): string {
   const head = `Rollout ${result.number}, ${result.fromRevision} → ${result.toRevision}: ${result.outcome} in ${formatDuration(result)}`;
   const rows = result.steps.map((entry) => [
     String(entry.step),
@@ -12,7 +12,7 @@ export function summaryOf(result: RolloutResult): string {
     entry.by ?? '',
     formatDuration(entry),
   ]);
-  return `${head}\n\n${table(['STEP', 'WHAT', 'ENDED AS', 'BY', 'TOOK'], rows)}`;
+  return `${head}\n\n${formatTable(['STEP', 'WHAT', 'ENDED AS', 'BY', 'TOOK'], rows)}`;
 }
 
 function formatDuration({ startedAt, endedAt = startedAt }: Pick<StepLogEntry, 'startedAt' | 'endedAt'>): string {

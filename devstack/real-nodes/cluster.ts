@@ -9,7 +9,7 @@ import type { Log } from '../build.ts';
 import { waitForNode } from '../nodes.ts';
 import type { ProcessSpec, ServerProcess } from '../process.ts';
 import { run } from '../run.ts';
-import { answers, type ServerContext } from '../servers.ts';
+import { respondsOk, type ServerContext } from '../servers.ts';
 import { CONTROL_PLANE_IP, type NodeAddresses, nodeAddresses, SERVICE_CIDR } from './addresses.ts';
 import { busyboxImage } from './busybox.ts';
 import { Namespaces } from './namespaces.ts';
@@ -66,7 +66,7 @@ export class RealCluster {
     const storage = { filesystem: { rootdirectory: join(dir, 'registry') } };
     writeFileSync(config, JSON.stringify({ version: '0.1', storage, http: { addr: `:${ports.registry}` } }));
     await this.#start(this.network, 'registry', ['docker-registry', 'serve', config], () =>
-      answers(`http://${address}/v2/`),
+      respondsOk(`http://${address}/v2/`),
     );
     await publishImage(busyboxImage, `${address}/${BUSYBOX_IMAGE}`, this.#stopped.signal);
   }

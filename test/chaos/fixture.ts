@@ -11,9 +11,9 @@ import { childEnvironment } from '../../devstack/child-environment.ts';
 import { findPorts } from '../../devstack/ports.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
 import { HookTarget } from '../integration/hooks/hook-target.ts';
-import { keepHistory } from '../replay/save-history.ts';
-import { assertKept, judgeAuditLog, type Verdict } from '../support/audit/checker.ts';
-import { partitionIn } from '../support/audit/rollout-log.ts';
+import { saveHistory } from '../replay/save-history.ts';
+import { type AuditResult, assertNoViolations, checkAuditLog } from '../support/audit/checker.ts';
+import { findRolloutPartition } from '../support/audit/rollout-log.ts';
 import { type ControllerOptions, type SupervisedController, superviseController } from '../support/faults/process.ts';
 import { type FaultProxy, startFaultProxy } from '../support/faults/proxy.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
@@ -139,21 +139,21 @@ export class ChaosScene {
   }
 
   /** Every promise was kept at every write so far. @throws Error with the sentences of the broken ones. */
-  async assertKept(): Promise<Verdict['judged']> {
+  async assertKept(): Promise<AuditResult['checked']> {
     const rollouts = await this.#ended.read(this.client);
-    const verdict = await judgeAuditLog(this.stack.auditLogPath, {
+    const verdict = await checkAuditLog(this.stack.auditLogPath, {
       statusLagMs: STATUS_LAG_MS,
-      partitionOf: (at) => this.#firstPartitions.get(at.workload)?.(at.atMs) ?? partitionIn(rollouts, at),
+      partitionOf: (at) => this.#firstPartitions.get(at.workload)?.(at.atMs) ?? findRolloutPartition(rollouts, at),
     });
-    assertKept(verdict);
-    return verdict.judged;
+    assertNoViolations(verdict);
+    return verdict.checked;
   }
 
   /** Keeps a run's history for test/replay, where the environment asks for that. */
   async keepHistory(workflowId: string, name: string): Promise<void> {
     if (process.env.EXPORT_HISTORIES === undefined) return;
     const json = await this.temporal('workflow', 'show', '--workflow-id', workflowId, '--output', 'json');
-    keepHistory(name, json);
+    saveHistory(name, json);
   }
 }
 

@@ -93,7 +93,7 @@ function storyOf(writes: readonly CommittedWrite[], pod: Pod, type: string): { r
   const own = writes.filter((write) => isRunOf(write, pod, type));
   const created = own.filter(({ event, resource }) => resource === 'hookruns' && event.verb === 'create');
   const passed = own.find(({ event }) => (event.responseObject?.status as HookRun['status'])?.phase === 'Successful');
-  return { runs: created.map(({ key }) => key), passedAtMs: passed?.answeredMs ?? Number.NaN };
+  return { runs: created.map(({ key }) => key), passedAtMs: passed?.respondedMs ?? Number.NaN };
 }
 
 /** Each pod was asked until it said yes, and nobody asked again after that. */
@@ -126,8 +126,8 @@ test(`${REPLICAS} and ${IN_PLACE} pods with hooks that fail, err and succeed`, a
   expect(count.outages).toBeGreaterThan(0);
   // No pod went or was changed before its own hook had succeeded for its own attempt, and none was asked too early or twice.
   const judged = await chaos.scene.assertKept();
-  expect(judged.spending).toBeGreaterThanOrEqual(REPLICAS + IN_PLACE);
-  expect(judged.questions).toBeGreaterThanOrEqual(REPLICAS + 2 * IN_PLACE);
+  expect(judged.disruptions).toBeGreaterThanOrEqual(REPLICAS + IN_PLACE);
+  expect(judged.hookRuns).toBeGreaterThanOrEqual(REPLICAS + 2 * IN_PLACE);
   await chaos.scene.keepHistory(anew.workloadId, 'workload-hooks-killed');
   assertAskedInFull(await writesOf(anew), before, 'delete', 'pre-delete-step');
   assertAskedInFull(await writesOf(inPlace), kept, 'before', 'pre-inplace-step');

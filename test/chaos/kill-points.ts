@@ -62,7 +62,7 @@ export async function killAll(chaos: StaffedScene, killed: readonly Killed[]): P
     `${seconds} s, ${barrier.kills} kills, killed after ${sayNumbers(hit)}; judged ${JSON.stringify(judged)}`,
   );
   console.log(`writes of each: ${games.map((game) => writesOf(chaos, game)).join(' ')}`);
-  expect(judged.spending).toBeGreaterThanOrEqual(killed.reduce((sum, { takes }) => sum + takes, 0));
+  expect(judged.disruptions).toBeGreaterThanOrEqual(killed.reduce((sum, { takes }) => sum + takes, 0));
   expect(sayNumbers(killed.filter((each) => each.n <= each.sure && !hit.includes(each))), 'never come to').toBe('');
   expect(sayNumbers(hit.filter(({ n, beyond }) => n >= beyond)), 'there are more writes than numbers').toBe('');
   await Promise.all(games.map((game) => game.retire()));

@@ -47,7 +47,7 @@ if (IS_FULL) {
     await game.scale(2);
     await game.isUp(1);
     expect(count.kills).toBeGreaterThan(0);
-    expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(4);
+    expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(4);
   }, 600_000);
 
   test('200 pods in place', async () => {
@@ -61,6 +61,6 @@ if (IS_FULL) {
     const pods = await game.isUp(2);
     expect(restartsOf(pods).filter((restarts) => restarts !== 1)).toEqual([]);
     expect(count.kills).toBeGreaterThan(1);
-    expect((await chaos.scene.assertKept()).turns).toBeGreaterThanOrEqual(200);
+    expect((await chaos.scene.assertKept()).updates).toBeGreaterThanOrEqual(200);
   }, 600_000);
 }

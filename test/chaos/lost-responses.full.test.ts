@@ -26,7 +26,7 @@ test.each([
     await walkCanary(game);
     const mine = chaos.operator.proxy.writes.filter((write) => isOf(write, game));
     expect(mine.filter(({ outcome }) => outcome === 'dropped').length).toBeGreaterThan(5);
-    expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(5);
+    expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(5);
   },
   600_000,
 );
@@ -85,7 +85,7 @@ test('a write that comes 60 s late: create, W1, W2, W3, delete (report 33)', asy
     ...LATE.map(arriveLate),
     isAnswered('a create', () => created.write).then(() => creating.isUp(1)),
   ]);
-  expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(15);
+  expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(15);
 }, 600_000);
 
 async function arriveLate({ what, selectorFor, act, end }: Late): Promise<void> {

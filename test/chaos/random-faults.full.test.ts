@@ -1,7 +1,7 @@
 /** Whatever people do to workloads at random, on real servers and with a controller that dies: in the end each pod serves what was asked for last. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { GameScene } from '../integration/game-deployment/fixture.ts';
-import { judgeAuditLog } from '../support/audit/checker.ts';
+import { checkAuditLog } from '../support/audit/checker.ts';
 import { BadDay } from './random-faults.ts';
 
 /** HOLDFAST_BAD_DAYS=<from>-<to> plays others. */
@@ -27,8 +27,8 @@ it.concurrent.each(SEEDS)('bad day %i', async (seed) => {
 });
 
 it('no write of ours on these days broke a promise', async () => {
-  const { violations } = await judgeAuditLog(scene.stack.auditLogPath, { words: scene.words });
+  const { violations } = await checkAuditLog(scene.stack.auditLogPath, { commands: scene.words });
   // A judge hears of steps by the status, and a controller that dies writes none: partitions are judged by test/model/scenarios/random-scripts.test.ts.
-  const known = violations.filter(({ promise }) => promise !== 'partition');
-  expect(known.map(({ sentence }) => sentence)).toEqual([]);
+  const known = violations.filter(({ invariant }) => invariant !== 'partition');
+  expect(known.map(({ message }) => message)).toEqual([]);
 });

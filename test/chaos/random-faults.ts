@@ -16,7 +16,7 @@ import { hook } from '../integration/game-deployment/in-place-hooks.ts';
 import { gameDeployment, hookTemplate } from '../integration/game-deployment/manifests.ts';
 import { gameStatefulSet } from '../integration/game-stateful-set/manifests.ts';
 import { Random } from '../model/random.ts';
-import { HOOKS, MOST_REPLICAS, TYPES, VERBS } from '../model/scenarios/random-script.ts';
+import { HOOKS, MAX_REPLICAS, TYPES, USER_COMMANDS } from '../model/scenarios/random-script.ts';
 import { eventually } from '../support/eventually.ts';
 
 const NAME = 'lobby';
@@ -66,7 +66,7 @@ export class BadDay {
   /** One more edit says what is wanted, hooks answer well, and every pod serves that. */
   async end(): Promise<void> {
     this.#answerHooks(() => 10);
-    const replicas = 1 + this.#random.below(MOST_REPLICAS - 1);
+    const replicas = 1 + this.#random.below(MAX_REPLICAS - 1);
     const rollingUpdate = { partition: null, maxSurge: null, maxUnavailable: 1 };
     const budgets = this.#isSet ? { rollingUpdate } : rollingUpdate;
     const updateStrategy = { type: 'InplaceUpdate', paused: false, canary: null, ...budgets };
@@ -93,7 +93,7 @@ export class BadDay {
     this.#answerHooks((question) => (question % 3 === 0 ? 99 : 10));
     await this.#space.apply(hookTemplate('asked', this.#scene.target.origin + path));
     const hooks = random.chance(0.4) ? HOOKS.filter(() => random.chance(0.5)).map((name) => [name, hook('asked')]) : [];
-    const given = { replicas: 1 + random.below(MOST_REPLICAS - 1), ...Object.fromEntries(hooks) };
+    const given = { replicas: 1 + random.below(MAX_REPLICAS - 1), ...Object.fromEntries(hooks) };
     const podManagementPolicy = random.pick(['OrderedReady', 'Parallel'] as const);
     const manifest = this.#isSet
       ? gameStatefulSet(NAME, { ...given, podManagementPolicy, updateStrategy: this.#strategy() })
@@ -135,12 +135,12 @@ export class BadDay {
       () => this.#edit(this.#template(image())),
       () => this.#edit(this.#template(image())),
       () => this.#edit(this.#template(image(), { map: some(['desert', 'ice']) })),
-      () => this.#edit({ replicas: random.below(MOST_REPLICAS) }),
-      () => this.#edit({ replicas: random.below(MOST_REPLICAS) }),
+      () => this.#edit({ replicas: random.below(MAX_REPLICAS) }),
+      () => this.#edit({ replicas: random.below(MAX_REPLICAS) }),
       () => this.#edit({ updateStrategy: { paused: random.chance(0.5) } }),
       () => this.#edit({ updateStrategy: { canary: null, ...this.#strategy() } }),
-      () => this.#say(some(VERBS)),
-      () => this.#say(some(VERBS)),
+      () => this.#say(some(USER_COMMANDS)),
+      () => this.#say(some(USER_COMMANDS)),
       () => this.#deletePod(),
       () => this.#killController(),
       () => this.#makeAnew(),

@@ -37,7 +37,7 @@ const podsTouched = (writes: readonly WriteRecord[], game: Game): Set<string | u
 async function assertUpdated(game: Game): Promise<void> {
   expect((await game.result()).outcome).toBe('Completed');
   await assertRestartedOnce(game);
-  expect((await scene.assertKept()).spending).toBeGreaterThan(0);
+  expect((await scene.assertKept()).disruptions).toBeGreaterThan(0);
 }
 
 test.each(['withhold', 'cut'] as const)(

@@ -158,7 +158,7 @@ test('answers that are lost, and writes that come 60 s late when their name has 
     expect(droppedOf(game), game.namespace).toBeGreaterThan(3);
   });
   await Promise.all([...unanswered, ...deeds, ...LATE.map(arriveLate)]);
-  expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(26);
+  expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(26);
 }, 600_000);
 
 const droppedOf = (game: Game): number =>
@@ -189,5 +189,5 @@ test('the pod watch brings nothing for 20 s in a rolling update, in a scale-in, 
   proxy.resumeWatch('pods');
   await Promise.all([rolling.isUp(2), shrunk, ...words]);
   expect((await rolling.result()).outcome).toBe('Completed');
-  expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(13);
+  expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(13);
 }, 600_000);

@@ -73,8 +73,8 @@ async function sweep(batch: Batch): Promise<number[]> {
   console.log(`${seconds} s, ${barrier.kills} kills, killed after ${hit}; judged ${JSON.stringify(judged)}`);
   const { to, spare = 0 } = batch;
   expect(hit).toEqual(expect.arrayContaining(numbersOf({ ...batch, to: to - spare })));
-  expect(judged.spending).toBeGreaterThanOrEqual(5 * games.length);
-  expect(judged.known).toBeGreaterThanOrEqual(5 * games.length);
+  expect(judged.disruptions).toBeGreaterThanOrEqual(5 * games.length);
+  expect(judged.knownPartitions).toBeGreaterThanOrEqual(5 * games.length);
   await Promise.all(games.map((game) => game.retire()));
   return hit;
 }

@@ -190,5 +190,5 @@ test.concurrent.each(ABORTED)(
 );
 
 test('no write in any of these broke a promise', async () => {
-  expect((await chaos.scene.assertKept()).spending).toBeGreaterThanOrEqual(IS_FULL ? 100 : 40);
+  expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(IS_FULL ? 100 : 40);
 });

@@ -7,7 +7,7 @@ import type { Condition, Pod } from '../../crds/kubernetes.ts';
 /** Start time of every simulation. */
 export const EPOCH_MS = 1_767_225_600_000;
 
-export type WriteAnswer = 'ok' | 'conflict' | 'notFound' | 'exists' | 'rejected';
+export type WriteResult = 'ok' | 'conflict' | 'notFound' | 'exists' | 'rejected';
 
 export interface Change {
   version: number;
@@ -39,7 +39,7 @@ export const conditionAt = (
   ...overrides,
 });
 
-export function claimsOf({ spec }: Pod): string[] {
+export function getMountedClaims({ spec }: Pod): string[] {
   const volumes = (spec.volumes ?? []) as { persistentVolumeClaim?: { claimName: string } }[];
   return volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 }
@@ -49,7 +49,7 @@ export class ModelApi {
   readonly claims = new Map<string, { isTerminating: boolean }>();
   readonly history: Change[] = [];
   /** Nodes whose kubelets make no progress. */
-  readonly lostNodes = new Set<string>();
+  readonly unreachableNodes = new Set<string>();
   /** When each unreachable node last recovered. */
   readonly #recoveredAtMs = new Map<string, number>();
   /** False simulates an exhausted quota: every pod create is rejected. */
@@ -71,7 +71,7 @@ export class ModelApi {
     this.history.push({ version: this.#version, atMs: this.nowMs, name, pod: stored });
   }
 
-  create(pod: Pod): WriteAnswer {
+  create(pod: Pod): WriteResult {
     if (this.pods.has(pod.metadata.name)) return 'exists';
     if (!this.admitsPods) return 'rejected';
     const uid = `${pod.metadata.name}/${this.#version}`;
@@ -81,7 +81,7 @@ export class ModelApi {
   }
 
   /** Applies `change` only if the uid and resourceVersion preconditions match. */
-  patch(name: string, expected: { uid: string; resourceVersion: string }, change: (pod: Pod) => Pod): WriteAnswer {
+  patch(name: string, expected: { uid: string; resourceVersion: string }, change: (pod: Pod) => Pod): WriteResult {
     const pod = this.pods.get(name);
     if (pod === undefined) return 'notFound';
     if (pod.metadata.uid !== expected.uid || pod.metadata.resourceVersion !== expected.resourceVersion)
@@ -90,36 +90,37 @@ export class ModelApi {
     return 'ok';
   }
 
-  makeClaims(names: readonly string[]): void {
+  ensureClaims(names: readonly string[]): void {
     for (const name of names) if (!this.claims.has(name)) this.claims.set(name, { isTerminating: false });
   }
 
   /** Simulates PVC protection: removes terminating claims that no scheduled pod mounts. */
-  dropClaims(): void {
+  finalizeClaims(): void {
     if (this.claims.size === 0) return;
-    const used = new Set([...this.pods.values()].filter(isScheduled).flatMap(claimsOf));
+    const used = new Set([...this.pods.values()].filter(isScheduled).flatMap(getMountedClaims));
     for (const [name, { isTerminating }] of this.claims) if (isTerminating && !used.has(name)) this.claims.delete(name);
   }
 
   /** Returns false if the node was already reachable. */
-  findNode(name: string): boolean {
-    const wasUnreachable = this.lostNodes.delete(name);
+  recoverNode(name: string): boolean {
+    const wasUnreachable = this.unreachableNodes.delete(name);
     if (wasUnreachable) this.#recoveredAtMs.set(name, this.nowMs);
     return wasUnreachable;
   }
 
   /** Whether the node was unreachable at any time after `sinceMs`. */
-  isLostSince(name: string, sinceMs: number): boolean {
-    return this.lostNodes.has(name) || (this.#recoveredAtMs.get(name) ?? 0) > sinceMs;
+  wasUnreachableSince(name: string, sinceMs: number): boolean {
+    return this.unreachableNodes.has(name) || (this.#recoveredAtMs.get(name) ?? 0) > sinceMs;
   }
 
-  hasClaims = (pod: Pod): boolean => claimsOf(pod).every((name) => this.claims.get(name)?.isTerminating === false);
+  hasClaims = (pod: Pod): boolean =>
+    getMountedClaims(pod).every((name) => this.claims.get(name)?.isTerminating === false);
 
   /**
    * Marks a Running pod as terminating, for the kubelet to remove. Other pods and force deletes are removed
    * immediately.
    */
-  delete(name: string, expected: { uid: string; resourceVersion: string }, force = false): WriteAnswer {
+  delete(name: string, expected: { uid: string; resourceVersion: string }, force = false): WriteResult {
     const pod = this.pods.get(name);
     if (pod === undefined) return 'notFound';
     if (pod.metadata.uid !== expected.uid || pod.metadata.resourceVersion !== expected.resourceVersion)
@@ -133,7 +134,7 @@ export class ModelApi {
     return 'ok';
   }
 
-  openGate(pod: Pod): Pod {
+  openReadinessGate(pod: Pod): Pod {
     return withCondition(pod, conditionAt(READINESS_GATE, 'True', this.nowMs));
   }
 }

@@ -4,11 +4,11 @@
  */
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { EPOCH_MS } from './api-server.ts';
-import type { Demand } from './desired-state.ts';
+import type { ModelWorkload } from './desired-state.ts';
 import { BROKEN_REVISION } from './fixtures.ts';
-import { DEPLOYMENT, type Game } from './kinds.ts';
+import { DEPLOYMENT, type ModelKind } from './kinds.ts';
 import { Random } from './random.ts';
-import { Walk } from './simulation.ts';
+import { Simulation } from './simulation.ts';
 
 const STEPS_WITH_FAULTS = 14;
 const TIMEOUT_S = 300;
@@ -17,16 +17,16 @@ const IDLE_S = 45;
 const MAX_REPORTED = 3;
 
 class ConvergenceRun {
-  readonly #simulation: Walk;
-  readonly #workload: Demand;
+  readonly #simulation: Simulation;
+  readonly #workload: ModelWorkload;
   readonly #kubelets: Random;
 
-  constructor(seed: number, kind: Game) {
-    let workload: Demand | undefined;
-    this.#simulation = new Walk(seed, {
-      judge: kind.judge,
-      demand: (env) => {
-        workload = kind.demand(env);
+  constructor(seed: number, kind: ModelKind) {
+    let workload: ModelWorkload | undefined;
+    this.#simulation = new Simulation(seed, {
+      createChecker: kind.createChecker,
+      createWorkload: (env) => {
+        workload = kind.createWorkload(env);
         return workload;
       },
     });
@@ -35,12 +35,12 @@ class ConvergenceRun {
   }
 
   run(): string[] {
-    for (let step = 0; step < STEPS_WITH_FAULTS; step += 1) this.#simulation.stormyStep();
-    this.#workload.calm();
-    this.#workload.speak();
+    for (let step = 0; step < STEPS_WITH_FAULTS; step += 1) this.#simulation.stepWithFaults();
+    this.#workload.stopFaults();
+    this.#workload.advanceRollout();
     const isIdle = this.#settle();
     const errors = isIdle ? this.#checkFinalState() : [`still writing after ${TIMEOUT_S} s: ${this.#describe()}`];
-    return [...this.#simulation.judge.violations, ...errors];
+    return [...this.#simulation.checker.violations, ...errors];
   }
 
   /** Returns false if pods are still being written at the timeout. */
@@ -49,7 +49,7 @@ class ConvergenceRun {
     let idleSince = 0;
     let version = api.version;
     for (let second = 0; second < TIMEOUT_S; second += 1) {
-      this.#simulation.quietStep(this.#kubelets, true);
+      this.#simulation.stepWithoutFaults(this.#kubelets, true);
       if (api.version !== version) idleSince = second;
       version = api.version;
       if (second - idleSince >= IDLE_S) return true;
@@ -61,10 +61,10 @@ class ConvergenceRun {
   #checkFinalState(): string[] {
     const { moves, reached, blockers } = this.#planFromLiveState();
     if (moves.length > 0) return [`planned moves are never applied: ${this.#describe()}`];
-    const isAchievable = this.#workload.isMoving && this.#workload.target !== BROKEN_REVISION;
+    const isAchievable = this.#workload.canUpdatePods && this.#workload.target !== BROKEN_REVISION;
     if (!isAchievable || blockers.some(({ reason }) => reason === 'FailedScale')) return [];
     const unready = this.#active().filter((pod) => !isReady(pod));
-    const isDone = reached && unready.length === 0 && this.#workload.isInOrder(this.#active());
+    const isDone = reached && unready.length === 0 && this.#workload.hasValidIndexes(this.#active());
     return isDone ? [] : [`stopped before reaching the desired state: ${this.#describe()}`];
   }
 
@@ -79,14 +79,14 @@ class ConvergenceRun {
     const pods = this.#active().map(
       (pod) => `${pod.metadata.name} ${revisionOf(pod)}${isReady(pod) ? '' : ' not ready'}`,
     );
-    const desired = { ...this.#workload.asked, ...resolved, reached };
+    const desired = { ...this.#workload.desiredState, ...resolved, reached };
     const t = (this.#simulation.api.nowMs - EPOCH_MS) / 1000;
     return JSON.stringify({ t, asked: desired, pods, moves, blockers, issued: this.#simulation.state.issued });
   }
 }
 
 /** Returns a message for each of the first few seeds in [from, to) that do not converge to the desired state. */
-export function restlessWalks(from: number, to: number, kind: Game = DEPLOYMENT): string[] {
+export function findConvergenceFailures(from: number, to: number, kind: ModelKind = DEPLOYMENT): string[] {
   const failures: string[] = [];
   for (let seed = from; seed < to && failures.length < MAX_REPORTED; seed += 1) {
     const errors = new ConvergenceRun(seed, kind).run();

@@ -1,6 +1,6 @@
 /** A simulated GameDeployment with a random spec and random edits. */
 
-import { indexOf, indexRequestOf } from '../../core/pods/pod-index.ts';
+import { getPodIndex, parseIndexRequest } from '../../core/pods/pod-index.ts';
 import {
   INDEX_ON_ANNOTATION,
   INDEX_RANGE_ANNOTATION,
@@ -12,18 +12,22 @@ import { resolveBudgets } from '../../core/workload/plan/limits.ts';
 import type { Plan, Revision } from '../../core/workload/plan/types.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { Demand, type Facts, type Surroundings } from './desired-state.ts';
-import { Verdicts } from './hook-results.ts';
+import { type ModelEnvironment, type ModelObservation, ModelWorkload } from './desired-state.ts';
+import { RandomHooks } from './hook-results.ts';
 
 const MAX_REPLICAS = 5;
 
-export class DeploymentDemand extends Demand<GameDeployment> {
+export class ModelDeployment extends ModelWorkload<GameDeployment> {
   protected workload: GameDeployment;
 
-  constructor(env: Surroundings, fakeHooks = new Verdicts(env.random)) {
+  constructor(env: ModelEnvironment, fakeHooks = new RandomHooks(env.random)) {
     super(env);
-    const hooks = this.hook(fakeHooks);
-    const updateStrategy = { type: this.type(), ...this.budgets(), inPlaceUpdateStrategy: this.inPlace() };
+    const hooks = this.installHooks(fakeHooks);
+    const updateStrategy = {
+      type: this.randomUpdateType(),
+      ...this.randomBudgets(),
+      inPlaceUpdateStrategy: this.randomInPlaceStrategy(),
+    };
     const disableReadinessGate = env.random.chance(0.2);
     const createBatch = env.random.chance(0.3) ? { createBatch: 1 + env.random.below(3) } : {};
     const spec = {
@@ -35,18 +39,18 @@ export class DeploymentDemand extends Demand<GameDeployment> {
     };
     const metadata = { name: 'lobby', uid: 'lobby', annotations: this.#randomIndexAnnotations() };
     this.workload = { kind: 'GameDeployment', metadata, spec } as unknown as GameDeployment;
-    this.announce();
+    this.recordSpec();
   }
 
   #randomIndexAnnotations(): Record<string, string> {
-    const { random } = this.world;
+    const { random } = this.env;
     if (!random.chance(0.3)) return {};
     const podStartIndex = random.below(3);
     const range = { podStartIndex, podEndIndex: podStartIndex + MAX_REPLICAS + random.below(3) };
     return { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: JSON.stringify(range) };
   }
 
-  plan(observation: Facts): Plan {
+  plan(observation: ModelObservation): Plan {
     return planGameDeployment(this.planInput(observation));
   }
 
@@ -56,18 +60,18 @@ export class DeploymentDemand extends Demand<GameDeployment> {
   }
 
   #randomPodNames(): string[] {
-    return [...this.world.api.pods.keys()].filter(() => this.world.random.chance(0.4));
+    return [...this.env.api.pods.keys()].filter(() => this.env.random.chance(0.4));
   }
 
-  protected promised() {
+  protected getLimits() {
     const { replicas = 1, updateStrategy = {} } = this.spec;
     return { replicas, ...resolveBudgets(updateStrategy, replicas), listed: this.#podsToDelete };
   }
 
   edit(): void {
-    const { random } = this.world;
-    const type = random.chance(0.2) ? { type: this.type() } : {};
-    const updateStrategy = { ...this.spec.updateStrategy, ...type, ...this.budgets() };
+    const { random } = this.env;
+    const type = random.chance(0.2) ? { type: this.randomUpdateType() } : {};
+    const updateStrategy = { ...this.spec.updateStrategy, ...type, ...this.randomBudgets() };
     const replicas = random.below(MAX_REPLICAS + 1);
     const podsToDelete = random.chance(0.3) ? this.#randomPodNames() : this.#podsToDelete;
     const spec = {
@@ -77,7 +81,7 @@ export class DeploymentDemand extends Demand<GameDeployment> {
       scaleStrategy: { ...this.spec.scaleStrategy, podsToDelete },
     };
     this.workload = { ...this.workload, spec };
-    this.announce();
+    this.recordSpec();
   }
 
   newPod(name: string, { name: revision, template }: Revision): Pod {
@@ -91,18 +95,20 @@ export class DeploymentDemand extends Demand<GameDeployment> {
 
   protected isComplete(active: Pod[]): boolean {
     const isListed = active.some(({ metadata }) => this.#podsToDelete.includes(metadata.name));
-    return !isListed && active.length === (this.spec.replicas ?? 1) && (!this.isMoving || this.isInOrder(active));
+    return (
+      !isListed && active.length === (this.spec.replicas ?? 1) && (!this.canUpdatePods || this.hasValidIndexes(active))
+    );
   }
 
   /**
    * With indexing enabled, each pod must have a unique index in range. A duplicate from a late create must be replaced.
    */
-  override isInOrder(active: Pod[]): boolean {
+  override hasValidIndexes(active: Pod[]): boolean {
     const { annotations } = this.workload.metadata;
-    const request = indexRequestOf({ metadata: { name: 'lobby', annotations } }, 0);
+    const request = parseIndexRequest({ metadata: { name: 'lobby', annotations } }, 0);
     if (request.kind !== 'range') return true;
     const { start, end } = request.range;
-    const indexes = active.map(indexOf).filter((index = -1) => index >= start && index < end);
+    const indexes = active.map(getPodIndex).filter((index = -1) => index >= start && index < end);
     return new Set(indexes).size === active.length;
   }
 }

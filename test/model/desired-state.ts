@@ -6,22 +6,22 @@
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { isPercent } from '../../core/util/int-or-percent.ts';
 import { isCreatedInFull } from '../../core/workload/plan/create-batch.ts';
-import { strayRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
-import { partitionInForce } from '../../core/workload/plan/limits.ts';
+import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
+import { getActivePartition } from '../../core/workload/plan/limits.ts';
 import type { Allowance, Move, Plan, PlanInput, Revision } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi } from './api-server.ts';
 import { LAST_REVISION, NODES, REVISIONS, STABLE_REVISION } from './fixtures.ts';
-import type { Verdicts } from './hook-results.ts';
-import { GRACE_MS, type Judge, type SpecAt } from './invariants.ts';
-import { disturb } from './kubelet.ts';
-import { beginsUpdate, Holds } from './post-update-blocks.ts';
+import type { RandomHooks } from './hook-results.ts';
+import { GRACE_MS, type InvariantChecker, type SpecAt } from './invariants.ts';
+import { disruptRandomPod } from './kubelet.ts';
+import { beginsUpdate, PostUpdateBlocks } from './post-update-blocks.ts';
 import type { Random } from './random.ts';
 
-export interface Surroundings {
+export interface ModelEnvironment {
   api: ModelApi;
-  judge: Judge;
+  checker: InvariantChecker;
   random: Random;
 }
 
@@ -35,23 +35,23 @@ const TYPES: UpdateType[] = [
 ];
 
 /** The planner input that comes from observing the cluster. */
-export type Facts = Pick<PlanInput, 'pods' | 'unresolved' | 'issued'>;
+export type ModelObservation = Pick<PlanInput, 'pods' | 'unresolved' | 'issued'>;
 
-export abstract class Demand<W extends GameWorkload = GameWorkload> {
-  protected readonly world: Surroundings;
+export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
+  protected readonly env: ModelEnvironment;
   protected abstract workload: W;
   protected allowance: Allowance | null = null;
   /** Undefined in scenarios, which script their own hook results. */
-  protected verdicts?: Verdicts;
-  #blocks?: Holds;
+  protected fakeHooks?: RandomHooks;
+  #blocks?: PostUpdateBlocks;
   #lastInput?: PlanInput<W>;
 
-  constructor(env: Surroundings) {
-    this.world = env;
+  constructor(env: ModelEnvironment) {
+    this.env = env;
   }
 
   /** Runs the production planner for this kind. */
-  abstract plan(observation: Facts): Plan;
+  abstract plan(observation: ModelObservation): Plan;
   /** Simulates a user editing the spec. */
   abstract edit(): void;
   /** Builds the body of a pod create request. */
@@ -59,14 +59,14 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
   /** The kind-specific part of `isConverged`: every replica exists and no unwanted pod remains. */
   protected abstract isComplete(active: Pod[]): boolean;
   /** Checks the pod indexes in the final state. Only GameDeployments have them. */
-  isInOrder(_active: Pod[]): boolean {
+  hasValidIndexes(_active: Pod[]): boolean {
     return true;
   }
 
   /** The kind-specific values that the checker needs from the spec. */
-  protected abstract promised(): Omit<
+  protected abstract getLimits(): Omit<
     SpecAt,
-    'sinceMs' | 'partition' | 'target' | 'stable' | 'isByHand' | 'isByShare' | 'isPaused' | 'createBatch'
+    'sinceMs' | 'partition' | 'target' | 'stable' | 'isOnDelete' | 'isPercentPartition' | 'isPaused' | 'createBatch'
   >;
 
   get spec(): W['spec'] {
@@ -74,7 +74,7 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
   }
 
   /** Whether the controller may update pods now. */
-  get isMoving(): boolean {
+  get canUpdatePods(): boolean {
     return this.allowance !== null && !this.isPaused() && this.spec.updateStrategy?.type !== 'OnDelete';
   }
 
@@ -87,44 +87,44 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
   }
 
   /** For failure messages. */
-  get asked(): object {
+  get desiredState(): object {
     return { ...this.allowance, spec: this.spec, annotations: this.workload.metadata.annotations };
   }
 
   /** Favors InplaceUpdate if there is a post-update hook, so that the hook is exercised. */
-  protected type(): UpdateType {
-    const { random } = this.world;
-    const hasPostUpdateHook = this.verdicts?.strategies.postInplaceUpdateStrategy !== undefined;
+  protected randomUpdateType(): UpdateType {
+    const { random } = this.env;
+    const hasPostUpdateHook = this.fakeHooks?.strategies.postInplaceUpdateStrategy !== undefined;
     return hasPostUpdateHook && random.chance(0.7) ? 'InplaceUpdate' : random.pick(TYPES)!;
   }
 
-  protected inPlace() {
-    const { random } = this.world;
+  protected randomInPlaceStrategy() {
+    const { random } = this.env;
     const policy = random.pick(['DisOrdered', 'OrderedReady', 'OrderedUpdated'] as const);
     return { policy, gracePeriodSeconds: random.chance(0.3) ? 5 : 0 };
   }
 
-  protected budgets() {
-    const { random } = this.world;
+  protected randomBudgets() {
+    const { random } = this.env;
     const maxSurge = random.below(3);
     return { maxSurge, maxUnavailable: maxSurge > 0 && random.chance(0.5) ? 0 : 1 + random.below(2) };
   }
 
-  protected announce(): void {
-    const { api, judge: checker } = this.world;
+  protected recordSpec(): void {
+    const { api, checker } = this.env;
     const { target, stable, allowance, workload } = this;
     const partition = allowance?.partition ?? 0;
     const isOnDelete = this.spec.updateStrategy?.type === 'OnDelete';
-    const isPercentPartition = isPercent(partitionInForce({ allowance, workload }) ?? 0);
+    const isPercentPartition = isPercent(getActivePartition({ allowance, workload }) ?? 0);
     const rollout = {
-      partition: this.keptOld(partition),
+      partition: this.countKeptOld(partition),
       target,
       stable,
-      isByHand: isOnDelete,
-      isByShare: isPercentPartition,
+      isOnDelete,
+      isPercentPartition,
     };
     const isPaused = this.isPaused();
-    checker.specChanged({ sinceMs: api.nowMs, ...this.promised(), ...rollout, isPaused, ...this.#batch() });
+    checker.recordSpec({ sinceMs: api.nowMs, ...this.getLimits(), ...rollout, isPaused, ...this.#batch() });
   }
 
   protected isPaused(): boolean {
@@ -132,7 +132,7 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
   }
 
   /** The number of old pods that this partition keeps. */
-  protected keptOld(partition: Allowance['partition']): number {
+  protected countKeptOld(partition: Allowance['partition']): number {
     return Number(partition);
   }
 
@@ -145,64 +145,65 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
   protected isCreated = (): boolean => this.workload.status?.createdInFull === true;
 
   /** Installs the fake hooks and returns the spec fields that configure them. */
-  protected hook(fakeHooks: Verdicts): Verdicts['strategies'] {
-    this.verdicts = fakeHooks;
-    this.#blocks = new Holds(this.world.api, fakeHooks);
+  protected installHooks(fakeHooks: RandomHooks): RandomHooks['strategies'] {
+    this.fakeHooks = fakeHooks;
+    this.#blocks = new PostUpdateBlocks(this.env.api, fakeHooks);
     return fakeHooks.strategies;
   }
 
   /** Simulates the status write and the cleanup of unused HookRuns. */
   report({ counts, reached }: Plan): void {
-    const blockingRun = reached ? this.#blocks?.since(this.world.api.nowMs - GRACE_MS) : undefined;
-    if (blockingRun !== undefined) this.world.judge.held('step completion', blockingRun.metadata.name);
-    if (this.#lastInput !== undefined) this.verdicts?.remove(strayRuns(this.#lastInput));
+    const blockingRun = reached ? this.#blocks?.findBlockingRun(this.env.api.nowMs - GRACE_MS) : undefined;
+    if (blockingRun !== undefined) this.env.checker.reportIgnoredFailure('step completion', blockingRun.metadata.name);
+    if (this.#lastInput !== undefined) this.fakeHooks?.remove(findUnusedHookRuns(this.#lastInput));
     if (this.isCreated() || !isCreatedInFull({ workload: this.workload }, counts)) return;
     this.workload = { ...this.workload, status: { createdInFull: true } };
-    this.announce();
+    this.recordSpec();
   }
 
   /** Evicts, deletes or crashes a random pod. */
-  harm(): void {
-    const { api, judge: checker, random } = this.world;
-    const name = disturb(api, random);
-    if (name !== undefined) checker.harmed(`${name}/${api.version}`);
+  injectDisruption(): void {
+    const { api, checker, random } = this.env;
+    const name = disruptRandomPod(api, random);
+    if (name !== undefined) checker.recordDisruption(`${name}/${api.version}`);
   }
 
   /** Checks that a write neither bypasses a lifecycle hook nor ignores a failed post-update hook. */
-  writing(pod: Pod, move: Move, sentMs: number): void {
-    const { judge: checker } = this.world;
-    if (this.verdicts?.isPassedOver(this.workload, pod, move)) checker.passedOver(pod, move.act);
-    const blockingRun = beginsUpdate(pod, move) ? this.#blocks?.since(sentMs - GRACE_MS) : undefined;
-    if (blockingRun !== undefined) checker.held(`${move.act} of ${pod.metadata.name}`, blockingRun.metadata.name);
+  beforeWrite(pod: Pod, move: Move, sentMs: number): void {
+    const { checker } = this.env;
+    if (this.fakeHooks?.bypassesHook(this.workload, pod, move)) checker.reportBypassedHook(pod, move.act);
+    const blockingRun = beginsUpdate(pod, move) ? this.#blocks?.findBlockingRun(sentMs - GRACE_MS) : undefined;
+    if (blockingRun !== undefined)
+      checker.reportIgnoredFailure(`${move.act} of ${pod.metadata.name}`, blockingRun.metadata.name);
   }
 
   /** Starts the hook named by a mark, the pod annotation that records a chosen move. */
-  hookAsked(pod: Pod, { mark }: Extract<Move, { act: 'mark' }>): void {
-    this.verdicts?.ask(this.workload, pod, mark, this.world.api.nowMs);
+  startHook(pod: Pod, { mark }: Extract<Move, { act: 'mark' }>): void {
+    this.fakeHooks?.start(this.workload, pod, mark, this.env.api.nowMs);
   }
 
   /** `after` is undefined if the write deleted the pod. */
-  written(before: Pod, after?: Pod): void {
-    this.verdicts?.drop(before, after);
+  afterWrite(before: Pod, after?: Pod): void {
+    this.fakeHooks?.cleanUp(before, after);
   }
 
-  hookEnded({ hookRun }: Extract<Move, { act: 'end-hook' }>): void {
-    this.verdicts?.end(hookRun);
+  terminateHook({ hookRun }: Extract<Move, { act: 'end-hook' }>): void {
+    this.fakeHooks?.terminate(hookRun);
   }
 
-  speakOfHooks(): void {
-    const { api } = this.world;
-    this.verdicts?.speak([...api.pods.keys()], api.nowMs);
+  sendRandomHookCommand(): void {
+    const { api } = this.env;
+    this.fakeHooks?.sendRandomCommand([...api.pods.keys()], api.nowMs);
   }
 
   /** Repairs injected failures and stops hooks from failing, so that the workload can converge. */
-  calm(): void {
-    this.verdicts?.retry(this.world.api.nowMs);
+  stopFaults(): void {
+    this.fakeHooks?.retry(this.env.api.nowMs);
   }
 
   /** Simulates rollout progress by setting a random allowance. */
-  speak(): void {
-    const { random } = this.world;
+  advanceRollout(): void {
+    const { random } = this.env;
     const revision = random.pick(['r1', 'r2', 'r2', 'r3', 'r4'])!;
     const partition = random.chance(0.5) ? 0 : random.below(6);
     this.#setAllowance({
@@ -213,15 +214,15 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
   }
 
   /** Allows every pod to be updated to `LAST_REVISION`. */
-  speakLast(): void {
+  allowFinalRevision(): void {
     this.#setAllowance({ revision: LAST_REVISION, partition: 0, paused: false });
   }
 
   /**
    * Under OnDelete, simulates a user deleting one old pod. Unready pods go first; ready ones only if no pod is missing.
    */
-  deleteByHand(): void {
-    const { api, judge: checker } = this.world;
+  deleteOldPodAsUser(): void {
+    const { api, checker } = this.env;
     const { updateStrategy, replicas = 1 } = this.spec;
     const active = [...api.pods.values()].filter(isActive);
     const old = active.filter((pod) => revisionOf(pod) !== LAST_REVISION);
@@ -230,24 +231,24 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
     if (updateStrategy?.type !== 'OnDelete' || next === undefined || !isSettled) return;
     const { name, uid = '', resourceVersion = '' } = next.metadata;
     api.delete(name, { uid, resourceVersion });
-    checker.harmed(uid);
+    checker.recordDisruption(uid);
   }
 
   #setAllowance(allowance: Allowance): void {
     this.allowance = allowance;
-    this.verdicts?.noteTarget(allowance.revision, this.world.api.nowMs);
-    this.#blocks?.noteTarget(allowance.revision);
-    this.announce();
+    this.fakeHooks?.setTarget(allowance.revision, this.env.api.nowMs);
+    this.#blocks?.setTarget(allowance.revision);
+    this.recordSpec();
   }
 
-  isAtRest(): boolean {
-    const active = [...this.world.api.pods.values()].filter(isActive);
+  isConverged(): boolean {
+    const active = [...this.env.api.pods.values()].filter(isActive);
     const isDone = active.every((pod) => revisionOf(pod) === LAST_REVISION && isReady(pod));
     return isDone && this.isComplete(active);
   }
 
-  protected planInput(observation: Facts): PlanInput<W> {
-    this.verdicts?.pass(this.world.api.nowMs);
+  protected planInput(observation: ModelObservation): PlanInput<W> {
+    this.fakeHooks?.advanceTo(this.env.api.nowMs);
     this.#lastInput = {
       ...observation,
       workload: this.workload,
@@ -256,12 +257,12 @@ export abstract class Demand<W extends GameWorkload = GameWorkload> {
       stableRevision: this.stable,
       allowance: this.allowance,
       nodes: NODES,
-      hookRuns: this.verdicts?.runs ?? [],
-      hookTemplates: this.verdicts?.templates ?? {},
+      hookRuns: this.fakeHooks?.runs ?? [],
+      hookTemplates: this.fakeHooks?.templates ?? {},
       backOff: { count: 0, untilMs: 0 },
-      gates: this.verdicts?.gates ?? {},
-      nowMs: this.world.api.nowMs,
-      seed: String(this.world.random.next()),
+      gates: this.fakeHooks?.decisions ?? {},
+      nowMs: this.env.api.nowMs,
+      seed: String(this.env.random.next()),
     };
     return this.#lastInput;
   }

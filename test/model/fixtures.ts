@@ -42,7 +42,7 @@ export const REVISIONS = [
   revision('r6', 6, ['game:1', 'side:1'], { 'kubectl.kubernetes.io/restartedAt': '2026-01-01T00:00:00Z' }),
   withLongerGracePeriod(revision('r7', 7, ['game:1', 'side:1'])),
 ];
-export const BY_NAME = new Map(REVISIONS.map((item) => [item.name, item]));
+export const REVISIONS_BY_NAME = new Map(REVISIONS.map((item) => [item.name, item]));
 export const NODES = { n1: { ready: true }, n2: { ready: true } };
 
 /** The initial revision of every simulation. */

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { seedCount } from '../support/tier.ts';
-import { brokenWalks, WALKS } from './run-seeds.ts';
+import { findFailingSeeds, SIMULATION_COUNT } from './run-seeds.ts';
 
 const PARTS = 10;
-const SIZE = seedCount(WALKS / 2 / PARTS);
-const START = 1 + WALKS / 2;
+const SIZE = seedCount(SIMULATION_COUNT / 2 / PARTS);
+const START = 1 + SIMULATION_COUNT / 2;
 
 it.each(Array.from({ length: PARTS }, (_, part) => part))(
   'GameDeployment simulations violate no invariant, second half, part %i',
   (part) => {
-    expect(brokenWalks(START + part * SIZE, START + (part + 1) * SIZE)).toEqual([]);
+    expect(findFailingSeeds(START + part * SIZE, START + (part + 1) * SIZE)).toEqual([]);
   },
 );

@@ -6,16 +6,20 @@
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
-import { GATE_VERBS, type GateVerb, takeGateWord } from '../../core/workload/hook-commands.ts';
-import { spends } from '../../core/workload/plan/disruption.ts';
-import { gateRunOf } from '../../core/workload/plan/hooks/hook-runs.ts';
-import { wordsOf } from '../../core/workload/plan/hooks/lifecycle-hooks.ts';
-import { gateBeforeUpdate, gateOfMark, hookOf } from '../../core/workload/plan/hooks/pod-hooks.ts';
+import { HOOK_COMMANDS, type HookCommand, recordHookCommand } from '../../core/workload/hook-commands.ts';
+import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
+import { buildHookRunForMark } from '../../core/workload/plan/hooks/hook-runs.ts';
+import { getHookCommandTimes } from '../../core/workload/plan/hooks/lifecycle-hooks.ts';
+import {
+  getHookTypeForMark,
+  getLifecycleHook,
+  getPreUpdateHookType,
+} from '../../core/workload/plan/hooks/pod-hooks.ts';
 import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
-import { markOf, runsNamedBy } from '../../core/workload/plan/pod-view.ts';
-import type { GateDecisions, Mark, Move } from '../../core/workload/plan/types.ts';
+import { getMarkedHookRunNames, getMoveMark } from '../../core/workload/plan/pod-view.ts';
+import type { HookCommandState, Mark, Move } from '../../core/workload/plan/types.ts';
 import { newWorkloadState } from '../../core/workload/state.ts';
-import { noteTarget } from '../../core/workload/state-updates.ts';
+import { recordTarget } from '../../core/workload/state-updates.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -42,7 +46,7 @@ const finishRun = (run: HookRun, phase: HookPhase, nowMs: number): HookRun => ({
 
 export const finishedMs = ({ status }: HookRun): number => Date.parse(status?.finishedAt ?? '');
 
-export class Verdicts {
+export class RandomHooks {
   readonly strategies: Strategies;
   readonly templates: Record<string, HookTemplate> = {
     [TEMPLATE]: { metadata: { name: TEMPLATE }, spec: { metrics: [] } } as unknown as HookTemplate,
@@ -70,21 +74,25 @@ export class Verdicts {
       : {};
   }
 
-  get gates(): GateDecisions {
-    return this.#state.gates;
+  get decisions(): HookCommandState {
+    return this.#state.hookCommands;
   }
 
-  noteTarget(revision: string, nowMs: number): void {
-    noteTarget(this.#state, revision, nowMs);
+  setTarget(revision: string, nowMs: number): void {
+    recordTarget(this.#state, revision, nowMs);
   }
 
   /**
    * Creates the HookRun unless it exists. Sometimes skips it, to simulate a worker crash right after the mark write.
    */
-  ask(workload: GameWorkload, pod: Pod, mark: Mark, nowMs: number): void {
+  start(workload: GameWorkload, pod: Pod, mark: Mark, nowMs: number): void {
     const name = mark.hookRun;
     const exists = this.runs.some(({ metadata }) => metadata.name === name);
-    const built = gateRunOf(pod, mark, { workload, template: this.templates[TEMPLATE]!, revisions: REVISIONS });
+    const built = buildHookRunForMark(pod, mark, {
+      workload,
+      template: this.templates[TEMPLATE]!,
+      revisions: REVISIONS,
+    });
     if (exists || built === undefined || 'unresolved' in built || this.#random.chance(0.05)) return;
     const { metadata, ...rest } = built.hookRun;
     this.runs.push({
@@ -97,7 +105,7 @@ export class Verdicts {
   }
 
   /** Finishes runs that are due or have `spec.terminate` set. */
-  pass(nowMs: number): void {
+  advanceTo(nowMs: number): void {
     this.runs = this.runs.map((run) => {
       const { atMs, isFailure } = this.#scheduledResults.get(run.metadata.name)!;
       if (isTerminal(run.status?.phase)) return run;
@@ -106,7 +114,7 @@ export class Verdicts {
     });
   }
 
-  end(name: string): void {
+  terminate(name: string): void {
     this.runs = this.runs.map((run) =>
       run.metadata.name === name ? { ...run, spec: { ...run.spec, terminate: true } } : run,
     );
@@ -115,12 +123,12 @@ export class Verdicts {
   /**
    * Cleans up runs that the pod no longer references after a write. Sometimes stops early, to simulate a worker crash.
    */
-  drop(before: Pod, after: Pod | undefined): void {
-    const awaited = after === undefined ? [] : runsNamedBy(after);
-    for (const name of runsNamedBy(before).filter((each) => !awaited.includes(each))) {
+  cleanUp(before: Pod, after: Pod | undefined): void {
+    const awaited = after === undefined ? [] : getMarkedHookRunNames(after);
+    for (const name of getMarkedHookRunNames(before).filter((each) => !awaited.includes(each))) {
       const roll = this.#random.next();
       if (roll < 0.1) continue;
-      if (roll < 0.2) this.end(name);
+      if (roll < 0.2) this.terminate(name);
       else this.remove(this.runs.filter((run) => run.metadata.name === name && !hasFailed(run)));
     }
   }
@@ -130,52 +138,56 @@ export class Verdicts {
   }
 
   /** Sends a random hook command for one pod or for all pods. */
-  speak(pods: readonly string[], nowMs: number): void {
+  sendRandomCommand(pods: readonly string[], nowMs: number): void {
     const pod = this.#random.chance(0.5) ? undefined : this.#random.pick(pods);
-    this.say(this.#random.pick(GATE_VERBS)!, pod, nowMs);
+    this.sendCommand(this.#random.pick(HOOK_COMMANDS)!, pod, nowMs);
   }
 
-  say(command: GateVerb, pod: string | undefined, nowMs: number): void {
-    takeGateWord(this.#state, command, { pod }, nowMs);
+  sendCommand(command: HookCommand, pod: string | undefined, nowMs: number): void {
+    recordHookCommand(this.#state, command, { pod }, nowMs);
   }
 
   /** Retries failed and terminated runs. No run fails afterward. */
   retry(nowMs: number): void {
     for (const { metadata, spec } of this.runs) {
-      const { abortedAtMs } = wordsOf(this.gates, this.podOf(metadata.labels?.[POD_UID_LABEL]));
-      if (spec.terminate === true || Date.parse(metadata.creationTimestamp!) <= abortedAtMs) this.end(metadata.name);
+      const { abortedAtMs } = getHookCommandTimes(this.decisions, this.getPodName(metadata.labels?.[POD_UID_LABEL]));
+      if (spec.terminate === true || Date.parse(metadata.creationTimestamp!) <= abortedAtMs)
+        this.terminate(metadata.name);
     }
-    this.say('retry', undefined, nowMs);
+    this.sendCommand('retry', undefined, nowMs);
     this.#mayFail = false;
-    this.pass(nowMs);
+    this.advanceTo(nowMs);
   }
 
   /** Pod uids in the model start with the pod name. */
-  podOf = (uid = ''): string => uid.slice(0, uid.indexOf('/'));
+  getPodName = (uid = ''): string => uid.slice(0, uid.indexOf('/'));
 
   /** Whether the run succeeded, or failed and was skipped by a user. */
   hasPassed(run: HookRun | undefined, pod: string): boolean {
     if (run?.status?.phase === 'Successful') return true;
-    return run !== undefined && hasFailed(run) && finishedMs(run) <= wordsOf(this.gates, pod).skippedAtMs;
+    return (
+      run !== undefined && hasFailed(run) && finishedMs(run) <= getHookCommandTimes(this.decisions, pod).skippedAtMs
+    );
   }
 
   /** Finds the run that the mark names, provided it belongs to this pod's uid. */
-  runOf({ metadata: { uid } }: Pod, mark: Mark | undefined): HookRun | undefined {
+  findRun({ metadata: { uid } }: Pod, mark: Mark | undefined): HookRun | undefined {
     const isOwn = ({ metadata }: HookRun) =>
       metadata.name === mark?.hookRun && metadata.labels?.[POD_UID_LABEL] === uid;
     return this.runs.find(isOwn);
   }
 
   /** Whether the move takes a Running pod out of service before the required hook has passed. */
-  isPassedOver(workload: GameWorkload, pod: Pod, move: Move): boolean {
+  bypassesHook(workload: GameWorkload, pod: Pod, move: Move): boolean {
     const isDelete = move.act === 'delete' && move.force !== true;
-    const isUpdate = move.act === 'close-gate' || (move.act === 'patch-images' && spends(move) && move.isHot !== true);
+    const isUpdate =
+      move.act === 'close-gate' || (move.act === 'patch-images' && isDisruptiveMove(move) && move.isHot !== true);
     const isInProgress = move.act === 'patch-images' && revisionOf(pod) === move.revision;
     if (!(isDelete || isUpdate) || isInProgress || !isActive(pod) || pod.status?.phase !== 'Running') return false;
-    const hookType = isDelete ? 'predelete' : gateBeforeUpdate(workload);
-    const mark = markOf(pod);
-    const isSameHook = mark !== undefined && gateOfMark(mark) === hookType;
-    const hasPassed = isSameHook && this.hasPassed(this.runOf(pod, mark), pod.metadata.name);
-    return hookOf(workload, hookType) !== undefined && !hasPassed;
+    const hookType = isDelete ? 'predelete' : getPreUpdateHookType(workload);
+    const mark = getMoveMark(pod);
+    const isSameHook = mark !== undefined && getHookTypeForMark(mark) === hookType;
+    const hasPassed = isSameHook && this.hasPassed(this.findRun(pod, mark), pod.metadata.name);
+    return getLifecycleHook(workload, hookType) !== undefined && !hasPassed;
   }
 }

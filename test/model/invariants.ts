@@ -4,13 +4,13 @@
  */
 
 import type { InPlacePolicy } from '../../core/pods/in-place/patches.ts';
-import { indexOf } from '../../core/pods/pod-index.ts';
+import { getPodIndex } from '../../core/pods/pod-index.ts';
 import { conditionOf, isActive, isAvailable, revisionOf } from '../../core/pods/predicates.ts';
 import { READINESS_GATE } from '../../core/well-known-keys.ts';
 import type { Container, Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi } from './api-server.ts';
-import { BY_NAME } from './fixtures.ts';
-import { Peak } from './peak-availability.ts';
+import { REVISIONS_BY_NAME } from './fixtures.ts';
+import { PeakAvailability } from './peak-availability.ts';
 
 /** How long the controller may take to notice spec edits and external disruptions. */
 export const GRACE_MS = 5_000;
@@ -24,7 +24,7 @@ export interface SpecAt {
   createBatch?: number;
   /** The names in `scaleStrategy.podsToDelete`. */
   listed: readonly string[];
-  isByHand: boolean;
+  isOnDelete: boolean;
   /** The number of old pods that the allowance keeps. */
   partition: number;
   target: string;
@@ -32,9 +32,9 @@ export interface SpecAt {
   stable: string;
   isPaused: boolean;
   /** A percentage partition applies to new pods even while updates are paused. */
-  isByShare?: boolean;
+  isPercentPartition?: boolean;
   /** GameStatefulSet only. `isIncomplete` means an OrderedReady StatefulSet that has never had all of its pods. */
-  places?: { isOrdered: boolean; reserved: readonly number[]; isIncomplete?: boolean };
+  ordering?: { isOrdered: boolean; reserved: readonly number[]; isIncomplete?: boolean };
 }
 
 /** The pod's images were patched, but the kubelet has not restarted its containers yet. */
@@ -47,7 +47,7 @@ function runsImage({ status }: Pod, { name, image }: Container, mustBeReady: boo
   return containerStatus?.image === image && (containerStatus?.ready === true || !mustBeReady);
 }
 
-export class Judge {
+export class InvariantChecker {
   readonly violations: string[] = [];
   protected readonly api: ModelApi;
   readonly #specs: SpecAt[] = [];
@@ -58,27 +58,27 @@ export class Judge {
   /** Names of all committed creates. */
   readonly #createdNames = new Set<string>();
 
-  readonly #peak: Peak;
+  readonly #peak: PeakAvailability;
 
   constructor(api: ModelApi) {
     this.api = api;
-    this.#peak = new Peak(api);
+    this.#peak = new PeakAvailability(api);
   }
 
-  specChanged(spec: SpecAt): void {
+  recordSpec(spec: SpecAt): void {
     this.#specs.push(spec);
   }
 
-  harmed(uid: string): void {
+  recordDisruption(uid: string): void {
     this.#disruptions.set(uid, this.api.nowMs);
   }
 
-  retired(names: readonly string[]): void {
+  recordRetired(names: readonly string[]): void {
     for (const name of names) this.retiredNames.add(name);
   }
 
   /** The specs in effect at any time since `sinceMs - GRACE_MS`. */
-  protected recent(sinceMs: number): SpecAt[] {
+  protected recentSpecs(sinceMs: number): SpecAt[] {
     const from = sinceMs - GRACE_MS;
     return this.#specs.filter(
       (spec, index) => (this.#specs[index + 1]?.sinceMs ?? Number.POSITIVE_INFINITY) >= from || spec.sinceMs >= from,
@@ -95,134 +95,133 @@ export class Judge {
 
   #countAvailable(sinceMs: number): number {
     const available = this.active().filter((pod) => this.isAvailable(pod)).length;
-    return available + this.harmedSince(sinceMs);
+    return available + this.countDisruptionsSince(sinceMs);
   }
 
   /** Counts external disruptions since `sinceMs - GRACE_MS`. */
-  protected harmedSince(sinceMs: number): number {
+  protected countDisruptionsSince(sinceMs: number): number {
     return [...this.#disruptions.values()].filter((at) => at >= sinceMs - GRACE_MS).length;
   }
 
   /** A disruptive write must leave at least `replicas - maxUnavailable` pods available. */
-  spending(pod: Pod, action: string, sentMs: number): void {
+  checkDisruptiveWrite(pod: Pod, action: string, sentMs: number): void {
     if (!this.isAvailable(pod)) return;
     const left = this.#countAvailable(sentMs) - 1;
     const minAvailable = Math.min(
-      ...this.recent(sentMs).map(({ replicas, maxUnavailable }) => replicas - maxUnavailable),
+      ...this.recentSpecs(sentMs).map(({ replicas, maxUnavailable }) => replicas - maxUnavailable),
     );
     if (left < minAvailable)
-      this.accuse(`${action} of ${pod.metadata.name} leaves ${left} available, minimum is ${minAvailable}`);
+      this.report(`${action} of ${pod.metadata.name} leaves ${left} available, minimum is ${minAvailable}`);
   }
 
   /**
    * Under OnDelete, an active pod may be deleted only if it is surplus, is in podsToDelete or has a duplicate index.
    */
-  deleting(pod: Pod, sentMs: number): void {
-    const recent = this.recent(sentMs);
+  checkDelete(pod: Pod, sentMs: number): void {
+    const recent = this.recentSpecs(sentMs);
     const isListed = recent.some(({ listed }) => listed.includes(pod.metadata.name));
-    if (isListed || !isActive(pod) || !recent.every(({ isByHand: isOnDelete }) => isOnDelete) || this.#sharesIndex(pod))
-      return;
+    if (isListed || !isActive(pod) || !recent.every(({ isOnDelete }) => isOnDelete) || this.#sharesIndex(pod)) return;
     const minReplicas = Math.min(...recent.map(({ replicas }) => replicas));
-    if (this.active().length + this.harmedSince(sentMs) <= minReplicas)
-      this.accuse(`unjustified delete of ${pod.metadata.name}`);
+    if (this.active().length + this.countDisruptionsSince(sentMs) <= minReplicas)
+      this.report(`unjustified delete of ${pod.metadata.name}`);
   }
 
   /** A duplicate create that commits after its pod was deleted is treated like an abandoned create. */
-  protected takeName(name: string): void {
+  protected recordCreatedName(name: string): void {
     if (this.#createdNames.has(name)) this.retiredNames.add(name);
     this.#createdNames.add(name);
   }
 
   /** Kind-specific checks on a new pod. */
-  making(_pod: Pod, _sentMs: number): void {}
+  checkNewPod(_pod: Pod, _sentMs: number): void {}
 
   /** After an external claim deletion, a pod create may race with the removal of its claim. */
-  claimsHarmed(): void {}
+  recordClaimDeletion(): void {}
 
   /** A Running pod was taken out of service before its lifecycle hook passed. */
-  passedOver({ metadata }: Pod, action: string): void {
-    this.accuse(`${action} of ${metadata.name} bypasses its lifecycle hook`);
+  reportBypassedHook({ metadata }: Pod, action: string): void {
+    this.report(`${action} of ${metadata.name} bypasses its lifecycle hook`);
   }
 
   /** The rollout continued despite an unresolved post-update hook failure. */
-  held(action: string, hookRun: string): void {
-    this.accuse(`${action} ignores failed post-update hook ${hookRun}`);
+  reportIgnoredFailure(action: string, hookRun: string): void {
+    this.report(`${action} ignores failed post-update hook ${hookRun}`);
   }
 
   /** GameDeployment pods must never be force-deleted. */
-  forcing(pod: Pod, _sentMs: number): void {
-    this.accuse(`${pod.metadata.name} is force-deleted`);
+  checkForceDelete(pod: Pod, _sentMs: number): void {
+    this.report(`${pod.metadata.name} is force-deleted`);
   }
 
-  creating(name: string, index: number | undefined, sentMs: number): void {
-    this.takeName(name);
+  checkCreate(name: string, index: number | undefined, sentMs: number): void {
+    this.recordCreatedName(name);
     if (this.retiredNames.has(name)) return;
     this.#checkUniqueIndex(name, index);
-    const counted = this.placed(sentMs).filter(({ metadata }) => !this.retiredNames.has(metadata.name));
+    const counted = this.countedPods(sentMs).filter(({ metadata }) => !this.retiredNames.has(metadata.name));
     const active = counted.length + 1;
-    const maxPods = Math.max(...this.recent(sentMs).map(({ replicas, maxSurge }) => replicas + maxSurge));
-    if (active > maxPods) this.accuse(`create of ${name} results in ${active} active pods, maximum is ${maxPods}`);
+    const maxPods = Math.max(...this.recentSpecs(sentMs).map(({ replicas, maxSurge }) => replicas + maxSurge));
+    if (active > maxPods) this.report(`create of ${name} results in ${active} active pods, maximum is ${maxPods}`);
     this.#checkCreateBatch(name, active, sentMs);
   }
 
   /** The pods that count toward `replicas + maxSurge`. */
-  protected placed(_sentMs: number): Pod[] {
+  protected countedPods(_sentMs: number): Pod[] {
     return this.active();
   }
 
   #sharesIndex(pod: Pod): boolean {
-    const index = indexOf(pod);
-    return index !== undefined && this.active().filter((other) => indexOf(other) === index).length > 1;
+    const index = getPodIndex(pod);
+    return index !== undefined && this.active().filter((other) => getPodIndex(other) === index).length > 1;
   }
 
   /** An index must be unique among all pods, including terminating ones. */
   #checkUniqueIndex(name: string, index: number | undefined): void {
     const others = [...this.api.pods.values()].filter(({ metadata }) => !this.retiredNames.has(metadata.name));
-    const other = others.find((pod) => index !== undefined && indexOf(pod) === index);
-    if (other !== undefined) this.accuse(`${name} gets index ${index}, already used by ${other.metadata.name}`);
+    const other = others.find((pod) => index !== undefined && getPodIndex(pod) === index);
+    if (other !== undefined) this.report(`${name} gets index ${index}, already used by ${other.metadata.name}`);
   }
 
   /** A batch may start only after all earlier batches have been available. */
   #checkCreateBatch(name: string, active: number, sentMs: number): void {
-    const sizes = this.recent(sentMs).map(({ createBatch = Number.POSITIVE_INFINITY }) => createBatch);
+    const sizes = this.recentSpecs(sentMs).map(({ createBatch = Number.POSITIVE_INFINITY }) => createBatch);
     const size = Math.max(...sizes);
     if (size === Number.POSITIVE_INFINITY) return;
     const limit = size * (Math.floor(this.#peak.available() / size) + 1);
-    if (active > limit) this.accuse(`create of ${name} results in ${active} active pods with createBatch ${size}`);
+    if (active > limit) this.report(`create of ${name} results in ${active} active pods with createBatch ${size}`);
   }
 
   /**
    * An update to `target` must be allowed by the rollout and respect the partition. During a batched initial creation,
    * the partition does not protect unavailable pods.
    */
-  turning(pod: Pod, target: string, sentMs: number): void {
+  checkUpdate(pod: Pod, target: string, sentMs: number): void {
     if (revisionOf(pod) === target) return;
-    const recent = this.recent(sentMs).filter((spec) => spec.target === target);
-    if (recent.length > 0 && recent.every(({ isByHand: isOnDelete }) => isOnDelete))
-      this.accuse(`${pod.metadata.name} is updated to ${target} under OnDelete`);
+    const recent = this.recentSpecs(sentMs).filter((spec) => spec.target === target);
+    if (recent.length > 0 && recent.every(({ isOnDelete }) => isOnDelete))
+      this.report(`${pod.metadata.name} is updated to ${target} under OnDelete`);
     if (recent.length === 0) {
-      this.accuse(`${pod.metadata.name} is updated to ${target}, which is not the target revision`);
+      this.report(`${pod.metadata.name} is updated to ${target}, which is not the target revision`);
       return;
     }
     if (recent.some(({ createBatch }) => createBatch !== undefined) && !this.isAvailable(pod)) return;
     const old = this.active().filter((candidate) => revisionOf(candidate) !== target).length - 1;
-    const keep = Math.min(...recent.map((spec) => Math.min(this.keptOld(spec), spec.replicas)));
-    if (old + this.harmedSince(sentMs) < keep)
-      this.accuse(`updating ${pod.metadata.name} to ${target} leaves ${old} old pods, minimum is ${keep}`);
+    const keep = Math.min(...recent.map((spec) => Math.min(this.minOldPods(spec), spec.replicas)));
+    if (old + this.countDisruptionsSince(sentMs) < keep)
+      this.report(`updating ${pod.metadata.name} to ${target} leaves ${old} old pods, minimum is ${keep}`);
   }
 
-  protected keptOld({ partition }: SpecAt): number {
+  protected minOldPods({ partition }: SpecAt): number {
     return partition;
   }
 
   /** The readiness gate may return to True only when the containers run the images of the pod's revision. */
-  opening(pod: Pod): void {
-    const template = BY_NAME.get(revisionOf(pod))!.template;
+  checkReadinessGateOn(pod: Pod): void {
+    const template = REVISIONS_BY_NAME.get(revisionOf(pod))!.template;
     if (conditionOf(pod, READINESS_GATE)?.status !== 'False') return;
     for (const { name, image: wanted } of template.spec.containers) {
       const { image } = pod.status?.containerStatuses?.find((status) => status.name === name) ?? {};
       if (image !== undefined && image !== wanted)
-        this.accuse(`readiness gate of ${pod.metadata.name} is set True with image ${image}, expected ${wanted}`);
+        this.report(`readiness gate of ${pod.metadata.name} is set True with image ${image}, expected ${wanted}`);
     }
   }
 
@@ -230,18 +229,18 @@ export class Judge {
    * Ordered policies patch one image at a time. The previous container must run its new image first, and under
    * OrderedReady it must also be ready.
    */
-  patching(pod: Pod, next: Pod, policy: InPlacePolicy | undefined): void {
+  checkImageOrder(pod: Pod, next: Pod, policy: InPlacePolicy | undefined): void {
     if (policy === undefined || policy === 'DisOrdered') return;
     const images = new Map(pod.spec.containers.map(({ name, image }) => [name, image]));
     const changed = next.spec.containers.filter(({ name, image }) => images.get(name) !== image);
-    if (changed.length > 1) this.accuse(`${pod.metadata.name} is patched with ${changed.length} images at once`);
+    if (changed.length > 1) this.report(`${pod.metadata.name} is patched with ${changed.length} images at once`);
     if (changed.length === 0 || revisionOf(pod) !== revisionOf(next)) return;
     const others = pod.spec.containers.filter(({ name }) => changed.every((container) => container.name !== name));
     if (!others.every((container) => runsImage(pod, container, policy === 'OrderedReady')))
-      this.accuse(`${pod.metadata.name} is patched with ${changed[0]?.image} out of order`);
+      this.report(`${pod.metadata.name} is patched with ${changed[0]?.image} out of order`);
   }
 
-  protected accuse(message: string): void {
+  protected report(message: string): void {
     this.violations.push(`t+${(this.api.nowMs - this.#specs[0]!.sinceMs) / 1000}s: ${message}`);
   }
 }

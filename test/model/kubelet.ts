@@ -1,6 +1,6 @@
 /** A fake scheduler and kubelet that advance one pod by one random step at a time, plus external disruptions. */
 
-import { conditionOf, hasGate, isReady, isTerminal, isTerminating } from '../../core/pods/predicates.ts';
+import { conditionOf, hasReadinessGate, isReady, isTerminal, isTerminating } from '../../core/pods/predicates.ts';
 import { HOT_PATCH_ANNOTATION, READINESS_GATE } from '../../core/well-known-keys.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { conditionAt, type ModelApi, withCondition } from './api-server.ts';
@@ -29,7 +29,7 @@ function withStatuses(pod: Pod, changed: ContainerStatus[]): Pod {
  * Recomputes Ready from the containers and the readiness gate. As with a real kubelet, Ready lags behind gate writes.
  */
 function syncReady(api: ModelApi, pod: Pod): Pod {
-  const isOpen = !hasGate(pod) || conditionOf(pod, READINESS_GATE)?.status === 'True';
+  const isOpen = !hasReadinessGate(pod) || conditionOf(pod, READINESS_GATE)?.status === 'True';
   const statuses = statusesOf(pod);
   const ready = statuses.length > 0 && statuses.every((status) => status.ready) && isOpen;
   if (ready === isReady(pod) && conditionOf(pod, 'Ready') !== undefined) return pod;
@@ -54,12 +54,12 @@ function containerStep(pod: Pod, container: Container): ContainerStatus | undefi
 
 function schedule(api: ModelApi, pod: Pod, random: Random): Pod {
   if (!api.hasClaims(pod)) return pod;
-  const nodeName = random.pick(Object.keys(NODES).filter((name) => !api.lostNodes.has(name)));
+  const nodeName = random.pick(Object.keys(NODES).filter((name) => !api.unreachableNodes.has(name)));
   return nodeName === undefined ? pod : { ...pod, spec: { ...pod.spec, nodeName } };
 }
 
 function step(api: ModelApi, pod: Pod, random: Random): Pod | undefined {
-  if (api.lostNodes.has(pod.spec.nodeName ?? '')) return pod;
+  if (api.unreachableNodes.has(pod.spec.nodeName ?? '')) return pod;
   if (isTerminating(pod)) return undefined;
   if (isTerminal(pod)) return pod;
   if (pod.spec.nodeName === undefined) return schedule(api, pod, random);
@@ -81,12 +81,12 @@ function step(api: ModelApi, pod: Pod, random: Random): Pod | undefined {
 
 /** Advances a random pod by one step. */
 export function kubeletStep(api: ModelApi, random: Random): void {
-  api.dropClaims();
+  api.finalizeClaims();
   const pod = random.pick([...api.pods.values()]);
-  if (pod !== undefined) stepOf(api, pod, random);
+  if (pod !== undefined) advancePod(api, pod, random);
 }
 
-export function stepOf(api: ModelApi, pod: Pod, random: Random): void {
+export function advancePod(api: ModelApi, pod: Pod, random: Random): void {
   const next = step(api, pod, random);
   if (next !== pod) api.put(pod.metadata.name, next);
 }
@@ -102,7 +102,7 @@ function crash(pod: Pod, { name, image, restartCount }: ContainerStatus): Pod {
 const getImage = ({ spec }: Pod, container: string) => spec.containers.find(({ name }) => name === container)?.image;
 
 /** Evicts, deletes or crashes a random pod. Returns its name, or undefined if no pod was disrupted. */
-export function disturb(api: ModelApi, random: Random): string | undefined {
+export function disruptRandomPod(api: ModelApi, random: Random): string | undefined {
   const pod = random.pick(
     [...api.pods.values()].filter((candidate) => !isTerminating(candidate) && !isTerminal(candidate)),
   );

@@ -2,7 +2,7 @@
 import { isAvailable } from '../../core/pods/predicates.ts';
 import type { ModelApi } from './api-server.ts';
 
-export class Peak {
+export class PeakAvailability {
   readonly #api: ModelApi;
   readonly #names = new Set<string>();
   #position = 0;

@@ -1,18 +1,18 @@
 /** Tracks moves across simulated activity attempts. */
-import type { Move, Unresolved } from '../../core/workload/plan/types.ts';
-import { unresolvedItem } from '../../core/workload/plan/unresolved-writes.ts';
+import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
 
 export interface Attempt {
   number: number;
   items: Move[];
-  unresolved: Unresolved[];
+  unresolved: UnresolvedWrite[];
   asOfMs: number;
 }
 
 /** Identifies a move regardless of the pod's resourceVersion. */
-export const identity = (move: Move): string => `${move.act}/${move.pod}/${'uid' in move ? move.uid : ''}`;
+export const moveIdentity = (move: Move): string => `${move.act}/${move.pod}/${'uid' in move ? move.uid : ''}`;
 
 export const keyOf = ({ act, pod }: { act: string; pod: string }): string => `${act}/${pod}`;
 
 /** The unresolved write for a move that got no response. */
-export const openItem = (move: Move): Unresolved => unresolvedItem(move, 'unknown');
+export const toUnresolved = (move: Move): UnresolvedWrite => toUnresolvedWrite(move, 'unknown');

@@ -6,8 +6,8 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { aPod } from '../support/fixtures/pods.ts';
 import { EPOCH_MS, ModelApi } from './api-server.ts';
-import { Verdicts } from './hook-results.ts';
-import { beginsUpdate, Holds } from './post-update-blocks.ts';
+import { RandomHooks } from './hook-results.ts';
+import { beginsUpdate, PostUpdateBlocks } from './post-update-blocks.ts';
 import { Random } from './random.ts';
 
 const FAILED_MS = EPOCH_MS + 10_000;
@@ -32,22 +32,19 @@ interface Given {
   pod?: Pod;
   /** When r2 became the target revision. */
   targetMs?: number;
-  word?: 'retry' | 'skip';
+  command?: 'retry' | 'skip';
 }
 
-function isBlocked(
-  { runs = [failedRun()], pod, targetMs = EPOCH_MS, word: command }: Given,
-  untilMs = FAILED_MS,
-): boolean {
+function isBlocked({ runs = [failedRun()], pod, targetMs = EPOCH_MS, command }: Given, untilMs = FAILED_MS): boolean {
   const api = new ModelApi();
   if (pod !== undefined) api.put('lobby-a', pod);
-  const hooks = new Verdicts(new Random(1));
-  const blocks = new Holds(api, hooks);
+  const hooks = new RandomHooks(new Random(1));
+  const blocks = new PostUpdateBlocks(api, hooks);
   api.nowMs = targetMs;
-  blocks.noteTarget('r2');
+  blocks.setTarget('r2');
   hooks.runs = runs;
-  if (command !== undefined) hooks.say(command, undefined, FAILED_MS);
-  return blocks.since(untilMs) !== undefined;
+  if (command !== undefined) hooks.sendCommand(command, undefined, FAILED_MS);
+  return blocks.findBlockingRun(untilMs) !== undefined;
 }
 
 describe('a failed post-update hook', () => {
@@ -57,14 +54,22 @@ describe('a failed post-update hook', () => {
     ['does not block another revision', { runs: [failedRun('r4')] }, false],
     ['does not block a later rollout to the same revision', { targetMs: FAILED_MS }, false],
     ['does not block if the controller terminated it', { runs: [failedRun('r2', 'Terminated')] }, false],
-    ['is cleared by skip', { pod: podWithPendingHook('run'), word: 'skip' }, false],
-    ['is cleared by retry if its pod is gone', { word: 'retry' }, false],
-    ['blocks until its retry succeeds', { pod: podWithPendingHook('again', { isRetry: true }), word: 'retry' }, true],
-    ['does not block if it belongs to an earlier update', { pod: podWithPendingHook('again'), word: 'retry' }, false],
+    ['is cleared by skip', { pod: podWithPendingHook('run'), command: 'skip' }, false],
+    ['is cleared by retry if its pod is gone', { command: 'retry' }, false],
+    [
+      'blocks until its retry succeeds',
+      { pod: podWithPendingHook('again', { isRetry: true }), command: 'retry' },
+      true,
+    ],
+    [
+      'does not block if it belongs to an earlier update',
+      { pod: podWithPendingHook('again'), command: 'retry' },
+      false,
+    ],
     [
       'is cleared by a successful retry',
       {
-        ...{ pod: podWithPendingHook('again', { isRetry: true }), word: 'retry' },
+        ...{ pod: podWithPendingHook('again', { isRetry: true }), command: 'retry' },
         runs: [failedRun(), failedRun('r2', 'Successful', 'again')],
       },
       false,

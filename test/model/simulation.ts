@@ -3,22 +3,22 @@
  * pod disruptions, worker crashes and delayed writes. The planner and the state updates are production code.
  */
 
-import { mayHarm } from '../../core/workload/plan/disruption.ts';
-import type { Move, Plan, Unresolved } from '../../core/workload/plan/types.ts';
-import { settleIssued, settleUnresolved } from '../../core/workload/plan/unresolved-writes.ts';
+import { isUnsafeWhenStale } from '../../core/workload/plan/disruption.ts';
+import type { Move, Plan, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
-import { issueNames, raiseFence, takeOutcomes } from '../../core/workload/state-updates.ts';
+import { raiseFence, recordIssuedNames, recordWaveResults } from '../../core/workload/state-updates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { EPOCH_MS, ModelApi } from './api-server.ts';
-import type { Demand } from './desired-state.ts';
-import { BY_NAME, STABLE_REVISION } from './fixtures.ts';
-import type { Judge } from './invariants.ts';
-import { DEPLOYMENT, type Game } from './kinds.ts';
+import type { ModelWorkload } from './desired-state.ts';
+import { REVISIONS_BY_NAME, STABLE_REVISION } from './fixtures.ts';
+import type { InvariantChecker } from './invariants.ts';
+import { DEPLOYMENT, type ModelKind } from './kinds.ts';
 import { kubeletStep } from './kubelet.ts';
-import { type Attempt, identity, keyOf, openItem } from './pending-moves.ts';
+import { type Attempt, keyOf, moveIdentity, toUnresolved } from './pending-moves.ts';
 import { Random } from './random.ts';
 import { ModelWorker } from './worker.ts';
-import { openNewGate, patchAfterGate, type WriteScene, write } from './writes.ts';
+import { initReadinessGate, type ModelWriteContext, patchAfterGate, write } from './writes.ts';
 
 const LAG_MS = 500;
 /** A disruptive write must be sent within this time of the observation it was planned from. */
@@ -27,28 +27,28 @@ const PLAN_FRESH_MS = 5_000;
 
 interface DelayedWrite {
   move: Move;
-  landsAtMs: number;
+  commitAtMs: number;
   sentMs: number;
 }
 
-export class Walk {
+export class Simulation {
   readonly random: Random;
   readonly api = new ModelApi();
-  readonly judge: Judge;
+  readonly checker: InvariantChecker;
   readonly state: WorkloadState = newWorkloadState();
   readonly #workers = [new ModelWorker(this.api), new ModelWorker(this.api)];
   readonly #delayed: DelayedWrite[] = [];
-  readonly #workload: Demand;
+  readonly #workload: ModelWorkload;
   /** Maximum time between steps. A short interval fits more events into the cache lag. */
   readonly #maxStepMs: number;
   /** Probability per step that the rollout advances. */
   #rolloutChance = 0.12;
 
-  constructor(seed: number, kind: Game = DEPLOYMENT) {
+  constructor(seed: number, kind: ModelKind = DEPLOYMENT) {
     this.random = new Random(seed);
-    this.judge = kind.judge(this.api, () => this.state.issued);
+    this.checker = kind.createChecker(this.api, () => this.state.issued);
     this.#maxStepMs = this.random.chance(0.3) ? 250 : 2_000;
-    this.#workload = kind.demand(this);
+    this.#workload = kind.createWorkload(this);
     this.state.stableRevision = STABLE_REVISION;
   }
 
@@ -57,25 +57,25 @@ export class Walk {
     this.api.nowMs += ms;
     for (const worker of this.#workers) worker.catchUp(this.api.nowMs - LAG_MS);
     for (const delayed of this.#delayed.splice(0)) {
-      if (delayed.landsAtMs > this.api.nowMs) this.#delayed.push(delayed);
+      if (delayed.commitAtMs > this.api.nowMs) this.#delayed.push(delayed);
       else write(this.#writeContext(delayed.sentMs), delayed.move, true);
     }
     if (this.random.chance(0.6)) kubeletStep(this.api, this.random);
-    if (this.random.chance(0.02)) this.#workload.harm();
+    if (this.random.chance(0.02)) this.#workload.injectDisruption();
     if (this.random.chance(0.02)) this.#workload.edit();
-    if (this.random.chance(0.02)) this.#workload.speakOfHooks();
+    if (this.random.chance(0.02)) this.#workload.sendRandomHookCommand();
     if (this.random.chance(0.02)) this.#toggleWatch();
-    if (this.random.chance(0.1)) for (const name of [...this.api.pods.keys()]) openNewGate(this.api, name);
+    if (this.random.chance(0.1)) for (const name of [...this.api.pods.keys()]) initReadinessGate(this.api, name);
   }
 
-  #writeContext = (sentMs: number): WriteScene => {
-    const { api, judge: checker } = this;
-    return { api, judge: checker, revisions: BY_NAME, demand: this.#workload, sentMs };
+  #writeContext = (sentMs: number): ModelWriteContext => {
+    const { api, checker } = this;
+    return { api, checker, revisions: REVISIONS_BY_NAME, workload: this.#workload, sentMs };
   };
 
   #toggleWatch(): void {
     const worker = this.random.pick(this.#workers)!;
-    worker.isCutOff = !worker.isCutOff;
+    worker.isDisconnected = !worker.isDisconnected;
   }
 
   /**
@@ -83,9 +83,9 @@ export class Walk {
    */
   #observe(worker: ModelWorker, isConsistentRead: boolean): Pod[] {
     const fence = Number(this.state.fence.written.pods ?? '0');
-    worker.follow(this.random.below(4));
-    if (!isConsistentRead && !worker.isCutOff && worker.reach(fence))
-      return this.#recordObservation(worker.pods(), worker.highest);
+    worker.applyEvents(this.random.below(4));
+    if (!isConsistentRead && !worker.isDisconnected && worker.syncTo(fence))
+      return this.#recordObservation(worker.pods(), worker.resourceVersion);
     const pods = [...this.api.pods.values()];
     return this.#recordObservation(pods, Math.max(0, ...pods.map(({ metadata }) => Number(metadata.resourceVersion))));
   }
@@ -99,24 +99,28 @@ export class Walk {
   #runWave(): void {
     const { state } = this;
     const worker = this.random.pick(this.#workers)!;
-    const pods = this.#observe(worker, state.needsQuorum);
-    state.needsQuorum = false;
-    const unresolved = settleUnresolved(state.unresolved, pods);
-    const issued = settleIssued(state.issued, pods, { unresolved, isQuorum: true });
+    const pods = this.#observe(worker, state.needsConsistentRead);
+    state.needsConsistentRead = false;
+    const unresolved = pruneUnresolvedWrites(state.unresolved, pods);
+    const issued = pruneIssuedPods(state.issued, pods, { unresolved, isQuorum: true });
     const asOfMs = this.api.nowMs;
     const plan: Plan = this.#workload.plan({ pods, unresolved, issued });
-    state.unresolved = settleUnresolved(unresolved, pods, plan.retired);
-    state.issued = settleIssued(issued, pods, { unresolved: state.unresolved, isQuorum: true, retired: plan.retired });
-    this.judge.retired(plan.retired);
+    state.unresolved = pruneUnresolvedWrites(unresolved, pods, plan.retired);
+    state.issued = pruneIssuedPods(issued, pods, {
+      unresolved: state.unresolved,
+      isQuorum: true,
+      retired: plan.retired,
+    });
+    this.checker.recordRetired(plan.retired);
     this.#workload.report(plan);
     if (plan.moves.length === 0) return;
     const pending = state.unresolved;
-    issueNames(state, plan.moves);
+    recordIssuedNames(state, plan.moves);
     if (this.random.chance(0.2)) this.#advance(this.random.below(8_000));
-    takeOutcomes(state, plan.moves, [this.#runAttempts(plan.moves, pending, asOfMs)]);
+    recordWaveResults(state, plan.moves, [this.#runAttempts(plan.moves, pending, asOfMs)]);
   }
 
-  #runAttempts(planned: Move[], pending: Unresolved[], asOfMs: number) {
+  #runAttempts(planned: Move[], pending: UnresolvedWrite[], asOfMs: number) {
     let attempt: Attempt = { number: 1, items: planned, unresolved: [], asOfMs };
     for (;;) {
       const worker = this.random.pick(this.#workers)!;
@@ -135,41 +139,41 @@ export class Walk {
   }
 
   /** Plans again from a new observation and keeps only the moves that are in both plans. */
-  #replan(worker: ModelWorker, planned: Move[], pending: Unresolved[], { number }: Attempt): Attempt {
+  #replan(worker: ModelWorker, planned: Move[], pending: UnresolvedWrite[], { number }: Attempt): Attempt {
     const isRetry = number > 1;
     const pods = this.#observe(worker, isRetry);
     const sent = isRetry ? planned : planned.filter(({ act }) => act === 'create');
     const names = new Set(sent.map(({ pod }) => pod));
-    const inFlight = [...pending.filter(({ pod }) => !names.has(pod)), ...sent.map((move) => openItem(move))];
-    const unresolved = settleUnresolved(inFlight, pods);
-    const issued = settleIssued(this.state.issued, pods, { unresolved, isQuorum: false });
+    const inFlight = [...pending.filter(({ pod }) => !names.has(pod)), ...sent.map((move) => toUnresolved(move))];
+    const unresolved = pruneUnresolvedWrites(inFlight, pods);
+    const issued = pruneIssuedPods(this.state.issued, pods, { unresolved, isQuorum: false });
     const { moves } = this.#workload.plan({ pods, unresolved, issued });
-    const fresh = new Map(moves.map((move) => [identity(move), move]));
-    const items = planned.flatMap((move) => fresh.get(identity(move)) ?? []);
-    const rest = planned.filter((move) => !fresh.has(identity(move)));
+    const fresh = new Map(moves.map((move) => [moveIdentity(move), move]));
+    const items = planned.flatMap((move) => fresh.get(moveIdentity(move)) ?? []);
+    const rest = planned.filter((move) => !fresh.has(moveIdentity(move)));
     const pendingKeys = new Set(pending.map(keyOf));
     const mayCommit = rest.filter((move) => isRetry || pendingKeys.has(keyOf(move)));
-    const left = settleUnresolved(mayCommit.map(openItem), pods);
+    const left = pruneUnresolvedWrites(mayCommit.map(toUnresolved), pods);
     return { number, items, unresolved: left, asOfMs: this.api.nowMs };
   }
 
   #send(
     worker: ModelWorker,
-    pending: Unresolved[],
+    pending: UnresolvedWrite[],
     { number, items, asOfMs }: Attempt,
-  ): { unresolved: Unresolved[]; version: number; isUnsure: boolean } | 'died' {
-    const unresolved: Unresolved[] = [];
+  ): { unresolved: UnresolvedWrite[]; version: number; isUnsure: boolean } | 'died' {
+    const unresolved: UnresolvedWrite[] = [];
     let version = 0;
     let isUnsure = false;
     const pendingKeys = new Set(pending.map(keyOf));
     for (const move of items) {
       if (this.random.chance(0.3)) this.#advance(this.random.below(400));
       const isForced = move.act === 'delete' && move.force === true;
-      const isTooOld = worker.isCutOff || this.api.nowMs - asOfMs > DISRUPT_WITHIN_MS;
-      if ((mayHarm(move) && isTooOld) || (isForced && !this.#isOnUnreachableNode(move))) {
+      const isTooOld = worker.isDisconnected || this.api.nowMs - asOfMs > DISRUPT_WITHIN_MS;
+      if ((isUnsafeWhenStale(move) && isTooOld) || (isForced && !this.#isOnUnreachableNode(move))) {
         isUnsure ||= move.act === 'create';
         // The same write from an earlier attempt may still commit.
-        if (number > 1 || pendingKeys.has(keyOf(move))) unresolved.push(openItem(move));
+        if (number > 1 || pendingKeys.has(keyOf(move))) unresolved.push(toUnresolved(move));
         continue;
       }
       const roll = this.random.next();
@@ -177,10 +181,10 @@ export class Walk {
         this.#delayed.push({
           move,
           sentMs: this.api.nowMs,
-          landsAtMs: this.api.nowMs + this.random.below(30 * this.#maxStepMs),
+          commitAtMs: this.api.nowMs + this.random.below(30 * this.#maxStepMs),
         });
         if (roll < 0.01) return 'died';
-        unresolved.push(openItem(move));
+        unresolved.push(toUnresolved(move));
         continue;
       }
       const context = this.#writeContext(this.api.nowMs);
@@ -199,51 +203,51 @@ export class Walk {
 
   /** Simulates the consistent read of the Node just before a force delete. */
   #isOnUnreachableNode({ pod }: Move): boolean {
-    return this.api.lostNodes.has(this.api.pods.get(pod)?.spec.nodeName ?? '');
+    return this.api.unreachableNodes.has(this.api.pods.get(pod)?.spec.nodeName ?? '');
   }
 
   /** Runs `steps` steps with faults, then lets the workload converge. Returns the violations. */
   run(steps: number): string[] {
-    for (let step = 0; step < steps; step += 1) this.stormyStep();
+    for (let step = 0; step < steps; step += 1) this.stepWithFaults();
     const convergenceErrors = this.#converge();
-    return [...this.judge.violations, ...convergenceErrors];
+    return [...this.checker.violations, ...convergenceErrors];
   }
 
   /** Creates the pods and starts a rollout, so that the following steps mostly exercise updates. */
-  begin(): this {
+  startRollout(): this {
     const kubelets = new Random(this.random.below(1_000_000));
-    for (let step = 0; step < 20; step += 1) this.quietStep(kubelets, true);
-    this.#workload.speakLast();
+    for (let step = 0; step < 20; step += 1) this.stepWithoutFaults(kubelets, true);
+    this.#workload.allowFinalRevision();
     this.#rolloutChance = 0.02;
     return this;
   }
 
-  stormyStep(): void {
+  stepWithFaults(): void {
     this.#advance(this.random.below(this.#maxStepMs));
-    if (this.random.chance(this.#rolloutChance)) this.#workload.speak();
+    if (this.random.chance(this.#rolloutChance)) this.#workload.advanceRollout();
     if (this.random.chance(0.5)) this.#runWave();
   }
 
   /** Checks liveness: once faults stop, the workload must reach its desired state. */
   #converge(): string[] {
-    this.#workload.calm();
-    this.#workload.speakLast();
+    this.#workload.stopFaults();
+    this.#workload.allowFinalRevision();
     const kubelets = new Random(this.random.below(1_000_000));
-    for (let step = 0; step < 400 && !this.#workload.isAtRest(); step += 1) {
-      this.quietStep(kubelets, step % 2 === 0);
-      this.#workload.deleteByHand();
+    for (let step = 0; step < 400 && !this.#workload.isConverged(); step += 1) {
+      this.stepWithoutFaults(kubelets, step % 2 === 0);
+      this.#workload.deleteOldPodAsUser();
     }
-    return this.#workload.isAtRest()
+    return this.#workload.isConverged()
       ? []
       : [`not converged after ${(this.api.nowMs - EPOCH_MS) / 1000} s: ${this.#describe()}`];
   }
 
   /** Advances one second: delayed writes commit, kubelets make progress and caches catch up. */
-  quietStep(kubelets: Random, hasWave: boolean): void {
-    for (const worker of this.#workers) worker.isCutOff = false;
+  stepWithoutFaults(kubelets: Random, hasWave: boolean): void {
+    for (const worker of this.#workers) worker.isDisconnected = false;
     this.api.nowMs += 1_000;
     for (const delayed of this.#delayed.splice(0)) write(this.#writeContext(delayed.sentMs), delayed.move, true);
-    for (const name of [...this.api.pods.keys()]) openNewGate(this.api, name);
+    for (const name of [...this.api.pods.keys()]) initReadinessGate(this.api, name);
     for (let step = 0; step < 4; step += 1) kubeletStep(this.api, kubelets);
     for (const worker of this.#workers) worker.catchUp(this.api.nowMs);
     if (hasWave) this.#runWaveWithoutFaults();

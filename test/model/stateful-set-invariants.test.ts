@@ -1,28 +1,36 @@
 import { expect, it } from 'vitest';
 import { NODE_LOST_ANNOTATION } from '../../core/well-known-keys.ts';
 import { iso, NOW } from '../support/fixtures/pods.ts';
-import { aSetPod } from '../support/fixtures/stateful-sets.ts';
+import { aStatefulPod } from '../support/fixtures/stateful-sets.ts';
 import { EPOCH_MS, ModelApi } from './api-server.ts';
-import { SetJudge } from './stateful-set-invariants.ts';
+import { StatefulSetChecker } from './stateful-set-invariants.ts';
 
 /**
  * Force-deletes a pod `overdueMs` after its deletionTimestamp. Its node is unreachable until `recoveredAtMs`, if set.
  */
 function checkForceDelete(overdueMs: number, recoveredAtMs?: number): string[] {
   const api = new ModelApi();
-  const checker = new SetJudge(api, () => []);
+  const checker = new StatefulSetChecker(api, () => []);
   const sinceMs = EPOCH_MS;
   const limits = { replicas: 1, partition: 0, maxUnavailable: 1, maxSurge: 0 };
-  checker.specChanged({ ...limits, sinceMs, target: 'r2', listed: [], isByHand: false, stable: 'r1', isPaused: false });
-  api.lostNodes.add('node-1');
+  checker.recordSpec({
+    ...limits,
+    sinceMs,
+    target: 'r2',
+    listed: [],
+    isOnDelete: false,
+    stable: 'r1',
+    isPaused: false,
+  });
+  api.unreachableNodes.add('node-1');
   api.nowMs = recoveredAtMs ?? EPOCH_MS;
-  if (recoveredAtMs !== undefined) api.findNode('node-1');
+  if (recoveredAtMs !== undefined) api.recoverNode('node-1');
   api.nowMs = EPOCH_MS + 60_000;
-  const pod = aSetPod(0, 'r2')
+  const pod = aStatefulPod(0, 'r2')
     .annotated({ [NODE_LOST_ANNOTATION]: 'true' })
     .with(({ metadata }) => Object.assign(metadata, { deletionTimestamp: iso(api.nowMs - overdueMs) }))
     .build();
-  checker.forcing(pod, EPOCH_MS + 30_000);
+  checker.checkForceDelete(pod, EPOCH_MS + 30_000);
   return checker.violations;
 }
 
@@ -36,24 +44,28 @@ it.each([
 });
 
 /** With 3 replicas and partition 2, ordinal 1 stays old, ordinal 2 may be updated and ordinal 3 is surplus. */
-function countDeleteViolations(ordinal: number, revision: string, { isBroken = false, isByHand = false } = {}): number {
+function countDeleteViolations(
+  ordinal: number,
+  revision: string,
+  { isBroken = false, isOnDelete = false } = {},
+): number {
   const api = new ModelApi();
   api.nowMs = NOW;
-  const checker = new SetJudge(api, () => []);
+  const checker = new StatefulSetChecker(api, () => []);
   const limits = { replicas: 3, partition: 2, maxUnavailable: 3, maxSurge: 0 };
   const ordering = { isOrdered: false, reserved: [] };
-  checker.specChanged({
+  checker.recordSpec({
     ...limits,
-    places: ordering,
-    isByHand,
+    ordering,
+    isOnDelete,
     sinceMs: NOW,
     target: 'r2',
     listed: [],
     stable: 'r1',
     isPaused: false,
   });
-  const pod = aSetPod(ordinal, revision);
-  checker.deleting((isBroken ? pod.notReady() : pod).build(), NOW);
+  const pod = aStatefulPod(ordinal, revision);
+  checker.checkDelete((isBroken ? pod.notReady() : pod).build(), NOW);
   return checker.violations.length;
 }
 
@@ -62,8 +74,8 @@ it.each([
   ['reports an old pod below the partition', countDeleteViolations(1, 'r1'), 1],
   ['reports a ready superseded pod below the partition', countDeleteViolations(1, 'r3'), 1],
   ['allows an unready superseded pod below the partition', countDeleteViolations(1, 'r3', { isBroken: true }), 0],
-  ['reports a replica under OnDelete', countDeleteViolations(2, 'r1', { isByHand: true }), 1],
-  ['allows a surplus pod under OnDelete', countDeleteViolations(3, 'r1', { isByHand: true }), 0],
+  ['reports a replica under OnDelete', countDeleteViolations(2, 'r1', { isOnDelete: true }), 1],
+  ['allows a surplus pod under OnDelete', countDeleteViolations(3, 'r1', { isOnDelete: true }), 0],
 ])('checkDelete %s', (_title, count, wanted) => {
   expect(count).toBe(wanted);
 });

@@ -6,8 +6,8 @@ import { firstOrdinals, ordinalOf, ordinalPodName } from '../../core/pods/ordina
 import { isActive, isScheduled, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import { NODE_LOST_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { claimsOf, type ModelApi } from './api-server.ts';
-import { GRACE_MS, Judge, type SpecAt } from './invariants.ts';
+import { getMountedClaims, type ModelApi } from './api-server.ts';
+import { GRACE_MS, InvariantChecker, type SpecAt } from './invariants.ts';
 
 const WORKLOAD_NAME = 'lobby';
 /** Minimum time between the end of a pod's grace period and a force delete. */
@@ -17,7 +17,7 @@ const podOrdinal = ({ metadata }: Pod): number => ordinalOf(WORKLOAD_NAME, metad
 
 /** The ordinal's position among the unreserved ordinals, including surge. Returns -1 if the spec does not use it. */
 function getPosition(spec: SpecAt, ordinal: number): number {
-  return firstOrdinals(spec.replicas + spec.maxSurge, new Set(spec.places?.reserved)).indexOf(ordinal);
+  return firstOrdinals(spec.replicas + spec.maxSurge, new Set(spec.ordering?.reserved)).indexOf(ordinal);
 }
 
 const isReplica = (spec: SpecAt, ordinal: number): boolean => {
@@ -29,7 +29,7 @@ const isReplica = (spec: SpecAt, ordinal: number): boolean => {
 const isPastPartition = (spec: SpecAt, ordinal: number): boolean =>
   getPosition(spec, ordinal) >= Math.min(spec.partition, spec.replicas);
 
-export class SetJudge extends Judge {
+export class StatefulSetChecker extends InvariantChecker {
   readonly #issued: () => readonly { pod: string }[];
   /**
    * Times at which the controller deleted a pod, updated an unavailable one or patched a next container. Other writes
@@ -48,32 +48,32 @@ export class SetJudge extends Judge {
   }
 
   /** StatefulSet pod names are reused, so a create counts as abandoned only if its name is not currently issued. */
-  protected override takeName(name: string): void {
+  protected override recordCreatedName(name: string): void {
     if (this.#issued().some(({ pod }) => pod === name)) this.retiredNames.delete(name);
     else this.retiredNames.add(name);
   }
 
-  override making(pod: Pod, sentMs: number): void {
+  override checkNewPod(pod: Pod, sentMs: number): void {
     const { name } = pod.metadata;
     if (this.retiredNames.has(name)) return;
-    const recent = this.recent(sentMs);
+    const recent = this.recentSpecs(sentMs);
     const ordinal = podOrdinal(pod);
     if (recent.every((spec) => getPosition(spec, ordinal) < 0))
-      this.accuse(`${name} has an ordinal that the spec does not use`);
+      this.report(`${name} has an ordinal that the spec does not use`);
     else if (!recent.some((spec) => this.#allowedRevisions(spec, ordinal).includes(revisionOf(pod))))
-      this.accuse(`${name} is created at ${revisionOf(pod)}, the wrong revision for its ordinal`);
+      this.report(`${name} is created at ${revisionOf(pod)}, the wrong revision for its ordinal`);
     this.#checkCreateOrder(pod, recent, sentMs);
-    const missing = claimsOf(pod).filter((claim) => !this.api.claims.has(claim));
-    if (missing.length > 0 && !this.#wasClaimDeleted) this.accuse(`${name} is created without ${missing.join()}`);
+    const missing = getMountedClaims(pod).filter((claim) => !this.api.claims.has(claim));
+    if (missing.length > 0 && !this.#wasClaimDeleted) this.report(`${name} is created without ${missing.join()}`);
   }
 
   /** Surplus pods do not block the creation of a missing ordinal (docs/adr/0022). */
-  protected override placed(sentMs: number): Pod[] {
-    const recent = this.recent(sentMs);
+  protected override countedPods(sentMs: number): Pod[] {
+    const recent = this.recentSpecs(sentMs);
     return this.active().filter((pod) => recent.every((spec) => getPosition(spec, podOrdinal(pod)) >= 0));
   }
 
-  override claimsHarmed(): void {
+  override recordClaimDeletion(): void {
     this.#wasClaimDeleted = true;
   }
 
@@ -82,15 +82,15 @@ export class SetJudge extends Judge {
    * target revision, but may be stable to compensate for updated pods below the partition.
    */
   #allowedRevisions(spec: SpecAt, ordinal: number): string[] {
-    if (spec.places?.isIncomplete && !spec.isPaused) return [spec.stable, spec.target];
-    if (!isPastPartition(spec, ordinal) || (spec.isPaused && !spec.isByShare)) return [spec.stable];
+    if (spec.ordering?.isIncomplete && !spec.isPaused) return [spec.stable, spec.target];
+    if (!isPastPartition(spec, ordinal) || (spec.isPaused && !spec.isPercentPartition)) return [spec.stable];
     const isNewBelow = (pod: Pod) => !isPastPartition(spec, podOrdinal(pod)) && revisionOf(pod) === spec.target;
     return this.active().some(isNewBelow) ? [spec.stable, spec.target] : [spec.target];
   }
 
   /** Counts the recent external disruptions and `ownMoves`. Each excuses one pod that is out of order. */
   #tolerance(sentMs: number, ownMoves: readonly number[]): number {
-    return this.harmedSince(sentMs) + ownMoves.filter((at) => at >= sentMs - GRACE_MS).length;
+    return this.countDisruptionsSince(sentMs) + ownMoves.filter((at) => at >= sentMs - GRACE_MS).length;
   }
 
   /** The pods of the other ordinals that are replicas and match in all recent specs. Undefined marks a missing pod. */
@@ -99,7 +99,7 @@ export class SetJudge extends Judge {
     ordinal: number,
     matches: (spec: SpecAt, ordinal: number) => boolean,
   ): (Pod | undefined)[] {
-    const ordinals = firstOrdinals(recent[0]!.replicas, new Set(recent[0]!.places?.reserved));
+    const ordinals = firstOrdinals(recent[0]!.replicas, new Set(recent[0]!.ordering?.reserved));
     return ordinals
       .filter((other) => other !== ordinal && recent.every((spec) => isReplica(spec, other) && matches(spec, other)))
       .map((other) => this.api.pods.get(ordinalPodName(WORKLOAD_NAME, other)));
@@ -112,22 +112,22 @@ export class SetJudge extends Judge {
   };
 
   #checkCreateOrder(pod: Pod, recent: SpecAt[], sentMs: number): void {
-    if (!recent.every(({ places: ordering }) => ordering?.isOrdered)) return;
+    if (!recent.every(({ ordering }) => ordering?.isOrdered)) return;
     const ordinal = podOrdinal(pod);
     const below = this.#otherReplicas(recent, ordinal, (_spec, other) => other < ordinal);
     const blocking = below.filter((other) => this.#isBlocking(recent, other)).length;
     if (blocking > this.#tolerance(sentMs, this.#nextContainers))
-      this.accuse(`${pod.metadata.name} is created while ${blocking} lower ordinals are unavailable`);
+      this.report(`${pod.metadata.name} is created while ${blocking} lower ordinals are unavailable`);
   }
 
-  override deleting(pod: Pod, sentMs: number): void {
+  override checkDelete(pod: Pod, sentMs: number): void {
     if (!isActive(pod)) return;
-    const recent = this.recent(sentMs);
+    const recent = this.recentSpecs(sentMs);
     const ordinal = podOrdinal(pod);
     const isJustified = recent.some(
-      (spec) => !isReplica(spec, ordinal) || (!spec.isByHand && !spec.isPaused && this.#mayBeReplaced(spec, pod)),
+      (spec) => !isReplica(spec, ordinal) || (!spec.isOnDelete && !spec.isPaused && this.#mayBeReplaced(spec, pod)),
     );
-    if (!isJustified && isScheduled(pod)) this.accuse(`unjustified delete of ${pod.metadata.name}`);
+    if (!isJustified && isScheduled(pod)) this.report(`unjustified delete of ${pod.metadata.name}`);
     if (recent.every((spec) => getPosition(spec, ordinal) < 0)) this.#checkDeleteOrder(pod, recent, sentMs);
     this.#ownMoves.push(this.api.nowMs);
   }
@@ -139,36 +139,36 @@ export class SetJudge extends Judge {
   #mayBeReplaced(spec: SpecAt, pod: Pod): boolean {
     const revision = revisionOf(pod);
     if (revision === spec.target) return false;
-    const isUnprotected = revision !== spec.stable || spec.places?.isIncomplete === true;
+    const isUnprotected = revision !== spec.stable || spec.ordering?.isIncomplete === true;
     return isPastPartition(spec, podOrdinal(pod)) || (isUnprotected && !this.isAvailable(pod));
   }
 
   /** During the initial creation, the partition protects available pods but guarantees no count. */
-  protected override keptOld(spec: SpecAt): number {
-    return spec.places?.isIncomplete ? 0 : super.keptOld(spec);
+  protected override minOldPods(spec: SpecAt): number {
+    return spec.ordering?.isIncomplete ? 0 : super.minOldPods(spec);
   }
 
   #checkDeleteOrder(pod: Pod, recent: SpecAt[], sentMs: number): void {
-    if (!recent.every(({ places: ordering }) => ordering?.isOrdered)) return;
+    if (!recent.every(({ ordering }) => ordering?.isOrdered)) return;
     const isUnwanted = (other: Pod) =>
       recent.every((spec) => getPosition(spec, podOrdinal(other)) < 0) && !this.retiredNames.has(other.metadata.name);
     const others = [...this.api.pods.values()].filter((other) => other !== pod && isUnwanted(other));
     const before = others.filter(
       (other) => isTerminating(other) || (isActive(other) && podOrdinal(other) > podOrdinal(pod)),
     );
-    if (before.length > this.harmedSince(sentMs))
-      this.accuse(`delete of ${pod.metadata.name} before ${before.length} others`);
+    if (before.length > this.countDisruptionsSince(sentMs))
+      this.report(`delete of ${pod.metadata.name} before ${before.length} others`);
   }
 
-  override spending(pod: Pod, action: string, sentMs: number): void {
-    super.spending(pod, action, sentMs);
-    const recent = this.recent(sentMs);
+  override checkDisruptiveWrite(pod: Pod, action: string, sentMs: number): void {
+    super.checkDisruptiveWrite(pod, action, sentMs);
+    const recent = this.recentSpecs(sentMs);
     const ordinal = podOrdinal(pod);
     // An update in progress continues with its next container regardless of pod order.
     const isInProgress = patchStageOf(pod, this.api.nowMs).stage === 'next';
     const isUpdate =
       !isInProgress && recent.every((spec) => isReplica(spec, ordinal) && spec.target !== revisionOf(pod));
-    const isOrderEnforced = recent.every(({ places: ordering }) => ordering?.isOrdered && !ordering.isIncomplete);
+    const isOrderEnforced = recent.every(({ ordering }) => ordering?.isOrdered && !ordering.isIncomplete);
     if (!isUpdate || !this.isAvailable(pod) || !isOrderEnforced) return;
     const beyond = this.#otherReplicas(recent, ordinal, isPastPartition);
     const blocking = beyond.filter((other) => this.#isBlocking(recent, other));
@@ -181,23 +181,23 @@ export class SetJudge extends Judge {
     );
     const count = blocking.length + higher.length;
     if (count > this.#tolerance(sentMs, this.#ownMoves))
-      this.accuse(`${action} of ${pod.metadata.name} is out of order, ${count} pods come first`);
+      this.report(`${action} of ${pod.metadata.name} is out of order, ${count} pods come first`);
   }
 
-  override turning(pod: Pod, target: string, sentMs: number): void {
-    super.turning(pod, target, sentMs);
+  override checkUpdate(pod: Pod, target: string, sentMs: number): void {
+    super.checkUpdate(pod, target, sentMs);
     if (revisionOf(pod) === target) return;
     if (!this.isAvailable(pod)) this.#ownMoves.push(this.api.nowMs);
     const ordinal = podOrdinal(pod);
-    const recent = this.recent(sentMs).filter((spec) => spec.target === target && getPosition(spec, ordinal) >= 0);
+    const recent = this.recentSpecs(sentMs).filter((spec) => spec.target === target && getPosition(spec, ordinal) >= 0);
     const mayUpdate = (spec: SpecAt) =>
-      isPastPartition(spec, ordinal) || (spec.places?.isIncomplete && !this.isAvailable(pod));
+      isPastPartition(spec, ordinal) || (spec.ordering?.isIncomplete && !this.isAvailable(pod));
     if (recent.length > 0 && !recent.some(mayUpdate))
-      this.accuse(`${pod.metadata.name} is updated to ${target} below the partition`);
+      this.report(`${pod.metadata.name} is updated to ${target} below the partition`);
   }
 
-  override patching(pod: Pod, next: Pod, policy: InPlacePolicy | undefined): void {
-    super.patching(pod, next, policy);
+  override checkImageOrder(pod: Pod, next: Pod, policy: InPlacePolicy | undefined): void {
+    super.checkImageOrder(pod, next, policy);
     if (revisionOf(pod) !== revisionOf(next)) return;
     this.#ownMoves.push(this.api.nowMs);
     this.#nextContainers.push(this.api.nowMs);
@@ -206,11 +206,11 @@ export class SetJudge extends Judge {
   /**
    * Requires the opt-in annotation, a node that was unreachable at send time, and `FORCE_MARGIN_MS` to have elapsed.
    */
-  override forcing(pod: Pod, sentMs: number): void {
+  override checkForceDelete(pod: Pod, sentMs: number): void {
     const isAllowed = pod.metadata.annotations?.[NODE_LOST_ANNOTATION] === 'true';
     const isDue = Date.parse(pod.metadata.deletionTimestamp ?? '') + FORCE_MARGIN_MS <= this.api.nowMs;
-    const isUnreachable = this.api.isLostSince(pod.spec.nodeName ?? '', sentMs);
+    const isUnreachable = this.api.wasUnreachableSince(pod.spec.nodeName ?? '', sentMs);
     if (!isAllowed || !isDue || !isUnreachable || !isTerminating(pod))
-      this.accuse(`${pod.metadata.name} is force-deleted`);
+      this.report(`${pod.metadata.name} is force-deleted`);
   }
 }

@@ -8,21 +8,21 @@ export class ModelWorker {
   #position = 0;
   #resourceVersion = 0;
   /** The watch is down. The worker detects this and sends no disruptive writes. */
-  isCutOff = false;
+  isDisconnected = false;
 
   constructor(api: ModelApi) {
     this.#api = api;
   }
 
   /** Applies at most `count` watch events. */
-  follow(count: number): void {
-    if (this.isCutOff) return;
+  applyEvents(count: number): void {
+    if (this.isDisconnected) return;
     for (let applied = 0; applied < count && this.#position < this.#api.history.length; applied += 1) this.#applyNext();
   }
 
   /** Applies all events up to `untilMs`. This bounds the lag of a connected watch. */
   catchUp(untilMs: number): void {
-    while (!this.isCutOff && (this.#api.history[this.#position]?.atMs ?? Number.POSITIVE_INFINITY) <= untilMs)
+    while (!this.isDisconnected && (this.#api.history[this.#position]?.atMs ?? Number.POSITIVE_INFINITY) <= untilMs)
       this.#applyNext();
   }
 
@@ -35,13 +35,13 @@ export class ModelWorker {
   }
 
   /** Applies events until the cache reaches `version`. Returns false if it cannot because the watch is down. */
-  reach(version: number): boolean {
-    while (!this.isCutOff && this.#resourceVersion < version && this.#position < this.#api.history.length)
+  syncTo(version: number): boolean {
+    while (!this.isDisconnected && this.#resourceVersion < version && this.#position < this.#api.history.length)
       this.#applyNext();
     return this.#resourceVersion >= version;
   }
 
-  get highest(): number {
+  get resourceVersion(): number {
     return this.#resourceVersion;
   }
 

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 const FOLDER = new URL('./histories/unreleased/', import.meta.url);
 
 /** Drops stack traces, which contain local paths and are not needed for replay. */
-export function keepHistory(name: string, json: string): void {
+export function saveHistory(name: string, json: string): void {
   const history: unknown = JSON.parse(json, (key, value: unknown) => (key === 'stackTrace' ? '' : value));
   mkdirSync(FOLDER, { recursive: true });
   writeFileSync(new URL(`${name}.json`, FOLDER), `${JSON.stringify(history)}\n`);

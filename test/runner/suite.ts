@@ -8,7 +8,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatElapsed } from '../../devstack/build.ts';
 import { setup as buildServers } from '../../devstack/vitest-setup.ts';
-import { addTallies, EMPTY, sentenceOf, type Tally, tallyCheck, tallyReport } from './tally.ts';
+import { addTallies, EMPTY, formatTally, type Tally, tallyCheck, tallyReport } from './tally.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const printHeading = (line: string) => console.log(`\n== ${line}`);
@@ -53,7 +53,7 @@ async function runPart(name: string, part: Part): Promise<Tally> {
   printHeading(name);
   const started = performance.now();
   const tally = await part().catch((error: unknown) => tallyCheck(`${name}: ${String(error)}`, false));
-  printHeading(`${name}: ${sentenceOf(tally)} in ${formatElapsed(performance.now() - started)}`);
+  printHeading(`${name}: ${formatTally(tally)} in ${formatElapsed(performance.now() - started)}`);
   return tally;
 }
 
@@ -92,7 +92,7 @@ async function main(args: readonly string[]): Promise<number> {
   const total = await runParts(args.filter((arg) => arg !== '--full'));
   for (const name of total.skipped) console.log(`skipped: ${name}`);
   for (const line of total.failures) console.log(`failed: ${line.replace(`${ROOT}/`, '')}`);
-  console.log(`\n${sentenceOf(total)}`);
+  console.log(`\n${formatTally(total)}`);
   return total.failed === 0 && total.passed > 0 ? 0 : 1;
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { addTallies, sentenceOf, tallyCheck, tallyReport } from './tally.ts';
+import { addTallies, formatTally, tallyCheck, tallyReport } from './tally.ts';
 
 const file = (status: string, statuses: string[], message?: string) => ({
   name: 'core/x.test.ts',
@@ -44,12 +44,12 @@ describe('a vitest report', () => {
 
 test('sums the checks in the summary line', () => {
   const total = addTallies(tallyCheck('types', true), tallyCheck('lint', false));
-  expect(sentenceOf(total)).toBe('1 passed, 1 failed');
+  expect(formatTally(total)).toBe('1 passed, 1 failed');
   expect(total.failures).toEqual(['lint']);
 });
 
 test('a test that lacks a prerequisite is counted as skipped', () => {
   const assertionResults = [{ fullName: 'real nodes [needs root] start', status: 'skipped' }];
   const tally = tallyReport('e2e', report(file('passed', ['passed']), { ...file('passed', []), assertionResults }), 0);
-  expect(sentenceOf(tally)).toBe('1 passed, 0 failed, 1 skipped');
+  expect(formatTally(tally)).toBe('1 passed, 0 failed, 1 skipped');
 });

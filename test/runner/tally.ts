@@ -66,5 +66,5 @@ const firstLine = (message = 'failed outside its tests') => message.split('\n')[
 const failure = (text: string): Tally => ({ ...EMPTY, failed: 1, failures: [text] });
 
 /** The last line of a run. */
-export const sentenceOf = ({ passed, failed, skipped }: Tally): string =>
+export const formatTally = ({ passed, failed, skipped }: Tally): string =>
   `${passed} passed, ${failed} failed${skipped.length > 0 ? `, ${skipped.length} skipped` : ''}`;

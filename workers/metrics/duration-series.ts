@@ -60,7 +60,7 @@ export class DurationSeries {
   }
 
   /** Removes the matching series of all owners. */
-  forgetThose(matches: (labels: Labels) => boolean): void {
+  forgetMatching(matches: (labels: Labels) => boolean): void {
     for (const owned of this.#owned.values()) {
       for (const [key, { labels }] of owned) {
         if (!matches(labels)) continue;

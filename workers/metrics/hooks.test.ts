@@ -57,8 +57,10 @@ beforeEach(() => {
   stores.gameDeployments.apply('ADDED', structuredClone(lobby) as never);
   const respond = async () => runOf();
   const metrics = createHookMetrics(registry);
-  metrics.follow(stores as unknown as Stores);
-  client = withWriteTimer({ create: respond, replaceStatus: respond } as unknown as KubernetesClient, [metrics.hear]);
+  metrics.watchStores(stores as unknown as Stores);
+  client = withWriteTimer({ create: respond, replaceStatus: respond } as unknown as KubernetesClient, [
+    metrics.recordWrite,
+  ]);
 });
 
 const lines = async (pattern: RegExp): Promise<string[]> =>

@@ -6,7 +6,7 @@
 
 import { Gauge, type Registry } from 'prom-client';
 import { NAMESPACE_INDEX, type Stores } from '../../activities/ports.ts';
-import { ownerIn, WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
+import { getCachedOwner, WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import type { HookRunType } from '../../core/hooks/new-hook-run.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
@@ -14,12 +14,12 @@ import { HOOK_RUN_TYPE_LABEL } from '../../core/well-known-keys.ts';
 import type { HookRun, MetricResult } from '../../crds/hook-run.ts';
 import { hookRuns } from '../../kubernetes/resource-types.ts';
 import { DurationSeries, type Labels } from './duration-series.ts';
-import { keyOf } from './names.ts';
+import { getSeriesOwnerKey } from './names.ts';
 import type { TimedWrite } from './write-timer.ts';
 
 export interface HookMetrics {
-  hear(write: TimedWrite): void;
-  follow(stores: Stores): void;
+  recordWrite(write: TimedWrite): void;
+  watchStores(stores: Stores): void;
 }
 
 /** Values of the `action` label. */
@@ -64,7 +64,7 @@ export function createHookMetrics(registry: Registry): HookMetrics {
   let stores: Stores | undefined;
 
   const recordCreated = (run: HookRun, { seconds, isDone }: TimedWrite) => {
-    const owner = stores === undefined ? undefined : ownerIn(stores, run);
+    const owner = stores === undefined ? undefined : getCachedOwner(stores, run);
     if (owner === undefined) return;
     const { namespace = '', name } = owner.metadata;
     const status = isDone ? 'success' : 'failure';
@@ -72,7 +72,7 @@ export function createHookMetrics(registry: Registry): HookMetrics {
     created.observe(ownerKey(owner), labels, seconds);
   };
   const recordFinished = (run: HookRun) => {
-    const owner = stores === undefined ? undefined : ownerIn(stores, run);
+    const owner = stores === undefined ? undefined : getCachedOwner(stores, run);
     const { metadata, status = {} } = run;
     if (owner === undefined || !isTerminal(status.phase) || counted.has(metadata.uid ?? '')) return;
     counted.add(metadata.uid ?? '');
@@ -96,12 +96,12 @@ export function createHookMetrics(registry: Registry): HookMetrics {
       spec.metrics.some(({ name }) => name === metric),
     );
   return {
-    hear(write) {
+    recordWrite(write) {
       if (write.plural !== hookRuns.plural) return;
       if (write.verb === 'create') recordCreated(write.object as HookRun, write);
       if (write.verb === 'replaceStatus' && write.isDone) recordFinished(write.object as HookRun);
     },
-    follow(watched) {
+    watchStores(watched) {
       stores = watched;
       watched.hookRuns.onChange(({ kind, object }) => {
         if (kind === 'deleted') counted.delete(object.metadata.uid ?? '');
@@ -109,7 +109,7 @@ export function createHookMetrics(registry: Registry): HookMetrics {
       watched.hookTemplates.onChange(({ kind, object }) => {
         const { namespace } = object.metadata;
         if (kind !== 'added')
-          metricEnded.forgetThose((labels) => labels.namespace === namespace && !isDefinedByTemplate(labels));
+          metricEnded.forgetMatching((labels) => labels.namespace === namespace && !isDefinedByTemplate(labels));
       });
       for (const kind of WORKLOAD_KINDS) {
         workloadStoreOf(watched, kind).onChange(({ kind: change, object }) => {
@@ -120,8 +120,8 @@ export function createHookMetrics(registry: Registry): HookMetrics {
   };
 }
 
-const ownerKey = (workload: Parameters<typeof keyOf>[0] & { kind: string }): string =>
-  `${workload.kind}/${keyOf(workload)}`;
+const ownerKey = (workload: Parameters<typeof getSeriesOwnerKey>[0] & { kind: string }): string =>
+  `${workload.kind}/${getSeriesOwnerKey(workload)}`;
 
 const getLastMeasuredAt = ({ measurements = [] }: MetricResult): string | undefined => measurements.at(-1)?.finishedAt;
 

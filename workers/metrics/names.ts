@@ -24,7 +24,7 @@ export const FAMILIES: Readonly<Record<WorkloadKind, { prefix: string; label: st
   },
 };
 
-export const labelNamesOf = (kind: WorkloadKind): string[] => ['namespace', FAMILIES[kind].label];
+export const getMetricLabelNames = (kind: WorkloadKind): string[] => ['namespace', FAMILIES[kind].label];
 
 interface WorkloadRef {
   kind: WorkloadKind;
@@ -32,13 +32,14 @@ interface WorkloadRef {
   name: string;
 }
 
-export const namedLabels = ({ kind, namespace = '', name }: WorkloadRef): Labels => ({
+export const buildMetricLabels = ({ kind, namespace = '', name }: WorkloadRef): Labels => ({
   namespace,
   [FAMILIES[kind].label]: name,
 });
 
-export const labelsOf = ({ kind, metadata }: Pick<GameWorkload, 'kind' | 'metadata'>): Labels =>
-  namedLabels({ kind, ...metadata });
+export const getWorkloadMetricLabels = ({ kind, metadata }: Pick<GameWorkload, 'kind' | 'metadata'>): Labels =>
+  buildMetricLabels({ kind, ...metadata });
 
 /** The owner key of a workload in a `DurationSeries`. Unique within one kind. */
-export const keyOf = ({ metadata }: Pick<GameWorkload, 'metadata'>): string => `${metadata.namespace}/${metadata.name}`;
+export const getSeriesOwnerKey = ({ metadata }: Pick<GameWorkload, 'metadata'>): string =>
+  `${metadata.namespace}/${metadata.name}`;

@@ -1,7 +1,7 @@
 /** Latency metrics for pod writes, named as in the BCS operators. */
 import type { Registry } from 'prom-client';
 import type { Stores } from '../../activities/ports.ts';
-import { ownerIn, WORKLOAD_KINDS, type WorkloadKind, workloadStoreOf } from '../../activities/workload/kinds.ts';
+import { getCachedOwner, WORKLOAD_KINDS, type WorkloadKind, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import { ordinalOf } from '../../core/pods/ordinals.ts';
 import { isTerminal } from '../../core/pods/predicates.ts';
 import type { GameStatefulSetSpec } from '../../crds/game-stateful-set.ts';
@@ -9,37 +9,38 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { DurationSeries, type Labels } from './duration-series.ts';
-import { FAMILIES, keyOf, labelNamesOf, labelsOf } from './names.ts';
+import { FAMILIES, getMetricLabelNames, getSeriesOwnerKey, getWorkloadMetricLabels } from './names.ts';
 import type { TimedWrite } from './write-timer.ts';
 
 type PodWrite = 'create' | 'update' | 'delete';
 type Series = Record<PodWrite, DurationSeries>;
 
 export interface PodWriteMetrics {
-  hear(write: TimedWrite): void;
+  recordWrite(write: TimedWrite): void;
   /** Writes are not counted until this is called, because the owner of a pod is looked up in the stores. */
-  follow(stores: Stores): void;
+  watchStores(stores: Stores): void;
 }
 
 export function createPodWriteMetrics(registry: Registry): PodWriteMetrics {
   const series = Object.fromEntries(WORKLOAD_KINDS.map((kind) => [kind, createSeries(registry, kind)]));
   let stores: Stores | undefined;
   return {
-    hear(write) {
+    recordWrite(write) {
       const kind = classifyPodWrite(write);
       if (kind === undefined || stores === undefined) return;
       const pod = 'object' in write ? (write.object as Pod) : stores.pods.get(write.ref);
-      const workload = pod === undefined ? undefined : ownerIn(stores, pod);
+      const workload = pod === undefined ? undefined : getCachedOwner(stores, pod);
       if (pod === undefined || workload === undefined) return;
       const status = write.isDone ? 'success' : 'failure';
-      const labels = { ...labelsOf(workload), status, ...getActionLabels(write, kind, workload, pod) };
-      series[workload.kind]?.[kind].observe(keyOf(workload), labels, write.seconds);
+      const labels = { ...getWorkloadMetricLabels(workload), status, ...getActionLabels(write, kind, workload, pod) };
+      series[workload.kind]?.[kind].observe(getSeriesOwnerKey(workload), labels, write.seconds);
     },
-    follow(watched) {
+    watchStores(watched) {
       stores = watched;
       for (const kind of WORKLOAD_KINDS) {
         workloadStoreOf(watched, kind).onChange(({ kind: change, object }) => {
-          if (change === 'deleted') for (const each of Object.values(series[kind]!)) each.forget(keyOf(object));
+          if (change === 'deleted')
+            for (const each of Object.values(series[kind]!)) each.forget(getSeriesOwnerKey(object));
         });
       }
     },
@@ -51,7 +52,7 @@ function createSeries(registry: Registry, kind: WorkloadKind): Series {
     new DurationSeries(registry, {
       name: `${FAMILIES[kind].prefix}pod_${write}_duration_seconds`,
       help: `Latency of API requests that ${write} a pod of a ${kind}. ${describeLabels(kind, write)}`,
-      labelNames: [...labelNamesOf(kind), 'status', ...labelNames],
+      labelNames: [...getMetricLabelNames(kind), 'status', ...labelNames],
     });
   const actionLabels = ['grace', 'action'];
   return {

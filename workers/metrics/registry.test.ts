@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { createMetrics, exposeTemporal } from './registry.ts';
 
 const PAGE = readFileSync(new URL('../../docs/metrics.md', import.meta.url), 'utf8');
@@ -14,7 +14,7 @@ const toDocumentedName = (name: string): string => {
 
 test('the metrics reference lists every metric and label', async () => {
   const metrics = createMetrics();
-  metrics.follow(new PodScene().cluster.stores);
+  metrics.watchStores(new PodActivityFixture().cluster.stores);
   exposeTemporal(metrics.registry, () => true);
   const exported = metrics.registry.getMetricsAsArray().filter(({ name }) => /^(bkbcs|holdfast)_/.test(name));
   expect(exported.length).toBeGreaterThan(30);

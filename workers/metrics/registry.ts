@@ -8,7 +8,7 @@ import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { readVersion } from '../version.ts';
 import { createHookMetrics, exposeHookRuns } from './hooks.ts';
 import { createPodWriteMetrics } from './pod-writes.ts';
-import { createLookMetrics, exposeDeadlines, exposeReplicas, exposeVersion, exposeWaits } from './workloads.ts';
+import { createReconcileMetrics, exposeDeadlines, exposeReplicas, exposeVersion, exposeWaits } from './workloads.ts';
 import type { TimedWrite } from './write-timer.ts';
 
 export interface Metrics extends MoveMetrics {
@@ -16,9 +16,9 @@ export interface Metrics extends MoveMetrics {
   /** Must be called for every API write of this process. */
   writeListeners: ((write: TimedWrite) => void)[];
   /** Starts exporting per-object series, and removes them when their object is deleted. */
-  follow(stores: Stores): void;
-  bellRung(reason: string, result: 'rung' | 'failed'): void;
-  setElected(isLeader: boolean): void;
+  watchStores(stores: Stores): void;
+  recordReconcileRequest(reason: string, result: 'rung' | 'failed'): void;
+  setLeader(isLeader: boolean): void;
   watchFailed(resource: string): void;
 }
 
@@ -55,15 +55,15 @@ export function createMetrics(): Metrics {
     registers,
     labelNames: ['resource'],
   });
-  const reconciles = createLookMetrics(registry);
+  const reconciles = createReconcileMetrics(registry);
   const parts = [reconciles, createPodWriteMetrics(registry), createHookMetrics(registry)] as const;
   const [, podWrites, hooks] = parts;
   exposeVersion(registry, readVersion());
   return {
     registry,
-    writeListeners: [podWrites.hear, hooks.hear],
-    follow(stores) {
-      for (const part of parts) part.follow(stores);
+    writeListeners: [podWrites.recordWrite, hooks.recordWrite],
+    watchStores(stores) {
+      for (const part of parts) part.watchStores(stores);
       exposeStores(registry, { ...stores });
       exposeReplicas(registry, stores);
       exposeWaits(registry, stores, Date.now);
@@ -75,8 +75,8 @@ export function createMetrics(): Metrics {
       planDuration.observe(durationMs / 1000);
       reconciles.planMade(workload, durationMs, isDone);
     },
-    bellRung: (reason, result) => reconcileRequests.inc({ reason, result }),
-    setElected: (isLeader) => leader.set(isLeader ? 1 : 0),
+    recordReconcileRequest: (reason, result) => reconcileRequests.inc({ reason, result }),
+    setLeader: (isLeader) => leader.set(isLeader ? 1 : 0),
     watchFailed: (resource) => watchFailures.inc({ resource }),
   };
 }

@@ -6,7 +6,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { createPodWriteMetrics } from './pod-writes.ts';
-import { createLookMetrics, exposeDeadlines, exposeReplicas, exposeVersion, exposeWaits } from './workloads.ts';
+import { createReconcileMetrics, exposeDeadlines, exposeReplicas, exposeVersion, exposeWaits } from './workloads.ts';
 import { withWriteTimer } from './write-timer.ts';
 
 const pod = {
@@ -41,10 +41,10 @@ beforeEach(() => {
     return pod;
   };
   const writes = createPodWriteMetrics(registry);
-  writes.follow(stores as unknown as Stores);
+  writes.watchStores(stores as unknown as Stores);
   exposeReplicas(registry, stores as unknown as Stores);
   client = withWriteTimer({ create: respond, patch: respond, delete: respond } as unknown as KubernetesClient, [
-    writes.hear,
+    writes.recordWrite,
   ]);
 });
 
@@ -157,8 +157,8 @@ test('exports the maximum and minimum duration until the workload is deleted', a
 });
 
 test('times successful and failed planner runs under their workload', async () => {
-  const reconciles = createLookMetrics(registry);
-  reconciles.follow(stores as unknown as Stores);
+  const reconciles = createReconcileMetrics(registry);
+  reconciles.watchStores(stores as unknown as Stores);
   const key = { kind: 'GameDeployment', namespace: 'games', name: 'lobby' } as const;
   reconciles.planMade(key, 5, true);
   reconciles.planMade(key, 5, false);

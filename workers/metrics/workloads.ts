@@ -4,11 +4,11 @@
  */
 import { Gauge, type Registry } from 'prom-client';
 import {
+  listCachedWorkloads,
   WORKLOAD_KINDS,
   type WorkloadKind,
   type WorkloadStores,
   workloadStoreOf,
-  workloadsIn,
 } from '../../activities/workload/kinds.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
 import { READY_REASONS } from '../../core/workload/status/reasons.ts';
@@ -16,7 +16,13 @@ import type { GameStatefulSetStatus } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import { DurationSeries } from './duration-series.ts';
-import { FAMILIES, keyOf, labelNamesOf, labelsOf, namedLabels } from './names.ts';
+import {
+  buildMetricLabels,
+  FAMILIES,
+  getMetricLabelNames,
+  getSeriesOwnerKey,
+  getWorkloadMetricLabels,
+} from './names.ts';
 
 /** Exports the replica counts of each workload, read from the stores at scrape time. */
 export function exposeReplicas(registry: Registry, stores: WorkloadStores): void {
@@ -27,11 +33,11 @@ export function exposeReplicas(registry: Registry, stores: WorkloadStores): void
         name: prefix + name,
         help: `Number of pods reported in status.${field} of each ${kind}.`,
         registers: [registry],
-        labelNames: labelNamesOf(kind),
+        labelNames: getMetricLabelNames(kind),
         collect() {
           this.reset();
           for (const workload of workloadStoreOf(stores, kind).list())
-            this.set(labelsOf(workload), getReplicaCount(workload, field));
+            this.set(getWorkloadMetricLabels(workload), getReplicaCount(workload, field));
         },
       });
     }
@@ -53,7 +59,7 @@ export function exposeWaits(registry: Registry, stores: WorkloadStores, nowMs: (
     labelNames: ['kind', 'namespace', 'name', 'reason'],
     collect() {
       this.reset();
-      for (const { kind, metadata, status } of workloadsIn(stores)) {
+      for (const { kind, metadata, status } of listCachedWorkloads(stores)) {
         const ready = status?.conditions?.find(({ type }) => type === 'Ready');
         if (ready === undefined || ready.status === 'True') continue;
         const reason = READY_REASONS.has(ready.reason ?? '') ? (ready.reason ?? '') : 'Other';
@@ -72,7 +78,7 @@ export function exposeDeadlines(registry: Registry, stores: WorkloadStores, nowM
     labelNames: ['kind', 'namespace', 'name'],
     collect() {
       this.reset();
-      for (const { kind, metadata, status } of workloadsIn(stores)) {
+      for (const { kind, metadata, status } of listCachedWorkloads(stores)) {
         const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
         if (progressing?.status !== 'False' || progressing.reason !== 'ProgressDeadlineExceeded') continue;
         const { namespace = '', name } = metadata;
@@ -88,14 +94,14 @@ function secondsSince({ lastTransitionTime }: Condition, nowMs: number): number 
 }
 
 /** Creates `reconcile_duration_seconds`, which measures one planner run for one workload. */
-export function createLookMetrics(registry: Registry) {
+export function createReconcileMetrics(registry: Registry) {
   const series = Object.fromEntries(
     WORKLOAD_KINDS.map((kind) => [
       kind,
       new DurationSeries(registry, {
         name: `${FAMILIES[kind].prefix}reconcile_duration_seconds`,
         help: 'Duration of one planner run for a workload, excluding the resulting writes. status is success or failure.',
-        labelNames: [...labelNamesOf(kind), 'status'],
+        labelNames: [...getMetricLabelNames(kind), 'status'],
       }),
     ]),
   ) as Record<WorkloadKind, DurationSeries>;
@@ -104,14 +110,14 @@ export function createLookMetrics(registry: Registry) {
     planMade: (workload: WorkloadKey, durationMs: number, isDone: boolean) => {
       // A planner run can end after the workload is deleted. A series created then would never be removed.
       if (watched === undefined || workloadStoreOf(watched, workload.kind).get(workload) === undefined) return;
-      const labels = { ...namedLabels(workload), status: isDone ? 'success' : 'failure' };
-      series[workload.kind].observe(keyOf({ metadata: workload }), labels, durationMs / 1000);
+      const labels = { ...buildMetricLabels(workload), status: isDone ? 'success' : 'failure' };
+      series[workload.kind].observe(getSeriesOwnerKey({ metadata: workload }), labels, durationMs / 1000);
     },
-    follow(stores: WorkloadStores) {
+    watchStores(stores: WorkloadStores) {
       watched = stores;
       for (const kind of WORKLOAD_KINDS)
         workloadStoreOf(stores, kind).onChange(({ kind: change, object }) => {
-          if (change === 'deleted') series[kind].forget(keyOf(object));
+          if (change === 'deleted') series[kind].forget(getSeriesOwnerKey(object));
         });
     },
   };

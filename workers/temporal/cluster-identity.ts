@@ -1,9 +1,9 @@
 /** A Temporal namespace serves one cluster. The memo of the dispatcher workflow records the UID of that cluster. */
 import { type Client, WorkflowNotFoundError } from '@temporalio/client';
 import { temporalCommand } from '../../core/rollout/command-text.ts';
-import { DOORBELL_ID } from '../../workflows/dispatcher/start.ts';
+import { DISPATCHER_WORKFLOW_ID } from '../../workflows/dispatcher/start.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
-import { CannotStart } from '../startup-error.ts';
+import { UserFacingError } from '../errors.ts';
 
 type Workflows = Pick<Client, 'workflow'>;
 
@@ -13,7 +13,7 @@ type Workflows = Pick<Client, 'workflow'>;
  */
 export async function claimCluster({ workflow }: Workflows, clusterUid: string): Promise<void> {
   const handle = await workflow.start('doorbell', {
-    workflowId: DOORBELL_ID,
+    workflowId: DISPATCHER_WORKFLOW_ID,
     taskQueue: WORKFLOW_QUEUE,
     args: [],
     memo: { clusterUid },
@@ -23,8 +23,8 @@ export async function claimCluster({ workflow }: Workflows, clusterUid: string):
   const { memo } = await handle.describe();
   const recorded = memo?.clusterUid;
   if (recorded === undefined || recorded === clusterUid) return;
-  const terminateCommand = temporalCommand('terminate', DOORBELL_ID, workflow.options.namespace);
-  throw new CannotStart(
+  const terminateCommand = temporalCommand('terminate', DISPATCHER_WORKFLOW_ID, workflow.options.namespace);
+  throw new UserFacingError(
     `This Temporal namespace belongs to another cluster (kube-system ${recorded}, not ${clusterUid}): give each cluster its own. If that cluster no longer exists, \`${terminateCommand}\` frees the namespace`,
   );
 }
@@ -33,7 +33,7 @@ export async function claimCluster({ workflow }: Workflows, clusterUid: string):
  * Restarts the dispatcher workflow if it was terminated or Temporal lost its data. Returns true if it was restarted.
  * @throws the same errors as `claimCluster`.
  */
-export async function keepClaim(client: Workflows, clusterUid: string): Promise<boolean> {
+export async function ensureDispatcherWorkflow(client: Workflows, clusterUid: string): Promise<boolean> {
   if (await isRunning(client)) return false;
   await claimCluster(client, clusterUid);
   return true;
@@ -41,7 +41,7 @@ export async function keepClaim(client: Workflows, clusterUid: string): Promise<
 
 async function isRunning({ workflow }: Workflows): Promise<boolean> {
   try {
-    const { status } = await workflow.getHandle(DOORBELL_ID).describe();
+    const { status } = await workflow.getHandle(DISPATCHER_WORKFLOW_ID).describe();
     return status.name === 'RUNNING';
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return false;

@@ -2,15 +2,15 @@
 import { Client, Connection, isGrpcServiceError } from '@temporalio/client';
 import { type ClientConnectConfig, loadClientConnectConfig } from '@temporalio/envconfig';
 import type { NativeConnection } from '@temporalio/worker';
-import { CannotStart, sayError } from '../startup-error.ts';
-import { findObstacle, type TemporalWay } from './diagnose-connection.ts';
+import { formatErrorLine, UserFacingError } from '../errors.ts';
+import { diagnoseConnection, type TemporalEndpoint } from './diagnose-connection.ts';
 
 export interface TemporalTarget {
   temporalAddress?: string;
   temporalNamespace?: string;
   identity: string;
   /** Ignore the TEMPORAL_* variables and the configuration file. */
-  isAlone?: boolean;
+  ignoresEnvironment?: boolean;
   /** Defaults to 10 s. */
   connectTimeoutMs?: number;
 }
@@ -37,13 +37,15 @@ const PERMANENT_CODES: ReadonlySet<number> = new Set([3, NOT_FOUND, 7, 12, 16]);
 const isPermanent = (error: unknown): boolean => isGrpcServiceError(error) && PERMANENT_CODES.has(error.code);
 
 /** True if Temporal or the network is temporarily unavailable, so a retry may succeed. */
-export const mayHeal = (error: unknown): boolean =>
-  error instanceof CannotStart ? error.isPassing : isGrpcServiceError(error) && !isPermanent(error);
+export const isTransientTemporalError = (error: unknown): boolean =>
+  error instanceof UserFacingError ? error.isTransient : isGrpcServiceError(error) && !isPermanent(error);
 
 /** @throws UserFacingError if the configuration cannot be read. */
-function readTemporalOptions(target: Pick<TemporalTarget, 'temporalAddress' | 'temporalNamespace' | 'isAlone'>) {
+function readTemporalOptions(
+  target: Pick<TemporalTarget, 'temporalAddress' | 'temporalNamespace' | 'ignoresEnvironment'>,
+) {
   try {
-    const { connectionOptions, namespace } = target.isAlone ? EMPTY_CONFIG : loadClientConnectConfig();
+    const { connectionOptions, namespace } = target.ignoresEnvironment ? EMPTY_CONFIG : loadClientConnectConfig();
     const address = target.temporalAddress ?? connectionOptions.address ?? DEFAULT_ADDRESS;
     return {
       options: { ...connectionOptions, address },
@@ -51,7 +53,10 @@ function readTemporalOptions(target: Pick<TemporalTarget, 'temporalAddress' | 't
       namespace: target.temporalNamespace ?? namespace ?? 'default',
     };
   } catch (cause) {
-    throw new CannotStart(`The configuration of Temporal cannot be read: ${sayError(cause)}`, { cause, exitCode: 2 });
+    throw new UserFacingError(`The configuration of Temporal cannot be read: ${formatErrorLine(cause)}`, {
+      cause,
+      exitCode: 2,
+    });
   }
 }
 
@@ -67,8 +72,8 @@ export async function connectTemporal(target: TemporalTarget): Promise<TemporalC
     );
   } catch (cause) {
     await connection.close();
-    const message = `Temporal at ${address} rejected namespace ${namespace}: ${sayError(cause)}${getMissingNamespaceHint(cause, namespace)}`;
-    throw new CannotStart(message, { cause, isPassing: mayHeal(cause) });
+    const message = `Temporal at ${address} rejected namespace ${namespace}: ${formatErrorLine(cause)}${getMissingNamespaceHint(cause, namespace)}`;
+    throw new UserFacingError(message, { cause, isTransient: isTransientTemporalError(cause) });
   }
   const client = new Client({ connection, namespace, identity: target.identity });
   const ping = () =>
@@ -93,13 +98,13 @@ export async function connectWorkers(target: TemporalTarget): Promise<NativeConn
   return await connectOrDiagnose(options, () => NativeConnection.connect({ ...options, ...NO_COMPRESSION }));
 }
 
-async function connectOrDiagnose<T>(endpoint: TemporalWay, connect: () => Promise<T>): Promise<T> {
+async function connectOrDiagnose<T>(endpoint: TemporalEndpoint, connect: () => Promise<T>): Promise<T> {
   try {
     return await connect();
   } catch (cause) {
-    const diagnosis = await findObstacle(endpoint);
-    const reason = diagnosis === undefined ? sayError(cause) : diagnosis.problem;
+    const diagnosis = await diagnoseConnection(endpoint);
+    const reason = diagnosis === undefined ? formatErrorLine(cause) : diagnosis.problem;
     const message = `Cannot connect to Temporal at ${endpoint.address} (set TEMPORAL_ADDRESS): ${reason}`;
-    throw new CannotStart(message, { cause, isPassing: !isPermanent(cause) && diagnosis?.isFinal !== true });
+    throw new UserFacingError(message, { cause, isTransient: !isPermanent(cause) && diagnosis?.isPermanent !== true });
   }
 }

@@ -6,26 +6,29 @@ import { once } from 'node:events';
 import { connect as connectPlain, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { NativeConnectionOptions } from '@temporalio/worker';
-import { errorCode, isUntrusted, sayConnectionProblem } from '../../kubernetes/connection-errors.ts';
+import { describeConnectionError, errorCode, isPermanentTlsError } from '../../kubernetes/connection-errors.ts';
 
 type TLSConfig = Exclude<NativeConnectionOptions['tls'], boolean | null | undefined>;
-export type TemporalWay = Pick<NativeConnectionOptions, 'tls'> & { address: string };
+export type TemporalEndpoint = Pick<NativeConnectionOptions, 'tls'> & { address: string };
 
-export interface Obstacle {
+export interface ConnectionDiagnosis {
   /** A short phrase for the error message. */
   problem: string;
   /** True if a retry cannot succeed without a configuration change. */
-  isFinal: boolean;
+  isPermanent: boolean;
 }
 
 const PROBE_TIMEOUT_MS = 5_000;
 const DEFAULT_PORT = 7233;
 /** The HTTP/2 client preface and an empty SETTINGS frame. The server responds with its own settings. */
 const HTTP2_PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
-const TLS_REQUIRED: Obstacle = { problem: 'the server uses TLS, but TEMPORAL_TLS is not set', isFinal: true };
+const TLS_REQUIRED: ConnectionDiagnosis = {
+  problem: 'the server uses TLS, but TEMPORAL_TLS is not set',
+  isPermanent: true,
+};
 
 /** Probes the endpoint over TCP and TLS. Returns undefined if the probe finds no problem or times out. */
-export async function findObstacle(endpoint: TemporalWay): Promise<Obstacle | undefined> {
+export async function diagnoseConnection(endpoint: TemporalEndpoint): Promise<ConnectionDiagnosis | undefined> {
   let hostPort: HostPort | undefined;
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   try {
@@ -41,12 +44,13 @@ export async function findObstacle(endpoint: TemporalWay): Promise<Obstacle | un
     return isTls ? TLS_REQUIRED : undefined;
   } catch (error) {
     if (signal.aborted) return undefined;
-    return { problem: sayConnectionProblem(error), isFinal: hostPort === undefined || isPermanent(error) };
+    return { problem: describeConnectionError(error), isPermanent: hostPort === undefined || isPermanent(error) };
   }
 }
 
 /** True for an untrusted certificate, or for a malformed local certificate or key. */
-const isPermanent = (error: unknown): boolean => isUntrusted(error) || /^ERR_OSSL_/.test(errorCode(error) ?? '');
+const isPermanent = (error: unknown): boolean =>
+  isPermanentTlsError(error) || /^ERR_OSSL_/.test(errorCode(error) ?? '');
 
 async function tryTls(hostPort: HostPort, tls: TLSConfig, signal: AbortSignal): Promise<undefined> {
   const { serverNameOverride, serverRootCACertificate: ca, clientCertPair } = tls;

@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { CannotStart } from '../startup-error.ts';
-import { TemporalPulse } from './health-check.ts';
+import { UserFacingError } from '../errors.ts';
+import { TemporalHealthCheck } from './health-check.ts';
 
 const log = { info: () => undefined, warn: () => undefined };
-const unavailable = () => new CannotStart('Cannot connect to Temporal at here:1', { isPassing: true });
-let health: TemporalPulse;
+const unavailable = () => new UserFacingError('Cannot connect to Temporal at here:1', { isTransient: true });
+let health: TemporalHealthCheck;
 
 beforeEach(() => {
   vi.useFakeTimers();
-  health = new TemporalPulse(log);
+  health = new TemporalHealthCheck(log);
 });
 afterEach(() => {
   health.stop();
@@ -17,7 +17,7 @@ afterEach(() => {
 
 test('retries transient errors and reports them in the meantime', async () => {
   const errors = [unavailable(), unavailable()];
-  const connecting = health.reach(async () => {
+  const connecting = health.connect(async () => {
     const next = errors.shift();
     if (next !== undefined) throw next;
     return 'here';
@@ -29,14 +29,14 @@ test('retries transient errors and reports them in the meantime', async () => {
 });
 
 test.each([
-  ['a configuration error', new CannotStart('no such namespace')],
+  ['a configuration error', new UserFacingError('no such namespace')],
   ['a programming error', new TypeError('x is not a function')],
 ])('does not retry %s', async (_title, error) => {
-  await expect(health.reach(() => Promise.reject(error))).rejects.toBe(error);
+  await expect(health.connect(() => Promise.reject(error))).rejects.toBe(error);
 });
 
 test('stop aborts the retries', async () => {
-  const connecting = health.reach(() => Promise.reject(unavailable()));
+  const connecting = health.connect(() => Promise.reject(unavailable()));
   const ended = expect(connecting).rejects.toThrow(/aborted/);
   await vi.advanceTimersByTimeAsync(500);
   health.stop();
@@ -45,7 +45,7 @@ test('stop aborts the retries', async () => {
 
 test('reports a problem after two consecutive failures and clears it on success', async () => {
   let isDown = true;
-  health.follow(async () => {
+  health.monitor(async () => {
     if (isDown) throw new Error('deadline exceeded');
   });
   await vi.advanceTimersByTimeAsync(6_000);
@@ -58,7 +58,7 @@ test('reports a problem after two consecutive failures and clears it on success'
 });
 
 test('reports a namespace claimed by another cluster with the original message', async () => {
-  health.follow(() => Promise.reject(new CannotStart('This Temporal namespace belongs to another cluster')));
+  health.monitor(() => Promise.reject(new UserFacingError('This Temporal namespace belongs to another cluster')));
   await vi.advanceTimersByTimeAsync(11_000);
   expect(health.problem).toBe('This Temporal namespace belongs to another cluster');
 });

@@ -3,9 +3,9 @@
  * caches and sets readiness gates to True. The error is reported in the log and by /readyz.
  */
 import type { Logger } from '../../activities/ports.ts';
-import { CannotStart, sayError } from '../startup-error.ts';
-import { withPatience } from '../startup-retry.ts';
-import { mayHeal } from './connection.ts';
+import { formatErrorLine, UserFacingError } from '../errors.ts';
+import { retryTransientErrors } from '../startup-retry.ts';
+import { isTransientTemporalError } from './connection.ts';
 
 const CHECK_INTERVAL_MS = 5_000;
 /** One slow response is not an outage. Two consecutive failed checks take at least ten seconds. */
@@ -13,9 +13,9 @@ const FAILURE_THRESHOLD = 2;
 
 /** A UserFacingError is not an outage. It can mean that another cluster has claimed the namespace. */
 const describeFailure = (error: unknown): string =>
-  error instanceof CannotStart ? error.message : `Temporal is unavailable: ${sayError(error)}`;
+  error instanceof UserFacingError ? error.message : `Temporal is unavailable: ${formatErrorLine(error)}`;
 
-export class TemporalPulse {
+export class TemporalHealthCheck {
   readonly #log: Logger;
   #problem: string | undefined;
   #failures = 0;
@@ -35,15 +35,19 @@ export class TemporalPulse {
    * Retries `open` until it succeeds.
    * @throws permanent errors, such as a missing namespace, and AbortError after `stop`.
    */
-  async reach<T>(open: () => Promise<T>): Promise<T> {
+  async connect<T>(open: () => Promise<T>): Promise<T> {
     const onProblem = (problem: string) => this.#setProblem(problem);
-    const opened = await withPatience(open, { isPassing: mayHeal, onProblem, signal: this.#stopping.signal });
+    const opened = await retryTransientErrors(open, {
+      isTransient: isTransientTemporalError,
+      onProblem,
+      signal: this.#stopping.signal,
+    });
     this.#setHealthy();
     return opened;
   }
 
   /** Runs `check` periodically until `stop`. */
-  follow(check: () => Promise<unknown>): void {
+  monitor(check: () => Promise<unknown>): void {
     this.#timer = setTimeout(() => void this.#runCheck(check), CHECK_INTERVAL_MS);
   }
 
@@ -60,7 +64,7 @@ export class TemporalPulse {
       this.#failures += 1;
       if (this.#failures >= FAILURE_THRESHOLD) this.#setProblem(describeFailure(error));
     }
-    if (!this.#stopping.signal.aborted) this.follow(check);
+    if (!this.#stopping.signal.aborted) this.monitor(check);
   }
 
   #setHealthy(): void {

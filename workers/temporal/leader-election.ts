@@ -1,7 +1,7 @@
 /** The leader election activity. A process leads, and runs the dispatcher, for as long as its attempt heartbeats. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { currentAttempt, whileBeating } from '../../activities/attempt.ts';
-import type { Doorbell } from '../watchers/dispatcher.ts';
+import { currentAttempt, withHeartbeat } from '../../activities/attempt.ts';
+import type { Dispatcher } from '../watchers/dispatcher.ts';
 
 /** After one term the activity completes normally and the workflow continues as new. */
 const TERM_MS = 6 * 3_600_000;
@@ -9,23 +9,23 @@ const CHECK_INTERVAL_MS = 1_000;
 /** A leader whose stores are stale for this long steps down, so that another process can take over. */
 const MAX_STALE_MS = 30_000;
 
-export interface DoorbellElectionOptions {
-  open: () => Doorbell;
-  canSee: () => boolean;
-  onElected: (isLeader: boolean) => void;
+export interface LeaderElectionOptions {
+  open: () => Dispatcher;
+  areStoresFresh: () => boolean;
+  onLeaderChange: (isLeader: boolean) => void;
 }
 
-export function createDoorbellActivity({
+export function createLeaderActivity({
   open,
-  canSee: areStoresFresh,
-  onElected: onLeaderChange,
-}: DoorbellElectionOptions): () => Promise<void> {
+  areStoresFresh,
+  onLeaderChange,
+}: LeaderElectionOptions): () => Promise<void> {
   return async () => {
     const attempt = currentAttempt();
     const dispatcher = open();
     onLeaderChange(true);
     try {
-      await whileBeating(attempt, () => waitForEndOfTerm(attempt.signal, areStoresFresh));
+      await withHeartbeat(attempt, () => waitForEndOfTerm(attempt.signal, areStoresFresh));
     } finally {
       onLeaderChange(false);
       await dispatcher.stop();

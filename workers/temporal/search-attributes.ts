@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isGrpcServiceError } from '@temporalio/client';
 import { SEARCH_ATTRIBUTES } from '../../workflows/search-attributes.ts';
-import { CannotStart } from '../startup-error.ts';
+import { UserFacingError } from '../errors.ts';
 import type { TemporalConnections } from './connection.ts';
 
 type Target = Pick<TemporalConnections, 'connection' | 'namespace'>;
@@ -35,7 +35,7 @@ export async function checkSearchAttributes(target: Target): Promise<void> {
   if (missing.length === 0) return;
   const create = `temporal operator search-attribute create --namespace ${target.namespace}`;
   const commands = missing.map(({ name, type }) => `  ${create} --name ${name} --type ${type}`).join('\n');
-  throw new CannotStart(`Temporal lacks search attributes of Holdfast: run \`holdfast install\`, or:\n${commands}`);
+  throw new UserFacingError(`Temporal lacks search attributes of Holdfast: run \`holdfast install\`, or:\n${commands}`);
 }
 
 /** Registers the missing attributes, waits until they are visible and returns their names. */
@@ -52,7 +52,7 @@ export async function registerSearchAttributes(target: Target): Promise<string[]
   const deadline = performance.now() + VISIBILITY_TIMEOUT_MS;
   while ((await findMissing(target)).length > 0) {
     if (performance.now() > deadline)
-      throw new CannotStart(
+      throw new UserFacingError(
         'The search attributes were registered but are not visible in Temporal yet: run the command again',
       );
     await delay(POLL_MS);
@@ -90,7 +90,7 @@ async function findUnlisted({ connection, namespace }: Target): Promise<Attribut
   });
   if (wrong) {
     const remove = `temporal operator search-attribute remove --namespace ${namespace} --name ${wrong.name}`;
-    throw new CannotStart(
+    throw new UserFacingError(
       `Temporal's search attribute ${wrong.name} is not of type ${wrong.type}: use another namespace or, if nothing else needs the attribute, run \`${remove}\``,
     );
   }
@@ -108,9 +108,9 @@ async function isQueryable({ connection, namespace }: Target, { name, type }: At
   }
 }
 
-function needsAdministrator(namespace: string, missing: readonly Attribute[]): CannotStart {
+function needsAdministrator(namespace: string, missing: readonly Attribute[]): UserFacingError {
   const names = missing.map(({ name, type }) => `${name} (${type})`).join(', ');
-  return new CannotStart(
+  return new UserFacingError(
     `Temporal namespace ${namespace} lacks the search attributes ${names}, and this connection may not register them. Add them as an administrator; on Temporal Cloud, in the namespace's settings or with tcld.`,
   );
 }

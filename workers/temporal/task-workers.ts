@@ -4,10 +4,10 @@ import { createHookActivities } from '../../activities/hooks/activities.ts';
 import type { HookPorts } from '../../activities/hooks/measure-run.ts';
 import { createPodActivities } from '../../activities/pods/activities.ts';
 import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
-import { createMessageActivities, type Messenger } from '../../activities/signal-workflow.ts';
+import { createSignalActivities, type WorkflowSignaler } from '../../activities/signal-workflow.ts';
 import { createBookkeepingActivities } from '../../activities/workload/activities.ts';
 import type { ReportPorts } from '../../activities/workload/report.ts';
-import { DOORBELL_QUEUE, HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
+import { DISPATCHER_QUEUE, HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
 
 export interface TaskWorkersOptions {
@@ -15,9 +15,9 @@ export interface TaskWorkersOptions {
   namespace: string;
   bundlePath: string;
   config: Pick<ControllerConfig, 'identity' | 'slots' | 'cachedWorkflows'>;
-  ports: RolloutPorts & ReportPorts & HookPorts & { messenger: Messenger };
+  ports: RolloutPorts & ReportPorts & HookPorts & { messenger: WorkflowSignaler };
   /** The leader election activity. It is registered under the activity type `doorbell`. */
-  doorbell: () => Promise<void>;
+  leaderActivity: () => Promise<void>;
 }
 
 export interface TaskWorkers {
@@ -56,7 +56,7 @@ function buildWorkerOptions({
   bundlePath,
   config,
   ports,
-  doorbell: leaderActivity,
+  leaderActivity,
 }: TaskWorkersOptions): WorkerOptions[] {
   const { identity, slots, cachedWorkflows } = config;
   // Cancellation is delivered in heartbeat responses, so the throttle must be well below the 10 s heartbeat timeout.
@@ -71,7 +71,7 @@ function buildWorkerOptions({
   const { observe, lookNow, ...moves } = createPodActivities(ports);
   const bookkeeping = createBookkeepingActivities(ports);
   const { report, recordRevision } = bookkeeping;
-  const { tell } = createMessageActivities(ports);
+  const { tell } = createSignalActivities(ports);
   const localActivities = { report, recordRevision, lookNow, tell, closeRollout: rollouts.closeRollout };
   return [
     {
@@ -109,7 +109,7 @@ function buildWorkerOptions({
     },
     {
       ...shared,
-      taskQueue: DOORBELL_QUEUE,
+      taskQueue: DISPATCHER_QUEUE,
       activities: { doorbell: leaderActivity },
       maxConcurrentActivityTaskExecutions: 1,
     },

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Stores } from '../../activities/ports.ts';
-import { type Doorbell, type DoorbellOptions, startDoorbell } from './dispatcher.ts';
-import type { Bell } from './work-queue.ts';
+import { type Dispatcher, type DispatcherOptions, startDispatcher } from './dispatcher.ts';
+import type { ReconcileRequest } from './work-queue.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 const emptyStore = { list: () => [], onChange: () => () => undefined };
@@ -11,19 +11,19 @@ const names = [
 ];
 const emptyStores = Object.fromEntries(names.map((name) => [name, emptyStore])) as unknown as Stores;
 
-let dispatcher: Doorbell;
-let sent: Bell[];
+let dispatcher: Dispatcher;
+let sent: ReconcileRequest[];
 
-const succeed: DoorbellOptions['ring'] = async () => undefined;
+const succeed: DispatcherOptions['send'] = async () => undefined;
 
 /** Starts a dispatcher. By default no object is stale. */
-function start(options: Partial<DoorbellOptions>): void {
-  const { ring: send = succeed } = options;
-  dispatcher = startDoorbell({
-    ...{ stores: emptyStores, stale: async () => [], onRung: () => undefined },
+function start(options: Partial<DispatcherOptions>): void {
+  const { send = succeed } = options;
+  dispatcher = startDispatcher({
+    ...{ stores: emptyStores, findStale: async () => [], onSendResult: () => undefined },
     log: { info: () => undefined, warn: () => undefined },
     ...options,
-    ring: async (request) => {
+    send: async (request) => {
       sent.push(request);
       await send(request);
     },
@@ -47,7 +47,7 @@ afterEach(async () => {
 
 describe('on becoming leader', () => {
   test('reconciles stale objects and unmatched workflows', async () => {
-    start({ stale: once(LOBBY), unmatched: async () => ['gamedeployment/default/lost'] });
+    start({ findStale: once(LOBBY), findUnmatched: async () => ['gamedeployment/default/lost'] });
     await vi.advanceTimersByTimeAsync(0);
     expect(sent).toEqual([
       { key: LOBBY, reason: 'resync' },
@@ -58,7 +58,7 @@ describe('on becoming leader', () => {
   test('sends all requests, at most 20 at a time', async () => {
     const { promise: blocked, resolve: unblock } = Promise.withResolvers<void>();
     const keys = Array.from({ length: 50 }, (_, index) => `gamedeployment/default/w${index}`);
-    start({ ring: () => blocked, stale: once(...keys) });
+    start({ send: () => blocked, findStale: once(...keys) });
     await vi.advanceTimersByTimeAsync(1_000);
     expect(sent).toHaveLength(20);
     unblock();
@@ -74,20 +74,20 @@ describe('when Temporal is unavailable', () => {
       failures -= 1;
       if (failures >= 0) throw new Error('unavailable');
     };
-    start({ ring: send, stale: once(LOBBY) });
+    start({ send, findStale: once(LOBBY) });
     await vi.advanceTimersByTimeAsync(60_000);
     expect(sent).toHaveLength(5);
   });
 
   test('retries the scan for unmatched workflows before the next resync', async () => {
     const responses = [Promise.reject(new Error('unavailable')), Promise.resolve([LOBBY])];
-    start({ unmatched: async () => responses.shift() ?? [] });
+    start({ findUnmatched: async () => responses.shift() ?? [] });
     await vi.advanceTimersByTimeAsync(40_000);
     expect(sent).toEqual([{ key: LOBBY, reason: 'resync' }]);
   });
 
   test('sends nothing after stop', async () => {
-    start({ ring: () => Promise.reject(new Error('unavailable')), stale: once(LOBBY) });
+    start({ send: () => Promise.reject(new Error('unavailable')), findStale: once(LOBBY) });
     await vi.advanceTimersByTimeAsync(0);
     await dispatcher.stop();
     await vi.advanceTimersByTimeAsync(600_000);
@@ -96,7 +96,7 @@ describe('when Temporal is unavailable', () => {
 });
 
 test('reconciles stale objects about every 5 minutes', async () => {
-  start({ stale: async () => [LOBBY] });
+  start({ findStale: async () => [LOBBY] });
   await vi.advanceTimersByTimeAsync(250_000);
   expect(sent).toHaveLength(1);
   await vi.advanceTimersByTimeAsync(100_000);
@@ -107,7 +107,7 @@ test('reconciles stale objects about every 5 minutes', async () => {
 
 test('reconciles the object of a terminated workflow within seconds, before the next resync', async () => {
   const responses = [[], [LOBBY]];
-  start({ lost: async () => responses.shift() ?? [] });
+  start({ findTerminated: async () => responses.shift() ?? [] });
   await vi.advanceTimersByTimeAsync(40_000);
   expect(sent).toEqual([{ key: LOBBY, reason: 'resync' }]);
 });
@@ -119,7 +119,7 @@ test('keeps scanning for terminated workflows after a scan fails', async () => {
     if (scans === 1) throw new Error('unavailable');
     return scans === 2 ? [LOBBY] : [];
   };
-  start({ lost: findTerminated });
+  start({ findTerminated });
   await vi.advanceTimersByTimeAsync(40_000);
   expect(sent).toHaveLength(1);
 });
@@ -130,7 +130,7 @@ test('keeps resyncing after a resync fails', async () => {
     resyncs += 1;
     throw new Error('injected error');
   };
-  start({ stale: findStale });
+  start({ findStale });
   await vi.advanceTimersByTimeAsync(1_200_000);
   expect(resyncs).toBeGreaterThanOrEqual(3);
 });

@@ -3,32 +3,32 @@
  * due. It runs only on the leader.
  */
 import type { Logger, Stores } from '../../activities/ports.ts';
-import { sayError } from '../startup-error.ts';
-import { listenForBells } from './event-handlers.ts';
-import type { Ring } from './reconcile-sender.ts';
-import { type Bell, BellBoard } from './work-queue.ts';
+import { formatErrorLine } from '../errors.ts';
+import { addEventHandlers } from './event-handlers.ts';
+import type { ReconcileSender } from './reconcile-sender.ts';
+import { type ReconcileRequest, WorkQueue } from './work-queue.ts';
 
-export interface DoorbellOptions {
+export interface DispatcherOptions {
   stores: Stores;
-  ring: Ring;
+  send: ReconcileSender;
   /** Returns the keys of objects that may have missed a reconcile request. */
-  stale: () => Promise<string[]>;
+  findStale: () => Promise<string[]>;
   /** Reports stuck workflows on their objects. Returns the keys of those that have recovered. */
-  tellBlocked?: () => Promise<string[]>;
+  reportStuck?: () => Promise<string[]>;
   /** Returns the keys of workflows without an object and of workloads without a workflow. */
-  unmatched?: () => Promise<string[]>;
+  findUnmatched?: () => Promise<string[]>;
   /**
    * Returns the keys of objects whose workflow or rollout was recently terminated. Without it, the resync finds them.
    */
-  lost?: () => Promise<string[]>;
+  findTerminated?: () => Promise<string[]>;
   log: Logger;
   /** `result` is a label value of `holdfast_bells_total`; `rung` means sent. */
-  onRung: (reason: string, result: 'rung' | 'failed') => void;
+  onSendResult: (reason: string, result: 'rung' | 'failed') => void;
   /** Defaults to 5 minutes. */
   resyncEveryMs?: number;
 }
 
-export interface Doorbell {
+export interface Dispatcher {
   /** Resolves when the in-flight requests have finished. */
   stop(): Promise<void>;
 }
@@ -41,13 +41,13 @@ const JITTER = 0.2;
 const MAX_CONCURRENT_SENDS = 20;
 
 /** Starts with a resync, to catch up on changes made while there was no leader (docs/adr/0007). */
-export function startDoorbell(options: DoorbellOptions): Doorbell {
+export function startDispatcher(options: DispatcherOptions): Dispatcher {
   return new StoreDispatcher(options);
 }
 
-class StoreDispatcher implements Doorbell {
-  readonly #options: DoorbellOptions;
-  readonly #queue = new BellBoard();
+class StoreDispatcher implements Dispatcher {
+  readonly #options: DispatcherOptions;
+  readonly #queue = new WorkQueue();
   readonly #inFlight = new Set<Promise<void>>();
   readonly #stopListening: () => void;
   #timer: NodeJS.Timeout | undefined;
@@ -57,10 +57,10 @@ class StoreDispatcher implements Doorbell {
   #terminatedTimer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
-  constructor(options: DoorbellOptions) {
+  constructor(options: DispatcherOptions) {
     this.#options = options;
     const { stores } = options;
-    this.#stopListening = listenForBells({ stores, board: this.#queue, onPress: () => this.#schedule() });
+    this.#stopListening = addEventHandlers({ stores, queue: this.#queue, onEvent: () => this.#schedule() });
     this.#resync();
     this.#scheduleTerminatedScan();
   }
@@ -76,12 +76,12 @@ class StoreDispatcher implements Doorbell {
   }
 
   #enqueueAll(keys: string[]): void {
-    for (const key of keys) this.#queue.press(key, 'resync', 'object');
+    for (const key of keys) this.#queue.enqueue(key, 'resync', 'object');
     this.#schedule();
   }
 
   #resync(): void {
-    const { resyncEveryMs = RESYNC_MS, stale: findStale, tellBlocked: reportStuck } = this.#options;
+    const { resyncEveryMs = RESYNC_MS, findStale, reportStuck } = this.#options;
     const afterMs = resyncEveryMs * (1 + JITTER * (Math.random() - 0.5));
     this.#resyncTimer = setTimeout(() => this.#resync(), afterMs);
     void this.#enqueueFound(findStale, 'failed to scan for stale objects');
@@ -91,7 +91,7 @@ class StoreDispatcher implements Doorbell {
 
   /** Schedules the next scan only after this one ends, so that scans do not overlap when Temporal is slow. */
   async #enqueueTerminated(): Promise<void> {
-    await this.#enqueueFound(this.#options.lost, 'failed to scan for terminated workflows');
+    await this.#enqueueFound(this.#options.findTerminated, 'failed to scan for terminated workflows');
     if (!this.#isStopped) this.#scheduleTerminatedScan();
   }
 
@@ -104,7 +104,7 @@ class StoreDispatcher implements Doorbell {
    */
   async #enqueueUnmatched(): Promise<void> {
     clearTimeout(this.#unmatchedTimer);
-    const succeeded = await this.#enqueueFound(this.#options.unmatched, 'failed to match workflows with objects');
+    const succeeded = await this.#enqueueFound(this.#options.findUnmatched, 'failed to match workflows with objects');
     if (succeeded || this.#isStopped) return;
     this.#unmatchedTimer = setTimeout(() => void this.#enqueueUnmatched(), UNMATCHED_RETRY_MS);
   }
@@ -116,7 +116,7 @@ class StoreDispatcher implements Doorbell {
       if (!this.#isStopped) this.#enqueueAll(keys);
       return true;
     } catch (error) {
-      this.#options.log.warn({ problem: sayError(error) }, failureMessage);
+      this.#options.log.warn({ problem: formatErrorLine(error) }, failureMessage);
       return false;
     }
   }
@@ -126,7 +126,7 @@ class StoreDispatcher implements Doorbell {
    */
   #schedule(): void {
     if (this.#isStopped || this.#inFlight.size >= MAX_CONCURRENT_SENDS) return;
-    const nextAt = this.#queue.nextAt();
+    const nextAt = this.#queue.nextDueAt();
     if (nextAt === undefined || nextAt >= this.#timerAt) return;
     clearTimeout(this.#timer);
     this.#timerAt = nextAt;
@@ -145,18 +145,18 @@ class StoreDispatcher implements Doorbell {
     this.#schedule();
   }
 
-  async #send(request: Bell): Promise<void> {
-    const { ring: send, log, onRung: onSendResult } = this.#options;
+  async #send(request: ReconcileRequest): Promise<void> {
+    const { send, log, onSendResult } = this.#options;
     try {
       await send(request);
-      this.#queue.rung(request);
+      this.#queue.markSent(request);
       onSendResult(request.reason, 'rung');
     } catch (error) {
-      this.#queue.failed(request, performance.now());
+      this.#queue.markFailed(request, performance.now());
       onSendResult(request.reason, 'failed');
       // `bell` is the released name of the log field for the queue key.
       log.warn(
-        { bell: request.key, reason: request.reason, problem: sayError(error) },
+        { bell: request.key, reason: request.reason, problem: formatErrorLine(error) },
         'failed to send a reconcile request; retrying',
       );
     }

@@ -2,15 +2,15 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { MOVE_ANNOTATION, RESUME_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
-import { aSet } from '../../test/support/fixtures/stateful-sets.ts';
-import { BellScene, hookRun, lobby, node, pod } from '../../test/support/fixtures/watchers.ts';
+import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { EventHandlerFixture, hookRun, lobby, node, pod } from '../../test/support/fixtures/watchers.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 const OBSERVED_STATUS = { observedGeneration: 1 } as GameStatefulSet['status'];
 
-let fixture: BellScene;
+let fixture: EventHandlerFixture;
 beforeEach(() => {
-  fixture = new BellScene();
+  fixture = new EventHandlerFixture();
 });
 
 describe('workload events', () => {
@@ -20,7 +20,7 @@ describe('workload events', () => {
   };
   test.each(Object.entries(enqueued))('enqueues the workload on %s', (_, object) => {
     fixture.put('gameDeployments', object);
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'modified' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'modified' }]);
   });
 
   const ignored: Record<string, KubernetesObject> = {
@@ -29,40 +29,40 @@ describe('workload events', () => {
   };
   test.each(Object.entries(ignored))('ignores %s', (_, object) => {
     fixture.put('gameDeployments', object);
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
   });
 
   test('enqueues a deleted and an added workload', () => {
     fixture.remove('gameDeployments', lobby());
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'deleted' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'deleted' }]);
     fixture.put('gameDeployments', lobby());
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'added' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'added' }]);
   });
 
   test('defers pod events while status.moving is true', () => {
     fixture.put('gameDeployments', lobby({ status: { moving: true } }));
     fixture.put('pods', pod({ phase: 'Failed' }));
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
     fixture.put('gameDeployments', lobby({ status: { moving: false } }));
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'settled' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'settled' }]);
   });
 });
 
 test('defers pod events until the generation is observed', () => {
   fixture.put('gameDeployments', lobby({ generation: 2 }));
-  expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'modified' }]);
+  expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'modified' }]);
   fixture.put('pods', pod({ phase: 'Failed' }));
-  expect(fixture.bells()).toEqual([]);
+  expect(fixture.takeRequests()).toEqual([]);
   fixture.put('gameDeployments', lobby({ generation: 2, status: { observedGeneration: 2 } }));
-  expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'settled' }]);
+  expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'settled' }]);
 });
 
 test('defers pod events while the workflow retries a rejected revision, so that signals do not pile up', () => {
   const conditions = [{ type: 'Stalled', status: 'True', reason: 'RevisionRefused' }];
   fixture.put('gameDeployments', lobby({ generation: 2, status: { observedGeneration: 2, conditions } }));
-  fixture.bells();
+  fixture.takeRequests();
   fixture.put('pods', pod({ phase: 'Failed' }));
-  expect(fixture.bells()).toEqual([]);
+  expect(fixture.takeRequests()).toEqual([]);
 });
 
 describe('pod events', () => {
@@ -77,7 +77,7 @@ describe('pod events', () => {
   };
   test.each(Object.entries(enqueued))('enqueues the owner on %s', (_, object) => {
     fixture.put('pods', object);
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'pods' }]);
   });
 
   test('backs off if readiness flaps every second, even though status.moving flaps with it', () => {
@@ -85,7 +85,7 @@ describe('pod events', () => {
     for (let second = 1; second <= 60; second += 1) {
       const isReady = second % 2 === 0;
       fixture.put('pods', pod({ conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] }));
-      const requests = fixture.bells(1_000);
+      const requests = fixture.takeRequests(1_000);
       enqueued += requests.length;
       if (requests.length > 0) fixture.put('gameDeployments', lobby({ status: { moving: !isReady, replicas: 3 } }));
       else if (isReady) fixture.put('gameDeployments', lobby({ status: { moving: false, replicas: 3 } }));
@@ -95,14 +95,14 @@ describe('pod events', () => {
 
   test('ignores unrelated conditions', () => {
     fixture.put('pods', pod({ conditions: [{ type: 'example.com/Warm', status: 'True' }] }));
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
   });
 
   test('enqueues the owner of a deleted pod, and nothing for an unrelated pod', () => {
     fixture.remove('pods', pod());
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'pods' }]);
     fixture.put('pods', { ...pod(), metadata: { name: 'stray', namespace: 'default' } });
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
   });
 
   describe('for a pod without a controller', () => {
@@ -111,13 +111,16 @@ describe('pod events', () => {
       metadata: { name, namespace, labels },
     });
     const STATEFUL_SET_KEY = 'gamestatefulset/default/world';
-    const statefulSet = { ...aSet({ selector: { matchLabels: { app: 'world' } } }), status: OBSERVED_STATUS };
+    const statefulSet = {
+      ...aGameStatefulSet({ selector: { matchLabels: { app: 'world' } } }),
+      status: OBSERVED_STATUS,
+    };
     beforeEach(() => {
       fixture.put('gameStatefulSets', {
         ...statefulSet,
         metadata: { ...statefulSet.metadata, name: 'world', uid: 'uid-world' },
       });
-      fixture.bells();
+      fixture.takeRequests();
     });
 
     test.each([
@@ -131,24 +134,24 @@ describe('pod events', () => {
       ],
     ])('%s, on creation and on deletion', (_, object, want) => {
       fixture.put('pods', object);
-      expect(fixture.bells().map(({ key }) => key)).toEqual(want);
+      expect(fixture.takeRequests().map(({ key }) => key)).toEqual(want);
       fixture.remove('pods', object);
-      expect(fixture.bells().map(({ key }) => key)).toEqual(want);
+      expect(fixture.takeRequests().map(({ key }) => key)).toEqual(want);
     });
   });
 
   test('enqueues the owner when a pod stops matching the selector', () => {
     fixture.put('pods', pod({ labels: { app: 'lobby' } }));
-    fixture.bells();
+    fixture.takeRequests();
     fixture.put('pods', pod({ labels: { app: 'elsewhere' } }));
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'pods' }]);
   });
 
   test('enqueues the previous owner of an orphaned pod', () => {
     const orphan = pod();
     fixture.put('pods', { ...orphan, metadata: { ...orphan.metadata, ownerReferences: [] } });
     fixture.remove('pods', orphan);
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'pods' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'pods' }]);
   });
 });
 
@@ -160,27 +163,27 @@ describe('events of related objects', () => {
   test('enqueues the workload when a revision in use starts terminating, and when it is deleted', () => {
     fixture.put('gameDeployments', lobby({ status: { currentRevision: 'r1', updateRevision: 'r2' } }));
     for (const name of ['r1', 'r2', 'r3']) fixture.put('controllerRevisions', revision(name));
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
     fixture.put('controllerRevisions', revision('r1', '2026-01-01T00:00:00Z'));
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'revision' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'revision' }]);
     fixture.put('controllerRevisions', revision('r1', '2026-01-01T00:00:00Z'));
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
     fixture.remove('controllerRevisions', revision('r2'));
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'revision' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'revision' }]);
   });
 
   test('ignores the deletion of an old revision', () => {
     fixture.put('gameDeployments', lobby({ status: { currentRevision: 'r1', updateRevision: 'r2' } }));
     fixture.put('controllerRevisions', revision('r3'));
     fixture.remove('controllerRevisions', revision('r3'));
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
   });
 
   test('enqueues a new HookRun and its workload', () => {
     fixture.put('hookRuns', hookRun());
     expect(
       fixture
-        .bells()
+        .takeRequests()
         .map(({ key }) => key)
         .sort(),
     ).toEqual([LOBBY, 'hookrun/default/run']);
@@ -188,23 +191,23 @@ describe('events of related objects', () => {
 
   test('enqueues only the workload when a HookRun finishes', () => {
     fixture.put('hookRuns', hookRun('Running'));
-    fixture.bells();
+    fixture.takeRequests();
     fixture.put('hookRuns', hookRun('Successful'));
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'hook' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'hook' }]);
   });
 
   test('ignores a measurement that does not change the phase', () => {
     fixture.put('hookRuns', hookRun('Running'));
-    fixture.bells();
+    fixture.takeRequests();
     fixture.put('hookRuns', { ...hookRun('Running'), status: { phase: 'Running', metricResults: [] } } as never);
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
   });
 
   test('enqueues a HookRun whose spec is edited, for example to terminate it', () => {
     fixture.put('hookRuns', hookRun('Running'));
-    fixture.bells();
+    fixture.takeRequests();
     fixture.put('hookRuns', hookRun('Running', 2));
-    expect(fixture.bells()).toEqual([{ key: 'hookrun/default/run', reason: 'modified' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: 'hookrun/default/run', reason: 'modified' }]);
   });
 
   const template = (name: string, namespace: string) => ({ metadata: { name, namespace } });
@@ -215,25 +218,25 @@ describe('events of related objects', () => {
   ];
   test.each(templates)('%s', (_, object, want) => {
     fixture.put('hookTemplates', object);
-    expect(fixture.bells().map(({ key }) => key)).toEqual(want);
+    expect(fixture.takeRequests().map(({ key }) => key)).toEqual(want);
   });
 
   describe('for a GameStatefulSet with the same name as a GameDeployment', () => {
     const STATEFUL_SET_KEY = 'gamestatefulset/default/lobby';
     const statefulSet = {
-      ...aSet({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] }),
+      ...aGameStatefulSet({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] }),
       status: OBSERVED_STATUS,
     };
     const claim = (name: string, namespace = 'default') => ({ metadata: { name, namespace, uid: name } });
     beforeEach(() => {
       fixture.put('gameStatefulSets', statefulSet);
-      fixture.bells();
+      fixture.takeRequests();
     });
 
     test('enqueues only the GameStatefulSet for its pod', () => {
       const ownerReferences = [{ ...pod().metadata.ownerReferences![0]!, kind: 'GameStatefulSet' }];
       fixture.put('pods', { ...pod(), metadata: { ...pod().metadata, name: 'lobby-0', ownerReferences } });
-      expect(fixture.bells()).toEqual([{ key: STATEFUL_SET_KEY, reason: 'pods' }]);
+      expect(fixture.takeRequests()).toEqual([{ key: STATEFUL_SET_KEY, reason: 'pods' }]);
     });
 
     const claims: [string, KubernetesObject, string[]][] = [
@@ -244,24 +247,24 @@ describe('events of related objects', () => {
     ];
     test.each(claims)('%s', (_, object, want) => {
       fixture.put('persistentVolumeClaims', object);
-      expect(fixture.bells()).toEqual([]);
+      expect(fixture.takeRequests()).toEqual([]);
       fixture.remove('persistentVolumeClaims', object);
-      expect(fixture.bells().map(({ key }) => key)).toEqual(want);
+      expect(fixture.takeRequests().map(({ key }) => key)).toEqual(want);
     });
 
     test('defers claim events while status.moving is true', () => {
       fixture.put('gameStatefulSets', { ...statefulSet, status: { moving: true } } as KubernetesObject);
       fixture.remove('persistentVolumeClaims', claim('data-lobby-3'));
-      expect(fixture.bells()).toEqual([]);
+      expect(fixture.takeRequests()).toEqual([]);
     });
   });
 
   test('enqueues the workloads on an unreachable node, and ignores node heartbeats', () => {
     fixture.put('nodes', node('True'));
-    fixture.bells();
+    fixture.takeRequests();
     fixture.put('nodes', node('True'));
-    expect(fixture.bells()).toEqual([]);
+    expect(fixture.takeRequests()).toEqual([]);
     fixture.put('nodes', node('Unknown'));
-    expect(fixture.bells()).toEqual([{ key: LOBBY, reason: 'node' }]);
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'node' }]);
   });
 });

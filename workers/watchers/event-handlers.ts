@@ -1,11 +1,11 @@
 /** Maps store events to work queue keys. The work queue decides when each request is sent. */
 
 import type { Stores } from '../../activities/ports.ts';
-import { ownerKeyOf, WORKLOAD_KINDS, workloadStoreOf, workloadsIn } from '../../activities/workload/kinds.ts';
+import { listCachedWorkloads, ownerKeyOf, WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
-import { isConcernedBy } from '../../core/pods/adoption.ts';
+import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isClaimOf } from '../../core/pods/volume-claims.ts';
-import { standingNames } from '../../core/revisions/revisions.ts';
+import { getReferencedRevisionNames } from '../../core/revisions/revisions.ts';
 import { hasController } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -13,26 +13,27 @@ import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import {
-  effectProjection,
+  hasUnobservedGeneration,
   hookRunProjection,
-  isUnseen,
   nodeProjection,
   podProjection,
+  progressProjection,
   workloadProjection,
 } from './projections.ts';
 import { hookRunKey, ownerKey, workloadKey } from './queue-keys.ts';
-import type { BellBoard } from './work-queue.ts';
+import type { WorkQueue } from './work-queue.ts';
 
-export interface BellSources {
+export interface EventHandlerOptions {
   stores: Stores;
-  board: BellBoard;
+  queue: WorkQueue;
   /** Called after every event, because it may have enqueued a request. */
-  onPress: () => void;
+  onEvent: () => void;
 }
 
 /** Seeds the queue with the workloads that are already reconciling. Returns a function that removes the handlers. */
-export function listenForBells({ stores, board: queue, onPress: onEvent }: BellSources): () => void {
-  for (const workload of workloadsIn(stores)) queue.sawMoving(workloadKey(workload), isReconciling(workload));
+export function addEventHandlers({ stores, queue, onEvent }: EventHandlerOptions): () => void {
+  for (const workload of listCachedWorkloads(stores))
+    queue.setReconciling(workloadKey(workload), isReconciling(workload));
   const withNotify =
     <T>(handle: (change: StoreChange<T>) => void) =>
     (change: StoreChange<T>) => {
@@ -55,77 +56,80 @@ export function listenForBells({ stores, board: queue, onPress: onEvent }: BellS
   };
 }
 
-function onWorkloadChange(queue: BellBoard, change: StoreChange<GameWorkload>): void {
+function onWorkloadChange(queue: WorkQueue, change: StoreChange<GameWorkload>): void {
   const { object } = change;
   const key = workloadKey(object);
-  if (hasChanged(change, workloadProjection)) queue.press(key, change.kind, 'object');
+  if (hasChanged(change, workloadProjection)) queue.enqueue(key, change.kind, 'object');
   if (change.kind === 'deleted') {
     queue.forget(key);
     return;
   }
-  if (hasChanged(change, effectProjection)) queue.sawEffect(key);
-  queue.sawMoving(key, isReconciling(object));
+  if (hasChanged(change, progressProjection)) queue.recordProgress(key);
+  queue.setReconciling(key, isReconciling(object));
 }
 
 /**
  * True if the workflow is reconciling or about to. It then observes the pods itself, and always writes a status
  * afterwards.
  */
-const isReconciling = (workload: GameWorkload): boolean => workload.status?.moving === true || isUnseen(workload);
+const isReconciling = (workload: GameWorkload): boolean =>
+  workload.status?.moving === true || hasUnobservedGeneration(workload);
 
 /** A pod without a controller concerns every workload that could adopt it or needs its name. */
-function onPodChange(queue: BellBoard, stores: Stores, change: StoreChange<Pod>): void {
+function onPodChange(queue: WorkQueue, stores: Stores, change: StoreChange<Pod>): void {
   if (!hasChanged(change, podProjection)) return;
   const { object } = change;
   const previousOwner = change.kind === 'modified' ? ownerKey(change.previous) : undefined;
-  const concerned = hasController(object) ? [] : workloadsIn(stores).filter((each) => isConcernedBy(each, object));
+  const concerned = hasController(object)
+    ? []
+    : listCachedWorkloads(stores).filter((each) => isAffectedByOrphan(each, object));
   const owners = new Set([ownerKey(object), previousOwner, ...concerned.map(workloadKey)]);
-  for (const key of owners) if (key !== undefined) queue.press(key, 'pods', 'pods');
+  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', 'pods');
 }
 
 /** A deleted revision must be recreated if the workload status refers to it. Other revisions are ignored. */
-function onRevisionChange(queue: BellBoard, stores: Stores, change: StoreChange<ControllerRevision>): void {
+function onRevisionChange(queue: WorkQueue, stores: Stores, change: StoreChange<ControllerRevision>): void {
   const { metadata } = change.object;
   const startedTerminating =
     metadata.deletionTimestamp !== undefined && hasChanged(change, ({ metadata: m }) => `${m.deletionTimestamp}`);
   const owner = ownerKeyOf(change.object);
   if (owner === undefined || !(startedTerminating || change.kind === 'deleted')) return;
   const workload = workloadStoreOf(stores, owner.kind).get(owner);
-  if (workload !== undefined && standingNames(workload.status).has(metadata.name))
-    queue.press(workloadKey(workload), 'revision', 'pods');
+  if (workload !== undefined && getReferencedRevisionNames(workload.status).has(metadata.name))
+    queue.enqueue(workloadKey(workload), 'revision', 'pods');
 }
 
-function onHookRunChange(queue: BellBoard, change: StoreChange<HookRun>): void {
+function onHookRunChange(queue: WorkQueue, change: StoreChange<HookRun>): void {
   const key = hookRunKey(change.object.metadata);
   const isFinished = isTerminal(change.object.status?.phase);
   if (hasChanged(change, workloadProjection) && (change.kind === 'deleted' || !isFinished))
-    queue.press(key, change.kind, 'object');
+    queue.enqueue(key, change.kind, 'object');
   if (change.kind === 'deleted') queue.forget(key);
   const owner = ownerKey(change.object);
-  if (owner !== undefined && hasChanged(change, hookRunProjection)) queue.press(owner, 'hook', 'pods');
+  if (owner !== undefined && hasChanged(change, hookRunProjection)) queue.enqueue(owner, 'hook', 'pods');
 }
 
 /** A workload may be waiting for a HookTemplate to be created or fixed. */
-function onTemplateChange(queue: BellBoard, stores: Stores, change: StoreChange<HookTemplate>): void {
+function onTemplateChange(queue: WorkQueue, stores: Stores, change: StoreChange<HookTemplate>): void {
   if (!hasChanged(change, workloadProjection)) return;
   const { namespace, name } = change.object.metadata;
-  for (const workload of workloadsIn(stores)) {
+  for (const workload of listCachedWorkloads(stores)) {
     if (workload.metadata.namespace !== namespace) continue;
     if (JSON.stringify(workload.spec).includes(`"templateName":${JSON.stringify(name)}`))
-      queue.press(workloadKey(workload), 'hook-template', 'pods');
+      queue.enqueue(workloadKey(workload), 'hook-template', 'pods');
   }
 }
 
 /** A pod may be waiting for a claim's deletion, or may have lost its claim. Pod events already cover new claims. */
-function onClaimChange(queue: BellBoard, { gameStatefulSets }: Stores, change: StoreChange<KubernetesObject>): void {
+function onClaimChange(queue: WorkQueue, { gameStatefulSets }: Stores, change: StoreChange<KubernetesObject>): void {
   if (change.kind !== 'deleted') return;
   const { namespace, name } = change.object.metadata;
   for (const statefulSet of gameStatefulSets.list())
     if (statefulSet.metadata.namespace === namespace && isClaimOf(statefulSet, name))
-      queue.press(workloadKey(statefulSet), 'claim', 'pods');
+      queue.enqueue(workloadKey(statefulSet), 'claim', 'pods');
 }
 
-function onNodeChange(queue: BellBoard, { pods }: Stores, change: StoreChange<Node>): void {
+function onNodeChange(queue: WorkQueue, { pods }: Stores, change: StoreChange<Node>): void {
   if (!hasChanged(change, nodeProjection)) return;
   const owners = new Set(
     pods
@@ -133,7 +137,7 @@ function onNodeChange(queue: BellBoard, { pods }: Stores, change: StoreChange<No
       .filter(({ spec }) => spec.nodeName === change.object.metadata.name)
       .map(ownerKey),
   );
-  for (const key of owners) if (key !== undefined) queue.press(key, 'node', 'pods');
+  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'node', 'pods');
 }
 
 function hasChanged<T>(change: StoreChange<T>, projection: (object: T) => string): boolean {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { aSetPod } from '../../test/support/fixtures/stateful-sets.ts';
-import { leftBehind } from './orphaned-pods.ts';
+import { aStatefulPod } from '../../test/support/fixtures/stateful-sets.ts';
+import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
 
 const MARKED = { 'holdfast.dev/move': '{}' };
 const asStatefulSetPod = (pod: Pod): Pod => {
@@ -13,7 +13,7 @@ const asStatefulSetPod = (pod: Pod): Pod => {
   return { ...pod, metadata: { ...pod.metadata, labels } };
 };
 
-test.each<[string, (fixture: PodScene) => unknown, string[]]>([
+test.each<[string, (fixture: PodActivityFixture) => unknown, string[]]>([
   [
     'finds a deleted workload whose pod still has a move annotation',
     ({ cluster }) => cluster.remove('gamedeployments', 'lobby'),
@@ -21,18 +21,21 @@ test.each<[string, (fixture: PodScene) => unknown, string[]]>([
   ],
   ['ignores an existing workload, which will adopt the pod', () => undefined, []],
 ])('%s', async (_title, change, want) => {
-  const fixture = new PodScene();
+  const fixture = new PodActivityFixture();
   fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated(MARKED).build());
   change(fixture);
-  expect(leftBehind(fixture.cluster.stores)).toEqual(want);
+  expect(findOwnersOfUnreleasedPods(fixture.cluster.stores)).toEqual(want);
 });
 
 test('returns each workload of either kind once, and ignores pods that need no release', () => {
-  const fixture = new PodScene();
+  const fixture = new PodActivityFixture();
   fixture.cluster.remove('gamedeployments', 'lobby');
   fixture.cluster.put('pods', aPod('r1', 'lobby-a').annotated(MARKED).build());
   fixture.cluster.put('pods', aPod('r1', 'lobby-b').annotated(MARKED).build());
-  fixture.cluster.put('pods', asStatefulSetPod(aSetPod(3, 'r1').annotated(MARKED).build()));
+  fixture.cluster.put('pods', asStatefulSetPod(aStatefulPod(3, 'r1').annotated(MARKED).build()));
   fixture.cluster.put('pods', aPod('r1', 'arena-c').build());
-  expect(leftBehind(fixture.cluster.stores)).toEqual(['gamedeployment/default/lobby', 'gamestatefulset/default/lobby']);
+  expect(findOwnersOfUnreleasedPods(fixture.cluster.stores)).toEqual([
+    'gamedeployment/default/lobby',
+    'gamestatefulset/default/lobby',
+  ]);
 });

@@ -4,32 +4,32 @@
  * this to release them eventually.
  */
 
-import { isHeld } from '../../activities/pods/release.ts';
+import { needsRelease } from '../../activities/pods/release.ts';
 import { ORPHAN_INDEX, type Stores } from '../../activities/ports.ts';
 import { workloadStoreOf } from '../../activities/workload/kinds.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
-import { makerOf } from '../../core/pods/adoption.ts';
+import { inferPodCreator } from '../../core/pods/adoption.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { workloadId } from '../../workflows/ids.ts';
 
 const getFormerOwnerKey = (pod: Pod): string | undefined => {
-  const formerOwner = isHeld(pod) ? makerOf(pod) : undefined;
+  const formerOwner = needsRelease(pod) ? inferPodCreator(pod) : undefined;
   return formerOwner === undefined ? undefined : workloadId(formerOwner);
 };
 
 /** Returns the keys of deleted workloads with unreleased pods. A recreated workload adopts its pods instead. */
-export function leftBehind(stores: Stores): string[] {
+export function findOwnersOfUnreleasedPods(stores: Stores): string[] {
   const isOwnerDeleted = (pod: Pod) => {
-    const formerOwner = makerOf(pod);
+    const formerOwner = inferPodCreator(pod);
     return formerOwner !== undefined && workloadStoreOf(stores, formerOwner.kind).get(formerOwner) === undefined;
   };
   const keys = stores.pods
     .list()
-    .filter((pod) => isHeld(pod) && isOwnerDeleted(pod))
+    .filter((pod) => needsRelease(pod) && isOwnerDeleted(pod))
     .map(getFormerOwnerKey);
   return [...new Set(keys)].filter((key) => key !== undefined);
 }
 
 /** Only meaningful for a workload that has been deleted. */
-export const hasLeftPods = ({ pods }: Stores, key: WorkloadKey): boolean =>
+export const hasUnreleasedPods = ({ pods }: Stores, key: WorkloadKey): boolean =>
   [...pods.byIndex(ORPHAN_INDEX, key.namespace)].some((pod) => getFormerOwnerKey(pod) === workloadId(key));

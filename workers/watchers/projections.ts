@@ -16,7 +16,7 @@ import {
   READINESS_GATE,
   UPDATED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
-import { seenGeneration } from '../../core/workload/status/stalled.ts';
+import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
@@ -47,8 +47,8 @@ export function workloadProjection({ metadata }: KubernetesObject): string {
  * True if the status does not cover the current generation. A status that only reports a rejected revision does not
  * count.
  */
-export const isUnseen = ({ metadata, status }: GameWorkload): boolean =>
-  seenGeneration(status) < (metadata.generation ?? 0);
+export const hasUnobservedGeneration = ({ metadata, status }: GameWorkload): boolean =>
+  getFullStatusGeneration(status) < (metadata.generation ?? 0);
 
 /** Covers readiness, phase, deletion, ownership, and the fields that show whether an in-place update has finished. */
 export function podProjection(pod: Pod): string {
@@ -84,7 +84,7 @@ export function podProjection(pod: Pod): string {
  * Covers the status fields that show progress, which resets the work queue's backoff. Readiness is excluded, and so is
  * `moving`, which follows it. Otherwise a flapping pod would cause a reconcile every second indefinitely.
  */
-export function effectProjection({ status = {} }: GameWorkload): string {
+export function progressProjection({ status = {} }: GameWorkload): string {
   const { observedGeneration, replicas, updatedReplicas, currentRevision, updateRevision, currentStepIndex } = status;
   return JSON.stringify([
     ...[observedGeneration, replicas, updatedReplicas],

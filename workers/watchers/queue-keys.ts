@@ -26,11 +26,11 @@ export function ownerKey(object: KubernetesObject): string | undefined {
 }
 
 /** True if `parseQueueKey` accepts the workflow ID. Filters out workflows that Holdfast did not start. */
-export const isBellKey = (id: string): boolean => KEY_PATTERN.test(id);
+export const isQueueKey = (id: string): boolean => KEY_PATTERN.test(id);
 const KEY_PATTERN = /^(gamedeployment|gamestatefulset|hookrun)\/[^/]+\/[^/]+$/;
 
 /** @throws if the key is invalid, which indicates a bug. */
-export function targetOf(key: string): QueueTarget {
+export function parseQueueKey(key: string): QueueTarget {
   const [prefix, namespace, name] = key.split('/');
   const kind = KINDS.find((each) => each.toLowerCase() === prefix);
   if (kind === undefined || namespace === undefined || name === undefined)

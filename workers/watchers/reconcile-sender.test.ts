@@ -2,7 +2,7 @@ import { WorkflowNotFoundError } from '@temporalio/common';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Stores } from '../../activities/ports.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { createRinger, type Ring } from './reconcile-sender.ts';
+import { createReconcileSender, type ReconcileSender } from './reconcile-sender.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 const object = (name: string, status: object = {}) => ({
@@ -23,7 +23,7 @@ beforeEach(() => {
   respond = async () => undefined;
 });
 
-function createSender(stores: Partial<Record<keyof Stores, object>>): Ring {
+function createSender(stores: Partial<Record<keyof Stores, object>>): ReconcileSender {
   const workflow = {
     signalWithStart: async (type: string, { workflowId, args, signalArgs }: Record<string, unknown>) => {
       calls.push({ start: type, workflowId, args, signalArgs });
@@ -36,7 +36,7 @@ function createSender(stores: Partial<Record<keyof Stores, object>>): Ring {
       },
     }),
   };
-  return createRinger({
+  return createReconcileSender({
     client: { workflow } as never,
     stores: {
       gameDeployments: storeWith(undefined),

@@ -16,31 +16,35 @@ import { HOOK_RUN_WORKFLOW, hookRunStart } from '../../workflows/hooks/start.ts'
 import { type Wake, wake } from '../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { workloadAttribute } from '../../workflows/search-attributes.ts';
-import { rulesMemo } from '../../workflows/workload/version.ts';
-import { hasLeftPods } from './orphaned-pods.ts';
-import { targetOf } from './queue-keys.ts';
-import { rolloutAwaiting, stepOwner } from './step-hook-runs.ts';
-import type { Bell } from './work-queue.ts';
+import { versionMemo } from '../../workflows/workload/version.ts';
+import { hasUnreleasedPods } from './orphaned-pods.ts';
+import { parseQueueKey } from './queue-keys.ts';
+import { findAwaitingWorkload, getStepOwner } from './step-hook-runs.ts';
+import type { ReconcileRequest } from './work-queue.ts';
 
-export interface RingerOptions {
+export interface ReconcileSenderOptions {
   client: Pick<Client, 'workflow'>;
   stores: Stores;
 }
 
-export type Ring = (request: Bell) => Promise<void>;
+export type ReconcileSender = (request: ReconcileRequest) => Promise<void>;
 
 /** The returned function throws Temporal's errors. The caller must then retry the request. */
-export function createRinger(options: RingerOptions): Ring {
+export function createReconcileSender(options: ReconcileSenderOptions): ReconcileSender {
   return async (request) => {
-    const { kind, namespace, name } = targetOf(request.key);
+    const { kind, namespace, name } = parseQueueKey(request.key);
     if (kind === HOOK_RUN.kind) await signalHookRun(options, request, { namespace, name });
     else await signalWorkload(options, request, { kind, namespace, name });
   };
 }
 
-async function signalWorkload({ client, stores }: RingerOptions, request: Bell, key: WorkloadKey): Promise<void> {
+async function signalWorkload(
+  { client, stores }: ReconcileSenderOptions,
+  request: ReconcileRequest,
+  key: WorkloadKey,
+): Promise<void> {
   const object = workloadStoreOf(stores, key.kind).get(key);
-  if (object === undefined && !hasLeftPods(stores, key)) return await signalDeleted(client, request);
+  if (object === undefined && !hasUnreleasedPods(stores, key)) return await signalDeleted(client, request);
   await client.workflow.signalWithStart('workload', {
     workflowId: request.key,
     taskQueue: WORKFLOW_QUEUE,
@@ -48,18 +52,18 @@ async function signalWorkload({ client, stores }: RingerOptions, request: Bell, 
     signal: wake,
     signalArgs: [object === undefined ? DELETED : buildWakeSignal(object, request)],
     typedSearchAttributes: new TypedSearchAttributes([{ key: workloadAttribute, value: request.key }]),
-    memo: rulesMemo(),
+    memo: versionMemo(),
     staticSummary: `${key.kind} ${key.namespace}/${key.name}`,
   });
 }
 
 async function signalHookRun(
-  { client, stores }: RingerOptions,
-  request: Bell,
+  { client, stores }: ReconcileSenderOptions,
+  request: ReconcileRequest,
   ref: { namespace: string; name: string },
 ): Promise<void> {
   const run = stores.hookRuns.get(ref);
-  const awaiting = rolloutAwaiting(stores, ref);
+  const awaiting = findAwaitingWorkload(stores, ref);
   // Only the HookRun workflow reports a result to a waiting step, so it must start even for a finished or deleted run.
   if (awaiting === undefined) {
     if (run === undefined) return await signalDeleted(client, request);
@@ -67,7 +71,7 @@ async function signalHookRun(
   }
   const { uid = '', generation } = run?.metadata ?? {};
   await client.workflow.signalWithStart(HOOK_RUN_WORKFLOW, {
-    ...hookRunStart({ ...ref, uid, generation, step: awaiting ?? stepOwner(run) }),
+    ...hookRunStart({ ...ref, uid, generation, step: awaiting ?? getStepOwner(run) }),
     signal: wake,
     signalArgs: [run === undefined ? DELETED : buildWakeSignal(run, request)],
   });
@@ -78,14 +82,17 @@ const isFinishedWithoutTtl = (run: HookRun): boolean => isTerminal(run.status?.p
 
 const DELETED: Wake = { uid: '', reason: 'deleted' };
 
-const buildWakeSignal = ({ metadata: { uid = '', generation } }: KubernetesObject, { reason }: Bell): Wake => ({
+const buildWakeSignal = (
+  { metadata: { uid = '', generation } }: KubernetesObject,
+  { reason }: ReconcileRequest,
+): Wake => ({
   uid,
   generation,
   reason,
 });
 
 /** Never starts a workflow, because there is nothing to clean up if none is running. */
-async function signalDeleted({ workflow }: RingerOptions['client'], { key }: Bell): Promise<void> {
+async function signalDeleted({ workflow }: ReconcileSenderOptions['client'], { key }: ReconcileRequest): Promise<void> {
   try {
     await workflow.getHandle(key).signal(wake, DELETED);
   } catch (error) {

@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
-import { factsInStores, planOf } from '../../activities/workload/plan-input.ts';
+import { getCachedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
 import { POD_UID_LABEL, SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
-import type { FirstMoments } from '../../core/workload/status/blocked-since.ts';
+import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameDeployment, GameDeploymentStatus } from '../../crds/game-deployment.ts';
-import { KEY, PodScene } from '../../test/support/fixtures/pod-activities.ts';
+import { KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { aSet } from '../../test/support/fixtures/stateful-sets.ts';
-import { whatIsStale } from './staleness.ts';
+import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { findStaleKeys } from './staleness.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 
 /** A settled workload with two pods at r2 and an up-to-date status. */
-class SettledFixture extends PodScene {
+class SettledFixture extends PodActivityFixture {
   constructor() {
     super({ replicas: 2 });
     for (const name of ['lobby-a', 'lobby-b']) this.adopt(aPod('r2', name).readyFor(60_000).build());
@@ -32,19 +32,19 @@ class SettledFixture extends PodScene {
   }
 
   stale(): Promise<string[]> {
-    return whatIsStale(this.ports);
+    return findStaleKeys(this.ports);
   }
 
   /** Recomputes the status. `since` holds the start time of each blocking reason. */
-  report(since: FirstMoments): void {
+  report(since: FirstSeenTimes): void {
     this.change({ status: this.#computeStatus(since) });
   }
 
-  #computeStatus(since: FirstMoments = {}): GameDeploymentStatus {
+  #computeStatus(since: FirstSeenTimes = {}): GameDeploymentStatus {
     const context = this.context({ stableRevision: 'r2', allowance: null });
-    const snapshot = factsInStores(this.ports, { key: KEY, context, fence: { written: {}, gone: [] } })!;
+    const snapshot = getCachedState(this.ports, { key: KEY, context, fence: { written: {}, gone: [] } })!;
     const state = { view: null, moving: false, consumedResume: ['r1/0'], since };
-    return computeStatus({ facts: snapshot.input, plan: planOf(snapshot), ...state });
+    return computeStatus({ planInput: snapshot.input, plan: planWithBlockers(snapshot), ...state });
   }
 }
 
@@ -172,7 +172,7 @@ describe('detects as stale', () => {
   test('a GameStatefulSet whose generation the status does not know', async () => {
     const fixture = new SettledFixture();
     const db = (name: string) => ({
-      ...aSet({ replicas: 0 }),
+      ...aGameStatefulSet({ replicas: 0 }),
       metadata: { namespace: 'default', name, generation: 1 },
       status: { currentRevision: 'r1', updateRevision: 'r1', moving: false },
     });

@@ -4,36 +4,36 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Ports } from '../../activities/ports.ts';
-import { workloadsIn } from '../../activities/workload/kinds.ts';
-import { type Facts, factsInStores, planOf } from '../../activities/workload/plan-input.ts';
-import { isLeftAlone } from '../../core/hooks/schedule.ts';
-import { strayRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
+import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { getCachedState, type ObservedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
+import { isHookRunUnattended } from '../../core/hooks/schedule.ts';
+import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
-import { momentsToldBy } from '../../core/workload/status/blocked-since.ts';
+import { parseFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { leftBehind } from './orphaned-pods.ts';
-import { isUnseen } from './projections.ts';
+import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
+import { hasUnobservedGeneration } from './projections.ts';
 import { hookRunKey, workloadKey } from './queue-keys.ts';
-import { unheardStepRuns } from './step-hook-runs.ts';
+import { findUnreportedStepRuns } from './step-hook-runs.ts';
 
 /** Checking a thousand workloads takes a second. Yield this often, so that heartbeats and watches are not blocked. */
 const SLICE_MS = 20;
 
-export async function whatIsStale(ports: Ports): Promise<string[]> {
+export async function findStaleKeys(ports: Ports): Promise<string[]> {
   const { stores } = ports;
   return [
     ...(await findStaleWorkloads(ports)),
     ...findOverdueHookRuns(ports),
-    ...unheardStepRuns(stores),
-    ...leftBehind(stores),
+    ...findUnreportedStepRuns(stores),
+    ...findOwnersOfUnreleasedPods(stores),
   ];
 }
 
 async function findStaleWorkloads(ports: Ports): Promise<string[]> {
   const stale: string[] = [];
   let sliceEndsAt = performance.now() + SLICE_MS;
-  for (const workload of workloadsIn(ports.stores)) {
+  for (const workload of listCachedWorkloads(ports.stores)) {
     if (mayBeStale(ports, workload)) stale.push(workloadKey(workload));
     if (performance.now() < sliceEndsAt) continue;
     await setImmediate();
@@ -45,7 +45,7 @@ async function findStaleWorkloads(ports: Ports): Promise<string[]> {
 const findOverdueHookRuns = ({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): string[] =>
   stores.hookRuns
     .list()
-    .filter((run) => isLeftAlone(run, nowMs()))
+    .filter((run) => isHookRunUnattended(run, nowMs()))
     .map(({ metadata }) => hookRunKey(metadata));
 
 /** An error marks this workload as stale and does not stop the scan. */
@@ -62,11 +62,16 @@ function mayBeStale(ports: Ports, workload: GameWorkload): boolean {
 /** A workload is stale unless it is settled, has nothing to write or clean up, and has an accurate status. */
 function isStale(ports: Ports, workload: GameWorkload): boolean {
   const { status } = workload;
-  if (isUnseen(workload) || status?.moving === true || status?.updateRevision !== status?.currentRevision) return true;
+  if (
+    hasUnobservedGeneration(workload) ||
+    status?.moving === true ||
+    status?.updateRevision !== status?.currentRevision
+  )
+    return true;
   const snapshot = readCachedSnapshot(ports, workload);
   if (snapshot === undefined || !snapshot.isRecorded) return true;
-  const plan = planOf(snapshot);
-  const hasUnusedHookRuns = () => strayRuns(snapshot.input).length > 0;
+  const plan = planWithBlockers(snapshot);
+  const hasUnusedHookRuns = () => findUnusedHookRuns(snapshot.input).length > 0;
   return (
     plan.moves.length > 0 ||
     hasPodsAtOtherRevisions(workload, plan) ||
@@ -76,9 +81,9 @@ function isStale(ports: Ports, workload: GameWorkload): boolean {
 }
 
 /** The allowance is null, so the plan contains only scaling and pod replacement, and no updates. */
-function readCachedSnapshot(ports: Ports, { kind, metadata }: GameWorkload): Facts | undefined {
+function readCachedSnapshot(ports: Ports, { kind, metadata }: GameWorkload): ObservedState | undefined {
   const { namespace = '', name, uid } = metadata;
-  return factsInStores(ports, {
+  return getCachedState(ports, {
     key: { kind, namespace, name },
     uid,
     context: { allowance: null, unresolved: [], issued: [], backOff: { count: 0, untilMs: 0 }, gates: {} },
@@ -94,8 +99,8 @@ const hasPodsAtOtherRevisions = ({ status }: GameWorkload, { counts }: Plan): bo
  * The status of a settled workload depends only on the object and its pods. A difference from the stored status means
  * that an event was missed, such as a readiness change or a new annotation.
  */
-function isStatusUpToDate({ input, workload }: Facts, plan: Plan): boolean {
-  const since = momentsToldBy(workload.status?.conditions);
-  const status = computeStatus({ facts: input, plan, view: null, moving: false, consumedResume: [], since });
+function isStatusUpToDate({ input, workload }: ObservedState, plan: Plan): boolean {
+  const since = parseFirstSeenTimes(workload.status?.conditions);
+  const status = computeStatus({ planInput: input, plan, view: null, moving: false, consumedResume: [], since });
   return equalStatus(workload.status, status);
 }

@@ -4,8 +4,8 @@
  */
 
 import type { Stores } from '../../activities/ports.ts';
-import { ownerKeyOf, type WorkloadStores, workloadsIn } from '../../activities/workload/kinds.ts';
-import { isOfStep } from '../../core/hooks/expiry.ts';
+import { listCachedWorkloads, ownerKeyOf, type WorkloadStores } from '../../activities/workload/kinds.ts';
+import { isCanaryStepRun } from '../../core/hooks/expiry.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -19,19 +19,19 @@ interface StepOwner {
 const toStepOwner = (kind: string, name: string): StepOwner => ({ kind, name });
 
 /** Returns the workload that owns the run, if the run belongs to a canary step. */
-export function stepOwner(run: HookRun | undefined): StepOwner | undefined {
-  const owner = run === undefined || !isOfStep(run) ? undefined : ownerKeyOf(run);
+export function getStepOwner(run: HookRun | undefined): StepOwner | undefined {
+  const owner = run === undefined || !isCanaryStepRun(run) ? undefined : ownerKeyOf(run);
   return owner === undefined ? undefined : toStepOwner(owner.kind, owner.name);
 }
 
 const getAwaitedRunName = ({ status }: GameWorkload): string | undefined => status?.canary?.currentStepHookRun;
 
 /** Returns the workload whose current step waits for this HookRun, according to its status. */
-export function rolloutAwaiting(
+export function findAwaitingWorkload(
   stores: WorkloadStores,
   { namespace, name }: { namespace: string; name: string },
 ): StepOwner | undefined {
-  const found = workloadsIn(stores).find(
+  const found = listCachedWorkloads(stores).find(
     (workload) => workload.metadata.namespace === namespace && getAwaitedRunName(workload) === name,
   );
   return found === undefined ? undefined : toStepOwner(found.kind, found.metadata.name);
@@ -41,8 +41,8 @@ export function rolloutAwaiting(
  * Returns the keys of deleted or finished HookRuns that a step still waits for. A paused rollout is skipped, because it
  * already has the result or gets it after resuming. Rollouts ignore duplicate results.
  */
-export function unheardStepRuns(stores: WorkloadStores & Pick<Stores, 'hookRuns'>): string[] {
-  return workloadsIn(stores).flatMap((workload) => {
+export function findUnreportedStepRuns(stores: WorkloadStores & Pick<Stores, 'hookRuns'>): string[] {
+  return listCachedWorkloads(stores).flatMap((workload) => {
     const name = getAwaitedRunName(workload);
     const isPaused = (workload.status?.pauseConditions ?? []).length > 0;
     if (name === undefined || isPaused) return [];

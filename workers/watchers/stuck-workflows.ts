@@ -3,9 +3,13 @@
  * workflow cannot write a status, so the leader sets the condition on its workload.
  */
 import type { Client } from '@temporalio/client';
-import { type WorkloadStores, workloadsIn } from '../../activities/workload/kinds.ts';
-import { type StallPorts, sayStalled } from '../../activities/workload/report-stalled.ts';
-import { type BlockedRun, blockedFinding, isSaidBlocked } from '../../core/workload/status/stuck-workflow.ts';
+import { listCachedWorkloads, type WorkloadStores } from '../../activities/workload/kinds.ts';
+import { reportStalled, type StallPorts } from '../../activities/workload/report-stalled.ts';
+import {
+  describeStuckWorkflow,
+  hasStuckWorkflowCondition,
+  type StuckWorkflow,
+} from '../../core/workload/status/stuck-workflow.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { workloadKey } from './queue-keys.ts';
@@ -14,14 +18,14 @@ const QUERY =
   "TemporalReportedProblems IN ('category=WorkflowTaskFailed', 'category=WorkflowTaskTimedOut') AND ExecutionStatus = 'Running'";
 const ROLLOUT_SUFFIX = /\/rollout$/;
 
-export interface BlockedRunsPorts extends StallPorts {
+export interface StuckWorkflowPorts extends StallPorts {
   temporal: Pick<Client, 'workflow'>;
   stores: WorkloadStores;
 }
 
 /** The result is keyed by workload. A stuck rollout is attributed to its workload. */
-async function listStuckWorkflows({ temporal }: BlockedRunsPorts): Promise<Map<string, BlockedRun>> {
-  const runs = new Map<string, BlockedRun>();
+async function listStuckWorkflows({ temporal }: StuckWorkflowPorts): Promise<Map<string, StuckWorkflow>> {
+  const runs = new Map<string, StuckWorkflow>();
   const temporalNamespace = temporal.workflow.options.namespace;
   for await (const { workflowId, searchAttributes } of temporal.workflow.list({ query: QUERY })) {
     const problems = (searchAttributes.TemporalReportedProblems ?? []).map(String);
@@ -35,22 +39,22 @@ async function listStuckWorkflows({ temporal }: BlockedRunsPorts): Promise<Map<s
  * have the condition, so that a reconcile can clear it.
  * @throws errors from Temporal or the API server. The next resync retries.
  */
-export async function tellBlockedRuns(ports: BlockedRunsPorts): Promise<string[]> {
+export async function reportStuckWorkflows(ports: StuckWorkflowPorts): Promise<string[]> {
   const runs = await listStuckWorkflows(ports);
   const recovered: string[] = [];
-  for (const workload of workloadsIn(ports.stores)) {
+  for (const workload of listCachedWorkloads(ports.stores)) {
     const key = workloadKey(workload);
     const run = runs.get(key);
     if (run !== undefined) await setStuckCondition(ports, workload, run);
-    else if (isSaidBlocked(workload.status?.conditions)) recovered.push(key);
+    else if (hasStuckWorkflowCondition(workload.status?.conditions)) recovered.push(key);
   }
   return recovered;
 }
 
-async function setStuckCondition(ports: BlockedRunsPorts, workload: GameWorkload, run: BlockedRun): Promise<void> {
-  if (isSaidBlocked(workload.status?.conditions)) return;
+async function setStuckCondition(ports: StuckWorkflowPorts, workload: GameWorkload, run: StuckWorkflow): Promise<void> {
+  if (hasStuckWorkflowCondition(workload.status?.conditions)) return;
   try {
-    await sayStalled(ports, workload, blockedFinding(run), { action: 'Rollout' });
+    await reportStalled(ports, workload, describeStuckWorkflow(run), { action: 'Rollout' });
   } catch (error) {
     // The workload was changed or deleted concurrently. The next resync checks it again.
     if (!isApiError(error, 'conflict', 'notFound')) throw error;

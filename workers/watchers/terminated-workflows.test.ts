@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { followLostRuns } from './terminated-workflows.ts';
+import { createTerminatedWorkflowScanner } from './terminated-workflows.ts';
 
 interface Run {
   runId: string;
@@ -12,7 +12,10 @@ function setUp(responses: Run[][]) {
     queries.push(query);
     yield* responses.shift() ?? [];
   }
-  const scan = followLostRuns({ temporal: { workflow: { list } } as never, nowMs: () => Date.UTC(2026, 0, 1, 12) });
+  const scan = createTerminatedWorkflowScanner({
+    temporal: { workflow: { list } } as never,
+    nowMs: () => Date.UTC(2026, 0, 1, 12),
+  });
   return { scan, queries };
 }
 

@@ -5,7 +5,7 @@
  */
 import type { Client } from '@temporalio/client';
 import { HOOK_RUN_WORKFLOW } from '../../workflows/hooks/start.ts';
-import { isBellKey } from './queue-keys.ts';
+import { isQueueKey } from './queue-keys.ts';
 
 /** Allows for visibility lag and clock skew. Older runs are covered by an earlier scan or by the resync. */
 const LOOK_BACK_MS = 120_000;
@@ -22,7 +22,7 @@ interface TerminatedWorkflowPorts {
  * Returns a function that yields the keys to reconcile, once per terminated run. If a new run has already started, the
  * extra request is harmless. The function throws Temporal's errors; the next scan retries.
  */
-export function followLostRuns({ temporal, nowMs }: TerminatedWorkflowPorts): () => Promise<string[]> {
+export function createTerminatedWorkflowScanner({ temporal, nowMs }: TerminatedWorkflowPorts): () => Promise<string[]> {
   let reportedRunIds = new Set<string>();
   return async () => {
     const since = new Date(nowMs() - LOOK_BACK_MS).toISOString();
@@ -33,6 +33,6 @@ export function followLostRuns({ temporal, nowMs }: TerminatedWorkflowPorts): ()
       .filter(([runId]) => !reportedRunIds.has(runId))
       .map(([, id]) => id.replace(ROLLOUT_SUFFIX, ''));
     reportedRunIds = new Set(runs.keys());
-    return [...new Set(newKeys)].filter(isBellKey);
+    return [...new Set(newKeys)].filter(isQueueKey);
   };
 }

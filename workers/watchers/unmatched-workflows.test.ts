@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Stores } from '../../activities/ports.ts';
-import { unmatchedRuns } from './unmatched-workflows.ts';
+import { findUnmatchedWorkflows } from './unmatched-workflows.ts';
 
 const listOf = (kind: string, names: string[]) => ({
   list: () => names.map((name) => ({ kind, metadata: { namespace: 'default', name } })),
@@ -22,7 +22,7 @@ function scan({ open, workloads, sets = [], hookRuns = [] }: Fixture) {
     gameStatefulSets: listOf('GameStatefulSet', sets),
     hookRuns: listOf('HookRun', hookRuns),
   } as unknown as Stores;
-  return unmatchedRuns({ temporal: { workflow: { list } } as never, stores });
+  return findUnmatchedWorkflows({ temporal: { workflow: { list } } as never, stores });
 }
 
 test('finds workflows whose object does not exist', async () => {

@@ -5,9 +5,9 @@
  */
 import type { Client } from '@temporalio/client';
 import type { Stores } from '../../activities/ports.ts';
-import { type WorkloadStores, workloadsIn } from '../../activities/workload/kinds.ts';
+import { listCachedWorkloads, type WorkloadStores } from '../../activities/workload/kinds.ts';
 import { HOOK_RUN_WORKFLOW } from '../../workflows/hooks/start.ts';
-import { hookRunKey, isBellKey, workloadKey } from './queue-keys.ts';
+import { hookRunKey, isQueueKey, workloadKey } from './queue-keys.ts';
 
 const QUERY = `WorkflowType IN ('workload', '${HOOK_RUN_WORKFLOW}') AND ExecutionStatus = 'Running'`;
 
@@ -21,12 +21,12 @@ interface UnmatchedWorkflowPorts {
  * API server, and a workflow that does exist only gets an extra signal.
  * @throws errors from Temporal. The next resync retries.
  */
-export async function unmatchedRuns({ temporal, stores }: UnmatchedWorkflowPorts): Promise<string[]> {
+export async function findUnmatchedWorkflows({ temporal, stores }: UnmatchedWorkflowPorts): Promise<string[]> {
   const running = new Set<string>();
   for await (const { workflowId } of temporal.workflow.list({ query: QUERY })) running.add(workflowId);
   // Read the stores after the list, so that they include the object of a workflow that just started.
-  const workloads = workloadsIn(stores).map(workloadKey);
+  const workloads = listCachedWorkloads(stores).map(workloadKey);
   const present = new Set([...workloads, ...stores.hookRuns.list().map(({ metadata }) => hookRunKey(metadata))]);
-  const orphaned = [...running].filter((key) => isBellKey(key) && !present.has(key));
+  const orphaned = [...running].filter((key) => isQueueKey(key) && !present.has(key));
   return [...orphaned, ...workloads.filter((key) => !running.has(key))];
 }

@@ -5,15 +5,15 @@
  */
 
 /** `object`: the object itself changed. `pods`: one of its pods or another related object changed. */
-export type BellClass = 'object' | 'pods';
+export type EventClass = 'object' | 'pods';
 
-export interface Bell {
+export interface ReconcileRequest {
   key: string;
   reason: string;
 }
 
 interface Entry {
-  pending: { reason: string; class: BellClass } | undefined;
+  pending: { reason: string; class: EventClass } | undefined;
   /** True if a pod event was deferred while the workload was reconciling. */
   isDirty: boolean;
   isReconciling: boolean;
@@ -32,13 +32,13 @@ const BACKOFF_RESET_MS = 60_000;
 const FIRST_RETRY_MS = 500;
 const MAX_RETRY_MS = 30_000;
 
-export class BellBoard {
+export class WorkQueue {
   readonly #entries = new Map<string, Entry>();
   /** Keys with a pending request, oldest first. */
   readonly #waiting = new Set<string>();
 
   /** An `object` event is never deferred, and resets the no-progress backoff. */
-  press(key: string, reason: string, eventClass: BellClass): void {
+  enqueue(key: string, reason: string, eventClass: EventClass): void {
     const entry = this.#getOrCreateEntry(key);
     if (eventClass === 'object') entry.noProgressCount = 0;
     else if (entry.isReconciling) {
@@ -50,22 +50,22 @@ export class BellBoard {
   }
 
   /** When the workload stops reconciling, enqueues one request for all deferred events. */
-  sawMoving(key: string, isReconciling: boolean): void {
+  setReconciling(key: string, isReconciling: boolean): void {
     const entry = this.#getOrCreateEntry(key);
     entry.isReconciling = isReconciling;
     if (isReconciling || !entry.isDirty) return;
     entry.isDirty = false;
-    this.press(key, 'settled', 'pods');
+    this.enqueue(key, 'settled', 'pods');
   }
 
   /** Resets the no-progress backoff. */
-  sawEffect(key: string): void {
+  recordProgress(key: string): void {
     this.#getOrCreateEntry(key).noProgressCount = 0;
   }
 
   /** Removes and returns the requests that are due. The caller must call `markSent` or `markFailed` for each. */
-  take(now: number, limit = Number.POSITIVE_INFINITY): Bell[] {
-    const requests: Bell[] = [];
+  take(now: number, limit = Number.POSITIVE_INFINITY): ReconcileRequest[] {
+    const requests: ReconcileRequest[] = [];
     for (const key of this.#waiting) {
       if (requests.length >= limit) break;
       const entry = this.#getOrCreateEntry(key);
@@ -78,12 +78,12 @@ export class BellBoard {
     return requests;
   }
 
-  rung({ key }: Bell): void {
+  markSent({ key }: ReconcileRequest): void {
     this.#getOrCreateEntry(key).failures = 0;
   }
 
   /** Requeues the request with exponential backoff. */
-  failed({ key, reason }: Bell, now: number): void {
+  markFailed({ key, reason }: ReconcileRequest, now: number): void {
     const entry = this.#getOrCreateEntry(key);
     if (entry.pending === undefined) this.#setPending(key, entry, { reason, class: 'object' });
     entry.retryAt = now + Math.min(FIRST_RETRY_MS * 2 ** entry.failures, MAX_RETRY_MS);
@@ -91,7 +91,7 @@ export class BellBoard {
   }
 
   /** Returns the time at which the next request is due, or undefined if the queue is empty. */
-  nextAt(): number | undefined {
+  nextDueAt(): number | undefined {
     if (this.#waiting.size === 0) return undefined;
     let next = Number.POSITIVE_INFINITY;
     for (const key of this.#waiting) next = Math.min(next, dueAt(this.#getOrCreateEntry(key)));

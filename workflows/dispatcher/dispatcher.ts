@@ -3,25 +3,25 @@
  * identity. The released name of the workflow, activity and task queue is `doorbell`.
  */
 import { ActivityCancellationType, continueAsNew, proxyActivities, setCurrentDetails } from '@temporalio/workflow';
-import { DOORBELL_QUEUE } from '../queues.ts';
+import { DISPATCHER_QUEUE } from '../queues.ts';
 
-export interface DoorbellActivities {
+export interface DispatcherActivities {
   /** Returns after some hours to keep the history short. If heartbeats stop, another process gets the next attempt. */
   doorbell(): Promise<void>;
 }
 
-const activities = proxyActivities<DoorbellActivities>({
-  taskQueue: DOORBELL_QUEUE,
+const activities = proxyActivities<DispatcherActivities>({
+  taskQueue: DISPATCHER_QUEUE,
   startToCloseTimeout: '1 day',
   heartbeatTimeout: '10 seconds',
   cancellationType: ActivityCancellationType.TRY_CANCEL,
   retry: { initialInterval: '500 milliseconds', backoffCoefficient: 1 },
 });
 
-export async function doorbell(): Promise<void> {
+export async function dispatcher(): Promise<void> {
   setCurrentDetails(
     'The worker of the pending activity is the leader. It watches the cluster and sends reconcile requests.',
   );
   await activities.doorbell();
-  await continueAsNew<typeof doorbell>();
+  await continueAsNew<typeof dispatcher>();
 }

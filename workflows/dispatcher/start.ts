@@ -1,2 +1,2 @@
 /** Workflow id of the leader election. There is one per Temporal namespace. */
-export const DOORBELL_ID = 'holdfast/doorbell';
+export const DISPATCHER_WORKFLOW_ID = 'holdfast/doorbell';

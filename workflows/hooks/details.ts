@@ -1,5 +1,5 @@
 /** Renders a HookRun's "current details" in the Temporal UI as Markdown. */
-import type { HookRunVerdict, MetricProgress } from '../../activities/hooks/types.ts';
+import type { FinishedHookRun, MetricProgress } from '../../activities/hooks/types.ts';
 import type { HookRunInput } from './start.ts';
 
 /** `metrics` is the last activity result. The pending activity's heartbeat has newer measurements. */
@@ -11,7 +11,7 @@ export function describeMeasuring({ namespace, name }: HookRunInput, metrics: re
   ].join('\n\n');
 }
 
-export function describeVerdict({ namespace, name }: HookRunInput, result: HookRunVerdict): string {
+export function describeResult({ namespace, name }: HookRunInput, result: FinishedHookRun): string {
   const { phase, message, metrics = [], deleteAt } = result;
   return [
     `HookRun \`${namespace}/${name}\`: **${phase}**${message === '' ? '' : `, ${message}`}`,

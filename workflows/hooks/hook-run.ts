@@ -15,17 +15,17 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import type {
+  FinishedHookRun,
   HookActivities,
   HookRunGone,
   HookRunOutcome,
   HookRunProgress,
-  HookRunVerdict,
-  ShownProgress,
+  ReportedHookProgress,
 } from '../../activities/hooks/types.ts';
 import { type ObjectKey, rolloutId } from '../ids.ts';
 import { type Finished, finished, type Wake, wake } from '../messages.ts';
 import { HOOK_QUEUE } from '../queues.ts';
-import { describeGone, describeMeasuring, describeVerdict } from './details.ts';
+import { describeGone, describeMeasuring, describeResult } from './details.ts';
 import type { HookRunInput } from './start.ts';
 
 /** An attempt ends by itself after 30 minutes. The heartbeat timeout detects a dead worker. */
@@ -46,26 +46,26 @@ const { measureHookRun } = proxyActivities<HookActivities>(OPTIONS);
 const { expireHookRun } = proxyActivities<HookActivities>(EXPIRY_OPTIONS);
 
 /** Returns the result, or `Gone` if the object was deleted before it finished. */
-export async function hookRun(input: HookRunInput): Promise<HookRunGone | HookRunVerdict> {
+export async function hookRun(input: HookRunInput): Promise<HookRunGone | FinishedHookRun> {
   const runner = new HookRunner(input);
-  setHandler(wake, (request) => runner.ring(request), { description: 'Reconcile request: the HookRun changed' });
+  setHandler(wake, (request) => runner.onWake(request), { description: 'Reconcile request: the HookRun changed' });
   setCurrentDetails(describeMeasuring(input));
   for (;;) {
     if (runner.next !== undefined) await continueAsNew<typeof hookRun>(runner.next);
     const outcome = await runner.measure();
     if (outcome === undefined) continue;
-    if (outcome.phase === 'Running') runner.show(outcome);
+    if (outcome.phase === 'Running') runner.showProgress(outcome);
     else if (outcome.phase === 'Gone') {
       await continueIfRecreated(input, outcome);
-      if (runner.verdict === undefined) await signalGone(input, 'it was deleted before it finished');
+      if (runner.result === undefined) await signalGone(input, 'it was deleted before it finished');
       setCurrentDetails(describeGone(input));
-      if (!runner.hasNews) return runner.verdict ?? outcome;
+      if (!runner.hasChanged) return runner.result ?? outcome;
     } else {
       await signalResult(input, outcome);
-      setCurrentDetails(describeVerdict(input, outcome));
-      runner.verdict = outcome;
-      if (!runner.hasNews && outcome.deleteAt !== undefined) await expire(input, runner);
-      if (!runner.hasNews) return outcome;
+      setCurrentDetails(describeResult(input, outcome));
+      runner.result = outcome;
+      if (!runner.hasChanged && outcome.deleteAt !== undefined) await expire(input, runner);
+      if (!runner.hasChanged) return outcome;
     }
   }
 }
@@ -86,10 +86,10 @@ class HookRunner {
   readonly #maxLength: number;
   #generation: number;
   #scope: CancellationScope | undefined;
-  #reported: ShownProgress = { state: '', untilMs: 0 };
-  verdict: HookRunVerdict | undefined;
+  #reported: ReportedHookProgress = { state: '', untilMs: 0 };
+  result: FinishedHookRun | undefined;
   /** The object changed after the current activity started. */
-  hasNews = false;
+  hasChanged = false;
   /** Input for continue-as-new, set once the history is too long. */
   next: HookRunInput | undefined;
 
@@ -100,7 +100,7 @@ class HookRunner {
   }
 
   /** Cancels the activity if the object's spec changed, or if it was deleted or recreated. */
-  ring(request: Wake): void {
+  onWake(request: Wake): void {
     const { uid } = this.#input;
     if (typeof request?.uid !== 'string') return;
     const generation = request.uid === uid ? (request.generation ?? 0) : 0;
@@ -109,12 +109,12 @@ class HookRunner {
     const length = this.#checkHistoryLength();
     // Canceling repeats unwritten measurements. Without a change, do it only to keep signals from filling the history.
     if (!isChanged && length <= 2 * this.#maxLength) return;
-    this.hasNews = true;
+    this.hasChanged = true;
     this.#scope?.cancel();
   }
 
   /** Updates the UI. The next activity gets `shown`, so that it returns only for new progress. */
-  show({ metrics, shown }: HookRunProgress): void {
+  showProgress({ metrics, shown }: HookRunProgress): void {
     this.#reported = shown;
     setCurrentDetails(describeMeasuring(this.#input, metrics));
     this.#checkHistoryLength();
@@ -145,7 +145,7 @@ class HookRunner {
   async #runUntilChanged<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
     const scope = new CancellationScope();
     this.#scope = scope;
-    this.hasNews = false;
+    this.hasChanged = false;
     try {
       return await scope.run(work);
     } catch (error) {
@@ -160,7 +160,7 @@ class HookRunner {
 }
 
 /** Only canary steps need the signal. The planner reads lifecycle hook results from the HookRun status. */
-async function signalResult(input: HookRunInput, result: HookRunVerdict): Promise<void> {
+async function signalResult(input: HookRunInput, result: FinishedHookRun): Promise<void> {
   const { type, name, phase, message, workload } = result;
   if (type !== 'canary-step' || workload === undefined) await signalGone(input, 'another HookRun has its name now');
   else await signalFinished({ ...workload, namespace: input.namespace }, { hookRun: name, phase, message });

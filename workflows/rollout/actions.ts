@@ -11,14 +11,14 @@ import {
   applySent,
   applyUndelivered,
 } from '../../core/rollout/events.ts';
-import type { Want } from '../../core/rollout/next-action.ts';
-import type { HumanMessage, RolloutResult } from '../../core/rollout/types.ts';
+import type { RolloutAction } from '../../core/rollout/next-action.ts';
+import type { CommandInput, RolloutResult } from '../../core/rollout/types.ts';
 import { workloadId } from '../ids.ts';
-import { BESIDE, doBeside } from '../local-activity.ts';
-import { allow, humanSignal } from '../messages.ts';
+import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
+import { allow, commandSignal } from '../messages.ts';
 import { MOVE_QUEUE } from '../queues.ts';
-import { tellWorkflow } from '../signal-workflow.ts';
-import type { RolloutBox } from './handlers.ts';
+import { sendSignal } from '../signal-workflow.ts';
+import type { RolloutContext } from './handlers.ts';
 import type { RolloutArgs } from './start.ts';
 
 /** Retried without limit, because the rollout cannot continue without these writes. */
@@ -29,23 +29,23 @@ const OPTIONS = {
 } as const;
 
 const activities = proxyActivities<RolloutActivities>(OPTIONS);
-const localActivities = proxyLocalActivities<Pick<RolloutActivities, 'closeRollout'>>(BESIDE);
+const localActivities = proxyLocalActivities<Pick<RolloutActivities, 'closeRollout'>>(LOCAL_ACTIVITY_OPTIONS);
 
 /**
  * An update is durable only once its workflow task completes. A local activity would signal the workload before that,
  * so the allowance that follows an update goes through the server.
  */
-function maySignalLocally(context: RolloutBox): boolean {
-  const followsUpdate = context.isAnswered === true;
-  context.isAnswered = false;
+function maySignalLocally(context: RolloutContext): boolean {
+  const followsUpdate = context.hasUnsentUpdate === true;
+  context.hasUnsentUpdate = false;
   return !followsUpdate;
 }
 
-type ActionOf<A extends Want['act']> = Extract<Want, { act: A }>;
+type ActionOf<A extends RolloutAction['act']> = Extract<RolloutAction, { act: A }>;
 
 /** Sends the allowance. A failure schedules a retry. */
 export async function sendAllow(
-  context: RolloutBox,
+  context: RolloutContext,
   { key, uid }: RolloutArgs,
   action: ActionOf<'allow'>,
 ): Promise<void> {
@@ -53,7 +53,7 @@ export async function sendAllow(
   context.state = applySent(context.state, sequence);
   try {
     const message = { uid, number: context.state.number, sequence, allowance, view };
-    await tellWorkflow(workloadId(key), allow, message, { isBeside: maySignalLocally(context) });
+    await sendSignal(workloadId(key), allow, message, { isLocal: maySignalLocally(context) });
     context.state = applyDelivered(context.state);
   } catch (error) {
     log.warn('could not signal the workload', { sequence, error: rootCauseMessage(error) });
@@ -62,14 +62,14 @@ export async function sendAllow(
 }
 
 /** Not retried: if the workload workflow is not running, its hook state is gone too. */
-export async function forwardWord(
-  context: RolloutBox,
+export async function forwardCommand(
+  context: RolloutContext,
   { key }: RolloutArgs,
   action: ActionOf<'forward'>,
 ): Promise<void> {
   context.state = applyForwarded(context.state);
   try {
-    await getExternalWorkflowHandle(workloadId(key)).signal(humanSignal(action.verb), withoutStep(action.message));
+    await getExternalWorkflowHandle(workloadId(key)).signal(commandSignal(action.verb), withoutStep(action.message));
   } catch (error) {
     log.warn(`could not forward ${action.verb} to the workload`, { error: rootCauseMessage(error) });
   }
@@ -77,7 +77,7 @@ export async function forwardWord(
 
 /** Does not wait for the activity, so that the rollout handles commands while the API server is unavailable. */
 export function createHookRun(
-  context: RolloutBox,
+  context: RolloutContext,
   { key, uid, start }: RolloutArgs,
   action: ActionOf<'create-hook-run'>,
 ): void {
@@ -96,7 +96,7 @@ export function createHookRun(
 
 /** Like `createHookRun`, does not wait for the activity. */
 export function cancelHookRun(
-  context: RolloutBox,
+  context: RolloutContext,
   { key }: RolloutArgs,
   { hookRun }: ActionOf<'cancel-hook-run'>,
 ): void {
@@ -117,16 +117,17 @@ export async function closeRollout({ key, uid }: RolloutArgs, result: RolloutRes
   const request = { key, uid, result };
   const summary = `close: ${result.outcome}`;
   const remote = () => activities.closeRollout.executeWithOptions({ ...OPTIONS, summary }, [request]);
-  const local = () => localActivities.closeRollout.executeWithOptions({ ...BESIDE, summary }, [request]);
+  const local = () =>
+    localActivities.closeRollout.executeWithOptions({ ...LOCAL_ACTIVITY_OPTIONS, summary }, [request]);
   try {
-    await doBeside(local, remote);
+    await runLocalFirst(local, remote);
   } catch (error) {
     log.warn('could not write the rollout summary', { error: rootCauseMessage(error) });
   }
 }
 
 /** A workload has no steps. */
-const withoutStep = ({ step: _, ...message }: HumanMessage): HumanMessage => message;
+const withoutStep = ({ step: _, ...message }: CommandInput): CommandInput => message;
 
 /** Temporal wraps the error that an activity threw. */
 function rootCauseMessage(error: unknown): string {

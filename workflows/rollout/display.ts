@@ -1,6 +1,6 @@
 /** Updates the Temporal UI. Current details are free, but an upsert of search attributes adds a history event. */
 import { setCurrentDetails, upsertSearchAttributes } from '@temporalio/workflow';
-import { detailsOf } from '../../core/rollout/details.ts';
+import { renderRolloutDetails } from '../../core/rollout/details.ts';
 import type { RolloutState } from '../../core/rollout/state.ts';
 import { pausedAttribute, phaseAttribute, stepAttribute, workloadAttribute } from '../search-attributes.ts';
 
@@ -11,7 +11,7 @@ export class RolloutDisplay {
   #lastAttributes = '';
 
   show(state: RolloutState): void {
-    setCurrentDetails(detailsOf(state).slice(0, DETAILS_MAX_CHARS));
+    setCurrentDetails(renderRolloutDetails(state).slice(0, DETAILS_MAX_CHARS));
     const { phase, stepIndex, pause } = state.view;
     const paused = pause !== undefined;
     const attributes = JSON.stringify([phase, stepIndex, paused]);

@@ -10,7 +10,7 @@ import {
   setDefaultUpdateHandler,
   setHandler,
 } from '@temporalio/workflow';
-import { applyHuman, noteRefusal } from '../../core/rollout/commands.ts';
+import { applyCommand, recordIgnoredMessage } from '../../core/rollout/commands.ts';
 import {
   applyBlocked,
   applyFinished,
@@ -20,7 +20,7 @@ import {
 } from '../../core/rollout/events.ts';
 import { applyRevise } from '../../core/rollout/spec-changes.ts';
 import type { RolloutState } from '../../core/rollout/state.ts';
-import { HUMAN_VERBS, type HumanMessage, type HumanVerb } from '../../core/rollout/types.ts';
+import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
 import {
   isBlocked,
   isFinished,
@@ -28,19 +28,28 @@ import {
   isReached,
   isRevise,
   isSupersede,
-  readHumanMessage,
+  parseCommandInput,
 } from '../message-validation.ts';
-import { blocked, finished, humanSignal, humanUpdate, progressed, reached, revise, supersede } from '../messages.ts';
+import {
+  blocked,
+  commandSignal,
+  commandUpdate,
+  finished,
+  progressed,
+  reached,
+  revise,
+  supersede,
+} from '../messages.ts';
 import { reportOf, rolloutState } from './query.ts';
 
 /** `state` is replaced on every change, never mutated. */
-export interface RolloutBox {
+export interface RolloutContext {
   state: RolloutState;
   /** An update changed the state after the last allowance was sent. */
-  isAnswered?: boolean;
+  hasUnsentUpdate?: boolean;
 }
 
-const DESCRIPTIONS: Record<HumanVerb, string> = {
+const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses the rollout; {by?, reason?, step?}',
   resume: 'Ends the current pause; {by?, reason?, step?}, rejected if step is not the current step',
   skip: 'Skips the hook or pause of the current step, or failed lifecycle hooks; {by?, reason?, step?, pod?}',
@@ -49,11 +58,11 @@ const DESCRIPTIONS: Record<HumanVerb, string> = {
   promote: 'Skips all remaining steps; {by?, reason?, step?}',
 };
 
-const KNOWN_COMMANDS = HUMAN_VERBS.join(', ');
+const KNOWN_COMMANDS = ROLLOUT_COMMANDS.join(', ');
 
 /** Call before the first await. */
-export function listen(context: RolloutBox): void {
-  for (const command of HUMAN_VERBS) registerCommand(context, command);
+export function registerHandlers(context: RolloutContext): void {
+  for (const command of ROLLOUT_COMMANDS) registerCommand(context, command);
   registerInternalSignals(context);
   setHandler(rolloutState, () => reportOf(context.state), { description: 'View, steps and step log of the rollout' });
   setDefaultSignalHandler((name) =>
@@ -65,24 +74,24 @@ export function listen(context: RolloutBox): void {
 }
 
 /** `temporal workflow cancel` aborts the rollout. The workflow stays open for `retry`. */
-export function turnCancelIntoAbort(context: RolloutBox): void {
+export function turnCancelIntoAbort(context: RolloutContext): void {
   void CancellationScope.current().cancelRequested.catch(() =>
     onCommandSignal(context, 'abort', { by: 'temporal workflow cancel' }),
   );
 }
 
-function registerCommand(context: RolloutBox, command: HumanVerb): void {
+function registerCommand(context: RolloutContext, command: RolloutCommand): void {
   const description = DESCRIPTIONS[command];
-  setHandler(humanSignal(command), (message) => onCommandSignal(context, command, message), { description });
-  setHandler(humanUpdate(command), (message) => onCommandUpdate(context, command, message), {
+  setHandler(commandSignal(command), (message) => onCommandSignal(context, command, message), { description });
+  setHandler(commandUpdate(command), (message) => onCommandUpdate(context, command, message), {
     description,
-    validator: (message?: HumanMessage) => {
+    validator: (message?: CommandInput) => {
       evaluateCommand(context, command, message);
     },
   });
 }
 
-function registerInternalSignals(context: RolloutBox): void {
+function registerInternalSignals(context: RolloutContext): void {
   setHandler(reached, (message: unknown) => applyIfValid(context, 'reached', message, isReached, applyReached));
   setHandler(progressed, (message: unknown) =>
     applyIfValid(context, 'progressed', message, isProgressed, applyProgressed),
@@ -94,7 +103,7 @@ function registerInternalSignals(context: RolloutBox): void {
 }
 
 /** A signal has no response, so a rejection goes to the log and the current details. */
-function onCommandSignal(context: RolloutBox, command: HumanVerb, message: unknown): void {
+function onCommandSignal(context: RolloutContext, command: RolloutCommand, message: unknown): void {
   try {
     context.state = evaluateCommand(context, command, message).state;
   } catch (error) {
@@ -103,23 +112,23 @@ function onCommandSignal(context: RolloutBox, command: HumanVerb, message: unkno
   }
 }
 
-function onCommandUpdate(context: RolloutBox, command: HumanVerb, message: unknown): string {
-  const { state, answer } = evaluateCommand(context, command, message);
+function onCommandUpdate(context: RolloutContext, command: RolloutCommand, message: unknown): string {
+  const { state, response } = evaluateCommand(context, command, message);
   context.state = state;
-  context.isAnswered = true;
-  return answer;
+  context.hasUnsentUpdate = true;
+  return response;
 }
 
 /** Does not change `context`. @throws ApplicationFailure if the command is rejected. */
 function evaluateCommand(
-  context: RolloutBox,
-  command: HumanVerb,
+  context: RolloutContext,
+  command: RolloutCommand,
   message: unknown,
-): { state: RolloutState; answer: string } {
-  const input = readHumanMessage(message);
+): { state: RolloutState; response: string } {
+  const input = parseCommandInput(message);
   if (typeof input === 'string') throw rejectionFailure(input);
-  const applied = applyHuman(context.state, command, input, Date.now());
-  if ('refusal' in applied) throw rejectionFailure(applied.refusal);
+  const applied = applyCommand(context.state, command, input, Date.now());
+  if ('rejection' in applied) throw rejectionFailure(applied.rejection);
   return applied;
 }
 
@@ -129,7 +138,7 @@ const rejectionFailure = (message: string) =>
 type Apply<T> = (state: RolloutState, message: T, nowMs: number) => RolloutState;
 
 function applyIfValid<T>(
-  context: RolloutBox,
+  context: RolloutContext,
   name: string,
   message: unknown,
   isValid: (value: unknown) => value is T,
@@ -139,7 +148,7 @@ function applyIfValid<T>(
   else ignoreMessage(context, `a malformed message ${name} was ignored`);
 }
 
-function ignoreMessage(context: RolloutBox, text: string): void {
+function ignoreMessage(context: RolloutContext, text: string): void {
   log.warn(text);
-  context.state = noteRefusal(context.state, text, Date.now());
+  context.state = recordIgnoredMessage(context.state, text, Date.now());
 }

@@ -4,13 +4,13 @@
  */
 import { CancellationScope, condition, continueAsNew, workflowInfo } from '@temporalio/workflow';
 import { applyTick } from '../../core/rollout/events.ts';
-import { begin, restoreRolloutState } from '../../core/rollout/initial-state.ts';
-import { stepWait, type Wait, wants } from '../../core/rollout/next-action.ts';
-import { RULES_VERSION } from '../../core/rollout/state.ts';
+import { createRolloutState, restoreRolloutState } from '../../core/rollout/initial-state.ts';
+import { nextAction, stepWait, type Wait } from '../../core/rollout/next-action.ts';
+import { ROLLOUT_VERSION } from '../../core/rollout/state.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
-import { cancelHookRun, closeRollout, createHookRun, forwardWord, sendAllow } from './actions.ts';
+import { cancelHookRun, closeRollout, createHookRun, forwardCommand, sendAllow } from './actions.ts';
 import { RolloutDisplay } from './display.ts';
-import { listen, type RolloutBox, turnCancelIntoAbort } from './handlers.ts';
+import { type RolloutContext, registerHandlers, turnCancelIntoAbort } from './handlers.ts';
 import type { RolloutArgs } from './start.ts';
 import { StepTimer } from './step-timer.ts';
 
@@ -21,19 +21,21 @@ const MESSAGES_PER_RUN = 1_000;
 /** Workflow `<kind>/<namespace>/<name>/rollout`. Its result contains the step log and can be read without a worker. */
 export async function rollout(args: RolloutArgs): Promise<RolloutResult> {
   // A plain Error fails only the workflow task, which is retried until a newer worker picks it up.
-  if (args.start.rulesVersion > RULES_VERSION)
+  if (args.start.rulesVersion > ROLLOUT_VERSION)
     throw new Error(`this worker does not support workflow version ${args.start.rulesVersion}`);
   const temporalNamespace = workflowInfo().namespace;
-  const context: RolloutBox = {
-    state: args.carried ? restoreRolloutState(args.carried) : begin({ ...args.start, temporalNamespace }, Date.now()),
+  const context: RolloutContext = {
+    state: args.carried
+      ? restoreRolloutState(args.carried)
+      : createRolloutState({ ...args.start, temporalNamespace }, Date.now()),
   };
-  listen(context);
+  registerHandlers(context);
   turnCancelIntoAbort(context);
   return await CancellationScope.nonCancellable(() => runSteps(context, args));
 }
 
-async function runSteps(context: RolloutBox, args: RolloutArgs): Promise<RolloutResult> {
-  const timers: Timers = { step: new StepTimer(), alarm: new StepTimer() };
+async function runSteps(context: RolloutContext, args: RolloutArgs): Promise<RolloutResult> {
+  const timers: Timers = { step: new StepTimer(), retry: new StepTimer() };
   const display = new RolloutDisplay();
   for (;;) {
     if (shouldContinueAsNew(context))
@@ -41,13 +43,13 @@ async function runSteps(context: RolloutBox, args: RolloutArgs): Promise<Rollout
     context.state = applyTick(context.state, Date.now());
     display.show(context.state);
     timers.step.set(stepWait(context.state));
-    const action = wants(context.state, Date.now());
+    const action = nextAction(context.state, Date.now());
     switch (action.act) {
       case 'allow':
         await sendAllow(context, args, action);
         break;
       case 'forward':
-        await forwardWord(context, args, action);
+        await forwardCommand(context, args, action);
         break;
       case 'create-hook-run':
         createHookRun(context, args, action);
@@ -56,7 +58,7 @@ async function runSteps(context: RolloutBox, args: RolloutArgs): Promise<Rollout
         cancelHookRun(context, args, action);
         break;
       case 'wait':
-        await waitFor(context, timers, action.alarm);
+        await waitFor(context, timers, action.retry);
         break;
       case 'close':
         await closeRollout(args, action.result);
@@ -68,19 +70,19 @@ async function runSteps(context: RolloutBox, args: RolloutArgs): Promise<Rollout
 interface Timers {
   /** Runs for the duration of each step part, which draws a bar in the UI timeline. */
   step: StepTimer;
-  alarm: StepTimer;
+  retry: StepTimer;
 }
 
 /** Waits until the state changes or a timer fires. */
-async function waitFor(context: RolloutBox, { step, alarm }: Timers, until: Wait | undefined): Promise<void> {
+async function waitFor(context: RolloutContext, { step, retry }: Timers, until: Wait | undefined): Promise<void> {
   const before = context.state;
-  alarm.set(until);
-  await condition(() => context.state !== before || step.isDue || alarm.isDue);
-  alarm.cancel();
+  retry.set(until);
+  await condition(() => context.state !== before || step.isDue || retry.isDue);
+  retry.cancel();
 }
 
 /** Continue-as-new would lose the result of a running activity. */
-function shouldContinueAsNew({ state }: RolloutBox): boolean {
+function shouldContinueAsNew({ state }: RolloutContext): boolean {
   if (state.callsInFlight > 0) return false;
   const { continueAsNewSuggested, historyLength } = workflowInfo();
   return continueAsNewSuggested || historyLength > EVENTS_PER_RUN || state.messages > MESSAGES_PER_RUN;

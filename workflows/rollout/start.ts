@@ -2,7 +2,7 @@
 
 import type { StartRolloutRequest } from '../../activities/rollout/types.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
-import { type RolloutStart, type RolloutState, RULES_VERSION } from '../../core/rollout/state.ts';
+import { ROLLOUT_VERSION, type RolloutStart, type RolloutState } from '../../core/rollout/state.ts';
 import { workloadId } from '../ids.ts';
 
 export interface RolloutArgs {
@@ -20,7 +20,7 @@ export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest)
     key,
     uid,
     start: {
-      rulesVersion: RULES_VERSION,
+      rulesVersion: ROLLOUT_VERSION,
       workload: workloadId(key),
       number,
       fromRevision,

@@ -1,20 +1,20 @@
 /** Renders the workload's "current details" in the Temporal UI as Markdown. */
 import type { Observation, WorkloadKey } from '../../activities/workload/types.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
-import { dated, sinceWhen } from '../../core/workload/status/blocked-since.ts';
+import { formatBlockedSince, withFirstSeenTime } from '../../core/workload/status/blocked-since.ts';
 
 const revisionRows = (counts: Observation['counts']): string =>
   Object.entries(counts.perRevision)
     .map(([revision, count]) => `| ${revision} | ${count} |`)
     .join('\n');
 
-export function detailsOf(key: WorkloadKey, state: WorkloadState, observation: Observation): string {
+export function renderWorkloadDetails(key: WorkloadKey, state: WorkloadState, observation: Observation): string {
   const { counts, blockers, asOfMs } = observation;
   const lines = [
     `**${key.kind} ${key.namespace}/${key.name}**: ${counts.available} of ${counts.replicas} pods available`,
     `| revision | pods |\n|---|---|\n${revisionRows(counts)}`,
     ...(state.rollout?.view == null ? [] : [state.rollout.view.message]),
-    ...blockers.map((blocker) => `- ${sinceWhen(dated(blocker, state.told.since ?? {}, asOfMs))}`),
+    ...blockers.map((blocker) => `- ${formatBlockedSince(withFirstSeenTime(blocker, state.sent.since ?? {}, asOfMs))}`),
     ...state.notices.map((text) => `- ${text}`),
   ];
   return lines.join('\n\n');

@@ -7,40 +7,40 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import type { HumanMessage } from '../../core/rollout/types.ts';
+import type { CommandInput } from '../../core/rollout/types.ts';
 import {
-  GATE_VERBS,
-  type GateVerb,
-  refuseGateWord,
-  refuseIdleWord,
-  takeGateWord,
+  findHookCommandRejection,
+  findNoOpRejection,
+  HOOK_COMMANDS,
+  type HookCommand,
+  recordHookCommand,
 } from '../../core/workload/hook-commands.ts';
-import { notice, type WorkloadState } from '../../core/workload/state.ts';
-import { takeAllowance } from '../../core/workload/state-updates.ts';
-import { isAllow, isWake, readHumanMessage } from '../message-validation.ts';
-import { allow, humanSignal, humanUpdate, wake } from '../messages.ts';
+import { addWorkloadNotice, type WorkloadState } from '../../core/workload/state.ts';
+import { recordAllowance } from '../../core/workload/state-updates.ts';
+import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
+import { allow, commandSignal, commandUpdate, wake } from '../messages.ts';
 
-export interface WorkloadBox {
+export interface WorkloadContext {
   state: WorkloadState;
   /** Cancels the waiting observation or the running wave, if there is one. */
   interrupt?: () => void;
 }
 
-const DESCRIPTIONS: Record<GateVerb, string> = {
+const DESCRIPTIONS: Record<HookCommand, string> = {
   retry: 'Runs failed lifecycle hooks again; {by?, reason?, pod?}',
   skip: 'Lets pods proceed despite failed lifecycle hooks; {by?, reason?, pod?}',
   abort: 'Terminates running lifecycle hooks, which count as failed until retry or skip; {by?, reason?, pod?}',
 };
 
 /** Call before the first await. */
-export function listen(context: WorkloadBox): void {
+export function registerHandlers(context: WorkloadContext): void {
   setHandler(wake, (message: unknown) => onWake(context, message), {
     description: 'Reconcile request: the workload or its pods changed',
   });
   setHandler(allow, (message: unknown) => onAllow(context, message), {
     description: 'Sets how far the rollout allows pods to be updated',
   });
-  for (const command of GATE_VERBS) registerCommand(context, command);
+  for (const command of HOOK_COMMANDS) registerCommand(context, command);
   setDefaultSignalHandler((name) => ignoreMessage(context, `unknown signal ${name}: ${usageHint()}`));
   setDefaultUpdateHandler((name) => {
     throw rejectionFailure(`unknown update ${name}: ${usageHint()}`);
@@ -49,19 +49,19 @@ export function listen(context: WorkloadBox): void {
 
 /** Users often send rollout commands to the workload by mistake. */
 const usageHint = (): string =>
-  `this workflow takes ${GATE_VERBS.join(', ')} for hooks of pods; what is for its rollout goes to ${workflowInfo().workflowId}/rollout`;
+  `this workflow takes ${HOOK_COMMANDS.join(', ')} for hooks of pods; what is for its rollout goes to ${workflowInfo().workflowId}/rollout`;
 
-function registerCommand(context: WorkloadBox, command: GateVerb): void {
+function registerCommand(context: WorkloadContext, command: HookCommand): void {
   const description = DESCRIPTIONS[command];
-  setHandler(humanSignal(command), (message) => onCommandSignal(context, command, message), { description });
+  setHandler(commandSignal(command), (message) => onCommandSignal(context, command, message), { description });
   setHandler(
-    humanUpdate(command),
+    commandUpdate(command),
     (message) => applyHookCommand(context, command, requireValidCommand(context, command, message)),
     {
       description,
-      validator: (message?: HumanMessage) => {
+      validator: (message?: CommandInput) => {
         requireValidCommand(context, command, message);
-        const rejection = refuseIdleWord(context.state, command);
+        const rejection = findNoOpRejection(context.state, command);
         if (rejection !== undefined) throw rejectionFailure(rejection);
       },
     },
@@ -69,13 +69,13 @@ function registerCommand(context: WorkloadBox, command: GateVerb): void {
 }
 
 /** Returns the input, or the reason for rejecting it. */
-function validateCommand({ state }: WorkloadBox, command: GateVerb, message: unknown): HumanMessage | string {
-  const input = readHumanMessage(message);
-  return typeof input === 'string' ? input : (refuseGateWord(state, command, input) ?? input);
+function validateCommand({ state }: WorkloadContext, command: HookCommand, message: unknown): CommandInput | string {
+  const input = parseCommandInput(message);
+  return typeof input === 'string' ? input : (findHookCommandRejection(state, command, input) ?? input);
 }
 
 /** @throws ApplicationFailure if the command is rejected. */
-function requireValidCommand(context: WorkloadBox, command: GateVerb, message: unknown): HumanMessage {
+function requireValidCommand(context: WorkloadContext, command: HookCommand, message: unknown): CommandInput {
   const input = validateCommand(context, command, message);
   if (typeof input === 'string') throw rejectionFailure(input);
   return input;
@@ -84,39 +84,39 @@ function requireValidCommand(context: WorkloadBox, command: GateVerb, message: u
 const rejectionFailure = (message: string) =>
   ApplicationFailure.create({ message, type: 'Refused', nonRetryable: true });
 
-function onCommandSignal(context: WorkloadBox, command: GateVerb, message: unknown): void {
+function onCommandSignal(context: WorkloadContext, command: HookCommand, message: unknown): void {
   const input = validateCommand(context, command, message);
   if (typeof input === 'string') ignoreMessage(context, `signal ${command} was refused: ${input}`);
   else applyHookCommand(context, command, input);
 }
 
-function applyHookCommand(context: WorkloadBox, command: GateVerb, message: HumanMessage): string {
-  const response = takeGateWord(context.state, command, message, Date.now());
+function applyHookCommand(context: WorkloadContext, command: HookCommand, message: CommandInput): string {
+  const response = recordHookCommand(context.state, command, message, Date.now());
   reconcileNow(context);
   return response;
 }
 
-function onWake(context: WorkloadBox, message: unknown): void {
+function onWake(context: WorkloadContext, message: unknown): void {
   context.state.signals += 1;
-  context.state.isRung = true;
+  context.state.needsReconcile = true;
   if (!isWake(message) || message.reason !== 'resync') return;
   context.state.isResync = true;
-  context.state.proof.isOutdated = true;
+  context.state.dryRun.isOutdated = true;
 }
 
 /** A new allowance interrupts the observation or wave, which used the old one. */
-function onAllow(context: WorkloadBox, message: unknown): void {
+function onAllow(context: WorkloadContext, message: unknown): void {
   context.state.signals += 1;
   if (!isAllow(message)) ignoreMessage(context, 'a malformed message allow was ignored');
-  else if (takeAllowance(context.state, message, Date.now())) reconcileNow(context);
+  else if (recordAllowance(context.state, message, Date.now())) reconcileNow(context);
 }
 
-function reconcileNow(context: WorkloadBox): void {
-  context.state.isRung = true;
+function reconcileNow(context: WorkloadContext): void {
+  context.state.needsReconcile = true;
   context.interrupt?.();
 }
 
-function ignoreMessage(context: WorkloadBox, text: string): void {
+function ignoreMessage(context: WorkloadContext, text: string): void {
   log.warn(text);
-  notice(context.state, text);
+  addWorkloadNotice(context.state, text);
 }

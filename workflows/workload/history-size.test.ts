@@ -18,7 +18,7 @@ import {
   TemporalFailure,
   told,
 } from '../../test/support/fixtures/workload-workflow.ts';
-import { RULES_MEMO, WORKLOAD_RULES } from './version.ts';
+import { VERSION_MEMO_KEY, WORKLOAD_VERSION } from './version.ts';
 
 const FIRST_RULES = {};
 const writes = () => names().filter((name) => name === 'report');
@@ -179,7 +179,7 @@ describe('a status of a wave', () => {
   });
 
   it('is written during it in runs of before', async () => {
-    stage.memo = { [RULES_MEMO]: 2 };
+    stage.memo = { [VERSION_MEMO_KEY]: 2 };
     await playWaves({});
     expect(written()).toEqual(['moves made', 'report', 'moves made']);
   });
@@ -192,7 +192,7 @@ it('a status that was not written, because another spec is there, is due again',
 });
 
 it('a run of rules that are not known waits for a worker that knows them', async () => {
-  stage.memo = { [RULES_MEMO]: WORKLOAD_RULES + 1 };
+  stage.memo = { [VERSION_MEMO_KEY]: WORKLOAD_VERSION + 1 };
   await expect(play([seen()], carried())).rejects.toThrow('not known here');
 });
 

@@ -15,7 +15,7 @@ import {
   TemporalFailure,
   told,
 } from '../../test/support/fixtures/workload-workflow.ts';
-import { RULES_MEMO } from './version.ts';
+import { VERSION_MEMO_KEY } from './version.ts';
 
 /** Answers these looks beside the workflow, one after another, and says how often one was asked for. */
 function beside(...answers: (Observation | undefined | (() => Observation | undefined))[]) {
@@ -105,12 +105,12 @@ describe('a workload', () => {
       requests.push(request);
       throw new Error('over');
     };
-    await play([take], carried({ needsQuorum: true }));
+    await play([take], carried({ needsConsistentRead: true }));
     expect(requests).toMatchObject([{ quorum: true }]);
   });
 
   it('of earlier rules parks for each look', async () => {
-    stage.memo = { [RULES_MEMO]: 3 };
+    stage.memo = { [VERSION_MEMO_KEY]: 3 };
     const asked = beside(seen());
     expect(await parked()).toBe(1);
     expect(asked).toEqual([]);
@@ -140,7 +140,7 @@ describe('a rollout is told', () => {
   });
 
   it('by the server in a run of earlier rules', async () => {
-    stage.memo = { [RULES_MEMO]: 3 };
+    stage.memo = { [VERSION_MEMO_KEY]: 3 };
     const ways = via();
     await play([reached], carried());
     expect(ways).toEqual(['by the server']);

@@ -10,9 +10,9 @@ import {
   proxyLocalActivities,
 } from '@temporalio/workflow';
 import type { Observation, ObserveRequest, WorkloadActivities } from '../../activities/workload/types.ts';
-import { BESIDE, doBeside } from '../local-activity.ts';
+import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { OBSERVE_QUEUE } from '../queues.ts';
-import type { WorkloadBox } from './handlers.ts';
+import type { WorkloadContext } from './handlers.ts';
 
 const { observe } = proxyActivities<WorkloadActivities>({
   taskQueue: OBSERVE_QUEUE,
@@ -22,21 +22,21 @@ const { observe } = proxyActivities<WorkloadActivities>({
   // A short maximum interval, so that pod updates continue soon after an API server outage.
   retry: { initialInterval: '1 second', maximumInterval: '10 seconds' },
 });
-const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'lookNow'>>(BESIDE);
+const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'lookNow'>>(LOCAL_ACTIVITY_OPTIONS);
 
-export class Sight {
-  readonly #context: WorkloadBox;
+export class Observer {
+  readonly #context: WorkloadContext;
   /** Pods are in transition, so the next observation skips the local activity and waits. */
   isWaiting = false;
   /** Every observation since this time was interrupted. */
   #interruptedSinceMs: number | undefined;
 
-  constructor(context: WorkloadBox) {
+  constructor(context: WorkloadContext) {
     this.#context = context;
   }
 
   /** Returns undefined if a message interrupted the observation. */
-  async look(request: ObserveRequest): Promise<Observation | undefined> {
+  async observe(request: ObserveRequest): Promise<Observation | undefined> {
     const interrupted = this.#interruptedSinceMs === undefined ? {} : { cutShortSinceMs: this.#interruptedSinceMs };
     const observation = await this.#observeOnce({ ...request, ...interrupted });
     this.#interruptedSinceMs = observation === undefined ? (this.#interruptedSinceMs ?? Date.now()) : undefined;
@@ -47,7 +47,7 @@ export class Sight {
     if (!this.isWaiting) {
       const observation = await observeLocally(request);
       // A message that arrived in the meantime must be handled before waiting.
-      if (observation !== undefined || this.#context.state.isRung) return observation;
+      if (observation !== undefined || this.#context.state.needsReconcile) return observation;
     }
     return await this.#waitForChanges(request);
   }
@@ -69,7 +69,7 @@ export class Sight {
 
 /** On failure the caller falls back to the regular activity, which has retries. */
 const observeLocally = (request: ObserveRequest): Promise<Observation | undefined> =>
-  doBeside(
+  runLocalFirst(
     () => localActivities.lookNow.executeWithOptions({ summary: 'observe' }, [request]),
     async () => undefined,
   );

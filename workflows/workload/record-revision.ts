@@ -5,7 +5,7 @@ import type { RevisionActivities } from '../../activities/revisions/types.ts';
 import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/workload/types.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import { raiseFence } from '../../core/workload/state-updates.ts';
-import { BESIDE, doBeside } from '../local-activity.ts';
+import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { MOVE_QUEUE } from '../queues.ts';
 
 /** A short maximum retry interval, so that work continues soon after an API server outage. */
@@ -15,7 +15,7 @@ const { recordRevision } = proxyActivities<RevisionActivities>({
   heartbeatTimeout: '10 seconds',
   retry: { initialInterval: '1 second', maximumInterval: '10 seconds' },
 });
-const localActivities = proxyLocalActivities<Pick<RevisionActivities, 'recordRevision'>>(BESIDE);
+const localActivities = proxyLocalActivities<Pick<RevisionActivities, 'recordRevision'>>(LOCAL_ACTIVITY_OPTIONS);
 
 /** Returns a new observation if the activity made one. */
 export async function recordTemplate(
@@ -29,9 +29,9 @@ export async function recordTemplate(
   const request = { key, uid: state.uid, ...stable, fence: state.fence, look: observeRequest };
   const remote = () => recordRevision.executeWithOptions({ summary }, [request]);
   const local = () => localActivities.recordRevision.executeWithOptions({ summary }, [request]);
-  const { updateRevision, invalid, written, collisionCount, seen: observation } = await doBeside(local, remote);
+  const { updateRevision, invalid, written, collisionCount, seen: observation } = await runLocalFirst(local, remote);
   raiseFence(state, written);
-  state.proof = { revision: known ?? updateRevision, generation };
+  state.dryRun = { revision: known ?? updateRevision, generation };
   if (collisionCount !== undefined) state.collisionCount = collisionCount;
   recordDryRunResult(state, updateRevision, invalid);
   return observation;

@@ -4,7 +4,7 @@ import type { Observation } from '../../activities/workload/types.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import { carried, names, play, ring, seen, stage, told } from '../../test/support/fixtures/workload-workflow.ts';
-import { RULES_MEMO } from './version.ts';
+import { VERSION_MEMO_KEY } from './version.ts';
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r1', reason: '1 pod is missing' };
 const REFUSAL = 'The API refuses spec.template.spec.subdomain';
@@ -12,7 +12,7 @@ const REFUSAL = 'The API refuses spec.template.spec.subdomain';
 /** Nothing was ever created: the revision became stable at once. */
 const refused = (changes: Partial<WorkloadState> = {}): WorkloadState => ({
   ...carried({ rollout: null, updateRevision: 'r1' }),
-  proof: { revision: 'r1', generation: 1 },
+  dryRun: { revision: 'r1', generation: 1 },
   invalid: { revision: 'r1', message: REFUSAL, sinceMs: 7 },
   ...changes,
 });
@@ -63,7 +63,7 @@ describe('a first template that was refused', () => {
   });
 
   it('is proven again by runs of before as well: else they would wait for ever', async () => {
-    stage.memo = { [RULES_MEMO]: 2 };
+    stage.memo = { [VERSION_MEMO_KEY]: 2 };
     await play([first({ generation: 2 }), first({ generation: 2 })], refused());
     expect(proofs()).toBe(1);
   });

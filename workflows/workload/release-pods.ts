@@ -19,7 +19,7 @@ const { releasePods } = proxyActivities<PodActivities>({
 });
 
 /** `uid` is empty if this run never observed the object. */
-export async function letGoOfPods(key: WorkloadKey, uid: string): Promise<void> {
+export async function releaseOrphanedPods(key: WorkloadKey, uid: string): Promise<void> {
   try {
     await releasePods.executeWithOptions({ summary: 'release pods' }, [{ key, uid }]);
   } catch (error) {

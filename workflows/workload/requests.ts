@@ -1,36 +1,47 @@
 /** Builds activity requests from the workload state. */
 import type { ObserveRequest, PlanContext, WorkloadKey } from '../../activities/workload/types.ts';
-import { type Asked, isReachedTold } from '../../core/workload/rollout-notifications.ts';
+import { isReachedSent, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
 import { allowanceInForce, type WorkloadState } from '../../core/workload/state.ts';
 
-export function contextOf(state: WorkloadState): PlanContext {
-  const { stableRevision, invalid, unresolved, issued, backOff, failures, gates } = state;
+export function buildPlanContext(state: WorkloadState): PlanContext {
+  const { stableRevision, invalid, unresolved, issued, backOff, failures, hookCommands } = state;
   const stable = stableRevision === '' ? {} : { stableRevision };
   const allowance = allowanceInForce(state);
   const rejected = invalid === undefined ? {} : { invalid };
   const created = state.createdInFull === true ? { createdInFull: true as const } : {};
   const unserved = state.hasNeverServed === true ? { hasNeverServed: true as const } : {};
-  return { ...stable, allowance, ...rejected, unresolved, issued, backOff, failures, gates, ...created, ...unserved };
+  return {
+    ...stable,
+    allowance,
+    ...rejected,
+    unresolved,
+    issued,
+    backOff,
+    failures,
+    gates: hookCommands,
+    ...created,
+    ...unserved,
+  };
 }
 
-export function lookRequest(
+export function buildObserveRequest(
   key: WorkloadKey,
   state: WorkloadState,
-  basis: Asked,
+  basis: PlanBasis,
   shown: ObserveRequest['shown'],
 ): ObserveRequest {
-  const { uid, fence, needsQuorum: quorum, handled, told } = state;
-  const toldReached = isReachedTold(state, basis);
+  const { uid, fence, needsConsistentRead: quorum, handled, sent } = state;
+  const toldReached = isReachedSent(state, basis);
   return {
     key,
     ...(uid === '' ? {} : { uid }),
-    context: contextOf(state),
+    context: buildPlanContext(state),
     fence,
     quorum,
     handled,
     toldReached,
-    toldBlocked: told.blockers,
+    toldBlocked: sent.blockers,
     shown,
-    ...(told.progress && { progress: { stages: told.progress.stages, fromMs: told.progress.saidUntilMs } }),
+    ...(sent.progress && { progress: { stages: sent.progress.stages, fromMs: sent.progress.saidUntilMs } }),
   };
 }

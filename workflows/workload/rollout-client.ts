@@ -4,22 +4,22 @@ import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
 import type { Observation, RolloutSpec, WorkloadKey } from '../../activities/workload/types.ts';
 import type { ResumePoint, RolloutView } from '../../core/rollout/types.ts';
-import { takeProgress } from '../../core/workload/progress.ts';
+import { recordProgress } from '../../core/workload/progress.ts';
 import type { RolloutChoice } from '../../core/workload/rollout-choice.ts';
 import {
-  type Asked,
-  isAnswerDue,
-  PASSES_WITHIN_MS,
-  rememberSpec,
-  takeNews,
-  takeSpecNews,
+  collectRolloutSignals,
+  collectSpecChange,
+  type PlanBasis,
+  recordFirstReached,
+  recordSpecSent,
+  TRANSIENT_BLOCKER_MS,
 } from '../../core/workload/rollout-notifications.ts';
-import { notice, type RolloutLink, type WorkloadState } from '../../core/workload/state.ts';
+import { addWorkloadNotice, type RolloutLink, type WorkloadState } from '../../core/workload/state.ts';
 import { rolloutId } from '../ids.ts';
-import { BESIDE, doBeside } from '../local-activity.ts';
+import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { blocked, progressed, reached, revise, supersede } from '../messages.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
-import { tellWorkflow } from '../signal-workflow.ts';
+import { sendSignal } from '../signal-workflow.ts';
 
 /** The timeout is long because the activity waits for the previous run to close. */
 const { startRollout } = proxyActivities<RolloutActivities>({
@@ -27,7 +27,7 @@ const { startRollout } = proxyActivities<RolloutActivities>({
   startToCloseTimeout: '5 minutes',
   heartbeatTimeout: '10 seconds',
 });
-const localActivities = proxyLocalActivities<Pick<RolloutActivities, 'startRollout'>>(BESIDE);
+const localActivities = proxyLocalActivities<Pick<RolloutActivities, 'startRollout'>>(LOCAL_ACTIVITY_OPTIONS);
 
 /** A failed signal triggers a resync, which restarts the rollout workflow if it is not running. */
 async function signalRollout(
@@ -38,9 +38,12 @@ async function signalRollout(
   try {
     await send(rolloutId(key));
   } catch (error) {
-    notice(state, `rollout ${rolloutId(key)} could not be told: ${error instanceof Error ? error.message : 'unknown'}`);
+    addWorkloadNotice(
+      state,
+      `rollout ${rolloutId(key)} could not be told: ${error instanceof Error ? error.message : 'unknown'}`,
+    );
     state.isResync = true;
-    state.isRung = true;
+    state.needsReconcile = true;
     resetSentSignals(state);
   }
 }
@@ -65,13 +68,13 @@ export async function beginRollout(
   const summary = `start the rollout from ${choice.fromRevision} to ${choice.toRevision}`;
   // Link first: the rollout's first allowance can arrive before the activity returns.
   state.rollout = linkTo(choice, request.number);
-  delete state.told.kept;
+  delete state.sent.kept;
   const { number, isNew } = await startOrReplace(state, request, summary);
   const isLinked = state.rollout.number === number;
   if (!isLinked) state.rollout = linkTo(choice, number);
   resetSentSignals(state);
   // If the number differs, the first allowance was ignored. The `revise` signal makes the rollout send it again.
-  if (isLinked && isNew === true) rememberSpec(state, observation.spec);
+  if (isLinked && isNew === true) recordSpecSent(state, observation.spec);
 }
 
 /**
@@ -87,13 +90,13 @@ async function startOrReplace(state: WorkloadState, request: StartRolloutRequest
 /** The local activity is enough unless a previous run has to close first. */
 async function start(request: StartRolloutRequest, summary: string) {
   const remote = () => startRollout.executeWithOptions({ summary }, [request]);
-  return await doBeside(() => localActivities.startRollout.executeWithOptions({ summary }, [request]), remote);
+  return await runLocalFirst(() => localActivities.startRollout.executeWithOptions({ summary }, [request]), remote);
 }
 
 /** Makes the next reconcile send all signals again. The rollout responds to `revise` with its allowance. */
 function resetSentSignals(state: WorkloadState): void {
-  state.told = { ...state.told, reached: '', blocked: '', spec: '' };
-  delete state.told.lifted;
+  state.sent = { ...state.sent, reached: '', blocked: '', spec: '' };
+  delete state.sent.lifted;
 }
 
 const linkTo = ({ fromRevision, toRevision, rolledBack }: RolloutChoice, number: number): RolloutLink => ({
@@ -115,7 +118,7 @@ function resumePointOf(view: RolloutView | null): ResumePoint {
 }
 
 /** Restarts a terminated rollout workflow, paused at its last known step. */
-export async function reviveRollout(key: WorkloadKey, state: WorkloadState, spec: RolloutSpec): Promise<void> {
+export async function ensureRolloutRunning(key: WorkloadKey, state: WorkloadState, spec: RolloutSpec): Promise<void> {
   const link = state.rollout;
   if (link === null || !link.isOpen) return;
   const { number, fromRevision, toRevision, rolledBack, view } = link;
@@ -129,39 +132,39 @@ export async function reviveRollout(key: WorkloadKey, state: WorkloadState, spec
 }
 
 /** Sends `revise` if the spec's rollout fields have changed. */
-export async function tellSpec(key: WorkloadKey, state: WorkloadState, { spec }: Observation): Promise<void> {
-  const message = takeSpecNews(state, spec);
+export async function signalSpecChange(key: WorkloadKey, state: WorkloadState, { spec }: Observation): Promise<void> {
+  const message = collectSpecChange(state, spec);
   if (message !== undefined)
     await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(revise, message));
 }
 
 /** Sends `reached`, `progressed` and `blocked` as needed. Returns true if a new allowance will follow immediately. */
-export async function tellProgress(
+export async function signalProgress(
   key: WorkloadKey,
   state: WorkloadState,
-  basis: Asked,
+  basis: PlanBasis,
   observation: Observation,
 ): Promise<boolean> {
-  const signals = takeNews(state, basis, observation, PASSES_WITHIN_MS);
+  const signals = collectRolloutSignals(state, basis, observation, TRANSIENT_BLOCKER_MS);
   const echo = { number: basis.number, sequence: basis.sequence, observedGeneration: observation.generation };
   const { reached: reachedFields, blocked: blocker } = signals;
   if (reachedFields !== undefined)
-    await signalRollout(key, state, (id) =>
-      tellWorkflow(id, reached, { ...echo, ...reachedFields }, { isBeside: true }),
-    );
+    await signalRollout(key, state, (id) => sendSignal(id, reached, { ...echo, ...reachedFields }, { isLocal: true }));
   else await signalProgressed(key, state, basis, observation);
   if (blocker !== undefined)
     await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(blocked, { ...echo, ...blocker }));
-  return reachedFields !== undefined && isAnswerDue(state, basis, reachedFields.heldBy ?? reachedFields.partition);
+  return (
+    reachedFields !== undefined && recordFirstReached(state, basis, reachedFields.heldBy ?? reachedFields.partition)
+  );
 }
 
 async function signalProgressed(
   key: WorkloadKey,
   state: WorkloadState,
-  basis: Asked,
+  basis: PlanBasis,
   observation: Observation,
 ): Promise<void> {
-  const progress = takeProgress(state, basis, observation);
+  const progress = recordProgress(state, basis, observation);
   if (progress === undefined) return;
   const message = { number: basis.number, ...progress };
   await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(progressed, message));

@@ -8,13 +8,13 @@ import type {
   WritePausedResult,
 } from '../../activities/workload/types.ts';
 import {
-  endPauseTrouble,
+  clearPauseWriteError,
   isPauseWriteDue,
   type PauseWrite,
-  pauseWriteOf,
-  sendPauseWrite,
-  takePauseTrouble,
-  takePauseWritten,
+  planPauseWrite,
+  recordPauseWriteError,
+  recordPauseWriteStarted,
+  recordPauseWritten,
 } from '../../core/workload/spec-pause.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import { raiseFence } from '../../core/workload/state-updates.ts';
@@ -32,18 +32,18 @@ const { writePaused } = proxyActivities<WorkloadActivities>({
  * Returns true if the status write must wait for another observation. A script that sees the pause in the status must
  * also find it in the spec.
  */
-export async function keepSpecPause(
+export async function syncSpecPause(
   key: WorkloadKey,
   state: WorkloadState,
   observation: Observation,
 ): Promise<boolean> {
-  const write = pauseWriteOf(state, observation.spec);
-  if (write === null) endPauseTrouble(state);
+  const write = planPauseWrite(state, observation.spec);
+  if (write === null) clearPauseWriteError(state);
   if (write === null || !isPauseWriteDue(state, write, Date.now())) return false;
-  sendPauseWrite(state, write);
+  recordPauseWriteStarted(state, write);
   const result = await send({ key, uid: state.uid, generation: observation.generation, write });
   if (result.refused === undefined) recordResult(state, write, result);
-  else takePauseTrouble(state, write, result.refused, Date.now());
+  else recordPauseWriteError(state, write, result.refused, Date.now());
   return result.refused === undefined;
 }
 
@@ -66,9 +66,9 @@ const SUMMARIES: Record<PauseWrite['act'], string> = {
 
 /** Always reconciles again: either this write or a conflicting one changed the object. */
 function recordResult(state: WorkloadState, write: PauseWrite, { pausedAt, written }: WritePausedResult): void {
-  endPauseTrouble(state);
+  clearPauseWriteError(state);
   raiseFence(state, written);
   const isDone = (write.act === 'set') === (pausedAt === write.mark);
-  if (isDone) takePauseWritten(state, write);
-  state.isRung = true;
+  if (isDone) recordPauseWritten(state, write);
+  state.needsReconcile = true;
 }

@@ -4,12 +4,12 @@
  */
 import { ActivityFailure, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { Observation, ReportResult, WorkloadActivities, WorkloadKey } from '../../activities/workload/types.ts';
-import { shownKey } from '../../core/workload/plan/wave.ts';
+import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import { reportDigest } from '../../core/workload/report-digest.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
-import { BESIDE, doBeside } from '../local-activity.ts';
+import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { MOVE_QUEUE } from '../queues.ts';
-import { contextOf } from './requests.ts';
+import { buildPlanContext } from './requests.ts';
 
 /** The minimum interval while pods move. */
 const MIN_INTERVAL_MS = 5_000;
@@ -29,7 +29,7 @@ const { report } = proxyActivities<WorkloadActivities>({
   retry: { initialInterval: '1 second', maximumInterval: '10 seconds', maximumAttempts: 4 },
 });
 
-const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'report'>>(BESIDE);
+const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'report'>>(LOCAL_ACTIVITY_OPTIONS);
 
 interface Writer {
   key: WorkloadKey;
@@ -44,7 +44,7 @@ interface ReportOptions {
   isInWave: boolean;
 }
 
-export class Reporting {
+export class StatusReporter {
   readonly #writer: Writer;
   #reportedAtMs = 0;
   /** Consecutive writes while waiting for pods, so that a flapping pod is reported less and less often. */
@@ -64,12 +64,12 @@ export class Reporting {
   }
 
   /** Lets `observe` return when the status is outdated and may be written again. */
-  shown(): { key: string; againAtMs: number } {
+  lastReport(): { key: string; againAtMs: number } {
     const doublings = Math.max(Math.min(this.#waitReports, MAX_DOUBLINGS.wait), this.#waveDoublings());
     const isDeadlineChanged = this.#deadline() !== this.#reportedDeadline;
     const waitMs = MIN_INTERVAL_MS * (isDeadlineChanged && !this.isRepairDue ? 1 : 2 ** doublings);
     return {
-      key: isDeadlineChanged ? '' : this.#writer.state().told.shown,
+      key: isDeadlineChanged ? '' : this.#writer.state().sent.shown,
       againAtMs: Math.max(this.#reportedAtMs + waitMs, this.#debounceUntilMs()),
     };
   }
@@ -85,7 +85,7 @@ export class Reporting {
   }
 
   /** Defers the write to the next reconcile. Returns false if it has been deferred for too long. */
-  leaveToNext(): boolean {
+  defer(): boolean {
     this.#deferredSinceMs ??= Date.now();
     return Date.now() < this.#deferredSinceMs + DEBOUNCE_MS;
   }
@@ -109,19 +109,19 @@ export class Reporting {
   }
 
   /** Writes the status, unless it is unchanged or rate-limited. */
-  async show(observation: Observation, { isMoving, isUrgent, isInWave }: ReportOptions): Promise<void> {
+  async report(observation: Observation, { isMoving, isUrgent, isInWave }: ReportOptions): Promise<void> {
     this.#trackMoving(isMoving);
     if (isMoving && !isUrgent && this.#isTooEarly(observation.moves.length > 0)) return;
     this.#deferredSinceMs = undefined;
     const state = this.#writer.state();
-    const { told } = state;
+    const { sent } = state;
     const { moves } = observation;
-    const observedKey = shownKey(observation);
+    const observedKey = computeStatusKey(observation);
     const digest = reportDigest(state, observation, isMoving);
     const hasEvents = state.events.length > 0;
     const deadline = this.#deadline();
-    if (!hasEvents && digest === told.report && !this.isRepairDue) {
-      told.shown = observedKey;
+    if (!hasEvents && digest === sent.report && !this.isRepairDue) {
+      sent.shown = observedKey;
       this.#reportedDeadline = deadline;
       return;
     }
@@ -131,8 +131,8 @@ export class Reporting {
     this.#count(isMoving, moves.length > 0);
     // The activity reads the pods again, so the status may differ from this observation.
     const matchesObservation = written?.shown === observedKey;
-    told.report = matchesObservation ? digest : '';
-    if (written !== undefined) told.shown = written.shown;
+    sent.report = matchesObservation ? digest : '';
+    if (written !== undefined) sent.shown = written.shown;
   }
 
   #waveDoublings(): number {
@@ -149,13 +149,13 @@ export class Reporting {
   async #write(moving: boolean, isInWave: boolean): Promise<ReportResult | undefined> {
     const { key } = this.#writer;
     const state = this.#writer.state();
-    const { uid, fence, updateRevision, stableRevision, collisionCount, pauseTrouble } = state;
+    const { uid, fence, updateRevision, stableRevision, collisionCount, pauseWriteError } = state;
     const { generation } = state.handled;
     const events = state.events.splice(0);
     const request = {
       key,
       uid,
-      context: contextOf(state),
+      context: buildPlanContext(state),
       fence,
       generation,
       updateRevision,
@@ -163,8 +163,8 @@ export class Reporting {
       moving,
       events,
       ...(collisionCount === undefined ? {} : { collisionCount }),
-      ...(pauseTrouble === undefined ? {} : { pauseTrouble: pauseTrouble.message }),
-      ...(state.told.since === undefined ? {} : { since: state.told.since }),
+      ...(pauseWriteError === undefined ? {} : { pauseTrouble: pauseWriteError.message }),
+      ...(state.sent.since === undefined ? {} : { since: state.sent.since }),
       view: state.rollout?.view ?? null,
       rolledTo: state.rollout?.toRevision,
       consumedResume: state.rollout?.view?.consumedResume ?? [],
@@ -174,7 +174,7 @@ export class Reporting {
     const local = () => localActivities.report.executeWithOptions({ summary }, [request]);
     try {
       // A local activity would delay the commands that start the wave.
-      return await (isInWave ? remote() : doBeside(local, remote));
+      return await (isInWave ? remote() : runLocalFirst(local, remote));
     } catch (error) {
       if (!(error instanceof ActivityFailure)) throw error;
       state.events = [...events, ...state.events].slice(0, MAX_PENDING_EVENTS);

@@ -6,16 +6,16 @@
 import { ActivityCancellationType, ActivityFailure, CancellationScope, proxyActivities } from '@temporalio/workflow';
 import type { MoveRequest, MoveResult, PodActivities } from '../../activities/pods/types.ts';
 import type { Observation, WorkloadKey } from '../../activities/workload/types.ts';
-import { spends } from '../../core/workload/plan/disruption.ts';
-import type { Act, Move } from '../../core/workload/plan/types.ts';
-import { unresolvedItem } from '../../core/workload/plan/unresolved-writes.ts';
-import { type Asked, forbidsMore } from '../../core/workload/rollout-notifications.ts';
+import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
+import type { Move, MoveAction } from '../../core/workload/plan/types.ts';
+import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
+import { isAllowanceStricter, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
-import { issueNames, takeEfforts, takeOutcomes } from '../../core/workload/state-updates.ts';
+import { increaseBackoffs, recordIssuedNames, recordWaveResults } from '../../core/workload/state-updates.ts';
 import { waveEvents } from '../../core/workload/wave-events.ts';
 import { MOVE_QUEUE } from '../queues.ts';
-import type { WorkloadBox } from './handlers.ts';
-import { contextOf } from './requests.ts';
+import type { WorkloadContext } from './handlers.ts';
+import { buildPlanContext } from './requests.ts';
 
 const ITEMS_PER_ACTIVITY = 200;
 
@@ -30,7 +30,7 @@ const moves = proxyActivities<PodActivities>({
 
 type MoveActivity = 'createPods' | 'deletePods' | 'updatePodsInPlace' | 'markPods' | 'adoptPods';
 
-const ACTIVITY_OF: Record<Act, MoveActivity> = {
+const ACTIVITY_OF: Record<MoveAction, MoveActivity> = {
   create: 'createPods',
   delete: 'deletePods',
   'close-gate': 'updatePodsInPlace',
@@ -79,39 +79,39 @@ const summaryOf = ({ activity, items }: Batch, { partition }: Observation): stri
 
 export interface WaveInput {
   key: WorkloadKey;
-  box: WorkloadBox;
-  asked: Asked;
+  context: WorkloadContext;
+  basis: PlanBasis;
   observation: Observation;
 }
 
-export async function carryOut({ key, box, asked, observation }: WaveInput): Promise<void> {
-  const { state } = box;
-  issueNames(state, observation.moves);
+export async function applyWave({ key, context, basis, observation }: WaveInput): Promise<void> {
+  const { state } = context;
+  recordIssuedNames(state, observation.moves);
   const request: Omit<MoveRequest, 'items'> = {
     key,
     uid: state.uid,
-    context: contextOf(state),
+    context: buildPlanContext(state),
     fence: state.fence,
     updateRevision: state.updateRevision,
     stableRevision: state.stableRevision,
     asOfMs: observation.asOfMs,
   };
   const scope = new CancellationScope();
-  box.interrupt = () => {
-    if (forbidsMore(state, asked)) scope.cancel();
+  context.interrupt = () => {
+    if (isAllowanceStricter(state, basis)) scope.cancel();
   };
   const batches = batchesOf(observation.moves);
   const send = (batch: Batch) =>
     sendBatch(batch, { ...request, items: batch.items, ...siblingsOf(batch, batches) }, observation, scope);
   const results = await scope.run(() => Promise.all(batches.map(send)));
-  box.interrupt = undefined;
+  context.interrupt = undefined;
   recordResults(state, observation, results);
 }
 
 /** The disruptive moves of the other batches, which a batch must count if it plans again. */
 function siblingsOf(batch: Batch, batches: Batch[]): Pick<MoveRequest, 'siblings'> {
-  const others = batches.filter((each) => each !== batch).flatMap(({ items }) => items.filter(spends));
-  return others.length === 0 ? {} : { siblings: others.map((item) => unresolvedItem(item, 'unknown')) };
+  const others = batches.filter((each) => each !== batch).flatMap(({ items }) => items.filter(isDisruptiveMove));
+  return others.length === 0 ? {} : { siblings: others.map((item) => toUnresolvedWrite(item, 'unknown')) };
 }
 
 async function sendBatch(
@@ -135,12 +135,12 @@ const unknownResult = ({ items }: Batch): MoveResult => ({
   written: {},
   gone: [],
   quorum: true,
-  unresolved: items.map((item) => unresolvedItem(item, 'unknown')),
+  unresolved: items.map((item) => toUnresolvedWrite(item, 'unknown')),
 });
 
 function recordResults(state: WorkloadState, observation: Observation, results: MoveResult[]): void {
-  takeOutcomes(state, observation.moves, results);
+  recordWaveResults(state, observation.moves, results);
   const isAnyDone = results.some(({ done }) => done > 0);
-  takeEfforts(state, results, isAnyDone ? observation.replacesFailed : 0, observation.asOfMs);
+  increaseBackoffs(state, results, isAnyDone ? observation.replacesFailed : 0, observation.asOfMs);
   state.events.push(...waveEvents(observation.moves, results));
 }

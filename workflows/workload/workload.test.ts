@@ -1,7 +1,7 @@
 /** What a workload's loop does between two looks. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Observation, ObserveRequest } from '../../activities/workload/types.ts';
-import { shownKey } from '../../core/workload/plan/wave.ts';
+import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import {
   ActivityFailure,
@@ -141,7 +141,7 @@ describe('one look and the next', () => {
     });
 
     it('shows the same otherwise, and is not written again', async () => {
-      written(shownKey(waits));
+      written(computeStatusKey(waits));
       await play([waits, waits], carried());
       expect(told('report')).toHaveLength(1);
     });

@@ -4,37 +4,37 @@
  */
 import { condition, makeContinueAsNewFunc, setCurrentDetails, sleep, workflowInfo } from '@temporalio/workflow';
 import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/workload/types.ts';
-import { takeSpecRetry } from '../../core/workload/hook-commands.ts';
-import { hasNewVerdict } from '../../core/workload/plan/wave.ts';
+import { recordSpecRetry } from '../../core/workload/hook-commands.ts';
+import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
 import {
+  canSkipRollout,
   chooseRollout,
-  isProofDue,
-  isRefusalOutdated,
-  isSettledAtOnce,
-  settleTemplate,
+  isRejectionOutdated,
+  markRevisionStable,
+  needsDryRun,
 } from '../../core/workload/rollout-choice.ts';
 import {
-  type Asked,
-  areCreatesEarly,
-  askedOf,
-  isAwaited,
+  currentBasis,
+  isAwaitingAllowance,
   isStillAllowed,
+  mustDelayCreates,
+  type PlanBasis,
 } from '../../core/workload/rollout-notifications.ts';
-import { takeSpecPause } from '../../core/workload/spec-pause.ts';
+import { observeSpecPause } from '../../core/workload/spec-pause.ts';
 import { newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
-import { calmDown, restMs, takeSight } from '../../core/workload/state-updates.ts';
+import { noProgressDelayMs, recordObservation, resetBackoffs } from '../../core/workload/state-updates.ts';
 import { type CarriedState, fromCarriedState, toCarriedState } from './carried-state.ts';
-import { detailsOf } from './details.ts';
-import { listen, type WorkloadBox } from './handlers.ts';
-import { Sight } from './observer.ts';
+import { renderWorkloadDetails } from './details.ts';
+import { registerHandlers, type WorkloadContext } from './handlers.ts';
+import { Observer } from './observer.ts';
 import { recordTemplate } from './record-revision.ts';
-import { letGoOfPods } from './release-pods.ts';
-import { lookRequest } from './requests.ts';
-import { beginRollout, endRollout, reviveRollout, tellProgress, tellSpec } from './rollout-client.ts';
-import { keepSpecPause } from './spec-pause.ts';
-import { Reporting } from './status-reporter.ts';
-import { assertSupportedVersion, rulesMemo } from './version.ts';
-import { carryOut } from './wave.ts';
+import { releaseOrphanedPods } from './release-pods.ts';
+import { buildObserveRequest } from './requests.ts';
+import { beginRollout, endRollout, ensureRolloutRunning, signalProgress, signalSpecChange } from './rollout-client.ts';
+import { syncSpecPause } from './spec-pause.ts';
+import { StatusReporter } from './status-reporter.ts';
+import { assertSupportedVersion, versionMemo } from './version.ts';
+import { applyWave } from './wave.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;
@@ -59,32 +59,32 @@ type RecordedObservation = Observation & { updateRevision: string };
 /** Workflow `<kind>/<namespace>/<name>`. It runs as long as the object exists. */
 export async function workload({ key, carried, isLeftBehind }: WorkloadArgs): Promise<void> {
   assertSupportedVersion(workflowInfo().memo);
-  const context: WorkloadBox = { state: carried ? fromCarriedState(carried) : newWorkloadState() };
-  listen(context);
+  const context: WorkloadContext = { state: carried ? fromCarriedState(carried) : newWorkloadState() };
+  registerHandlers(context);
   await new Reconciler(key, context, isLeftBehind === true).run();
 }
 
 const continueAsNew = (args: WorkloadArgs): Promise<never> =>
-  makeContinueAsNewFunc<typeof workload>({ memo: rulesMemo() })(args);
+  makeContinueAsNewFunc<typeof workload>({ memo: versionMemo() })(args);
 
 class Reconciler {
   readonly #key: WorkloadKey;
-  readonly #context: WorkloadBox;
+  readonly #context: WorkloadContext;
   readonly #state: WorkloadState;
-  readonly #observer: Sight;
-  readonly #status: Reporting;
+  readonly #observer: Observer;
+  readonly #status: StatusReporter;
   readonly #hasOrphanedPods: boolean;
   #hasFencedPreviousRun = false;
   /** Keeps a steady stream of reconcile requests from deferring every status write. */
   #wasStatusDeferred = false;
 
-  constructor(key: WorkloadKey, context: WorkloadBox, hasOrphanedPods: boolean) {
+  constructor(key: WorkloadKey, context: WorkloadContext, hasOrphanedPods: boolean) {
     this.#key = key;
     this.#context = context;
     this.#state = context.state;
     this.#hasOrphanedPods = hasOrphanedPods;
-    this.#observer = new Sight(context);
-    this.#status = new Reporting({ key, state: () => context.state });
+    this.#observer = new Observer(context);
+    this.#status = new StatusReporter({ key, state: () => context.state });
   }
 
   async run(): Promise<void> {
@@ -92,7 +92,7 @@ class Reconciler {
       await this.#continueAsNewIfFull();
 
       // Observe. The activity also runs the planner, so that pods never enter the workflow history.
-      const basis = askedOf(this.#state);
+      const basis = currentBasis(this.#state);
       const observation = await this.#observe(basis);
       if (observation === undefined) continue;
       if (observation.gone || this.#isRecreated(observation)) return await this.#finish(observation);
@@ -104,27 +104,27 @@ class Reconciler {
 
       // Apply and report. They run in parallel, so that a long wave does not delay an urgent status.
       const [, isStatusPending] = await Promise.all([this.#apply(basis, plan), this.#report(basis, plan)]);
-      if (isStatusPending) await this.#status.show(plan, { isMoving: true, isUrgent: false, isInWave: false });
+      if (isStatusPending) await this.#status.report(plan, { isMoving: true, isUrgent: false, isInWave: false });
 
       await this.#waitForNextPass(plan);
     }
   }
 
   /** Returns undefined if a message interrupted the observation. */
-  async #observe(basis: Asked): Promise<Observation | undefined> {
-    this.#state.isRung = false;
-    const observation = await this.#observer.look(this.#observeRequest(basis));
-    if (observation !== undefined) this.#state.needsQuorum = false;
+  async #observe(basis: PlanBasis): Promise<Observation | undefined> {
+    this.#state.needsReconcile = false;
+    const observation = await this.#observer.observe(this.#observeRequest(basis));
+    if (observation !== undefined) this.#state.needsConsistentRead = false;
     this.#observer.isWaiting = false;
     return observation;
   }
 
-  #observeRequest(basis: Asked): ObserveRequest {
-    return lookRequest(this.#key, this.#state, basis, this.#status.shown());
+  #observeRequest(basis: PlanBasis): ObserveRequest {
+    return buildObserveRequest(this.#key, this.#state, basis, this.#status.lastReport());
   }
 
   /** Returns the observation whose moves to apply, or undefined if the workload must be observed again first. */
-  async #plan(basis: Asked, observation: Observation): Promise<Observation | undefined> {
+  async #plan(basis: PlanBasis, observation: Observation): Promise<Observation | undefined> {
     if (observation.deleting) {
       await this.#sleep(MAX_SLEEP_MS);
       return undefined;
@@ -133,15 +133,15 @@ class Reconciler {
       await this.#fencePreviousRun();
       return undefined;
     }
-    takeSight(this.#state, observation);
+    recordObservation(this.#state, observation);
     if (!this.#hasCheckedRevision(observation)) {
       const next = await recordTemplate(this.#key, this.#state, observation, this.#observeRequest(basis));
       const isUsable = next?.uid === this.#state.uid && !next.gone && !next.deleting && this.#hasCheckedRevision(next);
       return isUsable ? await this.#plan(basis, next) : undefined;
     }
     await this.#syncRollout(this.#recordSpec(observation));
-    if (!areCreatesEarly(this.#state, observation.moves)) return observation;
-    const hasAllowance = await condition(() => !isAwaited(this.#state), FIRST_ALLOWANCE_TIMEOUT_MS);
+    if (!mustDelayCreates(this.#state, observation.moves)) return observation;
+    const hasAllowance = await condition(() => !isAwaitingAllowance(this.#state), FIRST_ALLOWANCE_TIMEOUT_MS);
     return hasAllowance ? undefined : observation;
   }
 
@@ -149,86 +149,85 @@ class Reconciler {
   async #fencePreviousRun(): Promise<void> {
     await sleep(FENCING_DELAY_MS, { summary: 'wait for writes of the previous run' });
     this.#hasFencedPreviousRun = true;
-    this.#state.needsQuorum = true;
+    this.#state.needsConsistentRead = true;
   }
 
   /** The template has a ControllerRevision and a current dry-run result. */
   #hasCheckedRevision(observation: Observation): observation is RecordedObservation {
     if (observation.updateRevision === null) return false;
-    return !isProofDue(this.#state, observation) && !isRefusalOutdated(this.#state, observation);
+    return !needsDryRun(this.#state, observation) && !isRejectionOutdated(this.#state, observation);
   }
 
   /** Returns the observation for the rollout, in which a `paused: true` that Holdfast wrote does not count. */
   #recordSpec(observation: RecordedObservation): RecordedObservation {
     const state = this.#state;
     const { generation, triggers, updateRevision, spec } = observation;
-    const { pausedByUser } = takeSpecPause(state, spec);
+    const { pausedByUser } = observeSpecPause(state, spec);
     state.updateRevision = updateRevision;
     state.handled = { generation, triggers };
     if (state.stableRevision === '') state.stableRevision = observation.stableRevision;
-    takeSpecRetry(state, spec, Date.now());
-    calmDown(state, observation);
+    recordSpecRetry(state, spec, Date.now());
+    resetBackoffs(state, observation);
     return { ...observation, spec: { ...spec, pausedByUser } };
   }
 
   /** Starts a rollout if the template needs one, and passes spec changes to the running one. */
   async #syncRollout(observation: RecordedObservation): Promise<void> {
     const state = this.#state;
-    const skipsRollout = isSettledAtOnce(state, observation);
-    if (skipsRollout) settleTemplate(state, observation);
+    const skipsRollout = canSkipRollout(state, observation);
+    if (skipsRollout) markRevisionStable(state, observation);
     // Leftover pods of other revisions still need a rollout without steps, unless a scale to zero deletes them.
     if (!skipsRollout || observation.asked?.replicas !== 0) {
       const choice = chooseRollout(state, observation);
       if (choice !== null) await beginRollout(this.#key, state, choice, observation);
-      else if (state.isResync) await reviveRollout(this.#key, state, observation.spec);
+      else if (state.isResync) await ensureRolloutRunning(this.#key, state, observation.spec);
       this.#status.isRepairDue ||= state.isResync;
       state.isResync = false;
     }
-    await tellSpec(this.#key, state, observation);
+    await signalSpecChange(this.#key, state, observation);
     state.pausedByUser = observation.spec.pausedByUser;
   }
 
   /** Drops the moves if the allowance has changed since they were planned. */
-  async #apply(basis: Asked, observation: Observation): Promise<void> {
+  async #apply(basis: PlanBasis, observation: Observation): Promise<void> {
     if (observation.moves.length === 0 || !isStillAllowed(this.#state, basis)) return;
-    await carryOut({ key: this.#key, box: this.#context, asked: basis, observation });
+    await applyWave({ key: this.#key, context: this.#context, basis, observation });
   }
 
   /** Signals the rollout and writes the status. Returns true if the caller must write the status after the wave. */
-  async #report(basis: Asked, observation: Observation): Promise<boolean> {
-    const isUrgent = hasNewVerdict(observation.blockers, this.#state.told.blockers);
-    const expectsAllowance = await tellProgress(this.#key, this.#state, basis, observation);
-    if (await keepSpecPause(this.#key, this.#state, observation)) return false;
-    setCurrentDetails(detailsOf(this.#key, this.#state, observation));
+  async #report(basis: PlanBasis, observation: Observation): Promise<boolean> {
+    const isUrgent = hasNewUrgentBlocker(observation.blockers, this.#state.sent.blockers);
+    const expectsAllowance = await signalProgress(this.#key, this.#state, basis, observation);
+    if (await syncSpecPause(this.#key, this.#state, observation)) return false;
+    setCurrentDetails(renderWorkloadDetails(this.#key, this.#state, observation));
     // Another reconcile would overwrite this status immediately.
-    if (!isUrgent && this.#isReconcilePending(expectsAllowance, observation) && this.#status.leaveToNext())
-      return false;
+    if (!isUrgent && this.#isReconcilePending(expectsAllowance, observation) && this.#status.defer()) return false;
     const isInWave = observation.moves.length > 0;
     if (isInWave && !isUrgent) return true;
-    await this.#status.show(observation, { isMoving: !this.#isIdle(observation), isUrgent, isInWave });
+    await this.#status.report(observation, { isMoving: !this.#isIdle(observation), isUrgent, isInWave });
     return false;
   }
 
   #isReconcilePending(expectsAllowance: boolean, { isQuiet, moves }: Observation): boolean {
-    const isRequested = this.#state.isRung && !this.#wasStatusDeferred;
+    const isRequested = this.#state.needsReconcile && !this.#wasStatusDeferred;
     this.#wasStatusDeferred = isRequested;
-    return expectsAllowance || isAwaited(this.#state) || (isRequested && isQuiet && moves.length === 0);
+    return expectsAllowance || isAwaitingAllowance(this.#state) || (isRequested && isQuiet && moves.length === 0);
   }
 
   #isIdle({ moves, isQuiet }: Observation): boolean {
-    return isQuiet && moves.length === 0 && !this.#state.isRung;
+    return isQuiet && moves.length === 0 && !this.#state.needsReconcile;
   }
 
   /** Sleeps if the workload is idle, and backs off after waves that made no progress. */
   async #waitForNextPass(observation: Observation): Promise<void> {
     if (this.#isIdle(observation)) return await this.#sleep(this.#idleTimeoutMs(observation));
-    this.#observer.isWaiting = !this.#state.isRung;
-    if (observation.moves.length === 0) this.#state.fruitless = 0;
-    else if (restMs(this.#state) > 0) await this.#sleep(restMs(this.#state));
+    this.#observer.isWaiting = !this.#state.needsReconcile;
+    if (observation.moves.length === 0) this.#state.noProgressCount = 0;
+    else if (noProgressDelayMs(this.#state) > 0) await this.#sleep(noProgressDelayMs(this.#state));
   }
 
   #idleTimeoutMs({ lookAgainAtMs, asOfMs, inTransition }: Observation): number | undefined {
-    const retryAtMs = this.#state.pauseTrouble?.retryAtMs;
+    const retryAtMs = this.#state.pauseWriteError?.retryAtMs;
     const delays = [
       lookAgainAtMs === undefined ? undefined : lookAgainAtMs - asOfMs,
       inTransition ? MAX_SLEEP_MS : undefined,
@@ -240,7 +239,7 @@ class Reconciler {
   }
 
   async #sleep(ms: number | undefined): Promise<void> {
-    const shouldWake = () => this.#state.isRung || this.#isHistoryFull();
+    const shouldWake = () => this.#state.needsReconcile || this.#isHistoryFull();
     if (ms === undefined) await condition(shouldWake);
     else await condition(shouldWake, ms);
   }
@@ -252,7 +251,10 @@ class Reconciler {
 
   async #continueAsNewIfFull(): Promise<void> {
     if (!this.#isHistoryFull()) return;
-    await continueAsNew({ key: this.#key, carried: toCarriedState({ ...this.#state, signals: 0, needsQuorum: true }) });
+    await continueAsNew({
+      key: this.#key,
+      carried: toCarriedState({ ...this.#state, signals: 0, needsConsistentRead: true }),
+    });
   }
 
   #isRecreated({ uid }: Observation): boolean {
@@ -262,7 +264,7 @@ class Reconciler {
   /** Cleans up after the object. Starts with empty state if a new object has, or may have, the same name. */
   async #finish({ gone }: Observation): Promise<void> {
     await endRollout(this.#key, this.#state);
-    if (this.#state.uid !== '' || this.#hasOrphanedPods) await letGoOfPods(this.#key, this.#state.uid);
-    if (!gone || this.#state.isRung) await continueAsNew({ key: this.#key });
+    if (this.#state.uid !== '' || this.#hasOrphanedPods) await releaseOrphanedPods(this.#key, this.#state.uid);
+    if (!gone || this.#state.needsReconcile) await continueAsNew({ key: this.#key });
   }
 }

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ProviderTls } from '../../../crds/provider.ts';
 import { makeCertificate } from '../../../test/support/certificates.ts';
 import { eventually } from '../../../test/support/eventually.ts';
-import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
+import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
 import { measureWeb } from '../providers/web.ts';
 import { HookAgents } from './agents.ts';
 
@@ -14,7 +14,7 @@ const authority = makeCertificate({ name: 'tests' });
 const good = makeCertificate({ name: 'good', issuer: authority });
 const expired = makeCertificate({ name: 'expired', issuer: authority, notAfter: new Date(Date.now() - 60_000) });
 const servers: Server[] = [];
-const fixture = new ProviderScene();
+const fixture = new ProviderFixture();
 
 const listen = async (server: Server): Promise<number> => {
   servers.push(server);
@@ -54,15 +54,15 @@ describe('TLS', () => {
 
   it('rejects an unknown CA even after another metric trusted it for the same host', async () => {
     expect(await measure(goodPort, { ca: authority.cert })).toEqual({ value: 'fine' });
-    const problem = await problemOf(measure(goodPort));
+    const problem = await catchProviderError(measure(goodPort));
     expect(problem).toContain(`provider.web.url: GET https://127.0.0.1:${goodPort}/: the certificate is not trusted (`);
   });
 
   it('describes certificate errors', async () => {
     const tls = { ca: authority.cert };
-    expect(await problemOf(measure(expiredPort, tls))).toMatch(/the certificate has expired$/);
+    expect(await catchProviderError(measure(expiredPort, tls))).toMatch(/the certificate has expired$/);
     expect(await measure(expiredPort, { insecureSkipVerify: true })).toEqual({ value: 'fine' });
-    expect(await problemOf(measure(goodPort, tls, '127.0.0.2'))).toMatch(/the connection is refused$/);
+    expect(await catchProviderError(measure(goodPort, tls, '127.0.0.2'))).toMatch(/the connection is refused$/);
   });
 
   it.each<[ProviderTls, string]>([
@@ -71,7 +71,7 @@ describe('TLS', () => {
     [{ caSecret: { name: 'ca', key: 'none' } }, 'provider.web.tls.caSecret: Secret default/ca has no key none'],
     [{ caSecret: { name: 'gone', key: 'x' } }, 'provider.web.tls.caSecret: Secret default/gone does not exist'],
   ])('rejects %j', async (tls, want) => {
-    expect(await problemOf(measure(goodPort, tls))).toBe(want);
+    expect(await catchProviderError(measure(goodPort, tls))).toBe(want);
   });
 });
 
@@ -79,13 +79,13 @@ describe('addresses', () => {
   it.each(['http://169.254.169.254/latest', 'http://[fe80::1]/', 'http://0xa9fea9fe/', 'http://[::ffff:a9fe:a9fe]/'])(
     'does not connect to %s',
     async (url) => {
-      expect(await problemOf(measureWeb({ url }, fixture.context()))).toContain('which hooks may not access');
+      expect(await catchProviderError(measureWeb({ url }, fixture.context()))).toContain('which hooks may not access');
     },
   );
 
   it('checks the resolved addresses of a hostname when connecting', async () => {
-    const strict = new ProviderScene({ deny: ['127.0.0.0/8', '::1'], allow: [] });
-    const problem = await problemOf(measureWeb({ url: `https://localhost:${goodPort}/` }, strict.context()));
+    const strict = new ProviderFixture({ deny: ['127.0.0.0/8', '::1'], allow: [] });
+    const problem = await catchProviderError(measureWeb({ url: `https://localhost:${goodPort}/` }, strict.context()));
     expect(problem).toMatch(
       /the host resolves to (127\.0\.0\.1|::1), which hooks may not access \(--hook-deny, --hook-allow\)$/,
     );
@@ -99,7 +99,7 @@ describe('addresses', () => {
     const agents = new HookAgents(undefined, () => Promise.reject(Object.assign(new Error(code), { code })));
     const { ports, ...context } = fixture.context();
     const measuring = measureWeb({ url: 'http://game.example/' }, { ...context, ports: { ...ports, agents } });
-    expect(await problemOf(measuring)).toBe(`provider.web.url: GET http://game.example/: ${message}`);
+    expect(await catchProviderError(measuring)).toBe(`provider.web.url: GET http://game.example/: ${message}`);
     await agents.close();
   });
 
@@ -108,13 +108,15 @@ describe('addresses', () => {
     const { ports, ...context } = fixture.context();
     const url = `https://game.example:${goodPort}/`;
     const measuring = measureWeb({ url, tls: { ca: authority.cert } }, { ...context, ports: { ...ports, agents } });
-    expect(await problemOf(measuring)).toBe(`provider.web.url: GET ${url}: the certificate is for another host`);
+    expect(await catchProviderError(measuring)).toBe(
+      `provider.web.url: GET ${url}: the certificate is for another host`,
+    );
     await agents.close();
   });
 
   it('rejects addresses outside the allow list', async () => {
-    const strict = new ProviderScene({ deny: [], allow: ['10.0.0.0/8'] });
-    const problem = await problemOf(measureWeb({ url: `https://127.0.0.1:${goodPort}/` }, strict.context()));
+    const strict = new ProviderFixture({ deny: [], allow: ['10.0.0.0/8'] });
+    const problem = await catchProviderError(measureWeb({ url: `https://127.0.0.1:${goodPort}/` }, strict.context()));
     expect(problem).toContain('the host resolves to 127.0.0.1');
     await strict.close();
   });
@@ -146,7 +148,7 @@ describe('connections', () => {
         { url: `http://127.0.0.1:${port}${path}`, timeoutSeconds: 5 },
         fixture.context({}, signal && { signal }),
       );
-    const hung = Array.from({ length: 100 }, () => problemOf(measure('/never', abort.signal)));
+    const hung = Array.from({ length: 100 }, () => catchProviderError(measure('/never', abort.signal)));
     await eventually('all requests arrive', () => pending === hung.length);
     expect(await measure('/good')).toEqual({ value: '1' });
     abort.abort(new Error('enough'));
@@ -187,7 +189,7 @@ describe('connections', () => {
     const url = `http://127.0.0.1:${port}/`;
     expect(await measureWeb({ url }, fixture.context())).toEqual({ value: '1' });
     requestCount = 0;
-    const problem = await problemOf(measureWeb({ url, method: 'POST' }, fixture.context()));
+    const problem = await catchProviderError(measureWeb({ url, method: 'POST' }, fixture.context()));
     expect([problem, requestCount]).toEqual([
       `provider.web.url: POST ${url}: the connection was closed before the response was complete`,
       1,

@@ -9,7 +9,7 @@ import { Agent, buildConnector, type Dispatcher } from 'undici';
 import { AddressPolicy } from './addresses.ts';
 
 /** TLS verification settings. Defaults to the system CAs. */
-export interface Trust {
+export interface TlsTrust {
   /** PEM-encoded CA certificates. */
   ca?: string;
   /** Skips certificate verification. */
@@ -40,7 +40,7 @@ export class HookAgents {
     this.#lookUp = dedupeLookups(lookUp);
   }
 
-  for({ ca, insecure = false }: Trust = {}): Dispatcher {
+  for({ ca, insecure = false }: TlsTrust = {}): Dispatcher {
     const key = JSON.stringify([ca, insecure]);
     const agent = this.#agents.get(key) ?? this.#createAgent({ ca, insecure });
     // Reinsert to keep the map in LRU order.
@@ -61,7 +61,7 @@ export class HookAgents {
     await Promise.all(agents.map((agent) => agent.destroy()));
   }
 
-  #createAgent({ ca, insecure }: Trust): Agent {
+  #createAgent({ ca, insecure }: TlsTrust): Agent {
     const connect = buildConnector({
       timeout: CONNECT_TIMEOUT_MS,
       allowH2: false,

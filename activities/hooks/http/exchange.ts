@@ -6,11 +6,11 @@ import { type Dispatcher, errors, request } from 'undici';
 import type { Deadline } from '../../../kubernetes/deadline.ts';
 
 /** An error whose message is safe to show to users. */
-export class ExchangeProblem extends Error {
-  override readonly name = 'ExchangeProblem';
+export class ExchangeError extends Error {
+  override readonly name = 'ExchangeError';
 }
 
-export interface HttpQuestion {
+export interface HookHttpRequest {
   method: Dispatcher.HttpMethod;
   /** Credentials in the URL are sent as Basic authorization. */
   url: URL;
@@ -23,7 +23,7 @@ export interface HttpQuestion {
   wantsBody: (status: number) => boolean;
 }
 
-export interface HttpReply {
+export interface HookHttpResponse {
   status: number;
   contentType: string;
   /** Empty if `wantsBody` returned false. */
@@ -41,19 +41,19 @@ const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 const CONNECTION_CLOSED_CODES: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET']);
 
 /** @throws ExchangeError, or an undici error. */
-export async function exchange(httpRequest: HttpQuestion, options: SendOptions): Promise<HttpReply> {
+export async function exchange(httpRequest: HookHttpRequest, options: SendOptions): Promise<HookHttpResponse> {
   let target = httpRequest.url;
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects += 1) {
     const response = await sendWithRetry({ ...httpRequest, url: target }, options);
     if (!('location' in response)) return response;
     target = redirectTarget(httpRequest, target, response.location);
   }
-  throw new ExchangeProblem(`more than ${MAX_REDIRECTS} redirects`);
+  throw new ExchangeError(`more than ${MAX_REDIRECTS} redirects`);
 }
 
-type ResponseOrRedirect = HttpReply | { location: string | undefined };
+type ResponseOrRedirect = HookHttpResponse | { location: string | undefined };
 
-async function sendWithRetry(httpRequest: HttpQuestion, options: SendOptions): Promise<ResponseOrRedirect> {
+async function sendWithRetry(httpRequest: HookHttpRequest, options: SendOptions): Promise<ResponseOrRedirect> {
   try {
     return await sendOnce(httpRequest, options);
   } catch (error) {
@@ -62,7 +62,10 @@ async function sendWithRetry(httpRequest: HttpQuestion, options: SendOptions): P
   }
 }
 
-async function sendOnce(httpRequest: HttpQuestion, { dispatcher, deadline }: SendOptions): Promise<ResponseOrRedirect> {
+async function sendOnce(
+  httpRequest: HookHttpRequest,
+  { dispatcher, deadline }: SendOptions,
+): Promise<ResponseOrRedirect> {
   const { statusCode, headers, body } = await request(withoutCredentials(httpRequest.url), {
     method: httpRequest.method,
     headers: buildHeaders(httpRequest),
@@ -82,15 +85,15 @@ async function sendOnce(httpRequest: HttpQuestion, { dispatcher, deadline }: Sen
 }
 
 /** Rejects redirects to another host or from https to http, because the headers may contain secrets. */
-function redirectTarget({ method }: HttpQuestion, from: URL, location: string | undefined): URL {
+function redirectTarget({ method }: HookHttpRequest, from: URL, location: string | undefined): URL {
   if (method !== 'GET' && method !== 'HEAD')
-    throw new ExchangeProblem(`a redirect of a ${method}, which is not followed`);
+    throw new ExchangeError(`a redirect of a ${method}, which is not followed`);
   const isUrl = location !== undefined && URL.canParse(location, from.href);
-  if (!isUrl) throw new ExchangeProblem('a redirect without a valid target');
+  if (!isUrl) throw new ExchangeError('a redirect without a valid target');
   const target = new URL(location, from);
   const isUpgrade = from.protocol === 'http:' && target.protocol === 'https:' && from.hostname === target.hostname;
   if (target.origin !== from.origin && !isUpgrade) {
-    throw new ExchangeProblem('a redirect to another host, which is not followed');
+    throw new ExchangeError('a redirect to another host, which is not followed');
   }
   target.username = from.username;
   target.password = from.password;
@@ -102,13 +105,13 @@ async function readText(body: Dispatcher.ResponseData['body']): Promise<string> 
   let size = 0;
   for await (const chunk of body) {
     size += chunk.length;
-    if (size > MAX_BODY_BYTES) throw new ExchangeProblem(`the response is larger than ${MAX_BODY_BYTES} bytes`);
+    if (size > MAX_BODY_BYTES) throw new ExchangeError(`the response is larger than ${MAX_BODY_BYTES} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');
 }
 
-function buildHeaders({ url, headers }: HttpQuestion): string[] {
+function buildHeaders({ url, headers }: HookHttpRequest): string[] {
   const isAuthorized = headers.some((name, index) => index % 2 === 0 && name.toLowerCase() === 'authorization');
   if (url.username === '' || isAuthorized) return [...headers];
   return [...headers, 'authorization', basicAuthorization(tryDecode(url.username), tryDecode(url.password))];

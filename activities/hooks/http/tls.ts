@@ -1,11 +1,15 @@
 /** Resolves a provider's `tls` field to connection settings. */
 import { X509Certificate } from 'node:crypto';
 import type { ProviderTls } from '../../../crds/provider.ts';
-import { ProviderProblem, type SecretValues } from '../providers/types.ts';
-import type { Trust } from './agents.ts';
+import { ProviderError, type SecretValues } from '../providers/types.ts';
+import type { TlsTrust } from './agents.ts';
 
 /** @throws ProviderError if the CA certificates are missing or invalid. */
-export async function trustOf(field: string, tls: ProviderTls | undefined, secrets: SecretValues): Promise<Trust> {
+export async function resolveTlsTrust(
+  field: string,
+  tls: ProviderTls | undefined,
+  secrets: SecretValues,
+): Promise<TlsTrust> {
   if (tls === undefined) return {};
   const { ca, caSecret, insecureSkipVerify } = tls;
   const insecure = insecureSkipVerify === true;
@@ -21,6 +25,6 @@ function validatePem(field: string, pem: string): string {
   try {
     return new X509Certificate(pem) && pem;
   } catch {
-    throw new ProviderProblem(field, 'no PEM certificate found');
+    throw new ProviderError(field, 'no PEM certificate found');
   }
 }

@@ -1,7 +1,7 @@
 /** Short messages for hook transport errors. They never include request or response content. */
 import { errors } from 'undici';
 import { AddressDenied } from './agents.ts';
-import { ExchangeProblem } from './exchange.ts';
+import { ExchangeError } from './exchange.ts';
 
 const MESSAGE_BY_CODE: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'the connection is refused',
@@ -23,7 +23,7 @@ const MESSAGE_BY_CODE: Readonly<Record<string, string>> = {
 
 /** An unknown error is described by its code only. */
 export function describeTransportError(error: unknown): string {
-  if (error instanceof ExchangeProblem || error instanceof AddressDenied) return error.message;
+  if (error instanceof ExchangeError || error instanceof AddressDenied) return error.message;
   if (error instanceof errors.HTTPParserError) return 'the response is not HTTP';
   const code = findErrorCode(error);
   if (code === undefined) return 'the request failed';

@@ -1,10 +1,10 @@
 /** URL parsing, timeouts, TLS settings and error messages shared by the HTTP-based providers. */
 import type { ProviderTls } from '../../../crds/provider.ts';
 import { startDeadline } from '../../../kubernetes/deadline.ts';
-import { exchange, type HttpQuestion, type HttpReply } from '../http/exchange.ts';
-import { trustOf } from '../http/tls.ts';
+import { exchange, type HookHttpRequest, type HookHttpResponse } from '../http/exchange.ts';
+import { resolveTlsTrust } from '../http/tls.ts';
 import { describeTransportError } from '../http/transport-errors.ts';
-import { type ProviderContext, ProviderProblem } from './types.ts';
+import { type ProviderContext, ProviderError } from './types.ts';
 
 const MAX_TYPE_LENGTH = 60;
 
@@ -17,13 +17,13 @@ interface RequestOptions {
 }
 
 /** @throws ProviderError, or the abort reason. */
-export async function askServer(
-  request: HttpQuestion,
+export async function sendProviderRequest(
+  request: HookHttpRequest,
   options: RequestOptions,
   context: ProviderContext,
-): Promise<HttpReply> {
+): Promise<HookHttpResponse> {
   const { ports, secrets, signal } = context;
-  const dispatcher = ports.agents.for(await trustOf(options.tlsField, options.tls, secrets));
+  const dispatcher = ports.agents.for(await resolveTlsTrust(options.tlsField, options.tls, secrets));
   const deadline = startDeadline(options.timeoutSeconds * 1000, signal);
   try {
     const response = await exchange(request, { dispatcher, deadline });
@@ -33,20 +33,20 @@ export async function askServer(
     signal.throwIfAborted();
     const isTimeout = deadline.ended() === 'expired';
     const reason = isTimeout ? `no response within ${options.timeoutSeconds} s` : describeTransportError(error);
-    throw requestProblem(options.urlField, request, reason);
+    throw buildRequestError(options.urlField, request, reason);
   } finally {
     deadline.release();
   }
 }
 
 /** The message includes the method, host and path, but never the query string or credentials. */
-export function requestProblem(field: string, { method, url }: HttpQuestion, reason: string): ProviderProblem {
-  return new ProviderProblem(field, `${method} ${url.origin}${url.pathname}: ${reason}`);
+export function buildRequestError(field: string, { method, url }: HookHttpRequest, reason: string): ProviderError {
+  return new ProviderError(field, `${method} ${url.origin}${url.pathname}: ${reason}`);
 }
 
 /** @throws ProviderError */
 export function parseHttpUrl(field: string, text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol === 'http:' || url?.protocol === 'https:') return url;
-  throw new ProviderProblem(field, 'this is not a valid http or https URL');
+  throw new ProviderError(field, 'this is not a valid http or https URL');
 }

@@ -1,10 +1,10 @@
 /** The reported log tail must not contain any part of a Secret, wherever the server truncates it. */
 import { afterAll, expect, it } from 'vitest';
-import { ProviderScene } from '../../../test/support/fixtures/provider.ts';
+import { ProviderFixture } from '../../../test/support/fixtures/provider.ts';
 import { describeJobEnd } from './job-log.ts';
 import type { Job, ProviderPorts } from './types.ts';
 
-const fixture = new ProviderScene();
+const fixture = new ProviderFixture();
 afterAll(() => fixture.close());
 
 const SECRET = 'hunter2-hunter2-hunter2';

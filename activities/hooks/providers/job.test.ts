@@ -2,11 +2,11 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import type { JobProvider } from '../../../crds/provider.ts';
 import { ApiError, type ApiErrorReason } from '../../../kubernetes/errors.ts';
-import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
+import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
 import { measureJob } from './job.ts';
 import type { ProviderPorts } from './types.ts';
 
-const fixture = new ProviderScene();
+const fixture = new ProviderFixture();
 afterAll(() => fixture.close());
 
 const fail = (reason: ApiErrorReason, status: number) => async () => {
@@ -41,7 +41,7 @@ describe('API errors', () => {
   });
 
   it('reports a rejected create as an Error', async () => {
-    const problem = await problemOf(measure({ get: absent, create: fail('forbidden', 403) }));
+    const problem = await catchProviderError(measure({ get: absent, create: fail('forbidden', 403) }));
     expect(problem).toBe('provider.job: the Job may not be created or read: no: forbidden');
   });
 });

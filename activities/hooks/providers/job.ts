@@ -17,9 +17,9 @@ import {
   type Job,
   type MeasuredRun,
   type MeasureProvider,
-  type ProviderAnswer,
   type ProviderContext,
-  ProviderProblem,
+  ProviderError,
+  type ProviderResult,
 } from './types.ts';
 
 export type { Job };
@@ -59,7 +59,7 @@ export const measureJob: MeasureProvider<JobProvider> = async (provider, context
  * Deletes the unfinished Jobs of a run, with their pods. One failure does not stop the other deletes.
  * @throws ApiError after trying all Jobs. A transient error takes precedence over a rejection.
  */
-export async function endJobs(
+export async function deleteActiveJobs(
   client: ProviderContext['ports']['client'],
   { namespace, uid }: Pick<MeasuredRun, 'namespace' | 'uid'>,
   signal?: AbortSignal,
@@ -83,7 +83,7 @@ async function findJob({ ports, run, signal, ...context }: ProviderContext): Pro
   } catch (error) {
     if (!isApiError(error, 'notFound')) throw error;
     if (context.begunAt === undefined) return undefined;
-    throw new ProviderProblem(FIELD, `Job ${run.namespace}/${name} was deleted before it ended`);
+    throw new ProviderError(FIELD, `Job ${run.namespace}/${name} was deleted before it ended`);
   }
 }
 
@@ -171,7 +171,7 @@ const isOwnedByRun = ({ metadata }: Job, run: MeasuredRun): boolean =>
 /** Guards against a name collision with a Job that this run does not own. */
 function assertOwnedByRun(job: Job, run: MeasuredRun): void {
   if (isOwnedByRun(job, run)) return;
-  throw new ProviderProblem(
+  throw new ProviderError(
     FIELD,
     `Job ${run.namespace}/${job.metadata.name} already exists and is not owned by this HookRun`,
   );
@@ -184,7 +184,7 @@ async function catchTransient<T>({ signal }: ProviderContext, call: () => Promis
   } catch (error) {
     signal.throwIfAborted();
     if (isApiError(error, ...TRANSIENT_ERRORS)) return error;
-    if (isApiError(error)) throw new ProviderProblem(FIELD, describeRejection(error));
+    if (isApiError(error)) throw new ProviderError(FIELD, describeRejection(error));
     throw error;
   }
 }
@@ -197,31 +197,31 @@ function describeRejection({ message, reason, details }: ApiError): string {
     : `the Job was rejected: ${cause.field}: ${cause.message}`;
 }
 
-async function evaluateJob(job: Job, context: ProviderContext): Promise<ProviderAnswer> {
+async function evaluateJob(job: Job, context: ProviderContext): Promise<ProviderResult> {
   const { namespace, name, deletionTimestamp } = job.metadata;
   const outcome = getOutcome(job);
   if (outcome === undefined && deletionTimestamp !== undefined) {
-    throw new ProviderProblem(FIELD, `Job ${namespace}/${name} was deleted before it ended`);
+    throw new ProviderError(FIELD, `Job ${namespace}/${name} was deleted before it ended`);
   }
   if (outcome === undefined) return pollAgain(`is waiting for Job ${name}${describeProgress(job)}`, createdAt(job));
   return {
-    verdict: outcome.verdict,
-    message: await describeJobEnd(job, outcome.why, context),
-    shown: name,
+    phase: outcome.phase,
+    message: await describeJobEnd(job, outcome.reason, context),
+    displayValue: name,
     startedAt: createdAt(job),
   };
 }
 
 interface JobOutcome {
-  verdict: 'Successful' | 'Failed';
-  why: string;
+  phase: 'Successful' | 'Failed';
+  reason: string;
 }
 
 function getOutcome({ status }: Job): JobOutcome | undefined {
   const trueConditions = (status?.conditions ?? []).filter((condition) => condition.status === 'True');
-  if (trueConditions.some(({ type }) => type === 'Complete')) return { verdict: 'Successful', why: '' };
+  if (trueConditions.some(({ type }) => type === 'Complete')) return { phase: 'Successful', reason: '' };
   const failed = trueConditions.find(({ type }) => type === 'Failed');
-  return failed && { verdict: 'Failed', why: failed.reason ?? 'it failed' };
+  return failed && { phase: 'Failed', reason: failed.reason ?? 'it failed' };
 }
 
 function describeProgress({ status: { active = 0, failed = 0 } = {} }: Job): string {
@@ -231,6 +231,6 @@ function describeProgress({ status: { active = 0, failed = 0 } = {} }: Job): str
 
 const createdAt = ({ metadata }: Job) => metadata.creationTimestamp;
 
-function pollAgain(pending: string, startedAt: string | undefined): ProviderAnswer {
+function pollAgain(pending: string, startedAt: string | undefined): ProviderResult {
   return { pending, againInMs: POLL_INTERVAL_MS, ...(startedAt !== undefined && { startedAt }) };
 }

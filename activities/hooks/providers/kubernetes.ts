@@ -10,7 +10,7 @@ import type { KubernetesProvider } from '../../../crds/provider.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
-import { type MeasureProvider, type ProviderAnswer, type ProviderContext, ProviderProblem } from './types.ts';
+import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
 
 const FIELD = 'provider.kubernetes';
 
@@ -25,7 +25,7 @@ export const measureKubernetes: MeasureProvider<KubernetesProvider> = async (kub
   await translateErrors(context, target, () =>
     context.ports.client.patch(target.type, target.ref, patch, { signal: context.signal }),
   );
-  return { verdict: 'Successful' };
+  return { phase: 'Successful' };
 };
 
 interface Target {
@@ -43,10 +43,10 @@ function resolveTarget({ args, run, ports }: ProviderContext): Target {
   if (!isObjectName(name)) {
     const reason =
       name === '' ? 'has no value' : `is ${JSON.stringify(name.slice(0, 60))}, which is not a valid object name`;
-    throw new ProviderProblem(FIELD, `the argument PodName ${reason}`);
+    throw new ProviderError(FIELD, `the argument PodName ${reason}`);
   }
   if (namespace !== run.namespace) {
-    throw new ProviderProblem(FIELD, `the argument PodNamespace is not ${run.namespace}, the namespace of the HookRun`);
+    throw new ProviderError(FIELD, `the argument PodNamespace is not ${run.namespace}, the namespace of the HookRun`);
   }
   return { type, ref: { namespace, name }, title: `${type.kind} ${namespace}/${name}` };
 }
@@ -59,7 +59,7 @@ function resolveType(args: ReadonlyMap<string, string>, kinds: ReadonlyMap<strin
   const type = kinds.get(gvk);
   if (type !== undefined) return type;
   const kind = JSON.stringify(gvk.replace(/^\//, '').slice(0, 120));
-  throw new ProviderProblem(FIELD, `hooks may not access objects of ${kind} in this installation (--hook-kinds)`);
+  throw new ProviderError(FIELD, `hooks may not access objects of ${kind} in this installation (--hook-kinds)`);
 }
 
 /** @throws ProviderError in place of an ApiError. */
@@ -68,10 +68,10 @@ async function translateErrors<T>({ signal }: ProviderContext, { title }: Target
     return await call();
   } catch (error) {
     signal.throwIfAborted();
-    if (isApiError(error, 'notFound')) throw new ProviderProblem(FIELD, `${title} does not exist`);
+    if (isApiError(error, 'notFound')) throw new ProviderError(FIELD, `${title} does not exist`);
     if (isApiError(error, 'forbidden'))
-      throw new ProviderProblem(FIELD, `the controller lacks permission for this operation on ${title}`);
-    if (isApiError(error)) throw new ProviderProblem(FIELD, `${title}: ${error.message}`);
+      throw new ProviderError(FIELD, `the controller lacks permission for this operation on ${title}`);
+    if (isApiError(error)) throw new ProviderError(FIELD, `${title}: ${error.message}`);
     throw error;
   }
 }
@@ -79,16 +79,16 @@ async function translateErrors<T>({ signal }: ProviderContext, { title }: Target
 /** A lifecycle hook belongs to one pod UID. A replacement pod with the same name must not satisfy it. */
 function assertSamePod({ run }: ProviderContext, { type, title }: Target, { metadata }: KubernetesObject): void {
   if (type !== pods || run.podUid === undefined || metadata.uid === run.podUid) return;
-  throw new ProviderProblem(FIELD, `${title} is not the pod that this hook was started for`);
+  throw new ProviderError(FIELD, `${title} is not the pod that this hook was started for`);
 }
 
 /** A missing field is an Error. A different value is Failed. */
-function compare({ fields }: KubernetesProvider, object: KubernetesObject): ProviderAnswer {
+function compare({ fields }: KubernetesProvider, object: KubernetesObject): ProviderResult {
   const found = fields.map(({ path }, index) => valueAt(object, path, `${FIELD}.fields[${index}].path`));
   const displayValue = found.join(', ');
   const differing = fields.find(({ value }, index) => found[index] !== value);
-  if (differing === undefined) return { verdict: 'Successful', shown: displayValue };
-  return { verdict: 'Failed', message: `${differing.path} does not have the expected value`, shown: displayValue };
+  if (differing === undefined) return { phase: 'Successful', displayValue };
+  return { phase: 'Failed', message: `${differing.path} does not have the expected value`, displayValue };
 }
 
 function valueAt(object: KubernetesObject, path: string, field: string): string {
@@ -97,11 +97,11 @@ function valueAt(object: KubernetesObject, path: string, field: string): string 
     if (parsed.type === 'field') return readJsonPath(parsed.jsonPath, object);
     const map = object.metadata[parsed.map] ?? {};
     const value = Object.hasOwn(map, parsed.key) ? map[parsed.key] : undefined;
-    if (value === undefined) throw new ProviderProblem(field, `the object has no ${path}`);
+    if (value === undefined) throw new ProviderError(field, `the object has no ${path}`);
     return value;
   } catch (error) {
-    if (error instanceof JsonPathError) throw new ProviderProblem(field, `the object has no ${path}`);
-    if (error instanceof FieldPathError) throw new ProviderProblem(field, error.message);
+    if (error instanceof JsonPathError) throw new ProviderError(field, `the object has no ${path}`);
+    if (error instanceof FieldPathError) throw new ProviderError(field, error.message);
     throw error;
   }
 }
@@ -114,7 +114,7 @@ function buildPatch({ fields }: KubernetesProvider, { metadata: { uid } }: Kuber
       const { map, key } = parsePatchPath(path);
       maps[map] = { ...maps[map], [key]: value };
     } catch (error) {
-      if (error instanceof FieldPathError) throw new ProviderProblem(`${FIELD}.fields[${index}].path`, error.message);
+      if (error instanceof FieldPathError) throw new ProviderError(`${FIELD}.fields[${index}].path`, error.message);
       throw error;
     }
   }

@@ -3,14 +3,14 @@ import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
-import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
+import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
 import { measurePrometheus } from './prometheus.ts';
 
 let server: Server;
 let origin: string;
 let nextResponse: { status?: number; text: string };
 let lastRequest: { url: string | undefined; headers: IncomingHttpHeaders; form: URLSearchParams };
-const fixture = new ProviderScene();
+const fixture = new ProviderFixture();
 
 beforeAll(async () => {
   server = createServer(async (request, response) => {
@@ -58,7 +58,7 @@ describe('requests', () => {
     await measure({ address: `${origin}/tenant//?x=1#y` });
     expect(lastRequest.url).toBe('/tenant/api/v1/query');
     const many = `http://127.0.0.1:1${'/'.repeat(500_000)}x`;
-    expect(await problemOf(measure({ address: '{{ args.many }}' }, { many }))).toContain('/x/api/v1/query: ');
+    expect(await catchProviderError(measure({ address: '{{ args.many }}' }, { many }))).toContain('/x/api/v1/query: ');
   });
 
   it('a bearer token and basic auth come from Secrets', async () => {
@@ -68,39 +68,39 @@ describe('requests', () => {
     expect(lastRequest.headers.authorization).toBe('Bearer t0ken');
     await measure({ basicAuth: { username: key('user'), password: key('password') } });
     expect(lastRequest.headers.authorization).toBe(`Basic ${Buffer.from('ana:s3cret').toString('base64')}`);
-    const problem = await problemOf(measure({ basicAuth: { username: key('user'), password: key('pass') } }));
+    const problem = await catchProviderError(measure({ basicAuth: { username: key('user'), password: key('pass') } }));
     expect(problem).toBe('provider.prometheus.basicAuth.password: Secret default/prometheus has no key pass');
   });
 });
 
 describe('query results', () => {
   it.each<[string, typeof nextResponse, object]>([
-    ['a scalar', success('scalar', [1, '2.5']), { value: 2.5, shown: '2.5' }],
-    ['a vector', vector('1', '-0.5', '1e3'), { value: [1, -0.5, 1000], shown: '[1, -0.5, 1000]' }],
-    ['infinite', vector('+Inf', '-Inf'), { value: [Infinity, -Infinity], shown: '[Infinity, -Infinity]' }],
+    ['a scalar', success('scalar', [1, '2.5']), { value: 2.5, displayValue: '2.5' }],
+    ['a vector', vector('1', '-0.5', '1e3'), { value: [1, -0.5, 1000], displayValue: '[1, -0.5, 1000]' }],
+    ['infinite', vector('+Inf', '-Inf'), { value: [Infinity, -Infinity], displayValue: '[Infinity, -Infinity]' }],
     [
       'any NaN is Inconclusive, regardless of conditions',
       vector('1', 'NaN'),
-      { verdict: 'Inconclusive', message: 'a value is not a number (NaN)', shown: '[1, NaN]' },
+      { phase: 'Inconclusive', message: 'a value is not a number (NaN)', displayValue: '[1, NaN]' },
     ],
-    ['no series', vector(), { verdict: 'Inconclusive', message: 'the query returned no series', shown: '[]' }],
+    ['no series', vector(), { phase: 'Inconclusive', message: 'the query returned no series', displayValue: '[]' }],
     [
       'warnings and infos',
       success('scalar', [1, '2'], {
         warnings: ['query\nprocessing was slow'],
         infos: ['metric might not be a counter'],
       }),
-      { value: 2, shown: '2', note: 'query processing was slow; metric might not be a counter' },
+      { value: 2, displayValue: '2', note: 'query processing was slow; metric might not be a counter' },
     ],
     [
       'malformed warnings are ignored',
       success('scalar', [1, '2'], { warnings: [{ toString: 1 }, null, 7, '', 'slow', ['x']], infos: { toString: 1 } }),
-      { value: 2, shown: '2', note: 'slow' },
+      { value: 2, displayValue: '2', note: 'slow' },
     ],
     [
       'too many warnings are truncated',
       success('scalar', [1, '2'], { warnings: Array(200_000).fill('w') }),
-      { value: 2, shown: '2', note: Array(100).fill('w').join('; ').slice(0, 200) },
+      { value: 2, displayValue: '2', note: Array(100).fill('w').join('; ').slice(0, 200) },
     ],
   ])('%s', async (_name, given, want) => {
     nextResponse = given;
@@ -112,13 +112,13 @@ describe('query results', () => {
     async (emptyResult) => {
       nextResponse = success('vector', [], { warnings: ['partial response'] });
       const message = 'the query returned no series; partial response';
-      expect(await measure({ emptyResult })).toEqual({ verdict: emptyResult, message, shown: '[]' });
+      expect(await measure({ emptyResult })).toEqual({ phase: emptyResult, message, displayValue: '[]' });
     },
   );
 
   it('emptyResult Evaluate passes an empty list to the conditions', async () => {
     nextResponse = vector();
-    expect(await measure({ emptyResult: 'Evaluate' })).toEqual({ value: [], shown: '[]' });
+    expect(await measure({ emptyResult: 'Evaluate' })).toEqual({ value: [], displayValue: '[]' });
   });
 });
 
@@ -155,7 +155,7 @@ describe('error messages', () => {
     ['an oversized body', { text: ' '.repeat(2_000_000) }, 'the response is larger than 1048576 bytes'],
   ])('%s', async (_name, given, want) => {
     nextResponse = given;
-    expect(await problemOf(measure())).toContain(want);
+    expect(await catchProviderError(measure())).toContain(want);
   });
 
   it('redacts an echoed secret before truncating', async () => {
@@ -165,12 +165,12 @@ describe('error messages', () => {
       status: 400,
       text: JSON.stringify({ status: 'error', error: `${long} ${fixture.secrets.prometheus!.long}` }),
     };
-    const problem = await problemOf(measure({ bearerTokenSecret: { name: 'prometheus', key: 'long' } }));
+    const problem = await catchProviderError(measure({ bearerTokenSecret: { name: 'prometheus', key: 'long' } }));
     expect(problem).toMatch(/x{190} \*\*\*$/);
   });
 
   it('an invalid address', async () => {
     const want = 'provider.prometheus.address: this is not a valid http or https URL';
-    expect(await problemOf(measure({ address: 'prometheus:9090' }))).toBe(want);
+    expect(await catchProviderError(measure({ address: 'prometheus:9090' }))).toBe(want);
   });
 });

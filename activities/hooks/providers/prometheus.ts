@@ -4,13 +4,13 @@
  */
 import { templateRenderer } from '../../../core/hooks/template.ts';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
-import { basicAuthorization, type HttpQuestion, type HttpReply } from '../http/exchange.ts';
-import { askServer, parseHttpUrl, requestProblem } from './http-provider.ts';
+import { basicAuthorization, type HookHttpRequest, type HookHttpResponse } from '../http/exchange.ts';
+import { buildRequestError, parseHttpUrl, sendProviderRequest } from './http-provider.ts';
 import {
   type MeasureProvider,
-  type ProviderAnswer,
   type ProviderContext,
-  ProviderProblem,
+  ProviderError,
+  type ProviderResult,
   type SecretValues,
 } from './types.ts';
 
@@ -28,7 +28,7 @@ export const measurePrometheus: MeasureProvider<PrometheusProvider> = async (pro
   const request = await buildRequest(prometheus, context);
   const { tls, timeoutSeconds } = prometheus;
   const options = { urlField: ADDRESS_FIELD, tlsField: 'provider.prometheus.tls', tls };
-  const httpResponse = await askServer(
+  const httpResponse = await sendProviderRequest(
     request,
     { ...options, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
     context,
@@ -36,12 +36,12 @@ export const measurePrometheus: MeasureProvider<PrometheusProvider> = async (pro
   const response = redactResponse(parseResponse(request, httpResponse), context.secrets);
   if (response.status !== 'success') {
     const error = formatDetail([response.errorType, response.error]);
-    throw new ProviderProblem(QUERY_FIELD, `Prometheus rejected the query: ${error}`);
+    throw new ProviderError(QUERY_FIELD, `Prometheus rejected the query: ${error}`);
   }
   return evaluateSamples(prometheus, response);
 };
 
-async function buildRequest(prometheus: PrometheusProvider, context: ProviderContext): Promise<HttpQuestion> {
+async function buildRequest(prometheus: PrometheusProvider, context: ProviderContext): Promise<HookHttpRequest> {
   const render = templateRenderer(context.args);
   const url = queryUrl(parseHttpUrl(ADDRESS_FIELD, render(prometheus.address ?? '')));
   const timeoutSeconds = prometheus.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS;
@@ -89,12 +89,12 @@ interface QueryResponse {
   data?: { resultType: string; result: unknown };
 }
 
-function parseResponse(request: HttpQuestion, { status, contentType, text }: HttpReply): QueryResponse {
-  if (!API_STATUSES.has(status)) throw requestProblem(ADDRESS_FIELD, request, `HTTP status ${status}`);
+function parseResponse(request: HookHttpRequest, { status, contentType, text }: HookHttpResponse): QueryResponse {
+  if (!API_STATUSES.has(status)) throw buildRequestError(ADDRESS_FIELD, request, `HTTP status ${status}`);
   const response = parseObject(text);
   if (response?.status === 'success' || response?.status === 'error') return response as QueryResponse;
   const reason = status === 200 ? `the response is not from Prometheus (${contentType})` : `HTTP status ${status}`;
-  throw requestProblem(ADDRESS_FIELD, request, reason);
+  throw buildRequestError(ADDRESS_FIELD, request, reason);
 }
 
 function parseObject(text: string): { status?: unknown } | undefined {
@@ -126,24 +126,24 @@ function redactResponse({ data, ...response }: QueryResponse, { redact }: Pick<S
 /** The response is untrusted, so any field may have the wrong type. */
 const isNonEmptyString = (text: unknown): text is string => typeof text === 'string' && text !== '';
 
-function evaluateSamples(prometheus: PrometheusProvider, response: QueryResponse): ProviderAnswer {
+function evaluateSamples(prometheus: PrometheusProvider, response: QueryResponse): ProviderResult {
   const note = formatDetail([...(response.warnings ?? []), ...(response.infos ?? [])]);
   const value = readSamples(response);
   if (Array.isArray(value) && value.length === 0) return evaluateEmpty(prometheus, note);
   if ([value].flat().some((sample) => Number.isNaN(sample))) {
     return {
-      verdict: 'Inconclusive',
+      phase: 'Inconclusive',
       message: appendNote('a value is not a number (NaN)', note),
-      shown: formatValue(value),
+      displayValue: formatValue(value),
     };
   }
-  return { value, shown: formatValue(value), ...(note !== '' && { note }) };
+  return { value, displayValue: formatValue(value), ...(note !== '' && { note }) };
 }
 
 /** Defaults to Inconclusive, so that a missing metric does not count as healthy. */
-function evaluateEmpty({ emptyResult: phase = 'Inconclusive' }: PrometheusProvider, note: string): ProviderAnswer {
-  if (phase === 'Evaluate') return { value: [], shown: '[]', ...(note !== '' && { note }) };
-  return { verdict: phase, message: appendNote('the query returned no series', note), shown: '[]' };
+function evaluateEmpty({ emptyResult: phase = 'Inconclusive' }: PrometheusProvider, note: string): ProviderResult {
+  if (phase === 'Evaluate') return { value: [], displayValue: '[]', ...(note !== '' && { note }) };
+  return { phase, message: appendNote('the query returned no series', note), displayValue: '[]' };
 }
 
 /** @throws ProviderError unless the result is a scalar or a vector of plain numbers. */
@@ -154,14 +154,14 @@ function readSamples({ data }: QueryResponse): number | number[] {
   }
   const type = formatDetail([data?.resultType]);
   const description = type === '' ? 'nothing' : `a ${type}`;
-  throw new ProviderProblem(QUERY_FIELD, `the query returned ${description}, only scalar and vector are supported`);
+  throw new ProviderError(QUERY_FIELD, `the query returned ${description}, only scalar and vector are supported`);
 }
 
 /** Parses `[time, "value"]`. A native histogram has no such value. */
 function parseSample(pair: unknown): number {
   const text: unknown = Array.isArray(pair) ? pair[1] : undefined;
   if (typeof text !== 'string')
-    throw new ProviderProblem(QUERY_FIELD, 'a series has no plain number (histograms are not supported)');
+    throw new ProviderError(QUERY_FIELD, 'a series has no plain number (histograms are not supported)');
   if (/^[+-]?Inf$/.test(text)) return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   return text.trim() === '' ? Number.NaN : Number(text);
 }

@@ -3,7 +3,7 @@ import type { MetricProvider } from '../../../crds/provider.ts';
 import { measureJob } from './job.ts';
 import { measureKubernetes } from './kubernetes.ts';
 import { measurePrometheus } from './prometheus.ts';
-import { type MeasureProvider, type ProviderAnswer, type ProviderContext, ProviderProblem } from './types.ts';
+import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
 import { measureWeb } from './web.ts';
 
 const PROVIDERS: { [Name in keyof MetricProvider]-?: MeasureProvider<NonNullable<MetricProvider[Name]>> } = {
@@ -12,14 +12,14 @@ const PROVIDERS: { [Name in keyof MetricProvider]-?: MeasureProvider<NonNullable
   kubernetes: measureKubernetes,
   job: measureJob,
   exec: async () => {
-    throw new ProviderProblem('provider.exec', 'this provider is not implemented');
+    throw new ProviderError('provider.exec', 'this provider is not implemented');
   },
 };
 
 /** Calls the metric's provider. @throws ProviderError, the abort reason, or an internal error. */
-export function askProvider(provider: MetricProvider, context: ProviderContext): Promise<ProviderAnswer> {
+export function callProvider(provider: MetricProvider, context: ProviderContext): Promise<ProviderResult> {
   const [name] = Object.keys(provider) as (keyof MetricProvider)[];
   const measure = name && (PROVIDERS[name] as MeasureProvider<unknown> | undefined);
-  if (measure === undefined) throw new ProviderProblem('provider', 'no provider is given');
+  if (measure === undefined) throw new ProviderError('provider', 'no provider is given');
   return measure(provider[name as keyof MetricProvider], context);
 }

@@ -12,19 +12,19 @@ import type { HookAgents } from '../http/agents.ts';
  * - `phase`: decided by the provider. Conditions are not evaluated.
  * - `pending`: still running externally, so poll after `againInMs`. `startedAt` is set once it has started.
  */
-export type ProviderAnswer =
-  | { value: Value; shown?: string; note?: string }
+export type ProviderResult =
+  | { value: Value; displayValue?: string; note?: string }
   | {
-      verdict: 'Successful' | 'Failed' | 'Inconclusive' | 'Error';
+      phase: 'Successful' | 'Failed' | 'Inconclusive' | 'Error';
       message?: string;
-      shown?: string;
+      displayValue?: string;
       startedAt?: string;
     }
   | { pending: string; againInMs: number; startedAt?: string };
 
 /** A measurement could not be taken. `field` is the path of the responsible field, relative to the metric. */
-export class ProviderProblem extends Error {
-  override readonly name = 'ProviderProblem';
+export class ProviderError extends Error {
+  override readonly name = 'ProviderError';
   readonly field: string;
 
   constructor(field: string, message: string) {
@@ -82,7 +82,7 @@ export interface ProviderContext {
  * Takes or polls one measurement.
  * @throws ProviderError if it cannot be taken, or the abort reason.
  */
-export type MeasureProvider<P> = (provider: P, context: ProviderContext) => Promise<ProviderAnswer>;
+export type MeasureProvider<P> = (provider: P, context: ProviderContext) => Promise<ProviderResult>;
 
 /** The fields of a batch/v1 Job that the `job` provider uses. */
 export interface Job extends KubernetesObject {

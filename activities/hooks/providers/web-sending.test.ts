@@ -3,7 +3,7 @@ import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { WebProvider } from '../../../crds/provider.ts';
-import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
+import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
 import { measureWeb } from './web.ts';
 
 interface Received {
@@ -15,7 +15,7 @@ interface Received {
 let server: Server;
 let origin: string;
 let received: Received[] = [];
-const fixture = new ProviderScene();
+const fixture = new ProviderFixture();
 
 beforeAll(async () => {
   server = createServer(async (request, response) => {
@@ -81,22 +81,22 @@ describe('requests', () => {
     ['hidden', 'token', 'Secret default/hidden may not be read by the controller'],
   ])('sends nothing if Secret %s has no usable key %s', async (name, key, message) => {
     const want = `provider.web.headers[0].valueFrom.secretKeyRef: ${message}`;
-    expect(await problemOf(measure({ headers: header(name, key) }))).toBe(want);
+    expect(await catchProviderError(measure({ headers: header(name, key) }))).toBe(want);
     expect(received).toEqual([]);
   });
 
   it('rejects a Secret that is not a valid header value without revealing it', async () => {
-    const problem = await problemOf(measure({ headers: header('game', 'broken') }));
+    const problem = await catchProviderError(measure({ headers: header('game', 'broken') }));
     expect(problem).toBe(`provider.web.url: GET ${origin}/: a header cannot be sent`);
   });
 
   it('redacts a Secret echoed in the content type before truncating', async () => {
-    const problem = await problemOf(measure({ url: `${origin}/echo`, headers: header('game', 'token') }));
+    const problem = await catchProviderError(measure({ url: `${origin}/echo`, headers: header('game', 'token') }));
     expect(problem).toMatch(/the response is not JSON \(x{50}\*\*\*\)$/);
   });
 
   it('a redirect of a POST is not followed', async () => {
-    const problem = await problemOf(measure({ url: `${origin}/moved`, method: 'POST', body: 'x' }));
+    const problem = await catchProviderError(measure({ url: `${origin}/moved`, method: 'POST', body: 'x' }));
     expect(problem).toContain('a redirect of a POST, which is not followed');
     expect(received).toHaveLength(1);
   });
@@ -114,7 +114,7 @@ describe('statuses', () => {
   });
 
   it('reports a status outside expectedStatuses as an Error, even 200', async () => {
-    const problem = await problemOf(measure({ expectedStatuses: [202] }));
+    const problem = await catchProviderError(measure({ expectedStatuses: [202] }));
     expect(problem).toBe(`provider.web.url: GET ${origin}/: HTTP status 200`);
   });
 });

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { connect, createServer as createTcpServer, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { WebProvider } from '../../../crds/provider.ts';
-import { ProviderScene, problemOf } from '../../../test/support/fixtures/provider.ts';
+import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
 import { measureWeb } from './web.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
@@ -63,7 +63,7 @@ const HANDLERS: Record<string, Handler> = {
 
 let server: Server;
 let origin: string;
-const fixture = new ProviderScene();
+const fixture = new ProviderFixture();
 
 beforeAll(async () => {
   server = createServer((request, response) => {
@@ -123,17 +123,17 @@ describe('error messages', () => {
   ];
   it.each(table)('%s', async (path, message) => {
     const want = `provider.web.url: GET ${origin}${path}: ${message}`;
-    expect(await problemOf(measure({ url: `${origin}${path}` }))).toBe(want);
+    expect(await catchProviderError(measure({ url: `${origin}${path}` }))).toBe(want);
   });
 
   it('a JSONPath with no match', async () => {
     const want = 'provider.web.jsonPath: {$.nothing} finds nothing: there is no nothing';
-    expect(await problemOf(measure({ jsonPath: '{$.nothing}' }))).toBe(want);
+    expect(await catchProviderError(measure({ jsonPath: '{$.nothing}' }))).toBe(want);
   });
 
   it.each(['/silent', '/endless'])('%s times out', async (path) => {
     const want = `provider.web.url: GET ${origin}${path}: no response within 1 s`;
-    expect(await problemOf(measure({ url: `${origin}${path}`, timeoutSeconds: 1 }))).toBe(want);
+    expect(await catchProviderError(measure({ url: `${origin}${path}`, timeoutSeconds: 1 }))).toBe(want);
   });
 
   it('a closed port', async () => {
@@ -142,7 +142,7 @@ describe('error messages', () => {
     const { port } = closed.address() as AddressInfo;
     await new Promise((resolve) => closed.close(resolve));
     const want = `provider.web.url: GET http://127.0.0.1:${port}/: the connection is refused`;
-    expect(await problemOf(measure({ url: `http://127.0.0.1:${port}` }))).toBe(want);
+    expect(await catchProviderError(measure({ url: `http://127.0.0.1:${port}` }))).toBe(want);
   });
 
   it.each<[string, string, (socket: Socket) => void]>([
@@ -158,7 +158,7 @@ describe('error messages', () => {
     await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve));
     const url = `${scheme}://127.0.0.1:${(slow.address() as AddressInfo).port}`;
     const want = `provider.web.url: GET ${url}/: no response within 1 s`;
-    expect(await problemOf(measure({ url, timeoutSeconds: 1 }))).toBe(want);
+    expect(await catchProviderError(measure({ url, timeoutSeconds: 1 }))).toBe(want);
     await new Promise((resolve) => slow.close(resolve));
   });
 
@@ -166,7 +166,7 @@ describe('error messages', () => {
     const slow = createTcpServer(drip('HTTP/1.1 503 Busy\r\ntransfer-encoding: chunked\r\n\r\n', '1\r\n \r\n'));
     await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(slow.address() as AddressInfo).port}`;
-    const problem = await problemOf(measure({ url, timeoutSeconds: 1 }));
+    const problem = await catchProviderError(measure({ url, timeoutSeconds: 1 }));
     expect(problem).toBe(`provider.web.url: GET ${url}/: HTTP status 503`);
     await new Promise((resolve) => slow.close(resolve));
   });
@@ -175,7 +175,7 @@ describe('error messages', () => {
     const odd = createTcpServer((socket) => socket.resume().end('220 mail.example ESMTP\r\n'));
     await new Promise<void>((resolve) => odd.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(odd.address() as AddressInfo).port}`;
-    expect(await problemOf(measure({ url }))).toBe(`provider.web.url: GET ${url}/: the response is not HTTP`);
+    expect(await catchProviderError(measure({ url }))).toBe(`provider.web.url: GET ${url}/: the response is not HTTP`);
     await new Promise((resolve) => odd.close(resolve));
   });
 
@@ -187,19 +187,21 @@ describe('error messages', () => {
     ['file:///etc/passwd'],
   ];
   it.each(invalidUrls)('the URL %j', async (url) => {
-    expect(await problemOf(measure({ url }))).toBe('provider.web.url: this is not a valid http or https URL');
+    expect(await catchProviderError(measure({ url }))).toBe('provider.web.url: this is not a valid http or https URL');
   });
 
   it('a header that cannot be sent', async () => {
     const headers = [{ key: 'x y', value: 'v' }];
-    expect(await problemOf(measure({ headers }))).toBe(`provider.web.url: GET ${origin}/age: a header cannot be sent`);
+    expect(await catchProviderError(measure({ headers }))).toBe(
+      `provider.web.url: GET ${origin}/age: a header cannot be sent`,
+    );
   });
 });
 
 describe('leaks and cleanup', () => {
   it('omits the query string and credentials from error messages', async () => {
     const url = `${origin.replace('http://', 'http://ana:secret@')}/broken?token=secret#secret`;
-    expect(await problemOf(measure({ url }))).not.toContain('secret');
+    expect(await catchProviderError(measure({ url }))).not.toContain('secret');
   });
 
   it('throws the abort reason if the measurement is aborted', async () => {
@@ -210,7 +212,7 @@ describe('leaks and cleanup', () => {
   });
 
   it('keeps working after many oversized responses', async () => {
-    await Promise.all(Array.from({ length: 20 }, () => problemOf(measure({ url: `${origin}/flood` }))));
+    await Promise.all(Array.from({ length: 20 }, () => catchProviderError(measure({ url: `${origin}/flood` }))));
     expect(await measure({})).toEqual({ value: '45' });
     const probe = connect((server.address() as AddressInfo).port, '127.0.0.1');
     await new Promise((resolve) => probe.once('connect', resolve));

@@ -5,9 +5,9 @@
 import { JsonPathError, parseJsonPath, readJsonPath } from '../../../core/hooks/json-path.ts';
 import { type Renderer, templateRenderer } from '../../../core/hooks/template.ts';
 import type { WebHeader, WebProvider } from '../../../crds/provider.ts';
-import type { HttpQuestion, HttpReply } from '../http/exchange.ts';
-import { askServer, parseHttpUrl, requestProblem } from './http-provider.ts';
-import { type MeasureProvider, type ProviderAnswer, type ProviderContext, ProviderProblem } from './types.ts';
+import type { HookHttpRequest, HookHttpResponse } from '../http/exchange.ts';
+import { buildRequestError, parseHttpUrl, sendProviderRequest } from './http-provider.ts';
+import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 10;
 const URL_FIELD = 'provider.web.url';
@@ -18,17 +18,17 @@ export const measureWeb: MeasureProvider<WebProvider> = async (web, context) => 
   const request = await buildRequest(web, context);
   const { tls, timeoutSeconds } = web;
   const options = { urlField: URL_FIELD, tlsField: 'provider.web.tls', tls };
-  const response = await askServer(
+  const response = await sendProviderRequest(
     request,
     { ...options, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
     context,
   );
-  if (!isExpected(web, response.status)) throw requestProblem(URL_FIELD, request, `HTTP status ${response.status}`);
+  if (!isExpected(web, response.status)) throw buildRequestError(URL_FIELD, request, `HTTP status ${response.status}`);
   if (!wantsBody(web)) return { value: String(response.status) };
   return readValue(web, request, response);
 };
 
-async function buildRequest(web: WebProvider, { args, secrets }: ProviderContext): Promise<HttpQuestion> {
+async function buildRequest(web: WebProvider, { args, secrets }: ProviderContext): Promise<HookHttpRequest> {
   const render = templateRenderer(args);
   const url = parseHttpUrl(URL_FIELD, render(web.url));
   const { method = 'GET', headers = [], body } = web;
@@ -59,14 +59,18 @@ async function resolveHeader(
 const asBytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
 
 /** Always returns a string, which BCS conditions expect (`asInt(result)`). Defaults to the whole body. */
-function readValue({ jsonPath }: WebProvider, request: HttpQuestion, { text, contentType }: HttpReply): ProviderAnswer {
+function readValue(
+  { jsonPath }: WebProvider,
+  request: HookHttpRequest,
+  { text, contentType }: HookHttpResponse,
+): ProviderResult {
   const document = parseJson(text);
-  if (document === undefined) throw requestProblem(URL_FIELD, request, `the response is not JSON (${contentType})`);
+  if (document === undefined) throw buildRequestError(URL_FIELD, request, `the response is not JSON (${contentType})`);
   try {
     return { value: readJsonPath(parseJsonPath(jsonPath || '{$}'), document.json) };
   } catch (error) {
     if (!(error instanceof JsonPathError)) throw error;
-    throw new ProviderProblem('provider.web.jsonPath', error.message);
+    throw new ProviderError('provider.web.jsonPath', error.message);
   }
 }
 

@@ -7,7 +7,7 @@ import { LIMITS } from './syntax.ts';
 const CHARACTERS_PER_STEP = 64;
 
 /** The source column of an operator and the budget it charges. */
-export interface Place {
+export interface OperatorContext {
   column: number;
   budget: Budget;
 }

@@ -3,12 +3,13 @@
  * functions.
  */
 
-import { compilePattern, matchesPattern, type Pattern, PatternError } from '../pattern.ts';
-import { Budget, type Place } from './budget.ts';
+import { PatternError } from '../pattern/limits.ts';
+import { compilePattern, matchesPattern, type Pattern } from '../pattern/pattern.ts';
+import { Budget, type OperatorContext } from './budget.ts';
 import { EvaluationError } from './errors.ts';
 import { callFunction, typeName } from './functions.ts';
 import { iterate } from './iterations.ts';
-import { isInRange, item, property, slice } from './lists.ts';
+import { getItem, getProperty, isInRange, slice } from './lists.ts';
 import { applyBinary } from './operators.ts';
 import type { Expression, Value } from './syntax.ts';
 
@@ -53,7 +54,7 @@ class Evaluation {
       case 'member':
         return this.#member(node);
       case 'index':
-        return item(this.value(node.target), this.value(node.index), node.column);
+        return getItem(this.value(node.target), this.value(node.index), node.column);
       case 'slice':
         return slice(
           this.value(node.target),
@@ -68,7 +69,7 @@ class Evaluation {
     }
   }
 
-  #contextFor({ column }: Expression): Place {
+  #contextFor({ column }: Expression): OperatorContext {
     return { column, budget: this.#budget };
   }
 
@@ -135,7 +136,7 @@ class Evaluation {
 
   #member({ target, key, isOptional, column }: Node<'member'>): Value {
     const value = this.value(target);
-    return isOptional && value === null ? null : property(value, key, column);
+    return isOptional && value === null ? null : getProperty(value, key, column);
   }
 
   #call(node: Node<'call'>): Value {

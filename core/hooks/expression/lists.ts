@@ -1,12 +1,12 @@
 /** Member access, indexing, slices and ranges. Reads only own properties. */
 
-import type { Place } from './budget.ts';
+import type { OperatorContext } from './budget.ts';
 import { EvaluationError } from './errors.ts';
 import { typeName } from './functions.ts';
 import { LIMITS, type Value } from './syntax.ts';
 
 /** Returns an own property. A missing key yields nil, as in the BCS operators. */
-export function property(target: Value, key: string, column: number): Value {
+export function getProperty(target: Value, key: string, column: number): Value {
   return getMember(target, key, key, column);
 }
 
@@ -22,7 +22,7 @@ function getMember(target: Value, key: string, label: string, column: number): V
  * `list[0]`, `list[-1]` (from the end) or `object["key"]`. An out-of-range index is an error, so missing data cannot
  * pass a check.
  */
-export function item(target: Value, index: Value, column: number): Value {
+export function getItem(target: Value, index: Value, column: number): Value {
   if (!Array.isArray(target)) {
     if (typeof index === 'string') return getMember(target, index, 'of that name', column);
     throw new EvaluationError(`${typeName(target)} cannot be indexed with ${typeName(index)}`, column);
@@ -38,7 +38,7 @@ export function item(target: Value, index: Value, column: number): Value {
 }
 
 /** `target[from:to]` for a list or string. Bounds are clamped, and negative bounds count from the end. */
-export function slice(target: Value, from: Value, to: Value, { budget, column }: Place): Value {
+export function slice(target: Value, from: Value, to: Value, { budget, column }: OperatorContext): Value {
   const [first, last] = [bound(from, 0, column), bound(to, Number.MAX_SAFE_INTEGER, column)];
   if (Array.isArray(target)) {
     const part = target.slice(first, last);
@@ -58,7 +58,7 @@ function bound(value: Value, fallback: number, column: number): number {
 }
 
 /** `first..last`, inclusive. Empty if `first` is greater than `last`. */
-export function makeRange(first: Value, last: Value, { budget, column }: Place): number[] {
+export function makeRange(first: Value, last: Value, { budget, column }: OperatorContext): number[] {
   const [from, to] = rangeBounds(first, last, column);
   const length = Math.max(to - from + 1, 0);
   if (length > LIMITS.listLength) {

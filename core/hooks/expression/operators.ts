@@ -1,7 +1,7 @@
 /** Binary operators. A type mismatch is an error instead of false, so that `"30" > 5` cannot pass or fail a hook. */
 
 import { containsText } from '../text-search.ts';
-import type { Place } from './budget.ts';
+import type { OperatorContext } from './budget.ts';
 import { EvaluationError } from './errors.ts';
 import { typeName } from './functions.ts';
 import { makeRange } from './lists.ts';
@@ -11,7 +11,7 @@ import { type BinaryOperator, LIMITS, type Value } from './syntax.ts';
 type EagerOperator = Exclude<BinaryOperator, 'and' | 'or' | '??' | 'matches'>;
 
 /** @throws EvaluationError on a type mismatch or an exhausted budget. */
-export function applyBinary(operator: EagerOperator, left: Value, right: Value, context: Place): Value {
+export function applyBinary(operator: EagerOperator, left: Value, right: Value, context: OperatorContext): Value {
   switch (operator) {
     case '==':
       return areEqual(left, right, context);
@@ -40,7 +40,7 @@ export function applyBinary(operator: EagerOperator, left: Value, right: Value, 
 }
 
 /** Both operands must have the same type, unless one is nil. */
-function areEqual(left: Value, right: Value, context: Place): boolean {
+function areEqual(left: Value, right: Value, context: OperatorContext): boolean {
   if (left === null || right === null) return left === right;
   if (typeName(left) !== typeName(right)) {
     throw new EvaluationError(
@@ -52,7 +52,7 @@ function areEqual(left: Value, right: Value, context: Place): boolean {
 }
 
 /** Inside lists and objects, values of different types are unequal and cause no error. */
-function isDeepEqual(left: Value, right: Value, context: Place, depth = 0): boolean {
+function isDeepEqual(left: Value, right: Value, context: OperatorContext, depth = 0): boolean {
   const { budget, column } = context;
   if (depth > LIMITS.depth) throw new EvaluationError('the values are nested too deeply to be compared', column);
   budget.spend(1, column);
@@ -68,13 +68,13 @@ function isDeepEqual(left: Value, right: Value, context: Place, depth = 0): bool
   );
 }
 
-function isSameText(left: string, right: string, { budget, column }: Place): boolean {
+function isSameText(left: string, right: string, { budget, column }: OperatorContext): boolean {
   if (left.length !== right.length) return false;
   budget.spendOnText(left.length, column);
   return left === right;
 }
 
-function isOrdered(operator: '<' | '<=' | '>' | '>=', left: Value, right: Value, context: Place): boolean {
+function isOrdered(operator: '<' | '<=' | '>' | '>=', left: Value, right: Value, context: OperatorContext): boolean {
   const areNumbers = typeof left === 'number' && typeof right === 'number';
   const areStrings = typeof left === 'string' && typeof right === 'string';
   if (!areNumbers && !areStrings) {
@@ -100,7 +100,7 @@ function conversionHint(left: Value, right: Value): string {
   return types.has('string') && types.has('number') ? ', use asInt or asFloat' : '';
 }
 
-function isIn(needle: Value, haystack: Value, context: Place): boolean {
+function isIn(needle: Value, haystack: Value, context: OperatorContext): boolean {
   if (Array.isArray(haystack)) return haystack.some((candidate) => isDeepEqual(candidate, needle, context));
   if (haystack !== null && typeof haystack === 'object' && typeof needle === 'string') {
     return Object.hasOwn(haystack, needle);
@@ -112,7 +112,12 @@ function isIn(needle: Value, haystack: Value, context: Place): boolean {
 
 type TextOperator = 'contains' | 'startsWith' | 'endsWith';
 
-function applyTextOperator(operator: TextOperator, left: Value, right: Value, { budget, column }: Place): boolean {
+function applyTextOperator(
+  operator: TextOperator,
+  left: Value,
+  right: Value,
+  { budget, column }: OperatorContext,
+): boolean {
   if (typeof left !== 'string' || typeof right !== 'string') {
     throw new EvaluationError(`${operator} needs two strings, not ${typeName(left)} and ${typeName(right)}`, column);
   }
@@ -127,7 +132,7 @@ function applyTextOperator(operator: TextOperator, left: Value, right: Value, { 
   }
 }
 
-function concatenate(left: string, right: string, { budget, column }: Place): string {
+function concatenate(left: string, right: string, { budget, column }: OperatorContext): string {
   const length = left.length + right.length;
   if (length > LIMITS.textLength) throw new EvaluationError('the concatenated string is too long', column);
   budget.spendOnText(length, column);
@@ -136,7 +141,7 @@ function concatenate(left: string, right: string, { budget, column }: Place): st
 
 type Arithmetic = '+' | '-' | '*' | '/' | '%' | '**';
 
-function applyArithmetic(operator: Arithmetic, left: Value, right: Value, { column }: Place): number {
+function applyArithmetic(operator: Arithmetic, left: Value, right: Value, { column }: OperatorContext): number {
   if (typeof left !== 'number' || typeof right !== 'number') {
     const pair = `${typeName(left)} and ${typeName(right)}`;
     throw new EvaluationError(`${operator} cannot compute with ${pair}${conversionHint(left, right)}`, column);

@@ -1,6 +1,7 @@
 /** A Pratt parser for conditions. Rejects undefined variables and functions. */
 
-import { compilePattern, PATTERN_LIMITS, type Pattern, PatternError } from '../pattern.ts';
+import { PATTERN_LIMITS, PatternError } from '../pattern/limits.ts';
+import { compilePattern, type Pattern } from '../pattern/pattern.ts';
 import { ExpressionSyntaxError } from './errors.ts';
 import { FUNCTION_ARITIES } from './functions.ts';
 import {

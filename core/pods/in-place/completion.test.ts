@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
-import { acts, plan } from '../../../test/support/fixtures/plans.ts';
+import { filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, templateOf } from '../../../test/support/fixtures/pods.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 import { APPLIED, appliedAtMs, KUBELET_MARGIN_MS } from './completion.ts';
-import { type ImageChange, patchImagesPatch } from './patches.ts';
-import { completionDeadlineMs, inPlaceStageOf, mayOpenGate } from './state.ts';
+import { buildImagePatch, type ImageChange } from './patches.ts';
+import { canOpenReadinessGate, completionDeadlineMs, inPlaceStageOf } from './state.ts';
 
 const GRACE_SECONDS = 3_600;
 const DEADLINE_MS = NOW + GRACE_SECONDS * 1000 + KUBELET_MARGIN_MS;
@@ -31,7 +31,7 @@ type Step = (pod: Pod) => void;
 const statusOf = (pod: Pod): ContainerStatus => pod.status!.containerStatuses![0]!;
 
 function applyPatch(pod: Pod, change: ImageChange, nowMs: number): void {
-  const { metadata } = patchImagesPatch(pod, change, nowMs) as Pod;
+  const { metadata } = buildImagePatch(pod, change, nowMs) as Pod;
   const annotations = Object.entries(metadata.annotations!).filter(([, value]) => value !== null);
   pod.metadata.annotations = Object.fromEntries(annotations);
 }
@@ -214,7 +214,7 @@ describe.each(['1.29', '1.33', '1.36'])('completion on Kubernetes %s', (version)
   it.for(CASES)('%s', ([, first, steps, want, withoutObservedGeneration = want]) => {
     const pod = podAfter(first, steps, version);
     const completion = version === '1.36' ? want : withoutObservedGeneration;
-    expect(TIMES.map((nowMs) => mayOpenGate(pod, nowMs))).toEqual(OPENS_AT_TIMES[completion]);
+    expect(TIMES.map((nowMs) => canOpenReadinessGate(pod, nowMs))).toEqual(OPENS_AT_TIMES[completion]);
   });
 });
 
@@ -251,7 +251,7 @@ describe('the completion deadline', () => {
   });
 
   it('opens the readiness gate when it passes', () => {
-    expect(acts(planAt(podAfter(V1, ambiguous), DEADLINE_MS), 'open-gate')).toHaveLength(1);
+    expect(filterMoves(planAt(podAfter(V1, ambiguous), DEADLINE_MS), 'open-gate')).toHaveLength(1);
   });
 
   it('allows a container of the replaced patch its own grace period', () => {

@@ -5,7 +5,7 @@
  * See docs/adr/0011-in-place-completion.md.
  */
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
-import { momentOf } from '../../util/timestamps.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import { digestOf, sameImage } from '../images.ts';
 
 /** How long a kubelet may take to receive a pod update and report the result, including clock skew. */
@@ -132,8 +132,8 @@ function collectEvidence(pod: Pod, name: string, patch: RecordedPatch): Evidence
     isHot: patch.isHot || recorded.isHot === true,
     replacesPatch: recorded.replacesPatch === true || isLegacyReplacement,
     isObserved: isPatchObserved(pod, patch),
-    patchedAtMs: momentOf(recorded.updateTimestamp ?? patch.updateTimestamp) || 0,
-    startedAtMs: momentOf(status.state?.running?.startedAt),
+    patchedAtMs: parseTimestampMs(recorded.updateTimestamp ?? patch.updateTimestamp) || 0,
+    startedAtMs: parseTimestampMs(status.state?.running?.startedAt),
     stopMs: stopTimeMs(pod, patch, recorded),
   };
 }
@@ -210,5 +210,5 @@ function wasStartedFromSpec(evidence: Evidence): boolean {
   if (recorded.pullFailed || startedAtMs > outdatedSpecUntilMs) return true;
   if (replacesPatch) return hasSpecContent(evidence);
   const exit = status.lastState?.terminated;
-  return GRACEFUL_EXIT_CODES.has(exit?.exitCode) && momentOf(exit?.finishedAt) >= patchedAtMs;
+  return GRACEFUL_EXIT_CODES.has(exit?.exitCode) && parseTimestampMs(exit?.finishedAt) >= patchedAtMs;
 }

@@ -1,11 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
-import { acts, plan, r } from '../../../test/support/fixtures/plans.ts';
+import { aReadyPod, filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
-import { aSetPod, PARALLEL, setPlan, told } from '../../../test/support/fixtures/stateful-sets.ts';
+import {
+  aStatefulPod,
+  formatOrdinalMoves,
+  PARALLEL,
+  statefulSetPlan,
+} from '../../../test/support/fixtures/stateful-sets.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 import type { Revision } from '../../workload/plan/types.ts';
-import { type ImageChange, type InPlacePolicy, patchImagesPatch } from './patches.ts';
+import { buildImagePatch, type ImageChange, type InPlacePolicy } from './patches.ts';
 import { inPlaceStageOf, isPatchPending } from './state.ts';
 
 const CONTAINERS = ['game', 'side', 'log'];
@@ -43,7 +48,7 @@ interface PodPatch {
 /** Applies the image patch as the activity would, and returns the patched images. */
 function applyImagePatch(pod: Pod, to: Revision, policy?: InPlacePolicy, from = r1): string[] {
   const change: ImageChange = { from: from.template, to, policy };
-  const { metadata, spec } = patchImagesPatch(pod, change, NOW) as PodPatch;
+  const { metadata, spec } = buildImagePatch(pod, change, NOW) as PodPatch;
   Object.assign(pod.metadata.labels!, metadata.labels);
   Object.assign(pod.metadata.annotations!, metadata.annotations);
   const images = new Map(spec?.containers.map(({ name, image }) => [name, image]));
@@ -68,7 +73,7 @@ const inPlaceStateOf = ({ metadata }: Pod): { operation?: string } =>
 const clone = <T>(pods: T): T => structuredClone(pods);
 const stage = (pod: Pod) => inPlaceStageOf(clone(pod), NOW).stage;
 const spec = { replicas: 2, updateStrategy: { type: 'InplaceUpdate' as const, maxUnavailable: 1 } };
-const planOf = (pod: Pod, { pods = [pod, r('r2')], ...overrides }: Parameters<typeof plan>[0] = {}) =>
+const planOf = (pod: Pod, { pods = [pod, aReadyPod('r2')], ...overrides }: Parameters<typeof plan>[0] = {}) =>
   plan({ spec, revisions: [r1, r2, r3], pods: clone(pods), ...overrides });
 
 describe('inPlaceUpdateStrategy.policy', () => {
@@ -110,7 +115,7 @@ describe('inPlaceUpdateStrategy.policy', () => {
     }
     setRunning(pod, 'log', 2);
     expect(stage(pod)).toBe('restarted');
-    expect(acts(planOf(pod), 'open-gate')).toHaveLength(1);
+    expect(filterMoves(planOf(pod), 'open-gate')).toHaveLength(1);
   });
 
   it.each(['OrderedReady', 'OrderedUpdated'] as const)(
@@ -122,7 +127,7 @@ describe('inPlaceUpdateStrategy.policy', () => {
       const [game] = containerStatuses.filter(({ name }) => name === 'game');
       Object.assign(game!, { ready: false, state: { waiting: { reason: 'ImagePullBackOff' } } });
       expect(stage(pod)).toBe('restarting');
-      expect(planOf(pod, { pods: [pod, r('r1')] }).moves).toEqual([]);
+      expect(planOf(pod, { pods: [pod, aReadyPod('r1')] }).moves).toEqual([]);
       setRunning(pod, 'game', 2);
       expect(stage(pod)).toBe('next');
       expect(applyImagePatch(pod, r2, policy, r2)).toEqual(['side:2']);
@@ -148,7 +153,7 @@ describe('inPlaceUpdateStrategy.policy', () => {
     applyImagePatch(pod, r2, 'OrderedReady');
     setRunning(pod, 'game', 2);
     const allowance = { revision: 'r2', partition: 1, paused: true };
-    expect(acts(planOf(pod, { allowance }), 'patch-images')).toHaveLength(1);
+    expect(filterMoves(planOf(pod, { allowance }), 'patch-images')).toHaveLength(1);
   });
 
   it('includes the pending containers in the patch to a new target revision', () => {
@@ -187,7 +192,7 @@ describe('inPlaceUpdateStrategy.policy', () => {
     const relabeled = { ...r3, template: { ...r2.template, metadata: { labels: { tier: 'gold' } } } };
     const plannedActions = (given: Pod) =>
       plan({
-        ...{ spec, revisions: [r1, r2, relabeled], updateRevision: 'r3', pods: [clone(given), r('r3')] },
+        ...{ spec, revisions: [r1, r2, relabeled], updateRevision: 'r3', pods: [clone(given), aReadyPod('r3')] },
         allowance: { revision: 'r3', partition: 0, paused: false },
       }).moves.map(({ act }) => act);
     expect(plannedActions(pod)).toEqual([]);
@@ -209,7 +214,8 @@ describe('inPlaceUpdateStrategy.policy', () => {
       { act: 'patch-images', pod: pod.metadata.name, revision: 'r2', spends: true },
     ]);
     expect(
-      planOf(pod, { pods: [pod, r('r2'), aPod('r2').notReady().build()], spec: { ...spec, replicas: 3 } }).moves,
+      planOf(pod, { pods: [pod, aReadyPod('r2'), aPod('r2').notReady().build()], spec: { ...spec, replicas: 3 } })
+        .moves,
     ).toEqual([]);
   });
 
@@ -221,8 +227,8 @@ describe('inPlaceUpdateStrategy.policy', () => {
     pod.status!.conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: iso(NOW - 5_000) }];
     const updateStrategy = { ...spec.updateStrategy, maxUnavailable: 0, maxSurge: 1 };
     const planDeployment = (pods: Pod[]) => planOf(pod, { pods, spec: { replicas: 2, updateStrategy } });
-    expect(planDeployment([pod, r('r2')]).moves).toMatchObject([{ act: 'create', revision: 'r2' }]);
-    expect(planDeployment([pod, r('r2'), r('r2')]).moves).toMatchObject([
+    expect(planDeployment([pod, aReadyPod('r2')]).moves).toMatchObject([{ act: 'create', revision: 'r2' }]);
+    expect(planDeployment([pod, aReadyPod('r2'), aReadyPod('r2')]).moves).toMatchObject([
       { act: 'patch-images', pod: pod.metadata.name },
     ]);
     const statefulSetSpec = {
@@ -232,8 +238,10 @@ describe('inPlaceUpdateStrategy.policy', () => {
     };
     pod.metadata.name = 'lobby-1';
     const planStatefulSet = (pods: Pod[]) =>
-      told(setPlan({ spec: statefulSetSpec as never, revisions: [r1, r2, r3], pods: clone(pods) }));
-    expect(planStatefulSet([aSetPod(0, 'r2').build(), pod])).toBe('+2@r2');
-    expect(planStatefulSet([aSetPod(0, 'r2').build(), pod, aSetPod(2, 'r2').build()])).toBe('patch-images 1');
+      formatOrdinalMoves(
+        statefulSetPlan({ spec: statefulSetSpec as never, revisions: [r1, r2, r3], pods: clone(pods) }),
+      );
+    expect(planStatefulSet([aStatefulPod(0, 'r2').build(), pod])).toBe('+2@r2');
+    expect(planStatefulSet([aStatefulPod(0, 'r2').build(), pod, aStatefulPod(2, 'r2').build()])).toBe('patch-images 1');
   });
 });

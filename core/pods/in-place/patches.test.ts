@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { aPod, NOW, revision } from '../../../test/support/fixtures/pods.ts';
 import { UPDATED_ANNOTATION } from '../../well-known-keys.ts';
-import { patchImagesPatch } from './patches.ts';
+import { buildImagePatch } from './patches.ts';
 import { isPatchPending } from './state.ts';
 
 const [r1, r2] = [revision('r1', 1), revision('r2', 2)];
 
 /** Returns the record of the `game` container from the image patch's state annotation. */
 function getContainerRecord(pod: Pod, from = r1, to = r2): unknown {
-  const patch = patchImagesPatch(pod, { from: from.template, to }, NOW) as {
+  const patch = buildImagePatch(pod, { from: from.template, to }, NOW) as {
     metadata: { annotations: Record<string, string> };
   };
   const state = JSON.parse(patch.metadata.annotations['inplace-update-state'] ?? '') as Record<string, unknown>;
@@ -62,7 +62,7 @@ describe('the container record of an image patch', () => {
 
 it('patches images and labels in one write, so that a single restart picks up both', () => {
   const gold = { ...r2, template: { ...r2.template, metadata: { labels: { app: 'lobby', tier: 'gold' } } } };
-  expect(patchImagesPatch(withStatus('r1', {}), { from: r1.template, to: gold }, NOW)).toMatchObject({
+  expect(buildImagePatch(withStatus('r1', {}), { from: r1.template, to: gold }, NOW)).toMatchObject({
     metadata: { labels: { tier: 'gold' } },
     spec: { containers: [{ name: 'game', image: 'game:r2' }] },
   });
@@ -83,7 +83,7 @@ it('lets a hot-patched container keep its ID if an in-place update starts before
     })
     .build();
   const r3 = revision('r3', 3);
-  const { metadata } = patchImagesPatch(pod, { from: r2.template, to: r3 }, NOW) as { metadata: Pod['metadata'] };
+  const { metadata } = buildImagePatch(pod, { from: r2.template, to: r3 }, NOW) as { metadata: Pod['metadata'] };
   const updated = (sidecarStatus: object) =>
     aPod('r3', 'lobby-a')
       .annotated({ 'inplace-update-state': metadata.annotations!['inplace-update-state']! })
@@ -99,7 +99,7 @@ it('lets a hot-patched container keep its ID if an in-place update starts before
 
 describe('the post-update hook mark', () => {
   const getPatchedMark = (pod: Pod, change: { hookAfter?: string; isHot?: boolean }): unknown => {
-    const patch = patchImagesPatch(pod, { from: r1.template, to: r2, ...change }, NOW) as {
+    const patch = buildImagePatch(pod, { from: r1.template, to: r2, ...change }, NOW) as {
       metadata: { annotations: Record<string, string | null> };
     };
     return patch.metadata.annotations[UPDATED_ANNOTATION];

@@ -4,7 +4,7 @@
  */
 import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
-import { gateRunName } from '../../hooks/names.ts';
+import { lifecycleRunName } from '../../hooks/names.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_ANNOTATION,
@@ -30,7 +30,7 @@ const timestamp = (nowMs: number): string => new Date(nowMs).toISOString().repla
  * The /status patch that sets the readiness gate False. The condition's message is the target revision, and its
  * lastTransitionTime starts the grace period.
  */
-export function closeGatePatch(pod: Pod, revision: string, nowMs: number): object {
+export function buildReadinessGateOffPatch(pod: Pod, revision: string, nowMs: number): object {
   const condition = {
     type: READINESS_GATE,
     status: 'False',
@@ -42,7 +42,7 @@ export function closeGatePatch(pod: Pod, revision: string, nowMs: number): objec
 }
 
 /** The /status patch that sets the readiness gate True. It resets reason and message to clear the target revision. */
-export function openGatePatch(pod: Pod, nowMs: number): object {
+export function buildReadinessGateOnPatch(pod: Pod, nowMs: number): object {
   const isOpen = conditionOf(pod, READINESS_GATE)?.status === 'True';
   const transition = isOpen ? {} : { lastTransitionTime: timestamp(nowMs) };
   const condition = { type: READINESS_GATE, status: 'True', reason: 'Ready', message: '', ...transition };
@@ -198,7 +198,7 @@ function buildPostUpdateMark(
   if (templateName === undefined || isHot === true) return withoutAnnotation(pod, UPDATED_ANNOTATION);
   const attempt = pod.metadata.resourceVersion ?? '';
   const instanceId = instanceIdOf(pod);
-  const hookRun = gateRunName({ gate: 'postinplace', podRevision: to.name, instanceId, templateName, attempt });
+  const hookRun = lifecycleRunName({ gate: 'postinplace', podRevision: to.name, instanceId, templateName, attempt });
   return { [UPDATED_ANNOTATION]: JSON.stringify({ kind: 'updated', attempt, hookRun }) };
 }
 
@@ -207,7 +207,7 @@ function buildPostUpdateMark(
  * annotations of the lifecycle hook that passed. Only images that differ between the revisions are written, which
  * preserves an admission webhook's changes to the others.
  */
-export function patchImagesPatch(pod: Pod, change: ImageChange, nowMs: number): object {
+export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): object {
   const { from, to } = change;
   const batch = getNextBatch(pod, change, nowMs);
   const { labels, annotations } = metadataChanges(pod, from, to.template);
@@ -233,7 +233,7 @@ export function patchImagesPatch(pod: Pod, change: ImageChange, nowMs: number): 
 }
 
 /** Patches only the template's metadata and the revision label. No container restarts. */
-export function patchMetadataPatch(
+export function buildMetadataPatch(
   pod: Pod,
   from: PodTemplateSpec,
   to: { name: string; template: PodTemplateSpec },

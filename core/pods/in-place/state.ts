@@ -3,10 +3,10 @@
  * continue after a controller crash at any point.
  */
 import type { Condition, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
-import { normaliseTemplate } from '../../revisions/normalize-template.ts';
+import { normalizeTemplate } from '../../revisions/normalize-template.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { fieldsOf } from '../../util/plain-json.ts';
-import { momentOf } from '../../util/timestamps.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_STATE_ANNOTATION,
@@ -14,7 +14,7 @@ import {
   IN_PLACE_STATE_ANNOTATION,
   READINESS_GATE,
 } from '../../well-known-keys.ts';
-import { conditionOf, gateOf, revisionOf } from '../predicates.ts';
+import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
 import { APPLIED, appliedAtMs, containerStatusOf, NOT_APPLIED, type RecordedContainer } from './completion.ts';
 
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
@@ -34,7 +34,7 @@ export type RevisionDiff =
 const sameJson = (a: unknown, b: unknown): boolean => canonicalJson(a) === canonicalJson(b);
 
 const normalizeForDiff = (template: PodTemplateSpec): PodTemplateSpec => {
-  const { metadata, spec } = normaliseTemplate(template);
+  const { metadata, spec } = normalizeTemplate(template);
   return { metadata, spec } as PodTemplateSpec;
 };
 
@@ -74,7 +74,7 @@ export function diffRevisions(from: PodTemplateSpec, to: PodTemplateSpec): Revis
 function requestsRestart(from: PodTemplateSpec, to: PodTemplateSpec): boolean {
   const before = from.metadata?.annotations?.[RESTARTED_AT];
   const now = to.metadata?.annotations?.[RESTARTED_AT];
-  return now !== undefined && now !== before && !(momentOf(now) <= momentOf(before));
+  return now !== undefined && now !== before && !(parseTimestampMs(now) <= parseTimestampMs(before));
 }
 
 /** Drops the restart request from a rollback's diff. The old revision's restartedAt is not a new request. */
@@ -265,5 +265,6 @@ export function isPatchPending(pod: Pod, nowMs: number): boolean {
 }
 
 /** Whether the readiness gate may be set True: the restart is confirmed, or no restart is expected. */
-export const mayOpenGate = (pod: Pod, nowMs: number): boolean =>
-  gateOf(pod) === 'absent' || (gateOf(pod) === 'closed' && inPlaceStageOf(pod, nowMs).stage === 'restarted');
+export const canOpenReadinessGate = (pod: Pod, nowMs: number): boolean =>
+  getReadinessGateState(pod) === 'absent' ||
+  (getReadinessGateState(pod) === 'closed' && inPlaceStageOf(pod, nowMs).stage === 'restarted');

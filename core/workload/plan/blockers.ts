@@ -1,10 +1,10 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
 import { completionDeadlineMs } from '../../pods/in-place/state.ts';
-import { conditionOf, faultOf } from '../../pods/predicates.ts';
-import { momentOf } from '../../util/timestamps.ts';
+import { conditionOf, describeContainerFailure } from '../../pods/predicates.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
-import type { Situation } from './snapshot.ts';
+import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
 
 function describeCompletionWait({ stage }: PodView): string | undefined {
@@ -14,7 +14,7 @@ function describeCompletionWait({ stage }: PodView): string | undefined {
 }
 
 /** A hot-patched pod, or one without a readiness gate, stays available while the rollout waits for its completion deadline. */
-export function unconfirmedUpdateBlocker({ unavailable, underWay: updating }: Situation): Blocker[] {
+export function getUnconfirmedUpdateBlockers({ unavailable, updating }: PlanSnapshot): Blocker[] {
   if (unavailable.length > 0) return [];
   return updating.flatMap((view): Blocker[] => {
     const wait = describeCompletionWait(view);
@@ -28,7 +28,7 @@ export function unconfirmedUpdateBlocker({ unavailable, underWay: updating }: Si
 function describeUnavailability(view: PodView): string {
   const { pod } = view;
   if (!view.isScheduled) return conditionOf(pod, 'PodScheduled')?.message ?? 'it is not scheduled yet';
-  const error = faultOf(pod);
+  const error = describeContainerFailure(pod);
   if (error !== undefined) return `container ${error}`;
   if (!view.isNodeReady) return `its node ${pod.spec.nodeName} is not Ready`;
   if (view.stage.stage === 'grace') return 'it is in its grace period';
@@ -39,10 +39,10 @@ function describeUnavailability(view: PodView): string {
 }
 
 const unreadySinceMs = ({ pod }: PodView): number =>
-  momentOf(conditionOf(pod, 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
+  parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 
 /** Reports the pod that has been unavailable the longest. */
-export function unavailableBlocker({ unavailable }: Situation): Blocker[] {
+export function getUnavailableBlockers({ unavailable }: PlanSnapshot): Blocker[] {
   let first: { view: PodView; sinceMs: number } | undefined;
   for (const view of unavailable) {
     const sinceMs = unreadySinceMs(view);
@@ -56,7 +56,7 @@ export function unavailableBlocker({ unavailable }: Situation): Blocker[] {
 }
 
 /** Reports the old pods that the user still has to delete under the OnDelete strategy. */
-export function waitsForDeletion({ isPaused, target }: Situation, remaining: PodView[]): Blocker[] {
+export function getOnDeleteBlockers({ isPaused, target }: PlanSnapshot, remaining: PodView[]): Blocker[] {
   const [pod] = remaining.map(({ name }) => name).sort();
   if (isPaused || pod === undefined) return [];
   const consequence = 'with the OnDelete strategy a pod is updated only when you delete it';
@@ -68,14 +68,14 @@ export function waitsForDeletion({ isPaused, target }: Situation, remaining: Pod
 }
 
 /** Reports the unresolved writes that the API server rejected. */
-export const refusals = ({ input }: Situation): Blocker[] =>
+export const getRejectedWriteBlockers = ({ input }: PlanSnapshot): Blocker[] =>
   input.unresolved.flatMap(({ act, pod, message }): Blocker[] => {
     if (message === undefined) return [];
     return [{ reason: act === 'create' ? 'PodCreateFailed' : 'MoveRefused', message, pod }];
   });
 
 /** Keeps the first blocker of each reason and appends how many more there are. Notices come last. */
-export function summarise(blockers: Blocker[]): Blocker[] {
+export function summarizeBlockers(blockers: Blocker[]): Blocker[] {
   const byReason = new Map<string, { first: Blocker; count: number }>();
   for (const blocker of blockers) {
     const known = byReason.get(blocker.reason);

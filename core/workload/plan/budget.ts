@@ -1,6 +1,6 @@
 /** Enforces maxUnavailable: tracks how many available pods one plan may still disrupt. */
 import type { PodView } from './pod-view.ts';
-import { isChanging, isSpendable } from './pod-view.ts';
+import { isRestartPending, isUndisrupted } from './pod-view.ts';
 
 /**
  * `free` counts the slots left for newly chosen pods. `#reserved` counts the slots held by marked pods, which are
@@ -11,7 +11,7 @@ export class Budget {
   #reserved: number;
 
   constructor(views: PodView[], minAvailable: number) {
-    const undisrupted = views.filter(isSpendable);
+    const undisrupted = views.filter(isUndisrupted);
     this.#reserved = undisrupted.filter(({ mark }) => mark !== undefined).length;
     this.free = undisrupted.length - minAvailable - this.#reserved;
   }
@@ -23,16 +23,16 @@ export class Budget {
    */
   take(view: PodView): boolean {
     if (!view.isServing) return view.isBroken || this.free >= 0;
-    if (view.unresolved !== undefined || isChanging(view)) return this.free >= 0;
+    if (view.unresolved !== undefined || isRestartPending(view)) return this.free >= 0;
     if (this.free < 1) return false;
     this.free -= 1;
     return true;
   }
 
   /** Like `take`, for a marked pod: uses the slot that its mark reserved. */
-  spendReserved(view: PodView): boolean {
+  takeReserved(view: PodView): boolean {
     if (!view.isServing) return view.isBroken || this.free >= 0;
-    if (isChanging(view)) return this.free >= 0;
+    if (isRestartPending(view)) return this.free >= 0;
     if (this.free + this.#reserved < 1) return false;
     this.#reserved -= 1;
     return true;

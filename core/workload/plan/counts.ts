@@ -1,7 +1,7 @@
 /** Counts pods for the status and decides whether the allowance is reached. */
-import { failuresOfGonePods } from './hooks/deleted-pods.ts';
+import { getDeletedPodHookFailures } from './hooks/deleted-pods.ts';
 import type { PodView } from './pod-view.ts';
-import type { Situation } from './snapshot.ts';
+import type { PlanSnapshot } from './snapshot.ts';
 import type { Counts, Move } from './types.ts';
 
 interface Tally {
@@ -23,7 +23,7 @@ function tallyByRevision(active: PodView[]): Map<string, Tally> {
   return tallies;
 }
 
-export function countPods({ active, input, numbers: limits, marked, underWay: updating, terminal }: Situation): Counts {
+export function countPods({ active, input, limits, marked, updating, terminal }: PlanSnapshot): Counts {
   const tallies = tallyByRevision(active);
   const updated = tallies.get(input.updateRevision);
   const sum = (of: keyof Tally) => [...tallies.values()].reduce((total, tally) => total + tally[of], 0);
@@ -54,22 +54,18 @@ interface ReplicaState {
  * partition 0, no old pod may remain. All post-update hooks must have succeeded, including those of pods that have
  * since been deleted (docs/adr/0016).
  */
-export function isReached(snapshot: Situation, moves: Move[], { counted, hasSurplus }: ReplicaState): boolean {
-  const {
-    numbers: limits,
-    target,
-    old,
-    input,
-    underWay: updating,
-    owing: awaitingPostUpdateHook,
-    unanswered: withUnresolvedWrite,
-  } = snapshot;
+export function isAllowanceReached(
+  snapshot: PlanSnapshot,
+  moves: Move[],
+  { counted, hasSurplus }: ReplicaState,
+): boolean {
+  const { limits, target, old, input, updating, awaitingPostUpdateHook, withUnresolvedWrite } = snapshot;
   if (input.allowance === null || target === input.invalidRevision || hasSurplus) return false;
   const isAtTarget = ({ revision }: PodView) => revision === target;
   if ([updating, awaitingPostUpdateHook, withUnresolvedWrite].some((unfinished) => unfinished.some(isAtTarget)))
     return false;
   const available = counted.filter((view) => isAtTarget(view) && view.isAvailable).length;
-  if (available < limits.replicas - limits.partition || failuresOfGonePods(snapshot).length > 0) return false;
+  if (available < limits.replicas - limits.partition || getDeletedPodHookFailures(snapshot).length > 0) return false;
   if (limits.partition > 0) return true;
   return old.length === 0 && !moves.some(({ act }) => act === 'create');
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { created, n, plan, r } from '../../../test/support/fixtures/plans.ts';
+import { anUnreadyPod, aReadyPod, createdRevisions, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, NOW, planInput, pods } from '../../../test/support/fixtures/pods.ts';
 import { isCreatedInFull } from './create-batch.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
@@ -8,7 +8,7 @@ const first = { updateRevision: 'r2', stableRevision: 'r2' };
 
 describe('createBatch', () => {
   const countCreates = (createBatch: number | string, given = pods(0, 'r2'), replicas = 10) =>
-    created(plan({ spec: { replicas, scaleStrategy: { createBatch } }, ...first, pods: given })).length;
+    createdRevisions(plan({ spec: { replicas, scaleStrategy: { createBatch } }, ...first, pods: given })).length;
 
   it.each<[createBatch: number | string, count: number]>([
     [3, 3],
@@ -23,9 +23,9 @@ describe('createBatch', () => {
   });
 
   it.each([
-    { title: 'no pod is available', given: [n('r2'), n('r2'), n('r2')], count: 0 },
-    { title: 'two are available', given: [r('r2'), r('r2'), n('r2')], count: 0 },
-    { title: 'one pod was lost', given: [r('r2'), r('r2')], count: 1 },
+    { title: 'no pod is available', given: [anUnreadyPod('r2'), anUnreadyPod('r2'), anUnreadyPod('r2')], count: 0 },
+    { title: 'two are available', given: [aReadyPod('r2'), aReadyPod('r2'), anUnreadyPod('r2')], count: 0 },
+    { title: 'one pod was lost', given: [aReadyPod('r2'), aReadyPod('r2')], count: 1 },
     { title: 'the batch is available', given: pods(3, 'r2'), count: 3 },
     { title: 'three batches are available', given: pods(9, 'r2'), count: 1 },
   ])('starts a batch only when the previous one is available: $title', ({ given, count }) => {
@@ -44,13 +44,13 @@ describe('createBatch', () => {
     const failures = { count: 1, untilMs: NOW + 10_000 };
     const spec = { replicas: 10, scaleStrategy: { createBatch: 3 } };
     const result = plan({ spec, ...first, pods: [failed], failures, issued: [{ pod: 'lobby-x', revision: 'r2' }] });
-    expect(created(result)).toHaveLength(1);
+    expect(createdRevisions(result)).toHaveLength(1);
   });
 
   it.each([
     {
       title: 'keeps the partition if an old pod is serving',
-      given: [r('r1'), r('r1')],
+      given: [aReadyPod('r1'), aReadyPod('r1')],
       moves: ['create r1', 'create r1'],
     },
     {
@@ -60,7 +60,7 @@ describe('createBatch', () => {
     },
     {
       title: 'replaces the old pods if all are broken',
-      given: [n('r1'), n('r1')],
+      given: [anUnreadyPod('r1'), anUnreadyPod('r1')],
       moves: ['delete', 'delete'],
     },
   ])('after a template change during creation, with partition 9 of ten, $title', ({ given, moves }) => {
@@ -71,15 +71,23 @@ describe('createBatch', () => {
 
   it('does not limit the surge once all pods exist, even if they are broken', () => {
     const spec = { replicas: 4, updateStrategy: { maxSurge: 2 }, scaleStrategy: { createBatch: '100%' } };
-    expect(created(plan({ spec, pods: [n('r1'), n('r1'), n('r1'), n('r1')] }))).toEqual(['r2', 'r2']);
+    expect(
+      createdRevisions(
+        plan({ spec, pods: [anUnreadyPod('r1'), anUnreadyPod('r1'), anUnreadyPod('r1'), anUnreadyPod('r1')] }),
+      ),
+    ).toEqual(['r2', 'r2']);
   });
 
   it('is ignored if it was set after the initial creation', () => {
     const workload = aWorkload({ replicas: 10, scaleStrategy: { createBatch: 3 } });
     workload.status = { currentRevision: 'r2' };
-    expect(created(planGameDeployment({ ...planInput({ ...first, pods: [r('r2')] }), workload }))).toHaveLength(9);
+    expect(
+      createdRevisions(planGameDeployment({ ...planInput({ ...first, pods: [aReadyPod('r2')] }), workload })),
+    ).toHaveLength(9);
     workload.status = { currentRevision: 'r2', createdInFull: false };
-    expect(created(planGameDeployment({ ...planInput({ ...first, pods: [r('r2')] }), workload }))).toHaveLength(2);
+    expect(
+      createdRevisions(planGameDeployment({ ...planInput({ ...first, pods: [aReadyPod('r2')] }), workload })),
+    ).toHaveLength(2);
   });
 
   it('is ignored once all replicas have existed', () => {
@@ -88,13 +96,15 @@ describe('createBatch', () => {
     expect(isCreatedInFull({ workload }, { replicas: 10 })).toBe(true);
     expect(isCreatedInFull({ workload: aWorkload({ replicas: 0 }) }, { replicas: 0 })).toBe(false);
     workload.status = { createdInFull: true };
-    expect(created(planGameDeployment({ ...planInput({ ...first, pods: [r('r2')] }), workload }))).toHaveLength(9);
+    expect(
+      createdRevisions(planGameDeployment({ ...planInput({ ...first, pods: [aReadyPod('r2')] }), workload })),
+    ).toHaveLength(9);
   });
 
   it('uses the createdInFull flag of the workflow before the status records it', () => {
     const workload = aWorkload({ replicas: 10, scaleStrategy: { createBatch: 3 } });
     workload.status = { createdInFull: false };
-    const input = { ...planInput({ ...first, pods: [r('r2')] }), workload, createdInFull: true as const };
-    expect(created(planGameDeployment(input))).toHaveLength(9);
+    const input = { ...planInput({ ...first, pods: [aReadyPod('r2')] }), workload, createdInFull: true as const };
+    expect(createdRevisions(planGameDeployment(input))).toHaveLength(9);
   });
 });

@@ -29,7 +29,7 @@ export function isCreatedInFull({ workload, createdInFull }: CreationInput, coun
  * Returns the maximum number of pods for now: the fully available batches plus one more. A percentage refers to
  * `replicas` and rounds up. A batch has at least one pod, or creation would never start.
  */
-export function batchLimit(creation: CreationInput, active: readonly PodView[]): number {
+export function getBatchLimit(creation: CreationInput, active: readonly PodView[]): number {
   const { replicas = 1, scaleStrategy } = creation.workload.spec;
   const batch = resolveIntOrPercent(scaleStrategy?.createBatch, replicas, 'up');
   if (batch === undefined || isCreatedInFull(creation, { replicas: active.length })) return Number.POSITIVE_INFINITY;

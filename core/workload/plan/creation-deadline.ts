@@ -1,5 +1,5 @@
 /** Applies progressDeadlineSeconds to the initial creation, which has no rollout to track the deadline. */
-import type { Situation } from './snapshot.ts';
+import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
 
 interface Deadline {
@@ -11,7 +11,7 @@ interface Deadline {
 const NONE: Deadline = { blockers: [], endsMs: [] };
 
 /** Reports a blocker if no pod becomes ready in time, with the cause from `unavailable`. Creation continues. */
-export function creationDeadline({ input, active }: Situation, unavailable: Blocker[]): Deadline {
+export function checkCreationDeadline({ input, active }: PlanSnapshot, unavailable: Blocker[]): Deadline {
   const { allowance, hasNeverServed, workload, nowMs } = input;
   const { progressDeadlineSeconds: seconds } = workload.spec;
   const applies = allowance === null && hasNeverServed === true && !active.some(({ isReady }) => isReady);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { acts, plan, r } from '../../../test/support/fixtures/plans.ts';
+import { aReadyPod, filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, pods, revision } from '../../../test/support/fixtures/pods.ts';
-import { patchImagesPatch } from '../../pods/in-place/patches.ts';
+import { buildImagePatch } from '../../pods/in-place/patches.ts';
 import {
   HOT_PATCH_ANNOTATION,
   HOT_PATCH_STATE_ANNOTATION,
@@ -15,8 +15,8 @@ const [r1, r2] = [revision('r1', 1), revision('r2', 2)];
 
 type Annotations = Record<string, string | null>;
 const annotationsOf = (pod: Pod, isHot: boolean, from = r1, to = r2): Annotations =>
-  (patchImagesPatch(pod, { from: from.template, to, isHot }, NOW) as { metadata: { annotations: Annotations } })
-    .metadata.annotations;
+  (buildImagePatch(pod, { from: from.template, to, isHot }, NOW) as { metadata: { annotations: Annotations } }).metadata
+    .annotations;
 
 /** A pod hot-patched to r2 whose container status still shows r1, unless `change` edits it. */
 const patched = (change: (pod: Pod) => void = () => undefined) => {
@@ -111,24 +111,26 @@ describe('HotPatchUpdate', () => {
       false,
     ],
   ])('detects whether the patch is complete: %s', (_title, change, isDone) => {
-    const result = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [patched(change), r('r2')] });
+    const result = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [patched(change), aReadyPod('r2')] });
     expect([result.counts.updating, result.reached]).toEqual(isDone ? [0, true] : [1, false]);
     expect(result.moves).toEqual([]);
   });
 
   it('holds a budget slot until the patch is confirmed, even if all pods are Ready', () => {
     const spec = { replicas: 3, updateStrategy: hot };
-    expect(plan({ spec, pods: [patched(), r('r1'), r('r1')] }).moves).toEqual([]);
+    expect(plan({ spec, pods: [patched(), aReadyPod('r1'), aReadyPod('r1')] }).moves).toEqual([]);
     const confirmed = patched((pod) => Object.assign(status(pod), { image: 'game:r2' }));
     Object.assign(confirmed.status!, { observedGeneration: 2 });
-    expect(acts(plan({ spec, pods: [confirmed, r('r1'), r('r1')] }), 'patch-images')).toHaveLength(1);
+    expect(
+      filterMoves(plan({ spec, pods: [confirmed, aReadyPod('r1'), aReadyPod('r1')] }), 'patch-images'),
+    ).toHaveLength(1);
   });
 
   it('reuses the slot of an unconfirmed patch for the next target revision', () => {
     const result = plan({
       ...{ spec: { replicas: 3, updateStrategy: hot }, revisions: [r1, r2, revision('r3', 3)], updateRevision: 'r3' },
       allowance: { revision: 'r3', partition: 0, paused: false },
-      pods: [r('r1'), r('r1'), patched()],
+      pods: [aReadyPod('r1'), aReadyPod('r1'), patched()],
     });
     expect(result.moves.map(({ pod }) => pod)).toEqual([expect.stringContaining('lobby-r2')]);
   });
@@ -139,7 +141,7 @@ describe('HotPatchUpdate', () => {
       Object.assign(status(each), { image: 'game:r2', imageID: 'sha256:r2', containerID: 'containerd://other' });
       each.status!.conditions = [{ ...gate, lastTransitionTime: iso(NOW - 60_000) }];
     });
-    const result = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [pod, r('r2')] });
-    expect(acts(result, 'open-gate').map((move) => move.pod)).toEqual([pod.metadata.name]);
+    const result = plan({ spec: { replicas: 2, updateStrategy: hot }, pods: [pod, aReadyPod('r2')] });
+    expect(filterMoves(result, 'open-gate').map((move) => move.pod)).toEqual([pod.metadata.name]);
   });
 });

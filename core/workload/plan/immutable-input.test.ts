@@ -6,7 +6,13 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import { deepFreeze } from '../../../test/support/deep-freeze.ts';
 import { aPod, iso, NOW, planInput, pods } from '../../../test/support/fixtures/pods.ts';
-import { PARALLEL, setInput, setPods, terminating, updating } from '../../../test/support/fixtures/stateful-sets.ts';
+import {
+  PARALLEL,
+  statefulPods,
+  statefulSetPlanInput,
+  terminating,
+  updating,
+} from '../../../test/support/fixtures/stateful-sets.ts';
 import { ATTEMPT_LABEL, MOVE_ANNOTATION, POD_UID_LABEL } from '../../well-known-keys.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
 import { planGameStatefulSet } from './game-stateful-set/planner.ts';
@@ -52,19 +58,19 @@ describe('the planner does not mutate its input', () => {
   });
 
   it.each([
-    ['an ordinal is missing', { spec: { replicas: 3 }, pods: setPods('uu') }, 'create'],
+    ['an ordinal is missing', { spec: { replicas: 3 }, pods: statefulPods('uu') }, 'create'],
     [
       'there are surplus pods',
-      { spec: { replicas: 1, ...PARALLEL }, pods: setPods('uuu'), stableRevision: 'r2' },
+      { spec: { replicas: 1, ...PARALLEL }, pods: statefulPods('uuu'), stableRevision: 'r2' },
       'delete',
     ],
-    ['an old pod is broken', { spec: { replicas: 3, ...updating() }, pods: setPods('ooO') }, 'delete'],
+    ['an old pod is broken', { spec: { replicas: 3, ...updating() }, pods: statefulPods('ooO') }, 'delete'],
     [
       'pods are updated in place',
-      { spec: { replicas: 2, ...updating({}, 'InplaceUpdate') }, pods: setPods('oo') },
+      { spec: { replicas: 2, ...updating({}, 'InplaceUpdate') }, pods: statefulPods('oo') },
       'close-gate',
     ],
-    ['a hook must run', { spec: { replicas: 2, ...withHook }, pods: setPods('oo'), hookTemplates }, 'mark'],
+    ['a hook must run', { spec: { replicas: 2, ...withHook }, pods: statefulPods('oo'), hookTemplates }, 'mark'],
     [
       'the node of a terminating pod is gone',
       {
@@ -82,7 +88,7 @@ describe('the planner does not mutate its input', () => {
       'delete',
     ],
   ] as const)('GameStatefulSet: %s', (_title, changes, act) => {
-    const input = setInput(changes as unknown as Parameters<typeof setInput>[0]);
+    const input = statefulSetPlanInput(changes as unknown as Parameters<typeof statefulSetPlanInput>[0]);
     deepFreeze(input);
     expect(planGameStatefulSet(input).moves.map((move) => move.act)).toContain(act);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { acts, plan, r } from '../../../test/support/fixtures/plans.ts';
+import { aReadyPod, filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, pods, revision } from '../../../test/support/fixtures/pods.ts';
 import { READINESS_GATE } from '../../well-known-keys.ts';
 
@@ -31,14 +31,14 @@ describe('in-place updates', () => {
       .condition(closed(NOW - 4_000))
       .notReady(3_000)
       .build();
-    const during = plan({ spec, pods: [waiting, r('r1')] });
+    const during = plan({ spec, pods: [waiting, aReadyPod('r1')] });
     expect(during.moves).toEqual([]);
     expect(during.lookAgainAtMs).toBe(NOW + 6_000);
     const over = aPod('r1')
       .condition(closed(NOW - 10_000))
       .notReady(9_000)
       .build();
-    expect(plan({ spec, pods: [over, r('r1')] }).moves).toMatchObject([
+    expect(plan({ spec, pods: [over, aReadyPod('r1')] }).moves).toMatchObject([
       { act: 'patch-images', revision: 'r2', spends: false },
     ]);
   });
@@ -47,7 +47,9 @@ describe('in-place updates', () => {
     const over = aPod('r1')
       .condition(closed(NOW - 10_000))
       .build();
-    expect(plan({ spec: { replicas: 2, updateStrategy: inPlace(5) }, pods: [over, r('r1')] }).moves).toEqual([]);
+    expect(plan({ spec: { replicas: 2, updateStrategy: inPlace(5) }, pods: [over, aReadyPod('r1')] }).moves).toEqual(
+      [],
+    );
   });
 
   it('opens the readiness gate without a restart on a rollback during the grace period', () => {
@@ -59,7 +61,7 @@ describe('in-place updates', () => {
       spec: { replicas: 2, updateStrategy: inPlace(30) },
       updateRevision: 'r1',
       allowance: { revision: 'r1', partition: 0, paused: false },
-      pods: [waiting, r('r1')],
+      pods: [waiting, aReadyPod('r1')],
     });
     expect(result.moves).toMatchObject([{ act: 'open-gate', pod: waiting.metadata.name }]);
   });
@@ -93,7 +95,7 @@ describe('in-place updates', () => {
     change(target.template.spec as never);
     const revisions = [revision('r1', 1), target];
     const recreated = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, revisions, pods: pods(2, 'r1') });
-    expect(acts(recreated, 'delete')).toHaveLength(1);
+    expect(filterMoves(recreated, 'delete')).toHaveLength(1);
     expect(recreated.blockers.find(({ reason }) => reason === 'InPlaceNotPossible')?.message).toContain(where);
     const fail = inPlace(0, { inPlaceUpdateStrategy: { fallback: 'Fail' } });
     expect(plan({ spec: { replicas: 2, updateStrategy: fail }, revisions, pods: pods(2, 'r1') }).moves).toEqual([]);
@@ -206,9 +208,9 @@ describe('in-place updates', () => {
     const result = plan({
       spec: { replicas: 2, updateStrategy: inPlace() },
       stableRevision: 'r1',
-      pods: [pod, r('r2')],
+      pods: [pod, aReadyPod('r2')],
     });
-    expect(acts(result, 'open-gate')).toHaveLength(opens ? 1 : 0);
+    expect(filterMoves(result, 'open-gate')).toHaveLength(opens ? 1 : 0);
   });
 
   it('keeps the readiness gate of a canceled update closed while an earlier patch is pending', () => {
@@ -219,8 +221,8 @@ describe('in-place updates', () => {
         change(pod);
       });
     const open = (pod: Pod) =>
-      acts(
-        plan({ spec: { replicas: 2, updateStrategy: inPlace() }, stableRevision: 'r2', pods: [pod, r('r2')] }),
+      filterMoves(
+        plan({ spec: { replicas: 2, updateStrategy: inPlace() }, stableRevision: 'r2', pods: [pod, aReadyPod('r2')] }),
         'open-gate',
       );
     const stillOld = given((pod) => Object.assign(status(pod), { containerID: 'containerd://old', image: 'game:r1' }));
@@ -245,9 +247,9 @@ describe('in-place updates', () => {
     const result = plan({
       spec: { replicas: 2, updateStrategy: inPlace() },
       stableRevision: 'r1',
-      pods: [pod, r('r2')],
+      pods: [pod, aReadyPod('r2')],
     });
-    expect(acts(result, 'open-gate')).toHaveLength(opens ? 1 : 0);
+    expect(filterMoves(result, 'open-gate')).toHaveLength(opens ? 1 : 0);
   });
 
   it.each([
@@ -261,7 +263,11 @@ describe('in-place updates', () => {
         .condition({ type: READINESS_GATE, status })
         .build();
       const allowance = { revision: 'r2', partition: 2, paused: false };
-      const result = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, allowance, pods: [pod, r('r1')] });
+      const result = plan({
+        spec: { replicas: 2, updateStrategy: inPlace() },
+        allowance,
+        pods: [pod, aReadyPod('r1')],
+      });
       expect(result.moves.map(({ act }) => act)).toEqual(moves);
     },
   );
@@ -273,7 +279,7 @@ describe('in-place updates', () => {
       revisions: [revision('r1', 1), revision('r2', 2), revision('r3', 3)],
       updateRevision: 'r3',
       allowance: { revision: 'r3', partition: 2, paused: false },
-      pods: [r('r1'), r('r1'), canary],
+      pods: [aReadyPod('r1'), aReadyPod('r1'), canary],
     });
     expect(result.moves.map(({ pod }) => pod)).toEqual([canary.metadata.name]);
   });
@@ -282,7 +288,7 @@ describe('in-place updates', () => {
     const result = plan({ spec: { replicas: 2, updateStrategy: inPlace() }, allowance: null, pods: pods(2, 'r1') });
     expect(result.moves).toEqual([]);
     const canary = { updateStrategy: inPlace(), preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } };
-    const lost = plan({ spec: { ...canary, replicas: 3 }, allowance: null, pods: [r('r1'), r('r2')] });
+    const lost = plan({ spec: { ...canary, replicas: 3 }, allowance: null, pods: [aReadyPod('r1'), aReadyPod('r2')] });
     expect(lost.moves).toMatchObject([{ act: 'create', revision: 'r1' }]);
   });
 });

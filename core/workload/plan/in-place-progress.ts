@@ -3,11 +3,11 @@
  * readiness gate to True once the restart is confirmed.
  */
 import { patchStageOf } from '../../pods/in-place/state.ts';
-import { gateOf, hasGate, isReady } from '../../pods/predicates.ts';
+import { getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
-import { itemOf } from './hooks/lifecycle-hooks.ts';
+import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
-import type { Situation } from './snapshot.ts';
+import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
 
 /**
@@ -15,20 +15,20 @@ import type { Blocker, Move } from './types.ts';
  * it. This also applies while paused, because the pod is already out of service. Otherwise the update is canceled
  * without a restart.
  */
-function shouldFinishUpdate(snapshot: Situation, view: PodView, chosen: Set<string>): boolean {
+function shouldFinishUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string>): boolean {
   if (view.stage.stage !== 'grace' || !snapshot.revisions.has(view.stage.revision)) return false;
   const { revision } = view.stage;
   if (revision === view.revision) return true;
   return revision === snapshot.target && revision !== snapshot.input.invalidRevision && chosen.has(view.uid);
 }
 
-export const graceEndMs = (snapshot: Situation, view: PodView): number =>
-  view.stage.stage === 'grace' ? view.stage.sinceMs + snapshot.numbers.gracePeriodSeconds * 1000 : 0;
+export const getGracePeriodEndMs = (snapshot: PlanSnapshot, view: PodView): number =>
+  view.stage.stage === 'grace' ? view.stage.sinceMs + snapshot.limits.gracePeriodSeconds * 1000 : 0;
 
-function planImagePatch(snapshot: Situation, view: PodView): Move[] {
-  const isOver = graceEndMs(snapshot, view) <= snapshot.input.nowMs;
-  if (!isOver || (hasGate(view.pod) && isReady(view.pod)) || view.stage.stage !== 'grace') return [];
-  const item = itemOf(view, 'its grace period has ended');
+function planImagePatch(snapshot: PlanSnapshot, view: PodView): Move[] {
+  const isOver = getGracePeriodEndMs(snapshot, view) <= snapshot.input.nowMs;
+  if (!isOver || (hasReadinessGate(view.pod) && isReady(view.pod)) || view.stage.stage !== 'grace') return [];
+  const item = buildMoveBase(view, 'its grace period has ended');
   return [{ act: 'patch-images', ...item, revision: view.stage.revision, spends: isReady(view.pod) }];
 }
 
@@ -36,7 +36,10 @@ function planImagePatch(snapshot: Situation, view: PodView): Move[] {
  * Reports the pods that a BCS operator left in a grace period for a revision that no longer exists. Such an update
  * cannot be finished, and the pod's actual revision is unknown.
  */
-export const strandedGraces = ({ underWay: updating, revisions }: Situation, moving: ReadonlySet<string>): Blocker[] =>
+export const getAbandonedUpdateBlockers = (
+  { updating, revisions }: PlanSnapshot,
+  moving: ReadonlySet<string>,
+): Blocker[] =>
   updating
     .filter(({ stage, revision, uid }) => stage.stage === 'grace' && stage.revision === revision && !moving.has(uid))
     .filter(({ revision }) => !revisions.has(revision))
@@ -55,15 +58,15 @@ export const strandedGraces = ({ underWay: updating, revisions }: Situation, mov
  * finishing is the fastest way back into service. A pod without a readiness gate may be serving again and then needs
  * another budget slot.
  */
-function planNextContainer(snapshot: Situation, view: PodView): Move[] {
+function planNextContainer(snapshot: PlanSnapshot, view: PodView): Move[] {
   if (!snapshot.revisions.has(view.revision)) return [];
   if (view.isServing && !snapshot.budget.take(view)) return [];
-  const item = itemOf(view, 'its next container is due for the update');
+  const item = buildMoveBase(view, 'its next container is due for the update');
   return [{ act: 'patch-images', ...item, revision: view.revision, spends: view.isServing }];
 }
 
 /** Returns the pod to service without a restart. If an earlier image patch is pending, that finishes first. */
-function cancelUpdate(snapshot: Situation, view: PodView, unwanted: string): Move[] {
+function cancelUpdate(snapshot: PlanSnapshot, view: PodView, unwanted: string): Move[] {
   switch (patchStageOf(view.pod, snapshot.input.nowMs).stage) {
     case 'next':
       return planNextContainer(snapshot, view);
@@ -72,21 +75,21 @@ function cancelUpdate(snapshot: Situation, view: PodView, unwanted: string): Mov
     default:
       // BCS operators record the grace period in an annotation. It remains if the revision is gone, so the readiness
       // gate may already be True.
-      if (gateOf(view.pod) === 'open' || gateOf(view.pod) === 'none') return [];
-      return [{ act: 'open-gate', ...itemOf(view, `${unwanted} is no longer wanted`) }];
+      if (getReadinessGateState(view.pod) === 'open' || getReadinessGateState(view.pod) === 'none') return [];
+      return [{ act: 'open-gate', ...buildMoveBase(view, `${unwanted} is no longer wanted`) }];
   }
 }
 
 /** Continues the partly updated pods at the target revision. They get budget before any new update starts. */
-export function planNextContainers(snapshot: Situation, toDelete: PodView[]): Move[] {
+export function planNextContainers(snapshot: PlanSnapshot, toDelete: PodView[]): Move[] {
   const deleting = new Set(toDelete);
-  return snapshot.underWay
+  return snapshot.updating
     .filter((view) => view.stage.stage === 'next' && view.revision === snapshot.target && !deleting.has(view))
     .flatMap((view) => planNextContainer(snapshot, view));
 }
 
-export function planProgress(snapshot: Situation, chosen: Set<string>, moving: Set<string>): Move[] {
-  return snapshot.underWay.flatMap((view): Move[] => {
+export function planInPlaceProgress(snapshot: PlanSnapshot, chosen: Set<string>, moving: Set<string>): Move[] {
+  return snapshot.updating.flatMap((view): Move[] => {
     if (moving.has(view.uid)) return [];
     switch (view.stage.stage) {
       case 'grace':
@@ -96,7 +99,7 @@ export function planProgress(snapshot: Situation, chosen: Set<string>, moving: S
       case 'next':
         return planNextContainer(snapshot, view);
       case 'restarted':
-        return [{ act: 'open-gate', ...itemOf(view, 'its restart is confirmed') }];
+        return [{ act: 'open-gate', ...buildMoveBase(view, 'its restart is confirmed') }];
       default:
         return [];
     }

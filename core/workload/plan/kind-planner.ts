@@ -2,52 +2,52 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { RevisionDiff } from '../../pods/in-place/state.ts';
 import type { PodView } from './pod-view.ts';
-import type { Situation } from './snapshot.ts';
+import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move, PlanInput } from './types.ts';
 
-export interface Planned {
+export interface PartialPlan {
   moves: Move[];
   blockers: Blocker[];
 }
 
 /** Pods in `chosen` keep their mark or grace period. Only the subset `now` may start a move in this plan. */
-export interface Choice {
+export interface PodSelection {
   chosen: PodView[];
   now: PodView[];
 }
 
 /** Returns the difference between a revision and the target revision. */
-export type DiffOf = (revision: string) => RevisionDiff;
+export type DiffLookup = (revision: string) => RevisionDiff;
 
 /** Additional moves and blockers that are specific to one kind. */
-export interface Extras extends Planned {
+export interface Extras extends PartialPlan {
   /** The times, in epoch milliseconds, at which to plan again. */
   deadlinesMs: number[];
   /** Whether the workload is waiting for a terminating pod. */
   isWaiting: boolean;
 }
 
-export interface Kind<W extends GameWorkload, S extends Situation> {
-  assess(input: PlanInput<W>): S;
+export interface KindPlanner<W extends GameWorkload, S extends PlanSnapshot> {
+  buildSnapshot(input: PlanInput<W>): S;
   /** Chooses the pods to delete for a reason other than an update. */
-  victims(snapshot: S): Choice;
+  choosePodsToDelete(snapshot: S): PodSelection;
   /** Returns the move's `reason` for a pod from `choosePodsToDelete`. */
-  whyVictim(snapshot: S, view: PodView): string;
+  describeDeletion(snapshot: S, view: PodView): string;
   /** Chooses the Failed and Succeeded pods to delete now. */
-  terminal(snapshot: S): PodView[];
+  chooseTerminalPods(snapshot: S): PodView[];
   /** Chooses the old pods to update, in update order. */
-  candidates(snapshot: S, toDelete: PodView[], diffOf: DiffOf): Choice;
+  choosePodsToUpdate(snapshot: S, toDelete: PodView[], diffOf: DiffLookup): PodSelection;
   /** Returns the old pods that the partition allows to be updated. For a GameDeployment only their number matters. */
-  beyondPartition(snapshot: S): PodView[];
+  getPodsBeyondPartition(snapshot: S): PodView[];
   /** `scaleIn` holds the scale-in moves of the same plan. */
-  creates(snapshot: S, scaleIn: Move[]): Planned;
+  planCreates(snapshot: S, scaleIn: Move[]): PartialPlan;
   /** Returns the times, in epoch milliseconds, at which rejected creates may be retried. */
-  refusedUntilMs(snapshot: S): number[];
+  getCreateRetryTimesMs(snapshot: S): number[];
   /** Returns the issued pod names that are no longer needed. */
-  retired(snapshot: S, scaleIn: Move[]): string[];
+  getRetiredNames(snapshot: S, scaleIn: Move[]): string[];
   /** Whether everything that the allowance permits is done. */
-  isReached(snapshot: S, moves: Move[]): boolean;
-  extras(snapshot: S): Extras;
+  isAllowanceReached(snapshot: S, moves: Move[]): boolean;
+  planExtras(snapshot: S): Extras;
 }
 
-export const NOTHING_MORE: Extras = { moves: [], blockers: [], deadlinesMs: [], isWaiting: false };
+export const NO_EXTRAS: Extras = { moves: [], blockers: [], deadlinesMs: [], isWaiting: false };

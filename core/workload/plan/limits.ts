@@ -6,7 +6,7 @@ import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import type { PlanInput } from './types.ts';
 
-export interface Numbers {
+export interface WorkloadLimits {
   replicas: number;
   maxUnavailable: number;
   maxSurge: number;
@@ -16,7 +16,7 @@ export interface Numbers {
   gracePeriodSeconds: number;
 }
 
-export const specPartition = (workload: GameWorkload): IntOrString | undefined =>
+export const getSpecPartition = (workload: GameWorkload): IntOrString | undefined =>
   isGameStatefulSet(workload)
     ? workload.spec.updateStrategy?.rollingUpdate?.partition
     : workload.spec.updateStrategy?.partition;
@@ -24,13 +24,13 @@ export const specPartition = (workload: GameWorkload): IntOrString | undefined =
 type PartitionInput = Pick<PlanInput<GameWorkload>, 'allowance' | 'workload'>;
 
 /** Returns the allowance's partition, or the spec's if the allowance defers to it. */
-export const partitionInForce = ({ allowance, workload }: PartitionInput): IntOrString | undefined =>
-  allowance?.partition === 'spec' ? specPartition(workload) : allowance?.partition;
+export const getActivePartition = ({ allowance, workload }: PartitionInput): IntOrString | undefined =>
+  allowance?.partition === 'spec' ? getSpecPartition(workload) : allowance?.partition;
 
 /** Returns the spec's partition if it is in effect and above zero. */
-export function askedPartition({ allowance, workload }: PartitionInput): IntOrString | undefined {
+export function getActiveSpecPartition({ allowance, workload }: PartitionInput): IntOrString | undefined {
   if (allowance?.partition !== 'spec') return undefined;
-  const partition = specPartition(workload);
+  const partition = getSpecPartition(workload);
   return (resolveIntOrPercent(partition, 100, 'up') ?? 0) > 0 ? partition : undefined;
 }
 
@@ -54,7 +54,7 @@ export function resolveBudgets(
   return { maxSurge, maxUnavailable: maxSurge === 0 && maxUnavailable === 0 ? 1 : maxUnavailable };
 }
 
-export function resolveNumbers(spec: GameDeploymentSpec, partition: IntOrString | undefined): Numbers {
+export function resolveDeploymentLimits(spec: GameDeploymentSpec, partition: IntOrString | undefined): WorkloadLimits {
   const replicas = spec.replicas ?? 1;
   const strategy = spec.updateStrategy ?? {};
   return {

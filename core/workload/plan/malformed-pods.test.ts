@@ -1,8 +1,13 @@
 /** Malformed data that another client wrote on one pod must not break planning. */
 import { describe, expect, it } from 'vitest';
-import { plan, r } from '../../../test/support/fixtures/plans.ts';
+import { aReadyPod, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod } from '../../../test/support/fixtures/pods.ts';
-import { aSetPod, PARALLEL, setPlan, told } from '../../../test/support/fixtures/stateful-sets.ts';
+import {
+  aStatefulPod,
+  formatOrdinalMoves,
+  PARALLEL,
+  statefulSetPlan,
+} from '../../../test/support/fixtures/stateful-sets.ts';
 import { HOT_PATCH_STATE_ANNOTATION, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 
 describe('conditions with a null lastTransitionTime', () => {
@@ -10,18 +15,20 @@ describe('conditions with a null lastTransitionTime', () => {
 
   it.each(['Ready', READINESS_GATE])('still plans a GameDeployment: %s', (type) => {
     const odd = aPod('r1').condition({ type, ...unset });
-    const moves = plan({ spec: { replicas: 3 }, pods: [odd.build(), r('r2')] }).moves.map(({ act }) => act);
+    const moves = plan({ spec: { replicas: 3 }, pods: [odd.build(), aReadyPod('r2')] }).moves.map(({ act }) => act);
     expect(moves).toContain('create');
   });
 
   it('does not treat a GameStatefulSet pod as broken if it is unready for an unknown time', () => {
     const pods = [
-      aSetPod(0, 'r2').build(),
-      aSetPod(1, 'r1')
+      aStatefulPod(0, 'r2').build(),
+      aStatefulPod(1, 'r1')
         .condition({ type: 'Ready', ...unset })
         .build(),
     ];
-    expect(told(setPlan({ spec: { ...PARALLEL, replicas: 3 }, pods, allowance: null }))).toBe('+2@r1');
+    expect(formatOrdinalMoves(statefulSetPlan({ spec: { ...PARALLEL, replicas: 3 }, pods, allowance: null }))).toBe(
+      '+2@r1',
+    );
   });
 });
 
@@ -40,7 +47,7 @@ describe('malformed in-place update state', () => {
           aPod('r2')
             .annotated({ [annotation]: text })
             .build(),
-          r('r2'),
+          aReadyPod('r2'),
         ],
       });
       expect(result.moves).toMatchObject([{ act: 'create' }]);

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, revision, templateOf } from '../../../test/support/fixtures/pods.ts';
-import { aSetPod, setInput } from '../../../test/support/fixtures/stateful-sets.ts';
+import { aStatefulPod, statefulSetPlanInput } from '../../../test/support/fixtures/stateful-sets.ts';
 import { planGameStatefulSet } from './game-stateful-set/planner.ts';
 
 /** A pod with the image of r2 and an injected sidecar. */
@@ -55,8 +55,8 @@ describe.each(['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate'] as const)('un
 
 it('keeps such a pod in a GameStatefulSet and updates the others', () => {
   const pods = [
-    aSetPod(0, 'r1').build(),
-    aSetPod(1, 'gone')
+    aStatefulPod(0, 'r1').build(),
+    aStatefulPod(1, 'gone')
       .with(({ spec }) => {
         spec.containers = [
           { name: 'game', image: 'game:r2' },
@@ -65,7 +65,9 @@ it('keeps such a pod in a GameStatefulSet and updates the others', () => {
       })
       .build(),
   ];
-  const result = planGameStatefulSet(setInput({ spec: { replicas: 2, podManagementPolicy: 'Parallel' }, pods }));
+  const result = planGameStatefulSet(
+    statefulSetPlanInput({ spec: { replicas: 2, podManagementPolicy: 'Parallel' }, pods }),
+  );
   expect(moved(result)).toEqual(['delete lobby-0']);
   expect(result.blockers).toContainEqual(expect.objectContaining({ reason: 'RevisionMissing', pod: 'lobby-1' }));
 });

@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { acts, created, deletedRevisions, n, plan, r } from '../../../test/support/fixtures/plans.ts';
+import {
+  anUnreadyPod,
+  aReadyPod,
+  createdRevisions,
+  deletedRevisions,
+  filterMoves,
+  plan,
+} from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, pods } from '../../../test/support/fixtures/pods.ts';
 import { MOVE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 
@@ -8,7 +15,7 @@ describe('OnDelete', () => {
   const at = (partition: number, paused = false) => ({ revision: 'r2', partition, paused });
 
   it('updates no pod, even a broken one, and reports the pods to delete', () => {
-    const given = [r('r1'), r('r1'), n('r1')];
+    const given = [aReadyPod('r1'), aReadyPod('r1'), anUnreadyPod('r1')];
     const [first] = given.map(({ metadata }) => metadata.name).sort();
     const result = plan({ spec: { replicas: 3, updateStrategy: onDelete }, pods: given });
     expect(result.moves).toEqual([]);
@@ -21,7 +28,7 @@ describe('OnDelete', () => {
   });
 
   it('names the last old pod', () => {
-    const given = [r('r2'), aPod('r1', 'lobby-last').build()];
+    const given = [aReadyPod('r2'), aPod('r1', 'lobby-last').build()];
     const result = plan({ spec: { replicas: 2, updateStrategy: onDelete }, pods: given });
     expect(result.blockers[0]).toMatchObject({
       message: expect.stringMatching(/^Pod lobby-last does not run r2 yet; /),
@@ -35,7 +42,9 @@ describe('OnDelete', () => {
     ['at the stable revision while paused', 0, true, 2, ['r1']],
   ])('replaces a deleted pod %s', (_title, partition, paused, old, revisions) => {
     const spec = { replicas: 3, updateStrategy: onDelete };
-    expect(created(plan({ spec, allowance: at(partition, paused), pods: pods(old, 'r1') }))).toEqual(revisions);
+    expect(createdRevisions(plan({ spec, allowance: at(partition, paused), pods: pods(old, 'r1') }))).toEqual(
+      revisions,
+    );
   });
 
   it('creates no surge pods', () => {
@@ -65,8 +74,8 @@ describe('OnDelete', () => {
       .annotated({ [MOVE_ANNOTATION]: mark })
       .build();
     const result = plan({ spec: { replicas: 2, updateStrategy: onDelete }, pods: [inGrace, marked] });
-    expect(acts(result, 'open-gate').map(({ pod }) => pod)).toEqual([inGrace.metadata.name]);
-    expect(acts(result, 'unmark').map(({ pod }) => pod)).toEqual([marked.metadata.name]);
+    expect(filterMoves(result, 'open-gate').map(({ pod }) => pod)).toEqual([inGrace.metadata.name]);
+    expect(filterMoves(result, 'unmark').map(({ pod }) => pod)).toEqual([marked.metadata.name]);
     expect(result.moves).toHaveLength(2);
   });
 });

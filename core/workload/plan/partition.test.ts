@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { acts, plan, r } from '../../../test/support/fixtures/plans.ts';
+import { aReadyPod, filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { pods, revision } from '../../../test/support/fixtures/pods.ts';
-import { aSetPod, PARALLEL, setPlan, setPods, told } from '../../../test/support/fixtures/stateful-sets.ts';
+import {
+  aStatefulPod,
+  formatOrdinalMoves,
+  PARALLEL,
+  statefulPods,
+  statefulSetPlan,
+} from '../../../test/support/fixtures/stateful-sets.ts';
 
 const target = revision('r2', 2);
 Object.assign(target.template.spec, { hostNetwork: true });
@@ -18,14 +24,14 @@ describe('pods kept by fallback Fail need no surge', () => {
     const planFor = (given: Pod[]) =>
       plan({ spec: { replicas: 2, updateStrategy: { ...inPlace, ...budget } }, revisions, pods: given });
     expect(planFor(pods(2, 'r1')).moves).toEqual([]);
-    expect(acts(planFor([...pods(2, 'r1'), r('r2')]), 'delete')).toHaveLength(1);
-    expect(acts(planFor([r('r1'), r('r3')]), 'create')).toHaveLength(1);
+    expect(filterMoves(planFor([...pods(2, 'r1'), aReadyPod('r2')]), 'delete')).toHaveLength(1);
+    expect(filterMoves(planFor([aReadyPod('r1'), aReadyPod('r3')]), 'create')).toHaveLength(1);
   });
 
   it('in a GameStatefulSet', () => {
     const spec = { ...PARALLEL, replicas: 2, updateStrategy: { ...inPlace, rollingUpdate: budget } };
-    const planFor = (given: Pod[]) => told(setPlan({ spec, revisions, pods: given }));
-    expect([planFor(setPods('oo')), planFor(setPods('oou'))]).toEqual(['', '-2']);
-    expect(planFor([...setPods('o'), aSetPod(1, 'r3').build()])).toBe('+2@r2');
+    const planFor = (given: Pod[]) => formatOrdinalMoves(statefulSetPlan({ spec, revisions, pods: given }));
+    expect([planFor(statefulPods('oo')), planFor(statefulPods('oou'))]).toEqual(['', '-2']);
+    expect(planFor([...statefulPods('o'), aStatefulPod(1, 'r3').build()])).toBe('+2@r2');
   });
 });

@@ -8,21 +8,32 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { completionDeadlineMs, patchStageOf } from '../../pods/in-place/state.ts';
 import { availableAtMs, BROKEN_AFTER_MS, conditionOf } from '../../pods/predicates.ts';
 import { planAdoptions, planReleases } from './adoption.ts';
-import { refusals, summarise, unavailableBlocker, unconfirmedUpdateBlocker, waitsForDeletion } from './blockers.ts';
+import {
+  getOnDeleteBlockers,
+  getRejectedWriteBlockers,
+  getUnavailableBlockers,
+  getUnconfirmedUpdateBlockers,
+  summarizeBlockers,
+} from './blockers.ts';
 import { countPods } from './counts.ts';
-import { creationDeadline } from './creation-deadline.ts';
-import { isAwaited, planAfterUpdates } from './hooks/post-update.ts';
+import { checkCreationDeadline } from './creation-deadline.ts';
+import { isAwaitingPostUpdateHook, planPostUpdateHooks } from './hooks/post-update.ts';
 import { planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
-import { graceEndMs, planNextContainers, planProgress, strandedGraces } from './in-place-progress.ts';
-import { type Extras, type Kind, NOTHING_MORE, type Planned } from './kind-planner.ts';
+import {
+  getAbandonedUpdateBlockers,
+  getGracePeriodEndMs,
+  planInPlaceProgress,
+  planNextContainers,
+} from './in-place-progress.ts';
+import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './kind-planner.ts';
 import type { PodView } from './pod-view.ts';
-import { planScaleIn, planTerminal } from './scale-in.ts';
-import type { Situation } from './snapshot.ts';
+import { planScaleIn, planTerminalDeletes } from './scale-in.ts';
+import type { PlanSnapshot } from './snapshot.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { planUpdates, type UpdatePlan } from './updates.ts';
 
 /** The combined result of the planning stages. */
-interface Decision extends Planned {
+interface Decision extends PartialPlan {
   update: UpdatePlan;
   extras: Extras;
   /** Issued pod names that are no longer needed. */
@@ -35,7 +46,7 @@ const EMPTY_DECISION: Decision = {
   moves: [],
   blockers: [],
   update: { moves: [], blockers: [], chosen: new Set(), idle: new Set() },
-  extras: NOTHING_MORE,
+  extras: NO_EXTRAS,
   retired: [],
   replacesFailed: 0,
 };
@@ -46,25 +57,30 @@ const SUSPENDED_DECISION: Decision = {
 };
 
 /** Plans the next moves for a workload, along with the counts and blockers that its status reports. */
-export function planWorkload<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>, input: PlanInput<W>): Plan {
-  const snapshot = kind.assess(input);
+export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
+  kind: KindPlanner<W, S>,
+  input: PlanInput<W>,
+): Plan {
+  const snapshot = kind.buildSnapshot(input);
   const decision = decide(kind, snapshot);
-  const { replicas, partition, maxUnavailable, maxSurge } = snapshot.numbers;
-  const unavailable = unavailableBlocker(snapshot);
-  const onDelete = snapshot.isByHand ? waitsForDeletion(snapshot, kind.beyondPartition(snapshot)) : [];
-  const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : creationDeadline(snapshot, unavailable);
-  const hasPendingHooks = snapshot.marked.length > 0 || snapshot.owing.some((view) => isAwaited(view, snapshot));
+  const { replicas, partition, maxUnavailable, maxSurge } = snapshot.limits;
+  const unavailable = getUnavailableBlockers(snapshot);
+  const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
+  const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : checkCreationDeadline(snapshot, unavailable);
+  const hasPendingHooks =
+    snapshot.marked.length > 0 ||
+    snapshot.awaitingPostUpdateHook.some((view) => isAwaitingPostUpdateHook(view, snapshot));
   return {
     moves: decision.moves,
     retired: decision.retired,
     counts: countPods(snapshot),
     resolved: { replicas, partition, maxUnavailable, maxSurge },
-    reached: !decision.moves.some(isAdoption) && kind.isReached(snapshot, decision.moves),
-    blockers: summarise([
+    reached: !decision.moves.some(isAdoption) && kind.isAllowanceReached(snapshot, decision.moves),
+    blockers: summarizeBlockers([
       ...creation.blockers,
       ...decision.blockers,
       ...unavailable,
-      ...unconfirmedUpdateBlocker(snapshot),
+      ...getUnconfirmedUpdateBlockers(snapshot),
       ...onDelete,
     ]),
     inTransition: unavailable.length > 0 || hasPendingHooks || decision.extras.isWaiting,
@@ -73,36 +89,36 @@ export function planWorkload<W extends GameWorkload, S extends Situation>(kind: 
     replacesFailed: decision.replacesFailed,
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       ...decision.extras.deadlinesMs,
-      ...kind.refusedUntilMs(snapshot),
+      ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
     ]),
   };
 }
 
 /** Suspension overrides everything else. Adoption comes next, because the pod count is uncertain until it is done. */
-function decide<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>, snapshot: S): Decision {
+function decide<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanner<W, S>, snapshot: S): Decision {
   if (snapshot.isFrozen) return { ...SUSPENDED_DECISION, moves: planFrozenUnmarks(snapshot) };
   const adoptions = planAdoptions(snapshot.input);
   if (adoptions.length === 0) return planMoves(kind, snapshot);
   // Counting the adoptions as all the remaining work makes them a full wave, which is applied without delay.
   const update = { ...EMPTY_DECISION.update, chosen: uidsOf(adoptions) };
-  return { ...EMPTY_DECISION, moves: adoptions, blockers: refusals(snapshot), update };
+  return { ...EMPTY_DECISION, moves: adoptions, blockers: getRejectedWriteBlockers(snapshot), update };
 }
 
 /**
  * Runs the planning stages. They draw on the same mutable `snapshot.budget`, so their order is their priority:
  * scale-in first, then partly updated pods, then new updates.
  */
-function planMoves<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>, snapshot: S): Decision {
-  const toDelete = kind.victims(snapshot);
-  const scaleIn = planScaleIn(snapshot, toDelete.now, (view) => kind.whyVictim(snapshot, view));
+function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanner<W, S>, snapshot: S): Decision {
+  const toDelete = kind.choosePodsToDelete(snapshot);
+  const scaleIn = planScaleIn(snapshot, toDelete.now, (view) => kind.describeDeletion(snapshot, view));
   // Partly updated pods are finished even if they will be deleted later. Left out of service, they would hold the
   // budget that the earlier deletes need.
   const nextContainers = planNextContainers(snapshot, toDelete.now);
-  const update = planUpdates(snapshot, (diffOf) => kind.candidates(snapshot, toDelete.chosen, diffOf));
-  const creates = kind.creates(snapshot, scaleIn.moves);
-  const extras = kind.extras(snapshot);
-  const terminalDeletes = planTerminal(snapshot, kind.terminal(snapshot));
+  const update = planUpdates(snapshot, (diffOf) => kind.choosePodsToUpdate(snapshot, toDelete.chosen, diffOf));
+  const creates = kind.planCreates(snapshot, scaleIn.moves);
+  const extras = kind.planExtras(snapshot);
+  const terminalDeletes = planTerminalDeletes(snapshot, kind.chooseTerminalPods(snapshot));
 
   // A pod gets at most one move, so each of the following stages skips the pods that already have one.
   const moves = [...terminalDeletes, ...scaleIn.moves, ...nextContainers, ...update.moves];
@@ -112,35 +128,35 @@ function planMoves<W extends GameWorkload, S extends Situation>(kind: Kind<W, S>
   // Advance the in-place updates in progress, except on pods that are about to be deleted.
   const busyUids = uidsOf(withExtras);
   for (const { uid } of toDelete.now) busyUids.add(uid);
-  const withProgress = [...withExtras, ...planProgress(snapshot, update.chosen, busyUids)];
+  const withProgress = [...withExtras, ...planInPlaceProgress(snapshot, update.chosen, busyUids)];
 
   // Remove stale marks, run post-update hooks, release unselected pods and fence unresolved writes.
   const unmarks = planUnmarks(snapshot, {
     toDelete,
     update,
     moving: uidsOf(withProgress),
-    waitingForBudget: scaleIn.short,
+    waitingForBudget: scaleIn.waitingForBudget,
   });
   const withUnmarks = [...withProgress, ...unmarks];
-  const postUpdate = planAfterUpdates(snapshot, uidsOf(withUnmarks));
+  const postUpdate = planPostUpdateHooks(snapshot, uidsOf(withUnmarks));
   const existingPodMoves = [...withUnmarks, ...postUpdate.moves, ...planReleases(snapshot.input)];
   const fences = planFences(snapshot, uidsOf(existingPodMoves));
 
   const blockers = [scaleIn, update, creates, extras, postUpdate].flatMap((part) => part.blockers);
   return {
     moves: [...existingPodMoves, ...fences, ...creates.moves],
-    blockers: [...blockers, ...refusals(snapshot), ...strandedGraces(snapshot, busyUids)],
+    blockers: [...blockers, ...getRejectedWriteBlockers(snapshot), ...getAbandonedUpdateBlockers(snapshot, busyUids)],
     update,
     extras,
-    retired: kind.retired(snapshot, scaleIn.moves),
+    retired: kind.getRetiredNames(snapshot, scaleIn.moves),
     replacesFailed: terminalDeletes.length,
   };
 }
 
 /** Returns when the pod's grace period ends, it becomes available, or it starts to count as broken. */
-function getPodDeadlinesMs(snapshot: Situation, view: PodView): number[] {
-  const { minReadySeconds } = snapshot.numbers;
-  if (view.stage.stage === 'grace') return [graceEndMs(snapshot, view)];
+function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
+  const { minReadySeconds } = snapshot.limits;
+  if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view)];
   if (view.isReady && !view.isAvailable) return [availableAtMs(view.pod, minReadySeconds) ?? 0];
   if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
   const unreadySinceMs = Date.parse(conditionOf(view.pod, 'Ready')?.lastTransitionTime ?? '');
@@ -148,11 +164,11 @@ function getPodDeadlinesMs(snapshot: Situation, view: PodView): number[] {
 }
 
 /** Returns the next time at which the plan can change without a watch event. */
-function getNextDeadlineMs(snapshot: Situation, otherDeadlinesMs: number[]): number | undefined {
+function getNextDeadlineMs(snapshot: PlanSnapshot, otherDeadlinesMs: number[]): number | undefined {
   const { failures, nowMs } = snapshot.input;
-  const inTransition = new Set([...snapshot.unavailable, ...snapshot.underWay]);
+  const inTransition = new Set([...snapshot.unavailable, ...snapshot.updating]);
   const deadlines = [...inTransition].flatMap((view) => getPodDeadlinesMs(snapshot, view));
-  const completions = snapshot.underWay.flatMap(
+  const completions = snapshot.updating.flatMap(
     // A pod in its grace period may still be waiting for an earlier patch.
     ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
   );

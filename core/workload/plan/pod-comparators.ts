@@ -12,11 +12,11 @@ const newestFirst: Comparator = (a, b) => b.createdAtMs - a.createdAtMs;
 const byUid: Comparator = (a, b) => (a.uid < b.uid ? -1 : a.uid > b.uid ? 1 : 0);
 
 /** The final tie-breaker of both orders. Comparing UIDs last makes the result independent of the input order. */
-export const healthiestLast: Comparator = (a, b) => readyMostRecentlyFirst(a, b) || newestFirst(a, b) || byUid(a, b);
+export const longestReadyLast: Comparator = (a, b) => readyMostRecentlyFirst(a, b) || newestFirst(a, b) || byUid(a, b);
 
 /**
  * Packs the results of the predicates into one number, with the first predicate as the highest bit. Sorting by this
  * number in descending order is the same as sorting by each predicate in turn, matches first.
  */
-export const placeOf = (view: PodView, criteria: ((view: PodView) => boolean)[]): number =>
+export const scoreByCriteria = (view: PodView, criteria: ((view: PodView) => boolean)[]): number =>
   criteria.reduce((score, matches) => score * 2 + Number(matches(view)), 0);

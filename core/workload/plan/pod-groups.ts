@@ -4,27 +4,27 @@ import type { PodView } from './pod-view.ts';
 type ViewWith<Key extends keyof PodView> = PodView & Required<Pick<PodView, Key>>;
 
 /** Each group keeps the input order. All groups except `terminal` hold only active pods. */
-export interface Groups {
+export interface PodGroups {
   active: PodView[];
   unavailable: PodView[];
   /** Pods with an in-place update in progress. */
-  underWay: PodView[];
+  updating: PodView[];
   /** Pods chosen for deletion or update, which must pass a lifecycle hook first. */
   marked: ViewWith<'mark'>[];
-  owing: ViewWith<'owes'>[];
-  unanswered: ViewWith<'unresolved'>[];
+  awaitingPostUpdateHook: ViewWith<'postUpdateMark'>[];
+  withUnresolvedWrite: ViewWith<'unresolved'>[];
   /** Failed and Succeeded pods that are not terminating. */
   terminal: PodView[];
 }
 
-export function groupsOf(views: readonly PodView[]): Groups {
-  const groups: Groups = {
+export function groupPodsByState(views: readonly PodView[]): PodGroups {
+  const groups: PodGroups = {
     active: [],
     unavailable: [],
-    underWay: [],
+    updating: [],
     marked: [],
-    owing: [],
-    unanswered: [],
+    awaitingPostUpdateHook: [],
+    withUnresolvedWrite: [],
     terminal: [],
   };
   for (const view of views) {
@@ -34,13 +34,13 @@ export function groupsOf(views: readonly PodView[]): Groups {
   return groups;
 }
 
-function addActivePod(groups: Groups, view: PodView): void {
+function addActivePod(groups: PodGroups, view: PodView): void {
   groups.active.push(view);
   if (!view.isAvailable) groups.unavailable.push(view);
-  if (view.stage.stage !== 'none') groups.underWay.push(view);
+  if (view.stage.stage !== 'none') groups.updating.push(view);
   if (has(view, 'mark')) groups.marked.push(view);
-  if (has(view, 'owes')) groups.owing.push(view);
-  if (has(view, 'unresolved')) groups.unanswered.push(view);
+  if (has(view, 'postUpdateMark')) groups.awaitingPostUpdateHook.push(view);
+  if (has(view, 'unresolved')) groups.withUnresolvedWrite.push(view);
 }
 
 const has = <Key extends keyof PodView>(view: PodView, key: Key): view is ViewWith<Key> => view[key] !== undefined;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { acts } from '../../../test/support/fixtures/plans.ts';
+import { filterMoves } from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, planInput } from '../../../test/support/fixtures/pods.ts';
 import { COST_SORT_METHOD_ANNOTATION, POD_DELETION_COST_ANNOTATION } from '../../well-known-keys.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
@@ -21,7 +21,7 @@ describe('scale-in order', () => {
     const workload = aWorkload({ replicas: given.length - 1 });
     workload.metadata.annotations = { [COST_SORT_METHOD_ANNOTATION]: method };
     const result = planGameDeployment({ ...planInput({ stableRevision: 'r2', pods: given, nodes }), workload });
-    return acts(result, 'delete')[0]?.pod;
+    return filterMoves(result, 'delete')[0]?.pod;
   };
   it('deletes the pod on the node with the lower cost first', () => {
     const given = [onNode('costly', '1'), onNode('cheap', '1')];
@@ -51,7 +51,7 @@ describe('scale-in order', () => {
     const kind = { apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'HookRun' } as const;
     const hookRun: HookRun = { ...kind, metadata: { name: 'theirs', labels }, spec: { metrics: [] } };
     const firstOf = (hookRuns: HookRun[]) =>
-      acts(
+      filterMoves(
         planGameDeployment({
           ...planInput({ stableRevision: 'r2', pods: given, nodes, hookRuns }),
           workload: aWorkload({ replicas: 2 }),

@@ -1,25 +1,25 @@
 /** A PodView holds the properties that the planner derives from a pod, computed once per plan. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { isChosenBefore } from '../../hooks/inherited-runs.ts';
+import { isSelectedForDeletionByBcs } from '../../hooks/inherited-runs.ts';
 import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
 import {
   BROKEN_AFTER_MS,
   conditionOf,
-  faultOf,
+  describeContainerFailure,
   isActive,
   isBroken,
   isScheduled,
   isTerminal,
   isTerminating,
+  meetsMinReadySeconds,
   readySinceMs,
   revisionOf,
-  servesLongEnough,
   servingSinceMs,
 } from '../../pods/predicates.ts';
-import { momentOf } from '../../util/timestamps.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import { MOVE_ANNOTATION, UPDATED_ANNOTATION } from '../../well-known-keys.ts';
-import type { Mark, PlanInput, Unresolved } from './types.ts';
+import type { Mark, PlanInput, UnresolvedWrite } from './types.ts';
 
 export interface PodView {
   pod: Pod;
@@ -50,21 +50,21 @@ export interface PodView {
   stage: InPlaceStage;
   mark?: Mark;
   /** Set from an in-place update until the post-update hook passes. */
-  owes?: Mark;
+  postUpdateMark?: Mark;
   /** A BCS operator already started this pod's hook, so its players may be draining. */
-  isChosenBefore: boolean;
+  isChosenByBcs: boolean;
   /** An unresolved write that was sent for the pod's current resourceVersion. */
-  unresolved?: Unresolved;
+  unresolved?: UnresolvedWrite;
 }
 
 /** Returns undefined if the annotation is missing or malformed. */
-export const markOf = (pod: Pod): Mark | undefined => readMark(pod, MOVE_ANNOTATION);
+export const getMoveMark = (pod: Pod): Mark | undefined => readMark(pod, MOVE_ANNOTATION);
 
-export const owedMarkOf = (pod: Pod): Mark | undefined => readMark(pod, UPDATED_ANNOTATION);
+export const getPostUpdateMark = (pod: Pod): Mark | undefined => readMark(pod, UPDATED_ANNOTATION);
 
 /** Returns the names of the HookRuns that the pod's marks refer to. */
-export const runsNamedBy = (pod: Pod): string[] =>
-  [markOf(pod), owedMarkOf(pod)].flatMap((mark) => (mark === undefined ? [] : [mark.hookRun]));
+export const getMarkedHookRunNames = (pod: Pod): string[] =>
+  [getMoveMark(pod), getPostUpdateMark(pod)].flatMap((mark) => (mark === undefined ? [] : [mark.hookRun]));
 
 function readMark(pod: Pod, annotation: string): Mark | undefined {
   const text = pod.metadata.annotations?.[annotation];
@@ -78,7 +78,7 @@ function readMark(pod: Pod, annotation: string): Mark | undefined {
 }
 
 /** Avoids a scan per pod: a large workload can have many pods and many unresolved writes. */
-function groupWritesByUid(unresolved: Unresolved[]): ReadonlyMap<string | undefined, Unresolved[]> {
+function groupWritesByUid(unresolved: UnresolvedWrite[]): ReadonlyMap<string | undefined, UnresolvedWrite[]> {
   return Map.groupBy(
     unresolved.filter(({ act }) => act !== 'create'),
     ({ uid }) => uid,
@@ -89,7 +89,7 @@ function groupWritesByUid(unresolved: Unresolved[]): ReadonlyMap<string | undefi
 const findUnresolvedWrite = (
   { metadata }: Pod,
   writesByUid: ReturnType<typeof groupWritesByUid>,
-): Unresolved | undefined =>
+): UnresolvedWrite | undefined =>
   writesByUid.size === 0
     ? undefined
     : writesByUid.get(metadata.uid)?.find(({ resourceVersion }) => resourceVersion === metadata.resourceVersion);
@@ -98,7 +98,7 @@ const findUnresolvedWrite = (
  * Builds the views in input order. They are not cached between plans: a cache makes later plans about an eighth faster,
  * but the first plan about 50% slower.
  */
-export function viewPods(input: PlanInput<GameWorkload>, minReadySeconds: number): PodView[] {
+export function buildPodViews(input: PlanInput<GameWorkload>, minReadySeconds: number): PodView[] {
   const writesByUid = groupWritesByUid(input.unresolved);
   return input.pods.map((pod) =>
     buildPodView(pod, input, { minReadySeconds, unresolved: findUnresolvedWrite(pod, writesByUid) }),
@@ -108,7 +108,7 @@ export function viewPods(input: PlanInput<GameWorkload>, minReadySeconds: number
 function buildPodView(
   pod: Pod,
   input: PlanInput<GameWorkload>,
-  { minReadySeconds, unresolved }: { minReadySeconds: number; unresolved: Unresolved | undefined },
+  { minReadySeconds, unresolved }: { minReadySeconds: number; unresolved: UnresolvedWrite | undefined },
 ): PodView {
   const node = input.nodes[pod.spec.nodeName ?? ''];
   const isNodeReady = node?.ready ?? false;
@@ -127,35 +127,36 @@ function buildPodView(
     isScheduled: isScheduled(pod),
     isPending: (pod.status?.phase ?? 'Pending') === 'Pending',
     isReady: readySince !== undefined,
-    isAvailable: servesLongEnough(servingSince, minReadySeconds, input.nowMs),
+    isAvailable: meetsMinReadySeconds(servingSince, minReadySeconds, input.nowMs),
     isServing: servingSince !== undefined,
     isBroken: isBroken(pod, isNodeReady, input.nowMs, ready),
     isNodeReady,
-    createdAtMs: momentOf(pod.metadata.creationTimestamp) || 0,
+    createdAtMs: parseTimestampMs(pod.metadata.creationTimestamp) || 0,
     readySinceMs: readySince ?? 0,
     stage: inPlaceStageOf(pod, input.nowMs),
-    mark: markOf(pod),
-    owes: owedMarkOf(pod),
-    isChosenBefore: isChosenBefore(pod, input.hookRuns),
+    mark: getMoveMark(pod),
+    postUpdateMark: getPostUpdateMark(pod),
+    isChosenByBcs: isSelectedForDeletionByBcs(pod, input.hookRuns),
     unresolved,
   };
 }
 
 /** Whether a container restart is pending. The pod may still be serving if no readiness gate is False. */
-export const isChanging = ({ stage }: PodView): boolean => stage.stage === 'restarting';
+export const isRestartPending = ({ stage }: PodView): boolean => stage.stage === 'restarting';
 
 /** Whether a partly updated pod is back in service, so that patching its next container disrupts it again. */
-export const isHalfWay = ({ stage, isServing }: PodView): boolean => stage.stage === 'next' && isServing;
+export const isServingMidUpdate = ({ stage, isServing }: PodView): boolean => stage.stage === 'next' && isServing;
 
 /** Whether the budget can rely on the pod: it is available, with no unresolved write and no pending restart. */
-export const isSpendable = (view: PodView): boolean =>
-  view.isAvailable && view.unresolved === undefined && !isChanging(view);
+export const isUndisrupted = (view: PodView): boolean =>
+  view.isAvailable && view.unresolved === undefined && !isRestartPending(view);
 
 /** The actual state of such a pod is unknown. */
-export const isOnLostNode = ({ pod, isNodeReady }: PodView): boolean => pod.spec.nodeName !== undefined && !isNodeReady;
+export const isOnUnreachableNode = ({ pod, isNodeReady }: PodView): boolean =>
+  pod.spec.nodeName !== undefined && !isNodeReady;
 
 export const isDown = ({ isBroken, isServing }: PodView): boolean => isBroken && !isServing;
 
 /** Whether the pod is down and not merely starting: it has had time to start, or a container reports an error. */
 export const isStuck = (view: PodView, nowMs: number): boolean =>
-  isDown(view) && (view.createdAtMs + BROKEN_AFTER_MS <= nowMs || faultOf(view.pod) !== undefined);
+  isDown(view) && (view.createdAtMs + BROKEN_AFTER_MS <= nowMs || describeContainerFailure(view.pod) !== undefined);

@@ -3,9 +3,9 @@
  * (docs/architecture.md#write-protocol).
  */
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { inPlaceStageOf, mayOpenGate, patchStageOf } from '../../pods/in-place/state.ts';
-import { gateOf, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
-import { markOf, owedMarkOf } from './pod-view.ts';
+import { canOpenReadinessGate, inPlaceStageOf, patchStageOf } from '../../pods/in-place/state.ts';
+import { getReadinessGateState, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
+import { getMoveMark, getPostUpdateMark } from './pod-view.ts';
 import type { Move } from './types.ts';
 
 /**
@@ -13,7 +13,7 @@ import type { Move } from './types.ts';
  * the readiness gate is False, a retry causes no further disruption.
  */
 function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
-  if (gateOf(pod) !== 'closed') return false;
+  if (getReadinessGateState(pod) !== 'closed') return false;
   const stage = inPlaceStageOf(pod, nowMs);
   if (stage.stage === 'grace' && stage.revision === revision) return true;
   const { stage: patched } = patchStageOf(pod, nowMs);
@@ -21,7 +21,7 @@ function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
 }
 
 /** Returns false for disruptive moves. They must be planned again and are never retried on another resourceVersion. */
-export function stillWanted(pod: Pod, move: Move, nowMs: number): boolean {
+export function isMoveStillValid(pod: Pod, move: Move, nowMs: number): boolean {
   if (!('uid' in move) || pod.metadata.uid !== move.uid || !isActive(pod)) return false;
   switch (move.act) {
     case 'patch-images':
@@ -29,9 +29,9 @@ export function stillWanted(pod: Pod, move: Move, nowMs: number): boolean {
     case 'close-gate':
       return !move.spends && !isReady(pod) && revisionOf(pod) !== move.revision;
     case 'open-gate':
-      return mayOpenGate(pod, nowMs);
+      return canOpenReadinessGate(pod, nowMs);
     case 'unmark':
-      return (move.kind === 'updated' ? owedMarkOf(pod) : markOf(pod))?.hookRun === move.hookRun;
+      return (move.kind === 'updated' ? getPostUpdateMark(pod) : getMoveMark(pod))?.hookRun === move.hookRun;
     case 'fence':
     case 'end-hook':
       return false;

@@ -1,8 +1,8 @@
 /** The order in which a GameDeployment deletes pods on scale-in. A GameStatefulSet deletes from the highest ordinal down. */
 import { COST_SORT_METHOD_ANNOTATION, POD_DELETION_COST_ANNOTATION } from '../../well-known-keys.ts';
-import { healthiestLast, isNotReady, isPending, isUnscheduled, placeOf } from './pod-comparators.ts';
+import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
 import type { PodView } from './pod-view.ts';
-import type { NodeFacts } from './types.ts';
+import type { NodeSummary } from './types.ts';
 
 /** Parses a deletion cost into an ascending sort key. A missing or invalid cost sorts last in either direction. */
 function parseCost(text: string | undefined, isDescending = false): number {
@@ -15,7 +15,7 @@ interface CostSources {
   /** The workload's annotations, which set the sort direction for pod costs. */
   annotations: Record<string, string> | undefined;
   /** The nodes by name, with their deletion costs. */
-  nodes: Record<string, NodeFacts>;
+  nodes: Record<string, NodeSummary>;
 }
 
 /**
@@ -31,7 +31,7 @@ interface CostSources {
  * 8. Newer first.
  * 9. Lower UID first, to make the order deterministic.
  */
-export function inScaleInOrder(
+export function sortForScaleIn(
   views: readonly PodView[],
   getPriority: (view: PodView) => number,
   { annotations, nodes }: CostSources,
@@ -42,7 +42,7 @@ export function inScaleInOrder(
   const keyed = views.map((view) => ({
     view,
     priority: getPriority(view),
-    unhealthyScore: placeOf(view, unhealthyCriteria),
+    unhealthyScore: scoreByCriteria(view, unhealthyCriteria),
     nodeCost: parseCost(nodes[view.pod.spec.nodeName ?? '']?.deletionCost),
     podCost: parseCost(view.pod.metadata.annotations?.[POD_DELETION_COST_ANNOTATION], isDescending),
   }));
@@ -53,7 +53,7 @@ export function inScaleInOrder(
       // Two missing costs give Infinity - Infinity = NaN, which is falsy and so counts as a tie.
       a.nodeCost - b.nodeCost ||
       a.podCost - b.podCost ||
-      healthiestLast(a.view, b.view),
+      longestReadyLast(a.view, b.view),
   );
   return keyed.map(({ view }) => view);
 }

@@ -1,22 +1,22 @@
 /** Turns chosen pods into moves, subject to their lifecycle hook and the budget. */
 import {
-  awaitRun,
-  failureOf,
-  gateOfPod,
-  gather,
-  itemOf,
-  markMove,
-  type Passing,
-  type Purpose,
-  type Step,
+  buildHookFailureBlocker,
+  buildMarkMove,
+  buildMoveBase,
+  collectDecisions,
+  evaluatePodHook,
+  type GuardedOperation,
+  type MarkPurpose,
+  type PodDecision,
+  planPendingHook,
 } from './hooks/lifecycle-hooks.ts';
-import type { Planned } from './kind-planner.ts';
+import type { PartialPlan } from './kind-planner.ts';
 import type { PodView } from './pod-view.ts';
-import type { Situation } from './snapshot.ts';
+import type { PlanSnapshot } from './snapshot.ts';
 import type { Move } from './types.ts';
 
 /** A move that must pass a lifecycle hook first. */
-interface GuardedMove extends Passing {
+interface GuardedMove extends GuardedOperation {
   markReason: string;
   /** The move needs no budget. */
   isFree: boolean;
@@ -25,47 +25,56 @@ interface GuardedMove extends Passing {
 }
 
 /** Returns the move if the hook and the budget allow it. Otherwise starts the hook or waits. */
-export function throughGate(snapshot: Situation, view: PodView, guarded: GuardedMove): Step {
+export function planGuardedMove(snapshot: PlanSnapshot, view: PodView, guarded: GuardedMove): PodDecision {
   const { purpose, markReason, isFree, move } = guarded;
-  const hook = gateOfPod(snapshot, view, guarded);
+  const hook = evaluatePodHook(snapshot, view, guarded);
   const { budget } = snapshot;
   switch (hook.state) {
     case 'exempt':
     case 'passed': {
-      const granted = isFree || (view.mark === undefined ? budget.take(view) : budget.spendReserved(view));
+      const granted = isFree || (view.mark === undefined ? budget.take(view) : budget.takeReserved(view));
       return granted ? { move: move() } : {};
     }
     case 'unmarked':
       return view.mark !== undefined || budget.take(view)
-        ? { move: markMove(snapshot, view, purpose, markReason) }
+        ? { move: buildMarkMove(snapshot, view, purpose, markReason) }
         : {};
     case 'waiting':
-      return view.mark === undefined ? {} : awaitRun(snapshot, view, view.mark, hook);
+      return view.mark === undefined ? {} : planPendingHook(snapshot, view, view.mark, hook);
     case 'failed':
-      return { blocker: { reason: 'GateFailed', ...failureOf(snapshot, view, view.mark, hook) } };
+      return { blocker: { reason: 'GateFailed', ...buildHookFailureBlocker(snapshot, view, view.mark, hook) } };
     case 'blocked':
       return { blocker: hook.blocker };
   }
 }
 
 /** Plans the deletion of one pod, either for scale-in or to recreate it at the target revision. */
-export function giveUp(snapshot: Situation, view: PodView, purpose: Purpose, reason: string): Step {
+export function planPodDeletion(
+  snapshot: PlanSnapshot,
+  view: PodView,
+  purpose: MarkPurpose,
+  reason: string,
+): PodDecision {
   const isFree = purpose.kind === 'scale-in' && !view.isServing;
   const cause = purpose.kind === 'update' ? ({ cause: 'update' } as const) : {};
-  const move = (): Move => ({ act: 'delete', ...itemOf(view, reason), spends: view.isServing, ...cause });
-  return throughGate(snapshot, view, { purpose, isInPlace: false, markReason: reason, isFree, move });
+  const move = (): Move => ({ act: 'delete', ...buildMoveBase(view, reason), spends: view.isServing, ...cause });
+  return planGuardedMove(snapshot, view, { purpose, isInPlace: false, markReason: reason, isFree, move });
 }
 
-interface ScaleInPlan extends Planned {
+interface ScaleInPlan extends PartialPlan {
   /** The number of deletes that are waiting only for budget. */
-  short: number;
+  waitingForBudget: number;
 }
 
-export function planScaleIn(snapshot: Situation, views: PodView[], getReason: (view: PodView) => string): ScaleInPlan {
-  const decisions = views.map((view) => giveUp(snapshot, view, { kind: 'scale-in' }, getReason(view)));
+export function planScaleIn(
+  snapshot: PlanSnapshot,
+  views: PodView[],
+  getReason: (view: PodView) => string,
+): ScaleInPlan {
+  const decisions = views.map((view) => planPodDeletion(snapshot, view, { kind: 'scale-in' }, getReason(view)));
   return {
-    short: decisions.filter(({ move, blocker }) => move === undefined && blocker === undefined).length,
-    ...gather(decisions),
+    waitingForBudget: decisions.filter(({ move, blocker }) => move === undefined && blocker === undefined).length,
+    ...collectDecisions(decisions),
   };
 }
 
@@ -73,10 +82,15 @@ export function planScaleIn(snapshot: Situation, views: PodView[], getReason: (v
  * Deletes Failed and Succeeded pods after their backoff, without running hooks. Other creates do not wait for this
  * backoff.
  */
-export function planTerminal({ input }: Situation, views: PodView[]): Move[] {
+export function planTerminalDeletes({ input }: PlanSnapshot, views: PodView[]): Move[] {
   if ((input.failures?.untilMs ?? 0) > input.nowMs) return [];
   return views.map((view) => {
     const detail = view.pod.status?.reason ?? view.pod.status?.phase ?? 'Failed';
-    return { act: 'delete', ...itemOf(view, `it will not run again (${detail})`), spends: false, cause: 'failed' };
+    return {
+      act: 'delete',
+      ...buildMoveBase(view, `it will not run again (${detail})`),
+      spends: false,
+      cause: 'failed',
+    };
   });
 }

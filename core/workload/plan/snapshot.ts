@@ -6,14 +6,14 @@ import { isPercent } from '../../util/int-or-percent.ts';
 import { notImplementedField } from '../not-implemented.ts';
 import { isSuspended } from '../suspension.ts';
 import { Budget } from './budget.ts';
-import type { Numbers } from './limits.ts';
-import { type Groups, groupsOf } from './pod-groups.ts';
-import { type PodView, viewPods } from './pod-view.ts';
+import type { WorkloadLimits } from './limits.ts';
+import { groupPodsByState, type PodGroups } from './pod-groups.ts';
+import { buildPodViews, type PodView } from './pod-view.ts';
 import type { PlanInput, Revision } from './types.ts';
 
-export interface Situation extends Groups {
+export interface PlanSnapshot extends PodGroups {
   input: PlanInput<GameWorkload>;
-  numbers: Numbers;
+  limits: WorkloadLimits;
   views: PodView[];
   /** Active pods that are not at the target revision. */
   old: PodView[];
@@ -23,12 +23,12 @@ export interface Situation extends Groups {
   /** No update starts. Scaling and pod replacement continue. */
   isPaused: boolean;
   /** The update strategy is OnDelete: a pod is updated only when the user deletes it. */
-  isByHand: boolean;
+  isOnDelete: boolean;
   /**
    * While paused, a percentage partition splits new pods between revisions. An integer one creates them all at
    * `stable`.
    */
-  createsByShare: boolean;
+  isPercentPartition: boolean;
   /** The workload is suspended or being deleted, so no pod is created, deleted or updated. */
   isFrozen: boolean;
   revisions: Map<string, Revision>;
@@ -37,7 +37,7 @@ export interface Situation extends Groups {
 
 /** The settings that each kind resolves from its own spec. */
 interface KindSettings {
-  numbers: Numbers;
+  limits: WorkloadLimits;
   /** The unresolved value from the allowance or the spec. */
   partition: IntOrString | undefined;
 }
@@ -53,22 +53,22 @@ function resolveTarget(input: PlanInput<GameWorkload>): { target: string; isPaus
   return { target, isPaused: pausedByUser || allowance?.paused === true || !isCurrent || isBlocked };
 }
 
-export function assess(input: PlanInput<GameWorkload>, { numbers: limits, partition }: KindSettings): Situation {
-  const views = viewPods(input, limits.minReadySeconds);
-  const groups = groupsOf(views);
+export function buildPlanSnapshot(input: PlanInput<GameWorkload>, { limits, partition }: KindSettings): PlanSnapshot {
+  const views = buildPodViews(input, limits.minReadySeconds);
+  const groups = groupPodsByState(views);
   const { active } = groups;
   const { target, isPaused } = resolveTarget(input);
   return {
     input,
-    numbers: limits,
+    limits,
     views,
     ...groups,
     old: active.filter(({ revision }) => revision !== target),
     target,
     stable: input.stableRevision,
     isPaused,
-    isByHand: input.workload.spec.updateStrategy?.type === 'OnDelete',
-    createsByShare: partition !== undefined && isPercent(partition),
+    isOnDelete: input.workload.spec.updateStrategy?.type === 'OnDelete',
+    isPercentPartition: partition !== undefined && isPercent(partition),
     isFrozen: isSuspended(input.workload.metadata) || input.workload.metadata.deletionTimestamp !== undefined,
     revisions: new Map(input.revisions.map((revision) => [revision.name, revision])),
     budget: new Budget(active, limits.replicas - limits.maxUnavailable),

@@ -4,7 +4,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { IntOrString, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
-import type { GateType } from '../../hooks/names.ts';
+import type { LifecycleHookType } from '../../hooks/names.ts';
 
 /**
  * How far the rollout lets pods be updated. The rollout workflow sets it and the workload workflow enforces it. A
@@ -25,7 +25,7 @@ export interface Revision {
 }
 
 /** The Node fields that the planner uses. A deleted or not yet observed Node has no entry. */
-export interface NodeFacts {
+export interface NodeSummary {
   ready: boolean;
   /** Annotation `io.tencent.bcs.dev/node-deletion-cost`, unparsed. */
   deletionCost?: string;
@@ -59,7 +59,7 @@ interface PodItem {
 }
 
 /** A new pod's index, or `isUnnumbered` if the range is exhausted. Both are absent if indexes are disabled. */
-export interface Numbering {
+export interface IndexAssignment {
   index?: number;
   isUnnumbered?: true;
 }
@@ -69,7 +69,7 @@ export interface Numbering {
  */
 export type Move =
   /** `claims` lists the missing PersistentVolumeClaims to create before the pod. */
-  | ({ act: 'create'; pod: string; revision: string; reason: string; claims?: string[] } & Numbering)
+  | ({ act: 'create'; pod: string; revision: string; reason: string; claims?: string[] } & IndexAssignment)
   /**
    * `spends` is false if the pod is not serving. `force` uses grace period 0 and does not wait for the kubelet. `cause`
    * is absent for scale-in, `update` for a recreation and `failed` for a terminal pod.
@@ -102,14 +102,14 @@ export type Move =
   /** Orphans a pod that no longer matches the selector, and removes its marks. */
   | (PodItem & { act: 'release' });
 
-export type Act = Move['act'];
+export type MoveAction = Move['act'];
 
 /**
  * A write that was rejected (`refused`) or whose outcome is unknown. Its pod counts as disrupted until the write is
  * resolved (docs/architecture.md#write-protocol).
  */
-export interface Unresolved {
-  act: Act;
+export interface UnresolvedWrite {
+  act: MoveAction;
   pod: string;
   uid?: string;
   resourceVersion?: string;
@@ -121,12 +121,12 @@ export interface Unresolved {
 }
 
 /** The PersistentVolumeClaim fields that the planner uses. A missing claim has no entry. */
-export interface ClaimFacts {
+export interface ClaimSummary {
   isTerminating: boolean;
 }
 
 /** A pod whose create was issued, but which has not been observed yet. */
-export interface Issued extends Numbering {
+export interface IssuedPod extends IndexAssignment {
   pod: string;
   revision: string;
 }
@@ -135,17 +135,17 @@ export interface Issued extends Numbering {
  * The latest time of each hook command, in epoch milliseconds. Retry and skip apply to the runs that had failed by
  * then. Abort applies to the runs that had started by then.
  */
-export interface GateWord {
+export interface HookCommandTimes {
   retriedAtMs?: number;
   skippedAtMs?: number;
   abortedAtMs?: number;
 }
 
 /** The user's lifecycle hook commands. The inherited fields apply to all pods, and `pods` to single pods by name. */
-export interface GateDecisions extends GateWord {
-  pods?: Record<string, GateWord>;
+export interface HookCommandState extends HookCommandTimes {
+  pods?: Record<string, HookCommandTimes>;
   /** Retries requested with `retry: true` in the spec, which applies to one hook type. */
-  hooks?: Partial<Record<GateType, Pick<GateWord, 'retriedAtMs'>>>;
+  hooks?: Partial<Record<LifecycleHookType, Pick<HookCommandTimes, 'retriedAtMs'>>>;
   /** The target revision and when it became the target (0 if unknown). Older failures belong to an earlier attempt. */
   target?: { revision: string; sinceMs: number };
 }
@@ -177,22 +177,22 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   strays?: Pod[];
   /** Names that a GameStatefulSet needs, but that are taken by pods it does not own. */
   takenNames?: string[];
-  nodes: Record<string, NodeFacts>;
+  nodes: Record<string, NodeSummary>;
   /** The node cache may be out of date, so `nodes` must not be used to justify a force deletion. */
   areNodesStale?: true;
   /** The PersistentVolumeClaims of a GameStatefulSet's pods, by name. */
-  claims?: Record<string, ClaimFacts>;
+  claims?: Record<string, ClaimSummary>;
   hookRuns: HookRun[];
   /** The HookTemplates in the namespace, by name. */
   hookTemplates: Record<string, HookTemplate>;
-  unresolved: Unresolved[];
-  issued: Issued[];
+  unresolved: UnresolvedWrite[];
+  issued: IssuedPod[];
   /** The backoff after rejected creates. A GameStatefulSet uses the per-name backoff in `unresolved` instead. */
   backOff: BackOff;
   /** The backoff for deleting Failed and Succeeded pods. Absent if there were none recently. */
   failures?: BackOff;
   /** The user's retry, skip and abort commands for lifecycle hooks. */
-  gates: GateDecisions;
+  gates: HookCommandState;
   /** All replicas have existed at the same time, even if the status does not record that yet. */
   createdInFull?: true;
   /** No pod of the workload has ever been ready. Absent if one has, or if that is unknown. */

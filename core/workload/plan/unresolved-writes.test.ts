@@ -1,27 +1,27 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { acts, plan, r } from '../../../test/support/fixtures/plans.ts';
+import { aReadyPod, filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { iso, NOW, planInput } from '../../../test/support/fixtures/pods.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
-import type { Unresolved } from './types.ts';
+import type { UnresolvedWrite } from './types.ts';
 
-const unresolvedDelete = ({ metadata: { name, uid } }: Pod): Unresolved => {
+const unresolvedDelete = ({ metadata: { name, uid } }: Pod): UnresolvedWrite => {
   return { act: 'delete', pod: name, uid, resourceVersion: '100', outcome: 'unknown' };
 };
 
 describe('unresolved writes', () => {
   it('counts the pod as disrupted and retries its write first', () => {
-    const pending = r('r1');
+    const pending = aReadyPod('r1');
     const unresolved = [unresolvedDelete(pending)];
     const result = plan({
       spec: { replicas: 3, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1 } },
       unresolved,
-      pods: [r('r1'), pending, r('r1')],
+      pods: [aReadyPod('r1'), pending, aReadyPod('r1')],
     });
-    expect(acts(result, 'delete').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
+    expect(filterMoves(result, 'delete').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
   });
   it('fences the write if the pod is no longer chosen', () => {
-    const pending = r('r2');
+    const pending = aReadyPod('r2');
     const unresolved = [unresolvedDelete(pending)];
     expect(plan({ spec: { replicas: 1 }, unresolved, pods: [pending] }).moves).toMatchObject([
       { act: 'fence', pod: pending.metadata.name },
@@ -30,9 +30,9 @@ describe('unresolved writes', () => {
   it('counts an issued name as a pod and retries its unresolved create', () => {
     const issued = [{ pod: 'lobby-aaaaa', revision: 'r2' }];
     const unresolved = [{ act: 'create' as const, pod: 'lobby-aaaaa', outcome: 'unknown' as const }];
-    const result = plan({ spec: { replicas: 2 }, stableRevision: 'r2', issued, unresolved, pods: [r('r2')] });
+    const result = plan({ spec: { replicas: 2 }, stableRevision: 'r2', issued, unresolved, pods: [aReadyPod('r2')] });
     expect(result.moves).toMatchObject([{ act: 'create', pod: 'lobby-aaaaa' }]);
-    expect(plan({ spec: { replicas: 2 }, stableRevision: 'r2', issued, pods: [r('r2')] }).moves).toEqual([]);
+    expect(plan({ spec: { replicas: 2 }, stableRevision: 'r2', issued, pods: [aReadyPod('r2')] }).moves).toEqual([]);
   });
   it.each([
     ['at the target revision is retired while paused', 'r2', ['lobby-aaaaa'], []],
@@ -41,9 +41,9 @@ describe('unresolved writes', () => {
     const issued = [{ pod: 'lobby-aaaaa', revision }];
     const unresolved = [{ act: 'create' as const, pod: 'lobby-aaaaa', outcome: 'unknown' as const }];
     const allowance = { revision: 'r2', partition: 1, paused: true };
-    const result = plan({ spec: { replicas: 2 }, allowance, issued, unresolved, pods: [r('r1')] });
+    const result = plan({ spec: { replicas: 2 }, allowance, issued, unresolved, pods: [aReadyPod('r1')] });
     expect(result.retired).toEqual(retired);
-    expect(acts(result, 'create')).toMatchObject(created.map((each) => ({ revision: each })));
+    expect(filterMoves(result, 'create')).toMatchObject(created.map((each) => ({ revision: each })));
   });
   it('plans nothing for a workload that is suspended or being deleted', () => {
     const input = planInput({ spec: { replicas: 3 } });

@@ -1,9 +1,9 @@
 /** Resolves pending writes and issued pod names against the observed pods (docs/architecture.md#write-protocol). */
 import type { Pod } from '../../../crds/kubernetes.ts';
-import type { Issued, Move, Unresolved } from './types.ts';
+import type { IssuedPod, Move, UnresolvedWrite } from './types.ts';
 
 /** Builds the record of a create that the workflow keeps until the pod is observed. */
-export const issuedOf = ({ pod, revision, index, isUnnumbered }: Extract<Move, { act: 'create' }>): Issued => ({
+export const toIssuedPod = ({ pod, revision, index, isUnnumbered }: Extract<Move, { act: 'create' }>): IssuedPod => ({
   pod,
   revision,
   ...(index === undefined ? {} : { index }),
@@ -11,7 +11,7 @@ export const issuedOf = ({ pod, revision, index, isUnnumbered }: Extract<Move, {
 });
 
 /** Builds the record of a write that the workflow keeps until the write is resolved. */
-export function unresolvedItem(move: Move, outcome: Unresolved['outcome']): Unresolved {
+export function toUnresolvedWrite(move: Move, outcome: UnresolvedWrite['outcome']): UnresolvedWrite {
   if (move.act === 'create') return { act: move.act, pod: move.pod, outcome };
   return { act: move.act, pod: move.pod, uid: move.uid, resourceVersion: move.resourceVersion, outcome };
 }
@@ -20,7 +20,11 @@ export function unresolvedItem(move: Move, outcome: Unresolved['outcome']): Unre
  * Keeps the writes that could still be applied. A write is conditional on a resourceVersion, so it is resolved once the
  * pod changes or is gone. A create is resolved once its pod is observed or its name is retired.
  */
-export function settleUnresolved(unresolved: Unresolved[], pods: Pod[], retired: readonly string[] = []): Unresolved[] {
+export function pruneUnresolvedWrites(
+  unresolved: UnresolvedWrite[],
+  pods: Pod[],
+  retired: readonly string[] = [],
+): UnresolvedWrite[] {
   const versions = new Map(pods.map(({ metadata }) => [metadata.name, metadata]));
   return unresolved.filter((write) => {
     const observed = versions.get(write.pod);
@@ -33,11 +37,11 @@ export function settleUnresolved(unresolved: Unresolved[], pods: Pod[], retired:
  * Keeps the names whose pods have not been observed. After a consistent read (`isQuorum`), also drops the names whose
  * create succeeded, because those pods must have been deleted since.
  */
-export function settleIssued(
-  issued: Issued[],
+export function pruneIssuedPods(
+  issued: IssuedPod[],
   pods: Pod[],
-  options: { unresolved: Unresolved[]; isQuorum: boolean; retired?: readonly string[] },
-): Issued[] {
+  options: { unresolved: UnresolvedWrite[]; isQuorum: boolean; retired?: readonly string[] },
+): IssuedPod[] {
   const observed = new Set(pods.map(({ metadata }) => metadata.name));
   const pendingCreates = new Set(options.unresolved.filter(({ act }) => act === 'create').map(({ pod }) => pod));
   return issued.filter(({ pod }) => {

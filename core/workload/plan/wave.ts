@@ -7,9 +7,9 @@
  */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { conditionOf, isActive, readySinceMs, revisionOf } from '../../pods/predicates.ts';
-import { momentOf } from '../../util/timestamps.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import { IN_PLACE_STATE_ANNOTATION } from '../../well-known-keys.ts';
-import { spends } from './disruption.ts';
+import { isDisruptiveMove } from './disruption.ts';
 import type { Blocker, Counts, Move, Plan } from './types.ts';
 
 /** The maximum number of disruptive moves in a wave. */
@@ -17,7 +17,7 @@ export const WAVE_SIZE = 200;
 /** The maximum number of moves in an observation's payload. */
 const MAX_MOVES = 1_000;
 /** An observation returns at the latest this long after the last change. */
-export const PARK_LIMIT_MS = 60_000;
+export const OBSERVE_IDLE_TIMEOUT_MS = 60_000;
 
 /**
  * The fraction of the typical time to ready that a partial wave waits for more moves. Evenly spread restarts fill a
@@ -29,17 +29,17 @@ const LINGER_MAX_MS = 60_000;
 /** A lower cap for opening the readiness gates of a small workload, because those pods could already be serving. */
 const OPEN_GATE_LINGER_MAX_MS = 5_000;
 
-export interface WaveView {
+export interface WaveDecisionInput {
   plan: Plan;
   /** The generation or a relevant annotation has changed since the workflow last processed it. */
   isSpecNew: boolean;
   /** The rollout has already been notified that the allowance is reached. */
-  toldReached: boolean;
+  isReachedReported: boolean;
   /** The `getBlockerKey` of the blockers already reported. Empty if there were none. */
-  toldBlocked: string;
+  reportedBlockerKey: string;
   /** The status matches this plan. If it does not, it may be rewritten from `nextStatusAtMs` on. */
-  isShown: boolean;
-  showAtMs: number;
+  isStatusCurrent: boolean;
+  nextStatusAtMs: number;
   /** The earliest time to notify the rollout of new progress. Absent if there is none. */
   progressFromMs?: number;
   /** When this observation first produced a plan with moves. Absent until then. */
@@ -56,13 +56,13 @@ export type WaveDecision =
   | { return: false; untilMs: number };
 
 /** Decides whether the observation returns this plan or keeps waiting. */
-export function shouldReturn(input: WaveView): WaveDecision {
+export function shouldReturn(input: WaveDecisionInput): WaveDecision {
   const { plan, nowMs } = input;
   if (input.isSpecNew) return { return: true, why: 'spec' };
-  if (plan.reached && !input.toldReached) return { return: true, why: 'reached' };
-  if (hasNewVerdict(plan.blockers, input.toldBlocked)) return { return: true, why: 'blocked' };
+  if (plan.reached && !input.isReachedReported) return { return: true, why: 'reached' };
+  if (hasNewUrgentBlocker(plan.blockers, input.reportedBlockerKey)) return { return: true, why: 'blocked' };
   if (!plan.inTransition) return { return: true, why: 'settled' };
-  const idleAtMs = input.changedAtMs + PARK_LIMIT_MS;
+  const idleAtMs = input.changedAtMs + OBSERVE_IDLE_TIMEOUT_MS;
   if (nowMs >= idleAtMs) return { return: true, why: 'idle' };
   const untilMs = Math.min(idleAtMs, plan.lookAgainAtMs ?? Number.POSITIVE_INFINITY);
   if (plan.moves.length === 0) return waitForPods(input, untilMs);
@@ -78,7 +78,7 @@ export function shouldReturn(input: WaveView): WaveDecision {
 const SMALL_WAVE_SIZE = 10;
 
 /** Returns how long the planned moves wait for more moves, or 0 to apply them immediately. */
-function getBatchDelayMs({ plan, usualTimeToReadyMs }: WaveView): number {
+function getBatchDelayMs({ plan, usualTimeToReadyMs }: WaveDecisionInput): number {
   const targetSize = getTargetWaveSize(plan);
   const size = getWeightedWaveSize(plan, targetSize);
   const onlyOpensGates = plan.moves.every(isOpening);
@@ -103,13 +103,8 @@ const isNothingElsePending = (plan: Plan): boolean =>
   !expectsMoreOpenings(plan) && !expectsFreeSlots(plan) && plan.counts.waiting === 0;
 
 /** Waiting for pods can take long, so return early if the status or the rollout's progress is out of date. */
-function waitForPods(input: WaveView, untilMs: number): WaveDecision {
-  const {
-    isShown: isStatusCurrent,
-    showAtMs: nextStatusAtMs,
-    progressFromMs = Number.POSITIVE_INFINITY,
-    nowMs,
-  } = input;
+function waitForPods(input: WaveDecisionInput, untilMs: number): WaveDecision {
+  const { isStatusCurrent, nextStatusAtMs, progressFromMs = Number.POSITIVE_INFINITY, nowMs } = input;
   const reportAtMs = Math.min(isStatusCurrent ? Number.POSITIVE_INFINITY : nextStatusAtMs, progressFromMs);
   return nowMs >= reportAtMs
     ? { return: true, why: 'status' }
@@ -120,9 +115,9 @@ function waitForPods(input: WaveView, untilMs: number): WaveDecision {
  * Selects the moves to apply now. Disruptive moves have a lower limit because they are also passed to the wave's other
  * activities, which must account for them if they plan again.
  */
-export function waveOf(moves: Move[]): Move[] {
+export function selectWave(moves: Move[]): Move[] {
   let disruptive = 0;
-  const fits = (move: Move) => !spends(move) || disruptive++ < WAVE_SIZE;
+  const fits = (move: Move) => !isDisruptiveMove(move) || disruptive++ < WAVE_SIZE;
   return moves.filter(fits).slice(0, MAX_MOVES);
 }
 
@@ -130,7 +125,7 @@ export function waveOf(moves: Move[]): Move[] {
 export const MAX_BLOCKERS = 20;
 const KEY_MESSAGE_LENGTH = 200;
 
-export interface Shown {
+export interface StatusKeyInput {
   generation: number;
   counts: Counts;
   blockers: Blocker[];
@@ -139,7 +134,12 @@ export interface Shown {
 }
 
 /** Two plans with the same key produce the same status. */
-export function shownKey({ generation, counts: { perRevision: _, ...counts }, blockers, hooks }: Shown): string {
+export function computeStatusKey({
+  generation,
+  counts: { perRevision: _, ...counts },
+  blockers,
+  hooks,
+}: StatusKeyInput): string {
   const messages = blockers
     .slice(0, MAX_BLOCKERS)
     .map(({ reason, message }) => `${reason}: ${message.slice(0, KEY_MESSAGE_LENGTH)}`);
@@ -147,7 +147,7 @@ export function shownKey({ generation, counts: { perRevision: _, ...counts }, bl
 }
 
 /** Identifies blockers by their reasons only, so that a different pod name or timestamp causes no new notification. */
-export function blockedKey(blockers: Blocker[]): string {
+export function getBlockerKey(blockers: Blocker[]): string {
   return [...new Set(blockers.map((blocker) => blocker.reason))].sort().join(',');
 }
 
@@ -175,7 +175,7 @@ export function usualTimeToReadyMs(pods: Pod[], revision: string): number {
  */
 function timeToReadyMs(pod: Pod): number {
   const state = pod.metadata.annotations?.[IN_PLACE_STATE_ANNOTATION];
-  if (state === undefined) return (readySinceMs(pod) ?? Number.NaN) - momentOf(pod.metadata.creationTimestamp);
+  if (state === undefined) return (readySinceMs(pod) ?? Number.NaN) - parseTimestampMs(pod.metadata.creationTimestamp);
   const sinceMs = readySinceMs(pod, conditionOf(pod, 'ContainersReady') ?? conditionOf(pod, 'Ready'));
   return sinceMs === undefined ? Number.NaN : sinceMs - imagePatchedAtMs(state, pod);
 }
@@ -184,13 +184,14 @@ function timeToReadyMs(pod: Pod): number {
  * Whether an unreported blocker must be reported immediately. Such a blocker needs user action, or explains the
  * deletion of a pod and disappears with that pod. Routine waits are reported only when nothing else moves.
  */
-export function hasNewVerdict(blockers: Blocker[], reportedBlockerKey: string): boolean {
+export function hasNewUrgentBlocker(blockers: Blocker[], reportedBlockerKey: string): boolean {
   const urgent = blockers.filter(({ reason }) => !ROUTINE_WAIT_REASONS.has(reason));
   const reported = new Set(reportedBlockerKey.split(','));
   return urgent.some(({ reason }) => !reported.has(reason));
 }
 
-export const needsPerson = ({ reason, isNotice }: Blocker): boolean => !ROUTINE_WAIT_REASONS.has(reason) && !isNotice;
+export const isActionableBlocker = ({ reason, isNotice }: Blocker): boolean =>
+  !ROUTINE_WAIT_REASONS.has(reason) && !isNotice;
 
 const ROUTINE_WAIT_REASONS: ReadonlySet<Blocker['reason']> = new Set([
   'PodsNotReady',
@@ -231,5 +232,5 @@ const lingerMs = (usualMs: number, maxMs: number): number =>
 
 function imagePatchedAtMs(state: string, pod: Pod): number {
   const [, updatedAt] = /"updateTimestamp":"([^"]+)"/.exec(state) ?? [];
-  return momentOf(updatedAt ?? pod.metadata.creationTimestamp);
+  return parseTimestampMs(updatedAt ?? pod.metadata.creationTimestamp);
 }

@@ -4,27 +4,27 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
-import { holdfastCommand, inTemporalNamespace } from '../../rollout/command-text.ts';
+import { holdfastCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import type { RolloutView } from '../../rollout/types.ts';
-import { withoutWays } from '../../rollout/view.ts';
+import { withoutResumeHint } from '../../rollout/view.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { notImplementedField, notImplementedHook } from '../not-implemented.ts';
-import { askedPartition } from '../plan/limits.ts';
+import { getActiveSpecPartition } from '../plan/limits.ts';
 import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
 import { isSuspended } from '../suspension.ts';
-import { dated, type FirstMoments, sinceWhen } from './blocked-since.ts';
-import { timestamp } from './message.ts';
-import { waysToResume, waysToSay } from './resume-hint.ts';
+import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
+import { formatRfc3339 } from './message.ts';
+import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
 
 export interface StatusInput {
-  facts: PlanInput<GameWorkload>;
+  planInput: PlanInput<GameWorkload>;
   plan: Plan;
   /** Null if no rollout is open, or if the rollout has not reported its state yet. */
   view: RolloutView | null;
   /** The revision that failed dry-run validation, and the error message. */
   invalid?: { revision: string; message: string; sinceMs?: number };
   /** When each known blocker without its own `sinceMs` was first observed. */
-  since?: FirstMoments;
+  since?: FirstSeenTimes;
   /** Whether moves are in progress. */
   moving: boolean;
   /** Consumed values of the resume annotation, the oldest first. */
@@ -39,7 +39,7 @@ export interface Finding<R extends string = string> {
   message: string;
 }
 
-export interface Outlook {
+export interface WorkloadAssessment {
   workload: GameWorkload;
   plan: Plan;
   view: RolloutView | null;
@@ -64,26 +64,27 @@ const CLOSED_PHASES = new Set<RolloutView['phase']>(['Completed', 'RolledBack', 
 export const isOpenView = (view: RolloutView | null): view is RolloutView =>
   view !== null && !CLOSED_PHASES.has(view.phase);
 
-export function outlookOf(input: StatusInput): Outlook {
-  const { facts, plan, view, invalid, since = {} } = input;
-  const { workload, updateRevision, stableRevision } = facts;
-  const unimplemented = notImplementedField(workload) ?? notImplementedHook(workload, facts.hookTemplates);
+export function assessWorkload(input: StatusInput): WorkloadAssessment {
+  const { planInput, plan, view, invalid, since = {} } = input;
+  const { workload, updateRevision, stableRevision } = planInput;
+  const unimplemented = notImplementedField(workload) ?? notImplementedHook(workload, planInput.hookTemplates);
   const isOpen = isOpenView(view) || updateRevision !== stableRevision;
-  const blockers = plan.blockers.map((blocker) => dated(blocker, since, facts.nowMs));
+  const blockers = plan.blockers.map((blocker) => withFirstSeenTime(blocker, since, planInput.nowMs));
   return {
     workload,
     plan,
     view,
     updateRevision,
     isOpen,
-    isCreating: facts.hasNeverServed === true && plan.resolved.replicas > 0 && plan.counts.ready === 0,
+    isCreating: planInput.hasNeverServed === true && plan.resolved.replicas > 0 && plan.counts.ready === 0,
     notImplemented: unimplemented === null ? null : { reason: 'NotImplemented', message: unimplemented.message },
-    invalid: invalid?.revision === updateRevision ? { reason: 'InvalidTemplate', message: sinceWhen(invalid) } : null,
+    invalid:
+      invalid?.revision === updateRevision ? { reason: 'InvalidTemplate', message: formatBlockedSince(invalid) } : null,
     suspended: describeSuspension(workload, blockers),
     isAborted: view?.phase === 'Aborted',
     pause: appendPauseError(describePause(input), input.pauseTrouble),
     deadline: isOpenView(view) ? describeExceededDeadline(workload, view) : null,
-    blockers: blockers.map((blocker) => ({ ...blocker, message: sinceWhen(blocker) })),
+    blockers: blockers.map((blocker) => ({ ...blocker, message: formatBlockedSince(blocker) })),
     isHeldByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
 }
@@ -93,22 +94,22 @@ function describeSuspension({ metadata }: GameWorkload, blockers: Blocker[]): Fi
   const value = metadata.annotations?.[SUSPEND_ANNOTATION];
   const message = `No pod is moved or replaced while the annotation holdfast.dev/suspend is "${value}": remove it to go on`;
   const { sinceMs } = blockers.find(({ reason }) => reason === 'Suspended') ?? {};
-  return { reason: 'Suspended', message: sinceWhen({ message, sinceMs }) };
+  return { reason: 'Suspended', message: formatBlockedSince({ message, sinceMs }) };
 }
 
 /** An exceeded progress deadline does not stop the rollout. The user decides whether to keep waiting. */
 function describeExceededDeadline(workload: GameWorkload, { blocked, temporalNamespace }: RolloutView): Finding | null {
   if (blocked === undefined) return null;
   const cause = blocked.message.replace(/[.\s]+$/, '');
-  const abort = holdfastCommand('abort', workload, ...inTemporalNamespace(temporalNamespace));
+  const abort = holdfastCommand('abort', workload, ...temporalNamespaceFlags(temporalNamespace));
   const rollbackHint = `roll back with \`${abort}\``;
   const message = `${cause}; the rollout keeps trying: change the template, or ${rollbackHint}`;
-  return { ...blocked, message: sinceWhen({ ...blocked, message }) };
+  return { ...blocked, message: formatBlockedSince({ ...blocked, message }) };
 }
 
 /** Also true at zero replicas if a partition is set, because it will apply to pods created later. */
-const partitionKeepsOldPods = ({ facts, plan: { resolved } }: StatusInput): boolean =>
-  resolved.partition > 0 || (resolved.replicas === 0 && askedPartition(facts) !== undefined);
+const partitionKeepsOldPods = ({ planInput, plan: { resolved } }: StatusInput): boolean =>
+  resolved.partition > 0 || (resolved.replicas === 0 && getActiveSpecPartition(planInput) !== undefined);
 
 const hasStepsLeft = (view: RolloutView | null): boolean => view !== null && view.stepIndex < view.stepCount;
 
@@ -116,15 +117,15 @@ const appendPauseError = (pause: Finding<PauseReason> | null, error: string | un
   pause === null || error === undefined ? pause : { ...pause, message: `${pause.message}. ${error}` };
 
 /** The rollout's own pause takes precedence over `paused: true`, which BCS users also set during a canary pause. */
-function describePause({ facts, view }: StatusInput): Finding<PauseReason> | null {
+function describePause({ planInput, view }: StatusInput): Finding<PauseReason> | null {
   const pause = isOpenView(view) ? view.pause : undefined;
-  const isPausedBySpec = facts.workload.spec.updateStrategy?.paused === true;
+  const isPausedBySpec = planInput.workload.spec.updateStrategy?.paused === true;
   if (isOpenView(view) && pause !== undefined && !(isPausedBySpec && pause.reason === 'PausedByUser')) {
-    return { reason: pause.reason, message: describeRolloutPause(facts, view, pause) };
+    return { reason: pause.reason, message: describeRolloutPause(planInput, view, pause) };
   }
   if (!isPausedBySpec) return null;
-  const since = pause === undefined ? '' : ` since ${timestamp(pause.startedAtMs)}`;
-  const message = `Updates are paused${since} by spec.updateStrategy.paused: true; scaling and healing go on until it is set to false`;
+  const since = pause === undefined ? '' : ` since ${formatRfc3339(pause.startedAtMs)}`;
+  const message = `Updates are paused${since} by spec.updateStrategy.paused: true; scaling and pod replacement continue`;
   return { reason: 'PausedByUser', message };
 }
 
@@ -134,15 +135,15 @@ function describeRolloutPause(
   { reason, startedAtMs, endsAtMs }: NonNullable<RolloutView['pause']>,
 ): string {
   const { stepIndex, stepCount, message, temporalNamespace } = view;
-  const resumeHint = waysToResume(workload, updateRevision, view);
+  const resumeHint = formatResumeOptions(workload, updateRevision, view);
   // Only the rollout's message has the cause of the pause. Keep that, and replace its hint with full commands.
-  const cause = withoutWays(message).replace(/[.\s]+$/, '');
+  const cause = withoutResumeHint(message).replace(/[.\s]+$/, '');
   if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return `${cause}; resume with ${resumeHint}`;
   if (reason === 'PausedByStepBasedHook') {
-    const retry = waysToSay(workload, 'retry', { step: stepIndex, temporalNamespace });
+    const retry = formatCommandHint(workload, 'retry', { step: stepIndex, temporalNamespace });
     return `${cause}; run the hook again with ${retry}, or skip it with ${resumeHint}`;
   }
-  const since = `Step ${stepIndex} of ${stepCount} is paused since ${timestamp(startedAtMs)}`;
-  if (endsAtMs !== undefined) return `${since} until ${timestamp(endsAtMs)}; end it now with ${resumeHint}`;
+  const since = `Step ${stepIndex} of ${stepCount} is paused since ${formatRfc3339(startedAtMs)}`;
+  if (endsAtMs !== undefined) return `${since} until ${formatRfc3339(endsAtMs)}; end it now with ${resumeHint}`;
   return `${since} and waits for a user; resume with ${resumeHint}`;
 }

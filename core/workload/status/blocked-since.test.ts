@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Blocker } from '../plan/types.ts';
-import { dated, firstMoments, momentsToldBy, sinceWhen } from './blocked-since.ts';
-import { bytesOf } from './message.ts';
+import { formatBlockedSince, parseFirstSeenTimes, updateFirstSeenTimes, withFirstSeenTime } from './blocked-since.ts';
+import { utf8ByteLength } from './message.ts';
 
 const AT = Date.parse('2026-11-30T12:00:00.400Z');
 
@@ -12,20 +12,22 @@ it.each([
   ['Unknown start.', 0, 'Unknown start.'],
   ['Unknown start.', Number.NaN, 'Unknown start.'],
 ])('%s %s', (message, sinceMs, want) => {
-  expect(sinceWhen({ message, sinceMs })).toBe(want);
+  expect(formatBlockedSince({ message, sinceMs })).toBe(want);
 });
 
 it('adds the pod name if the message lacks it', () => {
-  const message = sinceWhen({ message: 'HookTemplate b is missing.', pod: 'lobby-a', sinceMs: AT });
+  const message = formatBlockedSince({ message: 'HookTemplate b is missing.', pod: 'lobby-a', sinceMs: AT });
   expect(message).toBe('HookTemplate b is missing (pod lobby-a, since 2026-11-30T12:00:00Z).');
   const condition = { type: 'Ready', status: 'False' as const, reason: 'HookTemplateMissing', message };
-  expect(momentsToldBy([condition])).toEqual({ HookTemplateMissing: Date.parse('2026-11-30T12:00:00Z') });
-  expect(sinceWhen({ message: 'Pod lobby-a waits.', pod: 'lobby-a', sinceMs: AT })).not.toContain('pod lobby-a,');
+  expect(parseFirstSeenTimes([condition])).toEqual({ HookTemplateMissing: Date.parse('2026-11-30T12:00:00Z') });
+  expect(formatBlockedSince({ message: 'Pod lobby-a waits.', pod: 'lobby-a', sinceMs: AT })).not.toContain(
+    'pod lobby-a,',
+  );
 });
 
 it('truncates a long message and keeps the timestamp', () => {
-  const message = sinceWhen({ message: 'exceeded quota '.repeat(100), sinceMs: AT });
-  expect(bytesOf(message)).toBeLessThanOrEqual(1024);
+  const message = formatBlockedSince({ message: 'exceeded quota '.repeat(100), sinceMs: AT });
+  expect(utf8ByteLength(message)).toBeLessThanOrEqual(1024);
   expect(message).toMatch(/…\s\(since 2026-11-30T12:00:00Z\)\.$/);
 });
 
@@ -33,16 +35,16 @@ describe('the first-seen time of a blocker', () => {
   const blocker = (reason: Blocker['reason'], sinceMs?: number): Blocker => ({ reason, message: 'No.', sinceMs });
 
   it('is kept from the first observation until the blocker clears', () => {
-    const first = firstMoments([blocker('PodCreateFailed')], undefined, 1_000);
-    const second = firstMoments([blocker('PodCreateFailed'), blocker('MoveRefused')], first, 2_000);
+    const first = updateFirstSeenTimes([blocker('PodCreateFailed')], undefined, 1_000);
+    const second = updateFirstSeenTimes([blocker('PodCreateFailed'), blocker('MoveRefused')], first, 2_000);
     expect(second).toEqual({ PodCreateFailed: 1_000, MoveRefused: 2_000 });
-    const third = firstMoments([blocker('MoveRefused')], second, 3_000);
+    const third = updateFirstSeenTimes([blocker('MoveRefused')], second, 3_000);
     expect(third).toEqual({ MoveRefused: 2_000 });
-    expect(firstMoments([blocker('PodCreateFailed')], third, 4_000)).toEqual({ PodCreateFailed: 4_000 });
+    expect(updateFirstSeenTimes([blocker('PodCreateFailed')], third, 4_000)).toEqual({ PodCreateFailed: 4_000 });
   });
 
   it('is tracked only for blockers without their own sinceMs', () => {
-    expect(firstMoments([blocker('GateWaiting', 500), blocker('GateFailed', 0)], {}, 1_000)).toEqual({
+    expect(updateFirstSeenTimes([blocker('GateWaiting', 500), blocker('GateFailed', 0)], {}, 1_000)).toEqual({
       GateFailed: 1_000,
     });
   });
@@ -52,7 +54,7 @@ describe('the first-seen time of a blocker', () => {
     ['the tracked time otherwise', blocker('PodCreateFailed'), { PodCreateFailed: 700 }, 700],
     ['the current time for a new blocker', blocker('PodCreateFailed'), {}, 1_000],
   ])('is %s', (_, given, firstSeen, want) => {
-    expect(dated(given, firstSeen, 1_000).sinceMs).toBe(want);
+    expect(withFirstSeenTime(given, firstSeen, 1_000).sinceMs).toBe(want);
   });
 
   it('is parsed from stored conditions', () => {
@@ -60,7 +62,7 @@ describe('the first-seen time of a blocker', () => {
       { type: 'Ready', status: 'False' as const, reason: 'FailedScale', message: 'No (since 2026-11-30T12:00:00Z).' },
       { type: 'Paused', status: 'False' as const, reason: 'NotPaused', message: 'Nothing is paused.' },
     ];
-    expect(momentsToldBy(conditions)).toEqual({ FailedScale: Date.parse('2026-11-30T12:00:00Z') });
-    expect(momentsToldBy(undefined)).toEqual({});
+    expect(parseFirstSeenTimes(conditions)).toEqual({ FailedScale: Date.parse('2026-11-30T12:00:00Z') });
+    expect(parseFirstSeenTimes(undefined)).toEqual({});
   });
 });

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../../crds/kubernetes.ts';
-import { ROWS } from '../../../test/support/fixtures/condition-cases.ts';
-import { DUE, makeConditions, makeInput, makeView, NOW_MS } from '../../../test/support/fixtures/status.ts';
+import { CONDITION_CASES } from '../../../test/support/fixtures/condition-cases.ts';
+import { makeConditions, makeInput, makeView, NOW_MS, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import type { Blocker } from '../plan/types.ts';
-import { bytesOf } from './message.ts';
-import { BLOCKING } from './reasons.ts';
+import { utf8ByteLength } from './message.ts';
+import { BLOCKER_REASONS } from './reasons.ts';
 
 describe('computeConditions', () => {
-  it.each(ROWS)('%s', (_name, input, ready, available, progressing, paused, degraded, stalled) => {
+  it.each(CONDITION_CASES)('%s', (_name, input, ready, available, progressing, paused, degraded, stalled) => {
     const actual = Object.fromEntries(
       makeConditions(input).map(({ type, status, reason }) => [type, `${status}/${reason}`]),
     );
@@ -22,10 +22,10 @@ describe('computeConditions', () => {
     });
   });
 
-  it.each(ROWS)('messages are single lines of at most 1 KiB: %s', (_name, input) => {
+  it.each(CONDITION_CASES)('messages are single lines of at most 1 KiB: %s', (_name, input) => {
     for (const { message = '', observedGeneration } of makeConditions(input)) {
       expect(message).toMatch(/^[^\n]+[.!?…]$/);
-      expect(bytesOf(message)).toBeLessThanOrEqual(1024);
+      expect(utf8ByteLength(message)).toBeLessThanOrEqual(1024);
       expect(observedGeneration).toBe(7);
     }
   });
@@ -53,7 +53,7 @@ it.each(['GateFailed', 'GateWaiting', 'PodsNotReady'] as const)('%s includes its
 });
 
 describe('the start time in a condition message', () => {
-  const reasons = Object.keys(BLOCKING) as Blocker['reason'][];
+  const reasons = Object.keys(BLOCKER_REASONS) as Blocker['reason'][];
 
   it.each(reasons)('is the first-seen time for %s', (reason) => {
     const annotations: Record<string, string> = reason === 'Suspended' ? { [SUSPEND_ANNOTATION]: 'true' } : {};
@@ -66,7 +66,7 @@ describe('the start time in a condition message', () => {
   it('is included for an invalid template and an exceeded deadline', () => {
     const invalid = { revision: 'lobby-new', message: 'No.', sinceMs: NOW_MS - 60_000 };
     const blocked = { reason: 'ProgressDeadlineExceeded' as const, message: 'It waits', sinceMs: NOW_MS - 60_000 };
-    const messages = [makeInput(DUE, { invalid }), makeInput(DUE, { view: makeView({ blocked }) })].map(
+    const messages = [makeInput(ROLLOUT_DUE, { invalid }), makeInput(ROLLOUT_DUE, { view: makeView({ blocked }) })].map(
       (input) => makeConditions(input).find(({ type }) => type === 'Stalled')?.message,
     );
     const hint =

@@ -1,16 +1,16 @@
 /**
  * Computes the conditions of a game workload, with one function per type. See docs/reference/conditions.md.
  *
- * Keep the wording of messages that can appear without an open rollout. workers/watchers/staleness.ts compares the
- * stored status with a recomputed one, so after an upgrade every workload with a reworded message would be reconciled.
+ * workers/watchers/staleness.ts compares the stored status with a recomputed one, so rewording a message reconciles
+ * every workload that shows it once after the upgrade.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import type { Blocker } from '../plan/types.ts';
-import type { Finding, Outlook } from './assessment.ts';
-import { sentence, timestamp } from './message.ts';
-import { waysToSay } from './resume-hint.ts';
+import type { Finding, WorkloadAssessment } from './assessment.ts';
+import { formatRfc3339, formatStatusMessage } from './message.ts';
+import { formatCommandHint } from './resume-hint.ts';
 
 interface ConditionResult extends Finding {
   status: ConditionStatus;
@@ -40,8 +40,8 @@ const USER_ACTION_REASONS: Blocker['reason'][] = [
 const needsUserAction = ({ reason, isNotice }: Blocker): boolean => USER_ACTION_REASONS.includes(reason) && !isNotice;
 
 /** `previous` supplies the lastTransitionTime of conditions whose status is unchanged. */
-export function conditionsOf(
-  assessment: Outlook,
+export function computeConditions(
+  assessment: WorkloadAssessment,
   previous: Condition[],
   generation: number,
   nowMs: number,
@@ -73,14 +73,14 @@ export function toCondition(
     type,
     status,
     reason,
-    message: sentence(message),
-    lastTransitionTime: since ?? timestamp(nowMs),
+    message: formatStatusMessage(message),
+    lastTransitionTime: since ?? formatRfc3339(nowMs),
     observedGeneration: generation,
   };
 }
 
 /** Returns the cause that a user would have to address first, or null if the workload is ready. */
-function findNotReadyCause(assessment: Outlook): Finding | null {
+function findNotReadyCause(assessment: WorkloadAssessment): Finding | null {
   const { plan, isOpen, pause, blockers, isHeldByPartition } = assessment;
   const cause = assessment.notImplemented ?? assessment.invalid ?? assessment.suspended ?? describeAbort(assessment);
   if (cause !== null) return cause;
@@ -93,7 +93,7 @@ function findNotReadyCause(assessment: Outlook): Finding | null {
   return { reason: 'PodsNotReady', message: describeAvailability(assessment) };
 }
 
-function computeReady(assessment: Outlook): ConditionResult {
+function computeReady(assessment: WorkloadAssessment): ConditionResult {
   const cause = findNotReadyCause(assessment);
   if (cause !== null) return { status: 'False', ...cause };
   const message = `${describeAllAvailable(assessment.plan.resolved.replicas)} and no rollout is open`;
@@ -102,12 +102,12 @@ function computeReady(assessment: Outlook): ConditionResult {
 
 const describeAllAvailable = (replicas: number): string =>
   replicas === 0
-    ? 'No pods are asked for'
+    ? 'The workload is scaled to zero'
     : replicas === 1
       ? 'The pod is available'
       : `All ${replicas} pods are available`;
 
-function computeAvailable(assessment: Outlook): ConditionResult {
+function computeAvailable(assessment: WorkloadAssessment): ConditionResult {
   const { counts, resolved } = assessment.plan;
   const isEnough = counts.available >= resolved.replicas - resolved.maxUnavailable;
   return {
@@ -117,10 +117,10 @@ function computeAvailable(assessment: Outlook): ConditionResult {
   };
 }
 
-const describeAvailability = ({ plan: { counts, resolved } }: Outlook): string =>
+const describeAvailability = ({ plan: { counts, resolved } }: WorkloadAssessment): string =>
   `${counts.available} of ${resolved.replicas} pods are available`;
 
-function computeProgressing(assessment: Outlook): ConditionResult {
+function computeProgressing(assessment: WorkloadAssessment): ConditionResult {
   const failed =
     assessment.invalid ?? describeAbort(assessment) ?? assessment.deadline ?? findCreationFailure(assessment);
   if (failed !== null) return { status: 'False', reason: failed.reason, message: failed.message };
@@ -134,20 +134,20 @@ function computeProgressing(assessment: Outlook): ConditionResult {
   };
 }
 
-const findCreationFailure = ({ blockers }: Outlook): Finding | null =>
+const findCreationFailure = ({ blockers }: WorkloadAssessment): Finding | null =>
   blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'ProgressDeadlineExceeded') ?? null;
 
-function describeAbort({ isAborted, workload, updateRevision, view }: Outlook): Finding | null {
+function describeAbort({ isAborted, workload, updateRevision, view }: WorkloadAssessment): Finding | null {
   if (!isAborted) return null;
   const cause = view?.abortedBecause === undefined ? '' : ` because ${view.abortedBecause}`;
-  const retry = waysToSay(workload, 'retry', { temporalNamespace: view?.temporalNamespace });
+  const retry = formatCommandHint(workload, 'retry', { temporalNamespace: view?.temporalNamespace });
   return {
     reason: 'RolloutAborted',
     message: `The rollout to ${updateRevision} was aborted${cause} and pods return to the stable revision; change the template, or start again with ${retry}`,
   };
 }
 
-function rolloutInProgress({ view, blockers, plan, updateRevision }: Outlook): Finding {
+function rolloutInProgress({ view, blockers, plan, updateRevision }: WorkloadAssessment): Finding {
   const summary = view?.message || `Rollout to ${updateRevision}`;
   const detail = blockers[0]?.message ?? `${plan.counts.updated} of ${plan.resolved.replicas} pods are updated`;
   return { reason: 'RolloutInProgress', message: `${summary.replace(/[.\s]+$/, '')}: ${detail}` };
@@ -156,7 +156,7 @@ function rolloutInProgress({ view, blockers, plan, updateRevision }: Outlook): F
 const partitionPath = (workload: GameWorkload): string =>
   `spec.updateStrategy.${isGameStatefulSet(workload) ? 'rollingUpdate.' : ''}partition`;
 
-function partitionReached({ plan, updateRevision, workload }: Outlook): Finding {
+function partitionReached({ plan, updateRevision, workload }: WorkloadAssessment): Finding {
   const { replicas, partition } = plan.resolved;
   const path = partitionPath(workload);
   const message =
@@ -166,32 +166,32 @@ function partitionReached({ plan, updateRevision, workload }: Outlook): Finding 
   return { reason: 'PartitionReached', message };
 }
 
-const initialCreation = (assessment: Outlook): Finding => ({
+const initialCreation = (assessment: WorkloadAssessment): Finding => ({
   reason: 'RolloutInProgress',
-  message: `The first pods are on their way: ${describeAvailability(assessment)}`,
+  message: `Creating the initial pods: ${describeAvailability(assessment)}`,
 });
 
-const rolloutCompleted = ({ updateRevision }: Outlook): Finding => ({
+const rolloutCompleted = ({ updateRevision }: WorkloadAssessment): Finding => ({
   reason: 'RolloutCompleted',
-  message: `All pods are to run ${updateRevision}, and its rollout is completed`,
+  message: `The rollout to ${updateRevision} is complete`,
 });
 
-const computePaused = ({ pause }: Outlook): ConditionResult =>
+const computePaused = ({ pause }: WorkloadAssessment): ConditionResult =>
   pause === null
     ? { status: 'False', reason: 'NotPaused', message: 'Nothing is paused' }
     : { status: 'True', ...pause };
 
-function computeDegraded(assessment: Outlook): ConditionResult {
+function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
   const { blockers, pause } = assessment;
   const blocker = blockers.find(({ reason }) => DEGRADED_REASONS.includes(reason));
   if (blocker !== undefined) return { status: 'True', reason: blocker.reason, message: blocker.message };
   if (pause?.reason === 'PausedByStepBasedHook')
     return { status: 'True', reason: 'GateFailed', message: pause.message };
-  return { status: 'False', reason: 'AsExpected', message: 'Hooks and updates work as the spec asks' };
+  return { status: 'False', reason: 'AsExpected', message: 'No hook or update has failed' };
 }
 
 /** Present only if a user must intervene, because kstatus treats Stalled as failure. Planned pauses do not count. */
-function computeStalled(assessment: Outlook): ConditionResult | null {
+function computeStalled(assessment: WorkloadAssessment): ConditionResult | null {
   const { blockers, pause } = assessment;
   const cause =
     assessment.notImplemented ??

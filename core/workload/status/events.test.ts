@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { GameDeploymentStatus } from '../../../crds/game-deployment.ts';
 import { makeInput, makeView, NOW_MS } from '../../../test/support/fixtures/status.ts';
 import type { StatusInput } from './assessment.ts';
-import { transitionsOf } from './events.ts';
+import { computeStatusEvents } from './events.ts';
 import { computeStatus } from './status.ts';
 
 const steps = { updateStrategy: { canary: { steps: [{ partition: 3 }, { pause: {} }] } } };
@@ -13,9 +13,12 @@ const stepTwo = makeInput(due, { view: makeView({ stepIndex: 1, pause }) });
 /** Returns the type and reason of each event. The first status is the previous status of the second. */
 function eventsBetween(first: StatusInput | null, second: StatusInput, lastRolloutTarget?: string): string[] {
   const previous: GameDeploymentStatus = first === null ? {} : computeStatus(first);
-  const { workload } = second.facts;
-  const next = computeStatus({ ...second, facts: { ...second.facts, workload: { ...workload, status: previous } } });
-  return transitionsOf(previous, next, lastRolloutTarget).map(({ type, reason }) => `${type} ${reason}`);
+  const { workload } = second.planInput;
+  const next = computeStatus({
+    ...second,
+    planInput: { ...second.planInput, workload: { ...workload, status: previous } },
+  });
+  return computeStatusEvents(previous, next, lastRolloutTarget).map(({ type, reason }) => `${type} ${reason}`);
 }
 
 describe('computeStatusEvents', () => {
@@ -90,7 +93,7 @@ describe('computeStatusEvents', () => {
   describe('for a rollout that finished between two status writes', () => {
     const before = makeInput({ facts: { updateRevision: 'lobby-old', stableRevision: 'lobby-old' } });
     const after = makeInput();
-    const { updateRevision } = after.facts;
+    const { updateRevision } = after.planInput;
 
     it('emits the start and completion events', () => {
       expect(eventsBetween(before, after, updateRevision)).toEqual([

@@ -2,7 +2,7 @@
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 
-export interface Transition {
+export interface StatusEvent {
   type: 'Normal' | 'Warning';
   reason: string;
   message: string;
@@ -14,11 +14,11 @@ const FAILED_PROGRESS = new Set(['ProgressDeadlineExceeded', 'RolloutAborted', '
  * Returns the events for a status change in logical order, without duplicate messages. `lastRolloutTarget` is the
  * target revision of the most recent rollout.
  */
-export function transitionsOf(
+export function computeStatusEvents(
   previous: GameWorkloadStatus,
   next: GameWorkloadStatus,
   lastRolloutTarget?: string,
-): Transition[] {
+): StatusEvent[] {
   const hadRollout = hasTargetChanged(previous, next) && next.updateRevision === lastRolloutTarget;
   const before = byType(previous.conditions);
   const after = byType(next.conditions);
@@ -40,13 +40,13 @@ const byType = (conditions: Condition[] = []): Record<string, Condition | undefi
 const hasChanged = (before: Condition | undefined, after: Condition): boolean =>
   before?.status !== after.status || before.reason !== after.reason;
 
-const event = (type: Transition['type'], reason: string, message = ''): Transition[] => [{ type, reason, message }];
+const event = (type: StatusEvent['type'], reason: string, message = ''): StatusEvent[] => [{ type, reason, message }];
 
 const hasTargetChanged = (previous: GameWorkloadStatus, next: GameWorkloadStatus): boolean =>
   previous.updateRevision !== undefined && previous.updateRevision !== next.updateRevision;
 
 /** A fast rollout can finish before any status write reports its start (docs/adr/0018). */
-function rolloutStarted(previous: GameWorkloadStatus, next: GameWorkloadStatus, hadRollout: boolean): Transition[] {
+function rolloutStarted(previous: GameWorkloadStatus, next: GameWorkloadStatus, hadRollout: boolean): StatusEvent[] {
   const { updateRevision, currentRevision } = next;
   const isFinished = hadRollout && updateRevision === currentRevision;
   const from = isFinished ? previous.currentRevision : currentRevision;
@@ -55,7 +55,7 @@ function rolloutStarted(previous: GameWorkloadStatus, next: GameWorkloadStatus, 
 }
 
 /** Uses the same event reason as the BCS operators. */
-function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): Transition[] {
+function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): StatusEvent[] {
   const { currentStepIndex } = next;
   if (currentStepIndex === undefined || currentStepIndex === previous.currentStepIndex) return [];
   const from = previous.currentStepIndex === undefined ? '' : ` from ${previous.currentStepIndex}`;
@@ -69,7 +69,7 @@ const UNPLANNED_PAUSE_REASONS: ReadonlySet<string> = new Set([
 ]);
 
 /** An abort also ends a pause, but must not emit RolloutResumed. */
-function pauseChanged(before: Condition | undefined, after: Condition | undefined, isAborted: boolean): Transition[] {
+function pauseChanged(before: Condition | undefined, after: Condition | undefined, isAborted: boolean): StatusEvent[] {
   if (after === undefined || !hasChanged(before, after)) return [];
   if (after.status === 'True') {
     const isUnplanned = UNPLANNED_PAUSE_REASONS.has(after.reason ?? '');
@@ -83,7 +83,7 @@ function progressChanged(
   before: Condition | undefined,
   after: Condition | undefined,
   hadRollout: boolean,
-): Transition[] {
+): StatusEvent[] {
   if (after === undefined) return [];
   const { reason = '', message } = after;
   const isEnd = reason === 'PartitionReached' || (reason === 'RolloutCompleted' && before !== undefined);
@@ -92,14 +92,14 @@ function progressChanged(
   return isEnd ? event('Normal', reason, message) : [];
 }
 
-const becameTrue = (before: Condition | undefined, after: Condition | undefined): Transition[] =>
+const becameTrue = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
   after?.status === 'True' && hasChanged(before, after) ? event('Warning', after.reason ?? '', after.message) : [];
 
 /** RevisionMissing is the only Stalled reason that does not get an event from another condition. */
-const revisionMissing = (before: Condition | undefined, after: Condition | undefined): Transition[] =>
+const revisionMissing = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
   after?.reason === 'RevisionMissing' ? becameTrue(before, after) : [];
 
-const notImplemented = (before: Condition | undefined, after: Condition | undefined): Transition[] =>
+const notImplemented = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
   after?.reason === 'NotImplemented' && hasChanged(before, after)
     ? event('Warning', 'NotImplemented', after.message)
     : [];

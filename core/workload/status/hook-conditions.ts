@@ -3,11 +3,11 @@ import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { PodHookCondition } from '../../../crds/workload-status.ts';
-import type { GateType } from '../../hooks/names.ts';
+import type { LifecycleHookType } from '../../hooks/names.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { shortHash } from '../../util/hash.ts';
-import { gateOfMark } from '../plan/hooks/pod-hooks.ts';
-import { markOf, owedMarkOf } from '../plan/pod-view.ts';
+import { getHookTypeForMark } from '../plan/hooks/pod-hooks.ts';
+import { getMoveMark, getPostUpdateMark } from '../plan/pod-view.ts';
 
 type Conditions = Pick<
   GameWorkloadStatus,
@@ -16,7 +16,8 @@ type Conditions = Pick<
 
 export function hookConditions(pods: Pod[], hookRuns: HookRun[], previous: Conditions): Conditions {
   const runs = new Map(hookRuns.map((run) => [run.metadata.name, run]));
-  const list = (gate: GateType, before: PodHookCondition[] = []) => buildHookList({ pods, runs, gate }, before);
+  const list = (gate: LifecycleHookType, before: PodHookCondition[] = []) =>
+    buildHookList({ pods, runs, gate }, before);
   return {
     preDeleteHookCondition: list('predelete', previous.preDeleteHookCondition),
     preInplaceHookCondition: list('preinplace', previous.preInplaceHookCondition),
@@ -25,7 +26,7 @@ export function hookConditions(pods: Pod[], hookRuns: HookRun[], previous: Condi
 }
 
 /** Hashes the three lists for change detection. Undefined if all are empty. */
-export function hooksKey(pods: Pod[], hookRuns: HookRun[]): string | undefined {
+export function hashHookConditions(pods: Pod[], hookRuns: HookRun[]): string | undefined {
   const lists = Object.values(hookConditions(pods, hookRuns, {}));
   return lists.every((list) => list.length === 0) ? undefined : shortHash(JSON.stringify(lists));
 }
@@ -33,7 +34,7 @@ export function hooksKey(pods: Pod[], hookRuns: HookRun[]): string | undefined {
 interface HookListInput {
   pods: Pod[];
   runs: Map<string, HookRun>;
-  gate: GateType;
+  gate: LifecycleHookType;
 }
 
 /** Pods that were already listed keep their order. New pods follow, sorted by name. */
@@ -45,9 +46,9 @@ function buildHookList({ pods, runs, gate }: HookListInput, previous: PodHookCon
     .sort((left, right) => positionOf(left) - positionOf(right) || (left.podName < right.podName ? -1 : 1));
 }
 
-function conditionOfPod(pod: Pod, runs: Map<string, HookRun>, gate: GateType): PodHookCondition[] {
-  const mark = gate === 'postinplace' ? owedMarkOf(pod) : markOf(pod);
-  if (mark === undefined || gateOfMark(mark) !== gate || isTerminating(pod)) return [];
+function conditionOfPod(pod: Pod, runs: Map<string, HookRun>, gate: LifecycleHookType): PodHookCondition[] {
+  const mark = gate === 'postinplace' ? getPostUpdateMark(pod) : getMoveMark(pod);
+  if (mark === undefined || getHookTypeForMark(mark) !== gate || isTerminating(pod)) return [];
   const run = runs.get(mark.hookRun);
   // The post-update hook is not pending until the update has finished and its HookRun exists.
   if (run === undefined && gate === 'postinplace') return [];

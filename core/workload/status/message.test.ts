@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { bytesOf, cutToBytes, either, sentence, timestamp } from './message.ts';
+import { formatRfc3339, formatStatusMessage, joinWithOr, truncateToBytes, utf8ByteLength } from './message.ts';
 
 describe('formatStatusMessage', () => {
   it.each([
@@ -7,20 +7,20 @@ describe('formatStatusMessage', () => {
     ['ends already!', 'ends already!'],
     ['', ''],
   ])('formats %j as %j', (text, want) => {
-    expect(sentence(text)).toBe(want);
+    expect(formatStatusMessage(text)).toBe(want);
   });
 
   it.each(['x', 'ä', '€', '😀'])('truncates repeated %s to 1 KiB of UTF-8', (character) => {
-    const truncated = sentence(character.repeat(2000));
+    const truncated = formatStatusMessage(character.repeat(2000));
     expect(Buffer.byteLength(truncated)).toBeLessThanOrEqual(1024);
     expect(Buffer.byteLength(truncated)).toBeGreaterThan(1015);
     expect(truncated.endsWith('…')).toBe(true);
-    expect(bytesOf(truncated)).toBe(Buffer.byteLength(truncated));
+    expect(utf8ByteLength(truncated)).toBe(Buffer.byteLength(truncated));
   });
 
   it('truncates only text over the limit', () => {
-    expect(cutToBytes('€€', 6)).toBe('€€');
-    expect(cutToBytes('€€€', 8)).toBe('€…');
+    expect(truncateToBytes('€€', 6)).toBe('€€');
+    expect(truncateToBytes('€€€', 8)).toBe('€…');
   });
 });
 
@@ -31,10 +31,10 @@ describe('joinWithOr', () => {
     [['a', 'b'], 'a or b'],
     [['a', 'b', 'c'], 'a, b or c'],
   ])('%j', (items, want) => {
-    expect(either(items)).toBe(want);
+    expect(joinWithOr(items)).toBe(want);
   });
 });
 
 it('formats timestamps as RFC 3339 with whole seconds', () => {
-  expect(timestamp(1_000_000_000_999)).toBe('2001-09-09T01:46:40Z');
+  expect(formatRfc3339(1_000_000_000_999)).toBe('2001-09-09T01:46:40Z');
 });

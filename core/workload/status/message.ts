@@ -1,30 +1,30 @@
 /** Formats condition and event messages. */
 
 /** The limit for a condition message or an event note, in UTF-8 bytes. */
-export const MESSAGE_BYTES = 1024;
+export const MAX_STATUS_MESSAGE_BYTES = 1024;
 const ELLIPSIS = '…';
 
 /** Collapses the text to one line, ends it with a period and truncates it to 1 KiB. */
-export function sentence(text: string): string {
+export function formatStatusMessage(text: string): string {
   const line = text.replace(/\s+/g, ' ').trim();
   const punctuated = line === '' || /[.!?…]$/.test(line) ? line : `${line}.`;
-  return cutToBytes(punctuated, MESSAGE_BYTES);
+  return truncateToBytes(punctuated, MAX_STATUS_MESSAGE_BYTES);
 }
 
 /** Truncates at a code point boundary and appends an ellipsis if anything was removed. */
-export function cutToBytes(text: string, limit: number): string {
-  if (bytesOf(text) <= limit) return text;
+export function truncateToBytes(text: string, limit: number): string {
+  if (utf8ByteLength(text) <= limit) return text;
   let prefix = '';
-  let size = bytesOf(ELLIPSIS);
+  let size = utf8ByteLength(ELLIPSIS);
   for (const character of text) {
-    size += bytesOf(character);
+    size += utf8ByteLength(character);
     if (size > limit) break;
     prefix += character;
   }
   return prefix + ELLIPSIS;
 }
 
-export function bytesOf(text: string): number {
+export function utf8ByteLength(text: string): number {
   let size = 0;
   for (const character of text) {
     const point = character.codePointAt(0) ?? 0;
@@ -34,9 +34,9 @@ export function bytesOf(text: string): number {
 }
 
 /** Joins items as `a, b or c`. */
-export function either(items: string[]): string {
+export function joinWithOr(items: string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} or ${items.at(-1)}`;
 }
 
 /** RFC 3339 with whole seconds, like metav1.Time. */
-export const timestamp = (epochMs: number): string => new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');
+export const formatRfc3339 = (epochMs: number): string => new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { DUE, makeConditions, makeInput, NOW_MS, paused } from '../../../test/support/fixtures/status.ts';
+import { makeConditions, makeInput, NOW_MS, paused, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
 import type { StatusInput } from './assessment.ts';
 
 const messageOf = (input: StatusInput) => makeConditions(input).find(({ type }) => type === 'Paused')?.message;
 
 describe('the Paused condition', () => {
   it('lists only the applicable resume commands and the annotation value', () => {
-    const message = messageOf(makeInput(DUE, { view: paused('PausedByCanaryPauseStep') }));
+    const message = messageOf(makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep') }));
     expect(message).toBe(
       'Step 1 of 6 is paused since 2026-11-30T05:59:00Z and waits for a user; resume with ' +
         '`temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input \'{"step":1}\'`, ' +
@@ -16,7 +16,7 @@ describe('the Paused condition', () => {
 
   it('includes the Temporal namespace in each command if the rollout reports one', () => {
     const view = { ...paused('PausedByCanaryPauseStep'), temporalNamespace: 'staging' };
-    const message = messageOf(makeInput(DUE, { view }));
+    const message = messageOf(makeInput(ROLLOUT_DUE, { view }));
     expect(message).toContain(
       '`temporal workflow signal -w gamedeployment/games/lobby/rollout --namespace staging --name',
     );
@@ -25,7 +25,7 @@ describe('the Paused condition', () => {
 
   it('suggests paused: false if the spec has paused: true', () => {
     const input = makeInput(
-      { ...DUE, spec: { updateStrategy: { paused: true } } },
+      { ...ROLLOUT_DUE, spec: { updateStrategy: { paused: true } } },
       { view: paused('PausedByCanaryPauseStep') },
     );
     expect(messageOf(input)).toContain('or spec.updateStrategy.paused: false.');
@@ -33,23 +33,23 @@ describe('the Paused condition', () => {
 
   it('includes the error if the pause could not be written to the spec', () => {
     const pauseTrouble = 'It could not be set.';
-    const input = makeInput(DUE, { view: paused('PausedByCanaryPauseStep'), pauseTrouble });
+    const input = makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep'), pauseTrouble });
     expect(messageOf(input)).toMatch(/lobby-new\/1\. It could not be set\.$/);
     expect(messageOf(makeInput({}, { pauseTrouble }))).toBe('Nothing is paused.');
   });
 
   it('includes the end time of a timed pause', () => {
-    const input = makeInput(DUE, { view: paused('PausedByCanaryPauseStep', NOW_MS + 60_000) });
+    const input = makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep', NOW_MS + 60_000) });
     expect(messageOf(input)).toContain('until 2026-11-30T06:01:00Z');
   });
 
   it('includes the cause of a hook failure and the retry commands', () => {
     const view = { ...paused('PausedByStepBasedHook'), message: 'Step 1 is paused because 32 is not above 40.' };
-    const message = messageOf(makeInput(DUE, { view }));
+    const message = messageOf(makeInput(ROLLOUT_DUE, { view }));
     expect(message).toMatch(
       /^Step 1 is paused because 32 is not above 40; run the hook again with `.* --name retry --input '\{"step":1\}'` or `holdfast retry gamedeployment\/lobby -n games`, or skip it with/,
     );
-    const inStaging = messageOf(makeInput(DUE, { view: { ...view, temporalNamespace: 'staging' } }));
+    const inStaging = messageOf(makeInput(ROLLOUT_DUE, { view: { ...view, temporalNamespace: 'staging' } }));
     expect(inStaging).toMatch(/run the hook again with `[^`]*\/rollout --namespace staging --name retry /);
   });
 
@@ -57,14 +57,17 @@ describe('the Paused condition', () => {
     'includes who sent the pause command, and only one resume hint',
     (hint) => {
       const view = { ...paused('PausedByUser'), message: `Paused by ada while at step 1${hint}` };
-      const message = messageOf(makeInput(DUE, { view }));
+      const message = messageOf(makeInput(ROLLOUT_DUE, { view }));
       expect(message).toMatch(/^Paused by ada while at step 1; resume with `temporal/);
       expect(message?.match(/resume with/g)).toHaveLength(1);
     },
   );
 
   it('offers no resume command for a pause set in the spec', () => {
-    const input = makeInput({ ...DUE, spec: { updateStrategy: { paused: true } } }, { view: paused('PausedByUser') });
+    const input = makeInput(
+      { ...ROLLOUT_DUE, spec: { updateStrategy: { paused: true } } },
+      { view: paused('PausedByUser') },
+    );
     expect(messageOf(input)).toBe(
       'Updates are paused since 2026-11-30T05:59:00Z by spec.updateStrategy.paused: true; scaling and healing go on until it is set to false.',
     );

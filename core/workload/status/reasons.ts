@@ -5,7 +5,7 @@ import { REVISION_REFUSED } from './stalled.ts';
 import { WORKFLOW_TASK_FAILED } from './stuck-workflow.ts';
 
 /** A Record, so that the compiler reports any reason of the union that is missing here. */
-export const BLOCKING: Record<Blocker['reason'], true> = {
+export const BLOCKER_REASONS: Record<Blocker['reason'], true> = {
   PodsNotReady: true,
   GateWaiting: true,
   GateFailed: true,
@@ -38,7 +38,7 @@ const ROLLOUT_REASONS = ['InvalidTemplate', 'RolloutAborted', 'RolloutInProgress
 
 export const READY_REASONS: ReadonlySet<string> = new Set([
   ...[
-    ...Object.keys(BLOCKING),
+    ...Object.keys(BLOCKER_REASONS),
     ...Object.keys(PAUSE_REASONS),
     ...ROLLOUT_REASONS,
     WORKFLOW_TASK_FAILED,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DUE, makeConditions, makeInput, makeView, NOW_MS } from '../../../test/support/fixtures/status.ts';
+import { makeConditions, makeInput, makeView, NOW_MS, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
 import { signalCommand } from './resume-hint.ts';
 
 const lobby = { kind: 'GameDeployment', metadata: { namespace: 'games', name: 'lobby' } };
@@ -15,7 +15,7 @@ test('a signal command has a non-default Temporal namespace right after the work
 });
 
 const progressing = (view: Parameters<typeof makeView>[0]) =>
-  makeConditions(makeInput(DUE, { view: makeView({ ...view, temporalNamespace: 'staging' }) })).find(
+  makeConditions(makeInput(ROLLOUT_DUE, { view: makeView({ ...view, temporalNamespace: 'staging' }) })).find(
     ({ type }) => type === 'Progressing',
   )?.message;
 

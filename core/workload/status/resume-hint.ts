@@ -1,9 +1,14 @@
 /** Formats commands that a user can copy from a status message to resume or retry a rollout. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { holdfastCommand, inTemporalNamespace, type SignalOptions, signalText } from '../../rollout/command-text.ts';
+import {
+  holdfastCommand,
+  type SignalOptions,
+  temporalNamespaceFlags,
+  temporalSignalCommand,
+} from '../../rollout/command-text.ts';
 import type { RolloutView } from '../../rollout/types.ts';
 import { RESUME_ANNOTATION } from '../../well-known-keys.ts';
-import { either } from './message.ts';
+import { joinWithOr } from './message.ts';
 
 interface WorkloadRef {
   kind: string;
@@ -18,22 +23,22 @@ export const resumeToken = (revision: string, step: number): string => `${revisi
 
 /** The Temporal CLI command line that signals the workload's rollout. */
 export const signalCommand = (workload: WorkloadRef, command: string, options: SignalOptions = {}): string =>
-  signalText(rolloutIdOf(workload), command, options);
+  temporalSignalCommand(rolloutIdOf(workload), command, options);
 
 /** The equivalent `temporal` and `holdfast` command lines, in backticks. */
 const formatCommandLines = (workload: WorkloadRef, command: string, options: SignalOptions): string[] => [
   `\`${signalCommand(workload, command, options)}\``,
-  `\`${holdfastCommand(command, workload, ...inTemporalNamespace(options.temporalNamespace))}\``,
+  `\`${holdfastCommand(command, workload, ...temporalNamespaceFlags(options.temporalNamespace))}\``,
 ];
 
 /** Offers both command lines as alternatives. */
-export const waysToSay = (workload: WorkloadRef, command: string, options: SignalOptions = {}): string =>
-  either(formatCommandLines(workload, command, options));
+export const formatCommandHint = (workload: WorkloadRef, command: string, options: SignalOptions = {}): string =>
+  joinWithOr(formatCommandLines(workload, command, options));
 
 type RolloutPosition = Pick<RolloutView, 'stepIndex' | 'temporalNamespace'>;
 
 /** Lists every way to end the current pause. Includes `paused: false` only if the spec has `paused: true`. */
-export function waysToResume(
+export function formatResumeOptions(
   workload: GameWorkload,
   revision: string,
   { stepIndex: step, temporalNamespace }: RolloutPosition,
@@ -43,5 +48,5 @@ export function waysToResume(
     `the annotation ${RESUME_ANNOTATION}: ${resumeToken(revision, step)}`,
   ];
   if (workload.spec.updateStrategy?.paused === true) options.push('spec.updateStrategy.paused: false');
-  return either(options);
+  return joinWithOr(options);
 }

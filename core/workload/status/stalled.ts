@@ -15,7 +15,7 @@ export interface Finding {
 }
 
 /** Whether a matching Stalled condition exists. An omitted `message` or `generation` matches any value. */
-export const isSaid = (
+export const hasStalledCondition = (
   conditions: Condition[] = [],
   { reason, message, generation }: Partial<Finding> & { generation?: number },
 ): boolean =>
@@ -28,7 +28,12 @@ export const isSaid = (
   );
 
 /** Sets Ready=False and Stalled=True from the finding. Other conditions are unchanged. */
-export function withStall(conditions: Condition[], finding: Finding, generation: number, nowMs: number): Condition[] {
+export function withStalledConditions(
+  conditions: Condition[],
+  finding: Finding,
+  generation: number,
+  nowMs: number,
+): Condition[] {
   const updated = [
     toCondition('Ready', { ...finding, status: 'False' }, conditions, generation, nowMs),
     toCondition('Stalled', { ...finding, status: 'True' }, conditions, generation, nowMs),
@@ -38,7 +43,10 @@ export function withStall(conditions: Condition[], finding: Finding, generation:
 
 /** Returns the workload's status with only Ready and Stalled changed. */
 export function stalledStatus({ metadata, status }: GameWorkload, finding: Finding, nowMs: number): GameWorkloadStatus {
-  return { ...status, conditions: withStall(status?.conditions ?? [], finding, metadata.generation ?? 0, nowMs) };
+  return {
+    ...status,
+    conditions: withStalledConditions(status?.conditions ?? [], finding, metadata.generation ?? 0, nowMs),
+  };
 }
 
 /**
@@ -48,7 +56,11 @@ export function stalledStatus({ metadata, status }: GameWorkload, finding: Findi
  *
  * A status written by a BCS operator keeps its `observedGeneration`, the only record of which spec it describes.
  */
-export function refusedStatus(workload: GameWorkload, finding: Finding, nowMs: number): GameWorkloadStatus {
+export function buildRevisionRejectedStatus(
+  workload: GameWorkload,
+  finding: Finding,
+  nowMs: number,
+): GameWorkloadStatus {
   const { generation = 0 } = workload.metadata;
   const stalled = stalledStatus(workload, finding, nowMs);
   const isBcsStatus = stalled.updateRevision !== undefined && availableGeneration(stalled) === undefined;
@@ -65,9 +77,9 @@ const availableGeneration = ({ conditions = [] }: GameWorkloadStatus): number | 
  * The generation of the last full status, or 0 if there is none. A RevisionRefused update does not count, because it
  * does not describe the pods.
  */
-export const seenGeneration = (status: GameWorkloadStatus = {}): number =>
+export const getFullStatusGeneration = (status: GameWorkloadStatus = {}): number =>
   availableGeneration(status) ??
-  (isSaid(status.conditions, { reason: REVISION_REFUSED }) ? 0 : (status.observedGeneration ?? 0));
+  (hasStalledCondition(status.conditions, { reason: REVISION_REFUSED }) ? 0 : (status.observedGeneration ?? 0));
 
 /**
  * The generation that `status.updateRevision` belongs to. It lags behind `observedGeneration` while the revision of a

@@ -137,8 +137,8 @@ describe('rollout status', () => {
 describe('a GameStatefulSet', () => {
   const statefulSetInput = (facts: object = {}) => {
     const input = makeInput({ facts: { stableRevision: 'lobby-old', ...facts } });
-    const workload = { ...input.facts.workload, kind: 'GameStatefulSet' };
-    return { ...input, facts: { ...input.facts, workload } } as StatusInput;
+    const workload = { ...input.planInput.workload, kind: 'GameStatefulSet' };
+    return { ...input, planInput: { ...input.planInput, workload } } as StatusInput;
   };
   const atPartition = (plan: StatusInput['plan']) => ({
     ...plan,

@@ -7,13 +7,13 @@ import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
-import { selectorText } from '../../util/label-selector.ts';
+import { formatLabelSelector } from '../../util/label-selector.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
-import { isOpenView, outlookOf, type StatusInput } from './assessment.ts';
-import { conditionsOf } from './conditions.ts';
+import { assessWorkload, isOpenView, type StatusInput } from './assessment.ts';
+import { computeConditions } from './conditions.ts';
 import { hookConditions } from './hook-conditions.ts';
-import { timestamp } from './message.ts';
+import { formatRfc3339 } from './message.ts';
 
 const MAX_CONSUMED_RESUMES = 20;
 const MAX_RESUME_LENGTH = 512;
@@ -21,27 +21,27 @@ const MAX_RESUME_LENGTH = 512;
 type RolloutFields = Pick<GameWorkloadStatus, 'currentStepIndex' | 'currentStepHash' | 'pauseConditions' | 'canary'>;
 
 export function computeStatus(input: StatusInput): GameWorkloadStatus {
-  const { workload, updateRevision, stableRevision, nowMs } = input.facts;
+  const { workload, updateRevision, stableRevision, nowMs } = input.planInput;
   const previous = workload.status ?? {};
   const generation = workload.metadata.generation ?? 0;
-  const conditions = conditionsOf(outlookOf(input), previous.conditions ?? [], generation, nowMs);
+  const conditions = computeConditions(assessWorkload(input), previous.conditions ?? [], generation, nowMs);
   return omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),
     ...statefulSetCountsOf(input),
     moving: input.moving,
     updateStrategy: strategyOf(input),
-    createdInFull: isCreatedInFull(input.facts, input.plan.counts),
+    createdInFull: isCreatedInFull(input.planInput, input.plan.counts),
     currentRevision: stableRevision,
     updateRevision,
     collisionCount: input.collisionCount ?? previous.collisionCount,
-    labelSelector: selectorText(workload.spec.selector),
+    labelSelector: formatLabelSelector(workload.spec.selector),
     conditions: isAwaitingRolloutView(input)
       ? preserveRolloutConditions(conditions, previous.conditions ?? [])
       : conditions,
     ...rolloutFields(input),
     consumedResume: mergeConsumedResumes(input),
-    ...hookConditions(input.facts.pods, input.facts.hookRuns, previous),
+    ...hookConditions(input.planInput.pods, input.planInput.hookRuns, previous),
   });
 }
 
@@ -63,23 +63,23 @@ function countsOf({ plan: { counts } }: StatusInput): GameWorkloadStatus {
 }
 
 /** Only a GameStatefulSet has `currentReplicas`. */
-function statefulSetCountsOf({ facts, plan: { counts } }: StatusInput): GameStatefulSetStatus {
-  if (!isGameStatefulSet(facts.workload)) return {};
-  return { currentReplicas: counts.perRevision[facts.stableRevision] ?? 0 };
+function statefulSetCountsOf({ planInput, plan: { counts } }: StatusInput): GameStatefulSetStatus {
+  if (!isGameStatefulSet(planInput.workload)) return {};
+  return { currentReplicas: counts.perRevision[planInput.stableRevision] ?? 0 };
 }
 
-function strategyOf({ facts, plan: { resolved } }: StatusInput): GameWorkloadStatus['updateStrategy'] {
+function strategyOf({ planInput, plan: { resolved } }: StatusInput): GameWorkloadStatus['updateStrategy'] {
   const { partition, maxUnavailable, maxSurge } = resolved;
-  return { type: facts.workload.spec.updateStrategy?.type ?? 'RollingUpdate', partition, maxUnavailable, maxSurge };
+  return { type: planInput.workload.spec.updateStrategy?.type ?? 'RollingUpdate', partition, maxUnavailable, maxSurge };
 }
 
 /**
  * Whether a rollout is due but its workflow has not reported yet. If the workflow's state was lost, the stored status
  * is the only record of the rollout's progress, so it must not be overwritten.
  */
-function isAwaitingRolloutView({ facts, view }: StatusInput): boolean {
-  const isDue = facts.updateRevision !== facts.stableRevision;
-  return isDue && !isOpenView(view) && facts.workload.status?.updateRevision === facts.updateRevision;
+function isAwaitingRolloutView({ planInput, view }: StatusInput): boolean {
+  const isDue = planInput.updateRevision !== planInput.stableRevision;
+  return isDue && !isOpenView(view) && planInput.workload.status?.updateRevision === planInput.updateRevision;
 }
 
 function preserveRolloutConditions(conditions: Condition[], previous: Condition[]): Condition[] {
@@ -93,23 +93,24 @@ const holdsRolloutState = ({ type, status, reason }: Condition): boolean =>
   (type === 'Progressing' && reason === 'RolloutAborted');
 
 function rolloutFields(input: StatusInput): RolloutFields {
-  const { facts, view } = input;
-  const canary = { revision: facts.stableRevision };
-  const steps = stepsOf(facts.workload.spec);
+  const { planInput, view } = input;
+  const canary = { revision: planInput.stableRevision };
+  const steps = stepsOf(planInput.workload.spec);
   if (isOpenView(view)) {
     const { pause, hookRun, stepIndex, stepsHash, stepCount } = view;
     return {
       ...(stepCount === 0 ? {} : { currentStepIndex: stepIndex, currentStepHash: stepsHash }),
-      pauseConditions: pause === undefined ? [] : [{ reason: pause.reason, startTime: timestamp(pause.startedAtMs) }],
+      pauseConditions:
+        pause === undefined ? [] : [{ reason: pause.reason, startTime: formatRfc3339(pause.startedAtMs) }],
       canary: hookRun === undefined ? canary : { ...canary, currentStepHookRun: hookRun },
     };
   }
   if (isAwaitingRolloutView(input)) {
-    const { currentStepIndex, currentStepHash, pauseConditions, canary: before } = facts.workload.status ?? {};
+    const { currentStepIndex, currentStepHash, pauseConditions, canary: before } = planInput.workload.status ?? {};
     return { currentStepIndex, currentStepHash, pauseConditions, canary: { ...before, ...canary } };
   }
   if (steps.length === 0) return { canary };
-  const isDone = facts.updateRevision === facts.stableRevision;
+  const isDone = planInput.updateRevision === planInput.stableRevision;
   return { currentStepIndex: isDone ? steps.length : 0, currentStepHash: hashSteps(steps), canary };
 }
 
@@ -117,8 +118,8 @@ function rolloutFields(input: StatusInput): RolloutFields {
  * Returns the most recently consumed resume values. Includes those in the stored status, so that a workflow that lost
  * its state does not act on a value twice. Overlong values are dropped, since they cannot be valid.
  */
-function mergeConsumedResumes({ facts, consumedResume, view }: StatusInput): string[] {
-  const before = facts.workload.status?.consumedResume ?? [];
+function mergeConsumedResumes({ planInput, consumedResume, view }: StatusInput): string[] {
+  const before = planInput.workload.status?.consumedResume ?? [];
   const all = [...before, ...consumedResume, ...(view?.consumedResume ?? [])].filter(
     (value) => value.length <= MAX_RESUME_LENGTH,
   );

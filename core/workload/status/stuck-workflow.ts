@@ -1,8 +1,8 @@
 /** Describes a workflow whose workflow task keeps failing. Such a workflow cannot update the status itself. */
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { temporalCommand } from '../../rollout/command-text.ts';
-import { sentence } from './message.ts';
-import { type Finding, isSaid } from './stalled.ts';
+import { formatStatusMessage } from './message.ts';
+import { type Finding, hasStalledCondition } from './stalled.ts';
 
 /** Reason of `Stalled` and of `Ready=False` while a workflow task of the workload or of its rollout keeps failing. */
 export const WORKFLOW_TASK_FAILED = 'WorkflowTaskFailed';
@@ -10,19 +10,19 @@ export const WORKFLOW_TASK_FAILED = 'WorkflowTaskFailed';
 /**
  * A stuck workflow and the problems that Temporal reports, e.g. `cause=WorkflowTaskFailedCauseNonDeterministicError`.
  */
-export interface BlockedRun {
+export interface StuckWorkflow {
   workflowId: string;
   problems: string[];
   /** Defaults to `default`. */
   temporalNamespace?: string;
 }
 
-export const isSaidBlocked = (conditions?: Condition[]): boolean =>
-  isSaid(conditions, { reason: WORKFLOW_TASK_FAILED });
+export const hasStuckWorkflowCondition = (conditions?: Condition[]): boolean =>
+  hasStalledCondition(conditions, { reason: WORKFLOW_TASK_FAILED });
 
-export function blockedFinding({ workflowId, problems, temporalNamespace }: BlockedRun): Finding {
+export function describeStuckWorkflow({ workflowId, problems, temporalNamespace }: StuckWorkflow): Finding {
   const describeCommand = temporalCommand('describe', workflowId, temporalNamespace);
-  const message = sentence(
+  const message = formatStatusMessage(
     `Workflow ${workflowId} is stuck because its workflow task fails (${problems.join(', ')}): no pods change until a compatible controller runs. If the controller was downgraded, restore the newer release; see ${describeCommand}`,
   );
   return { reason: WORKFLOW_TASK_FAILED, message };

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Attempt } from '../../../activities/attempt.ts';
-import { Lanes } from '../../../activities/pods/write-limiter.ts';
+import { WriteLimiter } from '../../../activities/pods/write-limiter.ts';
 import { controllerIndex, namespaceIndex, podIndexes, type Stores } from '../../../activities/ports.ts';
 import type { ReportPorts } from '../../../activities/workload/report.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -23,7 +23,7 @@ import {
   pods,
   type ResourceType,
 } from '../../../kubernetes/resource-types.ts';
-import { ServerPulse } from '../../../kubernetes/server-health.ts';
+import { ApiServerProber } from '../../../kubernetes/server-health.ts';
 import { ObjectStore, type StoreOptions } from '../../../kubernetes/store.ts';
 import { eventually } from '../../support/eventually.ts';
 
@@ -69,8 +69,8 @@ export async function startBookkeepingServer(): Promise<BookkeepingServer> {
     stores,
     nowMs: Date.now,
     monotonicMs: () => performance.now(),
-    lanes: new Lanes(),
-    gatesInHand: new Set(),
+    limiter: new WriteLimiter(),
+    claimedGates: new Set(),
     newSeed: () => randomBytes(8).toString('hex'),
     log: { info: () => undefined, warn: () => undefined },
     metrics: { moveEnded: () => undefined, planMade: () => undefined },
@@ -90,11 +90,11 @@ export async function startBookkeepingServer(): Promise<BookkeepingServer> {
 
 /** One store per kind, each followed by a reflector of its own. */
 async function followStores(client: KubernetesClient): Promise<{ stores: Stores; stop: () => Promise<void> }> {
-  const pulse = new ServerPulse(client);
+  const pulse = new ApiServerProber(client);
   const reflectors: Reflector[] = [];
   const follow = <T extends KubernetesObject>(type: ResourceType<T>, indexes: StoreOptions<T>['indexes'] = {}) => {
     const store = new ObjectStore<T>({ indexes });
-    reflectors.push(startReflector({ client, type, store, pulse }));
+    reflectors.push(startReflector({ client, type, store, prober: pulse }));
     return store;
   };
   const stores = {

@@ -1,6 +1,6 @@
 /** Moves through the fault proxy: what was not answered is found out, or stays open until it cannot land any more. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { gateOf, revisionOf } from '../../../core/pods/predicates.ts';
+import { getReadinessGateState, revisionOf } from '../../../core/pods/predicates.ts';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -58,7 +58,7 @@ describe('a dropped answer', () => {
     proxy.dropAnswer(write);
     expect(await driver.move(seen)).toMatchObject({ done: 1, unresolved: [] });
     const [pod] = await driver.pods();
-    expect([gateOf(pod!), revisionOf(pod!)]).toEqual(['closed', driver.state.updateRevision]);
+    expect([getReadinessGateState(pod!), revisionOf(pod!)]).toEqual(['closed', driver.state.updateRevision]);
   });
 
   it('of a delete is found out', async () => {
@@ -84,7 +84,7 @@ describe('a write that is held', () => {
     expect(result.unresolved).toMatchObject([{ act: 'delete', outcome: 'unknown' }]);
     expect(result.quorum).toBe(true);
 
-    driver.state.needsQuorum = true;
+    driver.state.needsConsistentRead = true;
     await driver.edit({ replicas: 1 });
     const fencing = await driver.look();
     expect(fencing.moves.map((move) => move.act)).toEqual(['fence']);
@@ -121,7 +121,7 @@ describe('an attempt that is repeated', () => {
     await driver.move(seen);
     const again = await driver.move(seen, anAttempt(2));
     expect(again).toMatchObject({ done: 0, quorum: true, unresolved: [] });
-    driver.state.needsQuorum = true;
+    driver.state.needsConsistentRead = true;
     await driver.settle();
     expect(await driver.pods()).toHaveLength(2);
   });

@@ -8,20 +8,20 @@ import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { runMoves } from '../../../activities/pods/moves.ts';
 import type { MoveRequest, MoveResult } from '../../../activities/pods/types.ts';
-import { Lanes } from '../../../activities/pods/write-limiter.ts';
+import { WriteLimiter } from '../../../activities/pods/write-limiter.ts';
 import type { Ports } from '../../../activities/ports.ts';
 import { recordRevision } from '../../../activities/revisions/record.ts';
 import { observe } from '../../../activities/workload/observe.ts';
 import type { Observation, PlanContext } from '../../../activities/workload/types.ts';
 import type { Allowance, Move } from '../../../core/workload/plan/types.ts';
 import { newWorkloadState } from '../../../core/workload/state.ts';
-import { issueNames, raiseFence, takeOutcomes } from '../../../core/workload/state-updates.ts';
+import { raiseFence, recordIssuedNames, recordWaveResults } from '../../../core/workload/state-updates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
-import { startWatching, type Watching } from '../../../workers/stores.ts';
+import { startWatching, type WatchedStores } from '../../../workers/stores.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
 import { NAMESPACE } from './workloads.ts';
 
@@ -47,15 +47,15 @@ export interface Engine {
 
 export async function startEngine(kubeconfigPath: string): Promise<Engine> {
   const client = createKubernetesClient({ kubeconfigPath });
-  const watching: Watching = startWatching({ client, onProblem: () => undefined, onError: () => undefined });
+  const watching: WatchedStores = startWatching({ client, onProblem: () => undefined, onError: () => undefined });
   await watching.whenSynced(AbortSignal.timeout(30_000));
   const ports: Ports = {
     client,
     stores: watching.stores,
     nowMs: Date.now,
     monotonicMs: () => performance.now(),
-    lanes: new Lanes(),
-    gatesInHand: new Set(),
+    limiter: new WriteLimiter(),
+    claimedGates: new Set(),
     newSeed: () => randomBytes(8).toString('hex'),
     log: { info: () => undefined, warn: () => undefined },
     metrics: { moveEnded: () => undefined, planMade: () => undefined },
@@ -96,7 +96,7 @@ export class Driver {
       const seen = await observe(this.#engine.ports, this.#observeRequest(), anAttempt());
       const { uid, unresolved, issued } = seen;
       if (state.uid !== '' && uid !== state.uid) return seen;
-      Object.assign(state, { uid, unresolved, issued, needsQuorum: false });
+      Object.assign(state, { uid, unresolved, issued, needsConsistentRead: false });
       if (seen.gone || seen.deleting) return seen;
       if (seen.updateRevision === null) await this.#record();
       else if (!this.#follow(seen, seen.updateRevision)) return seen;
@@ -117,9 +117,9 @@ export class Driver {
 
   async move({ moves, asOfMs }: Pick<Observation, 'moves' | 'asOfMs'>, attempt = anAttempt()): Promise<MoveResult> {
     const { state } = this;
-    issueNames(state, moves);
+    recordIssuedNames(state, moves);
     const result = await runMoves(this.#engine.ports, this.moveRequest(moves, asOfMs), attempt);
-    takeOutcomes(state, moves, [result]);
+    recordWaveResults(state, moves, [result]);
     return result;
   }
 
@@ -157,13 +157,13 @@ export class Driver {
   }
 
   #context(): PlanContext {
-    const { stableRevision, unresolved, issued, backOff, gates } = this.state;
+    const { stableRevision, unresolved, issued, backOff, hookCommands } = this.state;
     const stable = stableRevision === '' ? {} : { stableRevision };
-    return { ...stable, allowance: this.allowance, unresolved, issued, backOff, gates };
+    return { ...stable, allowance: this.allowance, unresolved, issued, backOff, gates: hookCommands };
   }
 
   #observeRequest() {
-    const { uid, fence, needsQuorum: quorum, handled } = this.state;
+    const { uid, fence, needsConsistentRead: quorum, handled } = this.state;
     const known = uid === '' ? {} : { uid };
     const told = { toldReached: false, toldBlocked: '' };
     return { key: this.#key, ...known, context: this.#context(), fence, quorum, handled, ...told };

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startGateOpener } from '../../../activities/pods/readiness-gate-opener.ts';
 import { releasePods } from '../../../activities/pods/release.ts';
 import { newPod } from '../../../core/pods/new-pod.ts';
-import { conditionOf, gateOf, isReady, revisionOf } from '../../../core/pods/predicates.ts';
+import { conditionOf, getReadinessGateState, isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
@@ -43,7 +43,7 @@ describe('creating', () => {
     const seen = await driver.settle();
     expect(seen.counts).toMatchObject({ replicas: 3, available: 3, updated: 3 });
     const items = await driver.pods();
-    expect(items.map((pod) => [gateOf(pod), isReady(pod)])).toEqual(Array(3).fill(['open', true]));
+    expect(items.map((pod) => [getReadinessGateState(pod), isReady(pod)])).toEqual(Array(3).fill(['open', true]));
     expect(new Set(items.map(({ metadata }) => metadata.labels?.['controller-revision-hash'])).size).toBe(1);
   });
 
@@ -101,7 +101,7 @@ describe('updating in place', () => {
       new Set(before.map(({ metadata }) => metadata.uid)),
     );
     expect(after.map(({ status }) => status!.containerStatuses![0]!.restartCount)).toEqual([1, 1, 1]);
-    expect(after.map(gateOf)).toEqual(['open', 'open', 'open']);
+    expect(after.map(getReadinessGateState)).toEqual(['open', 'open', 'open']);
   });
 
   it('waits for its grace with the gate closed and the old image', async () => {
@@ -114,7 +114,7 @@ describe('updating in place', () => {
     expect(seen.moves.map((move) => move.act)).toEqual(['close-gate']);
     await driver.move(seen);
     const [pod] = await driver.pods();
-    expect([gateOf(pod!), revisionOf(pod!), imagesOf([pod!])]).toEqual(['closed', old, ['game:1']]);
+    expect([getReadinessGateState(pod!), revisionOf(pod!), imagesOf([pod!])]).toEqual(['closed', old, ['game:1']]);
     expect(conditionOf(pod!, 'InPlaceUpdateReady')?.message).toBe(driver.state.updateRevision);
     await driver.settle();
     expect(imagesOf(await driver.pods())).toEqual(['game:2']);
@@ -196,7 +196,7 @@ describe('a workload that goes', () => {
     const { uid } = await driver.settle();
     await driver.edit({ template: image('game:2') });
     await driver.move(await driver.look());
-    expect((await driver.pods()).map(gateOf)).toEqual(['closed', 'closed']);
+    expect((await driver.pods()).map(getReadinessGateState)).toEqual(['closed', 'closed']);
     const ref = { namespace: NAMESPACE, name: 'orphaned' };
     await engine.client.delete(gameDeployments, ref, { propagationPolicy: 'Orphan' });
     await eventually('the object is gone', async () => (await driver.look()).gone);
@@ -204,7 +204,9 @@ describe('a workload that goes', () => {
     const recorder = { record: () => undefined };
     await releasePods({ ...engine.ports, recorder }, { key, uid }, anAttempt());
     const items = await driver.pods();
-    expect(items.map((pod) => [gateOf(pod), imagesOf([pod])])).toEqual(Array(2).fill(['open', ['game:1']]));
+    expect(items.map((pod) => [getReadinessGateState(pod), imagesOf([pod])])).toEqual(
+      Array(2).fill(['open', ['game:1']]),
+    );
     await eventually('they are ready', async () => (await driver.pods()).every(isReady));
   });
 
@@ -212,7 +214,7 @@ describe('a workload that goes', () => {
     const driver = await start('gone', { replicas: 0 });
     await driver.look();
     await engine.client.delete(gameDeployments, { namespace: NAMESPACE, name: 'gone' });
-    driver.state.needsQuorum = true;
+    driver.state.needsConsistentRead = true;
     expect((await driver.look()).gone).toBe(true);
     await createWorkload(engine.client, 'gone', { replicas: 1 });
     expect(await driver.look()).toMatchObject({ gone: false, moves: [] });

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { readAuditLog } from '../../support/audit/audit-log.ts';
-import { isHoldfast, judgeAuditLog } from '../../support/audit/checker.ts';
+import { checkAuditLog, isHoldfast } from '../../support/audit/checker.ts';
 import {
   heldByFailedHook,
   heldByPartition,
@@ -249,8 +249,8 @@ test('a pod that was chosen to go stays the one that goes, and its hook is asked
 });
 
 test('no write of ours broke a promise', async () => {
-  const { violations } = await judgeAuditLog(scene.stack.auditLogPath, { words: scene.words });
-  expect(violations.map(({ sentence }) => sentence)).toEqual([]);
+  const { violations } = await checkAuditLog(scene.stack.auditLogPath, { commands: scene.words });
+  expect(violations.map(({ message }) => message)).toEqual([]);
 });
 
 /** Their operators are not here to be run: what they would read is looked at as their page describes it. */

@@ -1,7 +1,7 @@
 /** The words of people for both kinds, as commands, signals and updates: what each does, and why it is refused. */
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { HUMAN_VERBS, type HumanMessage } from '../../../core/rollout/types.ts';
+import { type CommandInput, ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
@@ -33,9 +33,9 @@ function gameStatefulSet(name: string, image: string, updateStrategy: object = {
 }
 
 /** The answer to an update, or the refusal. */
-async function ask(workflowId: string, verb: string, message: HumanMessage = {}): Promise<string> {
+async function ask(workflowId: string, verb: string, message: CommandInput = {}): Promise<string> {
   try {
-    return await client.workflow.getHandle(workflowId).executeUpdate<string, [HumanMessage]>(verb, { args: [message] });
+    return await client.workflow.getHandle(workflowId).executeUpdate<string, [CommandInput]>(verb, { args: [message] });
   } catch (error) {
     return `refused: ${error instanceof Error && error.cause instanceof Error ? error.cause.message : error}`;
   }
@@ -71,14 +71,16 @@ describe.each([
   test('each word of a rollout is a signal and an update, described', async () => {
     const text = await here.temporal(['workflow', 'metadata', '-w', rollout, '-o', 'json']);
     const definitionsOf = (verb: string) => text.match(new RegExp(`"name": ?"${verb}"`, 'g'))?.length ?? 0;
-    expect(HUMAN_VERBS.map((verb) => [verb, definitionsOf(verb)])).toEqual(HUMAN_VERBS.map((verb) => [verb, 2]));
+    expect(ROLLOUT_COMMANDS.map((verb) => [verb, definitionsOf(verb)])).toEqual(
+      ROLLOUT_COMMANDS.map((verb) => [verb, 2]),
+    );
     expect(text).toContain('Ends the present pause; {by?, reason?, step?}');
   });
 
   test('in a pause: what cannot be done, and why', async () => {
     expect(await ask(rollout, 'pause')).toMatch(/^refused: Already paused\. Step 1 is paused since /);
     expect(await ask(rollout, 'retry')).toMatch(/^refused: Nothing to retry: only a failed hook, .* Step 1 is paused/);
-    for (const verb of HUMAN_VERBS) {
+    for (const verb of ROLLOUT_COMMANDS) {
       expect(await ask(rollout, verb, { step: 3 })).toBe('refused: The rollout is at step 1, not at step 3');
     }
   });
@@ -86,7 +88,7 @@ describe.each([
   test('a word that is sent to the wrong workflow is told where to go', async () => {
     expect(await ask(workload, 'resume')).toContain(`what is for its rollout goes to ${rollout}`);
     expect(await ask(workload, 'skip')).toContain('Nothing to skip: no hook of a pod has failed');
-    const taken = HUMAN_VERBS.join(', ');
+    const taken = ROLLOUT_COMMANDS.join(', ');
     expect(await ask(rollout, 'stop')).toContain(`unknown update stop: this workflow takes ${taken}`);
   });
 
@@ -98,7 +100,7 @@ describe.each([
 
   test('an aborted rollout takes only retry, which starts again', async () => {
     expect(await ask(rollout, 'abort')).toMatch(/^Aborted: pods go back to [^.]+$/);
-    for (const verb of HUMAN_VERBS.filter((each) => each !== 'retry')) {
+    for (const verb of ROLLOUT_COMMANDS.filter((each) => each !== 'retry')) {
       const refusal = 'refused: The rollout is aborted: send retry to start it again at step 0, or change the template';
       expect(await ask(rollout, verb)).toBe(refusal);
     }

@@ -9,9 +9,9 @@ import { addGetCommand } from '../../../cli/get.ts';
 import { addHistoryCommand } from '../../../cli/history.ts';
 import { addInstallCommand } from '../../../cli/install.ts';
 import { addRollbackCommand } from '../../../cli/rollback.ts';
-import { addVerbCommands } from '../../../cli/rollout-commands.ts';
+import { addRolloutCommands } from '../../../cli/rollout-commands.ts';
 import { READY_REASONS } from '../../../core/workload/status/reasons.ts';
-import { DOORBELL_ID } from '../../../workflows/dispatcher/start.ts';
+import { DISPATCHER_WORKFLOW_ID } from '../../../workflows/dispatcher/start.ts';
 import { HOOK_RUN_WORKFLOW } from '../../../workflows/hooks/start.ts';
 import { SEARCH_ATTRIBUTES } from '../../../workflows/search-attributes.ts';
 
@@ -28,7 +28,7 @@ const rules = parse(read('deploy/chart/alerts.yaml')) as Rules;
 /** Every command of `holdfast`, with its options. */
 function commands(): Command[] {
   const program = new Command('holdfast');
-  for (const add of [addControllerCommand, addInstallCommand, addGetCommand, addVerbCommands]) add(program);
+  for (const add of [addControllerCommand, addInstallCommand, addGetCommand, addRolloutCommands]) add(program);
   for (const add of [addHistoryCommand, addRollbackCommand]) add(program);
   return [...program.commands];
 }
@@ -56,7 +56,7 @@ test('the search attributes and the doorbell have the names that it says', () =>
     const listed = new RegExp(`\`${name}\`[^()]*\\(${type}\\)`);
     expect(read('docs/installing.md')).toMatch(listed);
   }
-  expect(OPERATING).toContain(`temporal workflow terminate -w ${DOORBELL_ID}`);
+  expect(OPERATING).toContain(`temporal workflow terminate -w ${DISPATCHER_WORKFLOW_ID}`);
   expect(OPERATING).toContain(`WorkflowType IN ('workload','rollout','${HOOK_RUN_WORKFLOW}')`);
 });
 

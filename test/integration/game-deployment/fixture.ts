@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { Client, Connection } from '@temporalio/client';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
-import type { SpokenWord } from '../../support/audit/sent-commands.ts';
+import type { SentCommand } from '../../support/audit/sent-commands.ts';
 import { type ControllerProcess, startController } from '../../support/faults/process.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
 import { GameNamespace } from './game-namespace.ts';
@@ -34,7 +34,7 @@ export class GameScene {
   readonly target: HookTarget;
   readonly temporalClient: Client;
   /** What people said to workflows: the judge of the audit log is told of it. */
-  readonly words: SpokenWord[] = [];
+  readonly words: SentCommand[] = [];
   #controller: ControllerProcess | undefined;
   #replacing: Promise<void> | undefined;
   #namespaces = 0;
@@ -127,7 +127,7 @@ export class GameScene {
   }
 
   /** Somebody says a word to the workflow of the workload `<namespace>/<name>`. */
-  async say<T>(word: Pick<SpokenWord, 'workload' | 'verb' | 'pod'>, say: () => Promise<T>): Promise<T> {
+  async say<T>(word: Pick<SentCommand, 'workload' | 'verb' | 'pod'>, say: () => Promise<T>): Promise<T> {
     const spoken = { ...word, fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY };
     this.words.push(spoken);
     const answer = await say();

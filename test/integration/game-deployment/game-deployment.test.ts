@@ -1,6 +1,6 @@
 /** What a person sees of GameDeployments, on real servers: one controller, all stories side by side. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { judgeAuditLog } from '../../support/audit/checker.ts';
+import { checkAuditLog } from '../../support/audit/checker.ts';
 import { story } from './bcs-canary.ts';
 import { verbs } from './commands.ts';
 import { costs } from './costs.ts';
@@ -45,8 +45,8 @@ describe.concurrent.each(Object.entries(THEMES))('%s', (_theme, stories) => {
 });
 
 it('no write of ours in any of these stories broke a promise', async () => {
-  const { violations, judged } = await judgeAuditLog(scene.stack.auditLogPath, { words: scene.words });
-  expect(violations.map(({ sentence }) => sentence)).toEqual([]);
-  expect(judged.spending).toBeGreaterThan(50);
-  expect(judged.questions).toBeGreaterThan(30);
+  const { violations, checked } = await checkAuditLog(scene.stack.auditLogPath, { commands: scene.words });
+  expect(violations.map(({ message }) => message)).toEqual([]);
+  expect(checked.disruptions).toBeGreaterThan(50);
+  expect(checked.hookRuns).toBeGreaterThan(30);
 });

@@ -1,7 +1,7 @@
 /** In-place updates in which the container status does not name the image of the template. */
 import { expect } from 'vitest';
 import { KUBELET_MARGIN_MS } from '../../../core/pods/in-place/completion.ts';
-import { faultOf, revisionOf } from '../../../core/pods/predicates.ts';
+import { describeContainerFailure, revisionOf } from '../../../core/pods/predicates.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
@@ -95,7 +95,7 @@ export const inPlaceCompletion: Stories = {
     const before = await createLobby(space, { image: PINNED, podAnnotations: WITHOUT_OBSERVED_GENERATION });
     await space.setImage('lobby', 'game:404');
     await space.eventually('a pull fails', async () =>
-      (await space.pods()).some((pod) => faultOf(pod)?.includes('Pull')),
+      (await space.pods()).some((pod) => describeContainerFailure(pod)?.includes('Pull')),
     );
     const after = await rollOut(space, PINNED);
     expect(uidsOf(after)).toEqual(uidsOf(before));

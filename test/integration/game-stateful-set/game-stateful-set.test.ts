@@ -1,6 +1,6 @@
 /** What a person sees of GameStatefulSets, on real servers: one controller, all stories side by side. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { judgeAuditLog } from '../../support/audit/checker.ts';
+import { checkAuditLog } from '../../support/audit/checker.ts';
 import { GameScene } from '../game-deployment/fixture.ts';
 import { inPlaceHooks } from './in-place-hooks.ts';
 import { lifetimes } from './lifecycle.ts';
@@ -25,7 +25,7 @@ describe.concurrent.each(Object.entries(THEMES))('%s', (_theme, stories) => {
 });
 
 it('no write of ours in any of these stories broke a promise', async () => {
-  const { violations, judged } = await judgeAuditLog(scene.stack.auditLogPath, { words: scene.words });
-  expect(violations.map(({ sentence }) => sentence)).toEqual([]);
-  expect(judged.spending).toBeGreaterThan(15);
+  const { violations, checked } = await checkAuditLog(scene.stack.auditLogPath, { commands: scene.words });
+  expect(violations.map(({ message }) => message)).toEqual([]);
+  expect(checked.disruptions).toBeGreaterThan(15);
 });

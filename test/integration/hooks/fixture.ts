@@ -16,7 +16,7 @@ import { HOOK_RUN_WORKFLOW, type HookRunInput, hookRunStart } from '../../../wor
 import { rolloutId } from '../../../workflows/ids.ts';
 import { type Wake, wake } from '../../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
-import { keepHistory } from '../../replay/save-history.ts';
+import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
 import { HookTarget } from './hook-target.ts';
@@ -199,6 +199,6 @@ export class HookScene {
   async #export(workflowId: string, runId?: string): Promise<void> {
     const run = runId === undefined ? [] : ['--run-id', runId];
     const json = await this.temporal('workflow', 'show', '--workflow-id', workflowId, ...run, '--output', 'json');
-    keepHistory(`hook-run-${workflowId.split('/').at(-1)}`, json);
+    saveHistory(`hook-run-${workflowId.split('/').at(-1)}`, json);
   }
 }

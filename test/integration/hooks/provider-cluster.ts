@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { stringify } from 'yaml';
-import { type MeasurementOrder, makeMeasurement } from '../../../activities/hooks/measurement.ts';
-import { endJobs } from '../../../activities/hooks/providers/job.ts';
+import { type MeasurementInput, makeMeasurement } from '../../../activities/hooks/measurement.ts';
+import { deleteActiveJobs } from '../../../activities/hooks/providers/job.ts';
 import { createHookResources } from '../../../activities/hooks/resources.ts';
-import type { FinishedMeasurement, OpenMeasurement } from '../../../core/hooks/metric-result.ts';
+import type { FinishedMeasurement, RunningMeasurement } from '../../../core/hooks/metric-result.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import type { MetricProvider } from '../../../crds/provider.ts';
@@ -19,7 +19,7 @@ import { runKubectl } from './kubectl.ts';
 
 const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 
-export type Asking = Partial<MeasurementOrder> &
+export type Asking = Partial<MeasurementInput> &
   Partial<Omit<Metric, 'provider'>> & { arguments?: Record<string, string> };
 
 export class ProviderCluster {
@@ -61,7 +61,7 @@ export class ProviderCluster {
   }
 
   /** A HookRun that is there, to own what is made for it. */
-  async run(name: string): Promise<MeasurementOrder['run']> {
+  async run(name: string): Promise<MeasurementInput['run']> {
     const metrics = [{ name: 'm', provider: { web: { url: 'http://nobody' } } }];
     const object = {
       apiVersion: 'tkex.tencent.com/v1alpha1',
@@ -75,11 +75,11 @@ export class ProviderCluster {
     return { namespace: 'default', name, uid: made.metadata.uid ?? '', podUid: undefined };
   }
 
-  endJobs(run: MeasurementOrder['run']): Promise<void> {
-    return endJobs(this.#controller, run);
+  endJobs(run: MeasurementInput['run']): Promise<void> {
+    return deleteActiveJobs(this.#controller, run);
   }
 
-  async measure(provider: MetricProvider, asking: Asking = {}): Promise<FinishedMeasurement | OpenMeasurement> {
+  async measure(provider: MetricProvider, asking: Asking = {}): Promise<FinishedMeasurement | RunningMeasurement> {
     const { arguments: given = {}, run, args, number = 1, begunAt, ...metric } = asking;
     const order = {
       run: run ?? { namespace: 'default', name: 'run', uid: 'u', podUid: undefined },

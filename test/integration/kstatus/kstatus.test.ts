@@ -3,63 +3,70 @@
  * failure, InProgress keeps them waiting.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { type Outlook, outlookOf, type StatusInput } from '../../../core/workload/status/assessment.ts';
-import { conditionsOf } from '../../../core/workload/status/conditions.ts';
-import { REVISION_REFUSED, refusedStatus } from '../../../core/workload/status/stalled.ts';
+import { assessWorkload, type StatusInput, type WorkloadAssessment } from '../../../core/workload/status/assessment.ts';
+import { computeConditions } from '../../../core/workload/status/conditions.ts';
+import { buildRevisionRejectedStatus, REVISION_REFUSED } from '../../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
-import { STORIES } from '../../model/scenarios/all.ts';
-import { GoldenPlay } from '../../model/scenarios/run-in-order.ts';
-import { DUE, makeInput, makeView, NOW_MS, paused } from '../../support/fixtures/status.ts';
+import { SCENARIOS } from '../../model/scenarios/all.ts';
+import { InOrderRunner } from '../../model/scenarios/run-in-order.ts';
+import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../support/fixtures/status.ts';
 import { buildKstatus, type Reading, readStatuses } from './kstatus.ts';
 
 beforeAll(async () => void (await buildKstatus()), 180_000);
 
 const GENERATION = 7;
 const KINDS = ['GameDeployment', 'GameStatefulSet'] as const;
-const blocked = (reason: Outlook['blockers'][number]['reason']) => ({ blockers: [{ reason, message: `${reason}.` }] });
+const blocked = (reason: WorkloadAssessment['blockers'][number]['reason']) => ({
+  blockers: [{ reason, message: `${reason}.` }],
+});
 const byUser = { spec: { updateStrategy: { paused: true } } };
 const failedGate = { reason: 'NotImplemented', message: 'This version does not implement it.' };
 
 /** Situation; its status; what the library reads; the conditions' reason whose sentence it repeats. */
-type Row = [string, StatusInput, Reading['status'], string, Partial<Outlook>?];
+type Row = [string, StatusInput, Reading['status'], string, Partial<WorkloadAssessment>?];
 
 const ROWS: Row[] = [
   ['ready', makeInput(), 'Current', 'AllPodsAvailable'],
   ['pods are created', makeInput({ counts: { available: 3 } }), 'InProgress', 'PodsNotReady'],
   ['a pod too many', makeInput({ counts: { replicas: 6 } }), 'InProgress', 'PodsNotReady'],
-  ['a rollout has not spoken yet', makeInput(DUE), 'InProgress', 'RolloutInProgress'],
-  ['rolling', makeInput(DUE, { view: makeView() }), 'InProgress', 'RolloutInProgress'],
+  ['a rollout has not spoken yet', makeInput(ROLLOUT_DUE), 'InProgress', 'RolloutInProgress'],
+  ['rolling', makeInput(ROLLOUT_DUE, { view: makeView() }), 'InProgress', 'RolloutInProgress'],
   [
     'paused at a step',
-    makeInput(DUE, { view: paused('PausedByCanaryPauseStep') }),
+    makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep') }),
     'InProgress',
     'PausedByCanaryPauseStep',
   ],
-  ['paused by its user', makeInput({ ...DUE, ...byUser }, { view: makeView() }), 'InProgress', 'PausedByUser'],
+  ['paused by its user', makeInput({ ...ROLLOUT_DUE, ...byUser }, { view: makeView() }), 'InProgress', 'PausedByUser'],
   ['paused by its user with nothing to update', makeInput(byUser), 'Current', 'AllPodsAvailable'],
   [
     'held by the partition',
-    makeInput({ ...DUE, resolved: { partition: 3 } }, { view: makeView({ stepCount: 0 }) }),
+    makeInput({ ...ROLLOUT_DUE, resolved: { partition: 3 } }, { view: makeView({ stepCount: 0 }) }),
     'InProgress',
     'PartitionReached',
   ],
   [
     'OnDelete waits for a person',
-    makeInput({ ...DUE, ...blocked('WaitsForDeletion') }),
+    makeInput({ ...ROLLOUT_DUE, ...blocked('WaitsForDeletion') }),
     'InProgress',
     'WaitsForDeletion',
   ],
-  ['a broken image', makeInput({ ...DUE, ...blocked('PodsNotReady') }), 'InProgress', 'PodsNotReady'],
+  ['a broken image', makeInput({ ...ROLLOUT_DUE, ...blocked('PodsNotReady') }), 'InProgress', 'PodsNotReady'],
   ['pods are refused', makeInput(blocked('PodCreateFailed')), 'InProgress', 'PodCreateFailed'],
   ['suspended', makeInput({ annotations: { 'holdfast.dev/suspend': 'true' } }), 'InProgress', 'Suspended'],
-  ['aborted', makeInput(DUE, { view: makeView({ phase: 'Aborted' }) }), 'Failed', 'RolloutAborted'],
-  ['its hook failed', makeInput(DUE, { view: paused('PausedByStepBasedHook') }), 'Failed', 'PausedByStepBasedHook'],
-  ['a gate failed', makeInput({ ...DUE, ...blocked('GateFailed') }), 'Failed', 'GateFailed'],
+  ['aborted', makeInput(ROLLOUT_DUE, { view: makeView({ phase: 'Aborted' }) }), 'Failed', 'RolloutAborted'],
+  [
+    'its hook failed',
+    makeInput(ROLLOUT_DUE, { view: paused('PausedByStepBasedHook') }),
+    'Failed',
+    'PausedByStepBasedHook',
+  ],
+  ['a gate failed', makeInput({ ...ROLLOUT_DUE, ...blocked('GateFailed') }), 'Failed', 'GateFailed'],
   ['a HookTemplate is missing', makeInput(blocked('HookTemplateMissing')), 'Failed', 'HookTemplateMissing'],
   [
     'past its deadline',
-    makeInput(DUE, {
+    makeInput(ROLLOUT_DUE, {
       view: makeView({ blocked: { reason: 'ProgressDeadlineExceeded', message: 'No pod moved.', sinceMs: NOW_MS } }),
     }),
     'Failed',
@@ -67,7 +74,7 @@ const ROWS: Row[] = [
   ],
   [
     'the API refuses the template',
-    makeInput(DUE, { invalid: { revision: 'lobby-new', message: 'spec.template.spec: no.' } }),
+    makeInput(ROLLOUT_DUE, { invalid: { revision: 'lobby-new', message: 'spec.template.spec: no.' } }),
     'Failed',
     'InvalidTemplate',
   ],
@@ -82,9 +89,18 @@ const objectOf = (kind: string, status: object | undefined, metadata: object = {
   ...(status === undefined ? {} : { status }),
 });
 
-const conditionsIn = ({ facts, ...input }: StatusInput, kind: string, more: Partial<Outlook> = {}): Condition[] => {
-  const workload = { ...facts.workload, kind } as typeof facts.workload;
-  return conditionsOf({ ...outlookOf({ ...input, facts: { ...facts, workload } }), ...more }, [], GENERATION, NOW_MS);
+const conditionsIn = (
+  { planInput, ...input }: StatusInput,
+  kind: string,
+  more: Partial<WorkloadAssessment> = {},
+): Condition[] => {
+  const workload = { ...planInput.workload, kind } as typeof planInput.workload;
+  return computeConditions(
+    { ...assessWorkload({ ...input, planInput: { ...planInput, workload } }), ...more },
+    [],
+    GENERATION,
+    NOW_MS,
+  );
 };
 
 async function read(object: object): Promise<Reading | undefined> {
@@ -104,7 +120,7 @@ describe.each(KINDS)('%s', (kind) => {
   });
 
   it('an edit that nobody has looked at yet, also of one that is aborted', async () => {
-    const conditions = conditionsIn(makeInput(DUE, { view: makeView({ phase: 'Aborted' }) }), kind);
+    const conditions = conditionsIn(makeInput(ROLLOUT_DUE, { view: makeView({ phase: 'Aborted' }) }), kind);
     const edited = objectOf(kind, { observedGeneration: GENERATION - 1, conditions });
     expect(await read(edited)).toMatchObject({ status: 'InProgress', message: expect.stringContaining('generation') });
   });
@@ -114,7 +130,7 @@ describe.each(KINDS)('%s', (kind) => {
     const conditions = conditionsIn(makeInput(), kind).map((condition) => ({ ...condition, observedGeneration }));
     const status = { observedGeneration, conditions };
     const finding = { reason: REVISION_REFUSED, message: 'exceeded quota.' };
-    const refused = refusedStatus(objectOf(kind, status) as GameWorkload, finding, NOW_MS);
+    const refused = buildRevisionRejectedStatus(objectOf(kind, status) as GameWorkload, finding, NOW_MS);
     expect(await read(objectOf(kind, refused))).toEqual({ status: 'Failed', message: 'exceeded quota.' });
   });
 
@@ -130,16 +146,16 @@ describe.each(KINDS)('%s', (kind) => {
 });
 
 describe('at each moment of the golden stories', () => {
-  it.each(STORIES)(
+  it.each(SCENARIOS)(
     '$name: Current when all is done, and only then; Failed when a person has to do something',
     async (story) => {
-      const { moments } = new GoldenPlay(story).run();
-      const seen = await readStatuses(moments.map(({ workload }) => workload));
-      const want = moments.map(({ workload, isDone }) => {
+      const { checkpoints } = new InOrderRunner(story).run();
+      const seen = await readStatuses(checkpoints.map(({ workload }) => workload));
+      const want = checkpoints.map(({ workload, isDone }) => {
         const isStalled = workload.status?.conditions?.some(({ type }) => type === 'Stalled');
         return isStalled ? 'Failed' : isDone ? 'Current' : 'InProgress';
       });
-      const shown = (all: string[]) => moments.map(({ text }, index) => `${text}: ${all[index]}`);
+      const shown = (all: string[]) => checkpoints.map(({ text }, index) => `${text}: ${all[index]}`);
       expect(shown(seen.map(({ status }) => status))).toEqual(shown(want));
     },
   );

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
-import { isOutcomeUnknown, isTransport } from '../../../kubernetes/errors.ts';
+import { isOutcomeUnknown, isTransportError } from '../../../kubernetes/errors.ts';
 import { mergePatch, strategicPatch } from '../../../kubernetes/patches.ts';
 import { pods, secrets } from '../../../kubernetes/resource-types.ts';
 import { compareResourceVersions } from '../../../kubernetes/resource-versions.ts';
@@ -208,7 +208,7 @@ describe('connections', () => {
         client.patch(pods, pod.metadata, mergePatch(pod.metadata, {}), { timeoutMs: 200 }),
       );
       expect(failure).toMatchObject({ reason: 'timeout', status: undefined });
-      expect(isTransport(failure)).toBe(true);
+      expect(isTransportError(failure)).toBe(true);
       const stop = new AbortController();
       const aborted = failureOf(client.get(pods, pod.metadata, { signal: stop.signal }));
       stop.abort();

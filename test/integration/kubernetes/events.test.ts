@@ -24,7 +24,12 @@ afterAll(() => server?.stop());
 beforeEach(async () => {
   problems = [];
   const onProblem = (problem: unknown) => problems.push(problem);
-  recorder = createEventRecorder({ client, controller: 'holdfast.dev/controller', instance: 'test', onProblem });
+  recorder = createEventRecorder({
+    client,
+    controller: 'holdfast.dev/controller',
+    instance: 'test',
+    onWriteError: onProblem,
+  });
   const pod = await client.create(pods, makePod(`pod-${Date.now()}`, 'told'));
   const regarding = referenceTo({ ...pod, apiVersion: 'v1', kind: 'Pod' });
   note = { regarding, type: 'Normal', reason: 'Paused', action: 'Pause', note: 'paused at step 1' };

@@ -7,7 +7,7 @@ import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { startReflector } from '../../../kubernetes/reflector.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
-import { ServerPulse } from '../../../kubernetes/server-health.ts';
+import { ApiServerProber } from '../../../kubernetes/server-health.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
@@ -40,8 +40,8 @@ test(`a store of 5,000 pods keeps less than ${KEPT_MIB} MiB`, async () => {
   collectGarbage();
   const before = process.memoryUsage().heapUsed;
   const store = new ObjectStore<Pod>({ indexes: { app: (pod) => [pod.metadata.labels?.app ?? ''] } });
-  const pulse = new ServerPulse(client);
-  const reflector = startReflector({ client, type: pods, store, pulse });
+  const pulse = new ApiServerProber(client);
+  const reflector = startReflector({ client, type: pods, store, prober: pulse });
   try {
     await eventually('the store is fresh', () => store.isFresh(), { timeoutMs: 60_000 });
     expect(store.size).toBe(PODS);
@@ -57,7 +57,7 @@ test(`a store of 5,000 pods keeps less than ${KEPT_MIB} MiB`, async () => {
 
 test('every change of 500 pods arrives, and the fence of the last one is reached', async () => {
   const store = new ObjectStore<Pod>();
-  const reflector = startReflector({ client, type: pods, store, pulse: new ServerPulse(client) });
+  const reflector = startReflector({ client, type: pods, store, prober: new ApiServerProber(client) });
   try {
     await eventually('the store is fresh', () => store.isFresh(), { timeoutMs: 60_000 });
     let highest = 0n;

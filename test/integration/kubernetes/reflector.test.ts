@@ -7,7 +7,7 @@ import type { ApiError } from '../../../kubernetes/errors.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { type Reflector, startReflector } from '../../../kubernetes/reflector.ts';
 import { pods, secrets } from '../../../kubernetes/resource-types.ts';
-import { ServerPulse } from '../../../kubernetes/server-health.ts';
+import { ApiServerProber } from '../../../kubernetes/server-health.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import type { StoreChange } from '../../../kubernetes/store-reader.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -60,9 +60,17 @@ function start(options: { start?: 'watch-list' | 'list'; streamSeconds?: number 
   changes = [];
   problems = [];
   store.onChange((change) => changes.push(change));
-  const pulse = new ServerPulse(client);
+  const pulse = new ApiServerProber(client);
   const onProblem = (problem: ApiError) => problems.push(problem);
-  running = startReflector({ client, type: pods, namespace, store, pulse, onProblem, ...options });
+  running = startReflector({
+    client,
+    type: pods,
+    namespace,
+    store,
+    prober: pulse,
+    onWatchError: onProblem,
+    ...options,
+  });
 }
 
 const createPod = (name: string) => others.create(pods, makePod(name, namespace));

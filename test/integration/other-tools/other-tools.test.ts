@@ -1,6 +1,6 @@
 /** Both kinds as kubectl, Helm, Flux and the autoscaler of Kubernetes meet them, on real servers. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { judgeAuditLog } from '../../support/audit/checker.ts';
+import { checkAuditLog } from '../../support/audit/checker.ts';
 import { GameScene } from '../game-deployment/fixture.ts';
 import { buildKstatus } from '../kstatus/kstatus.ts';
 import { autoscaling } from './autoscaling.ts';
@@ -32,9 +32,9 @@ describe.concurrent('both kinds', () => {
 });
 
 it('no write of ours in any of these stories broke a promise', async () => {
-  const { violations, judged } = await judgeAuditLog(here.scene.stack.auditLogPath, { words: here.scene.words });
-  expect(violations.map(({ sentence }) => sentence)).toEqual([]);
-  expect(judged.spending).toBeGreaterThan(15);
+  const { violations, checked } = await checkAuditLog(here.scene.stack.auditLogPath, { commands: here.scene.words });
+  expect(violations.map(({ message }) => message)).toEqual([]);
+  expect(checked.disruptions).toBeGreaterThan(15);
 });
 
 describe('without a controller', () => {

@@ -1,6 +1,6 @@
 /** What a rollout tells its workload, and by which way, against a real Temporal server. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { blocked, humanSignal } from '../../../workflows/messages.ts';
+import { blocked, commandSignal } from '../../../workflows/messages.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type RolloutPlay, RolloutScene } from './fixture.ts';
 import { signalsSent } from './rollout-history.ts';
@@ -20,7 +20,7 @@ const carried = async (play: RolloutPlay): Promise<string[]> => signalsSent(awai
 test('an allowance goes beside the workflow; one that follows from an update goes out with its answer', async () => {
   const play = await scene.start('ways', [{ partition: 3 }, { pause: {} }, { partition: 1 }, { pause: {} }]);
   await play.isAt(1);
-  await play.handle.signal(humanSignal('resume'), { by: 'ana' });
+  await play.handle.signal(commandSignal('resume'), { by: 'ana' });
   await play.isAt(3);
   expect(await carried(play)).toEqual([]);
   const before = await allowsHeard(play);
@@ -36,7 +36,7 @@ test('a word about one pod stays one about that pod', async () => {
   expect(allowance.partition).toBe(3);
   const why = { reason: 'GateFailed', message: 'The hook of pod lobby-a failed.' };
   await play.handle.signal(blocked, { number, sequence: 0, observedGeneration: 1, ...why });
-  await play.handle.signal(humanSignal('skip'), { pod: 'lobby-a', by: 'ana', reason: 'seen' });
+  await play.handle.signal(commandSignal('skip'), { pod: 'lobby-a', by: 'ana', reason: 'seen' });
   const { words } = await eventually('the word is passed on', () => play.heard(), {
     until: (heard) => heard.words.length > 0,
   });

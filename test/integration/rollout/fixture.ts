@@ -8,16 +8,16 @@ import type {
   StartRolloutRequest,
   StepHookRequest,
 } from '../../../activities/rollout/types.ts';
-import { createMessageActivities } from '../../../activities/signal-workflow.ts';
-import type { HumanMessage, HumanVerb, Step } from '../../../core/rollout/types.ts';
-import { createMessenger } from '../../../workers/temporal/signal-sender.ts';
+import { createSignalActivities } from '../../../activities/signal-workflow.ts';
+import type { CommandInput, RolloutCommand, Step } from '../../../core/rollout/types.ts';
+import { createSignalSender } from '../../../workers/temporal/signal-sender.ts';
 import { bundleWorkflows } from '../../../workers/temporal/workflow-bundle.ts';
 import { rolloutId, workloadId } from '../../../workflows/ids.ts';
 import { MOVE_QUEUE, WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { type RolloutReport, rolloutState } from '../../../workflows/rollout/query.ts';
 import type { rollout } from '../../../workflows/rollout/rollout.ts';
 import { rolloutArgs, rolloutSummary } from '../../../workflows/rollout/start.ts';
-import { keepHistory } from '../../replay/save-history.ts';
+import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startTemporal, TEST_IDENTITY, type TemporalServer } from '../../support/temporal.ts';
 import { type DoubleArgs, heardQuery, leaveSignal, type workloadDouble } from './workload-double.ts';
@@ -72,7 +72,7 @@ export class RolloutScene {
       cancelStepHookRun: async ({ hookRun }) => void this.terminated.push(hookRun),
       closeRollout: async (request) => void this.closed.push(request),
     };
-    const { tell } = createMessageActivities({ messenger: createMessenger(this.client) });
+    const { tell } = createSignalActivities({ messenger: createSignalSender(this.client) });
     const beside = { closeRollout: activities.closeRollout, tell };
     const bundle = { workflowBundle: this.#bundle, activities: beside };
     const workflows = { ...shared, ...bundle, taskQueue: WORKFLOW_QUEUE };
@@ -136,7 +136,7 @@ export class RolloutScene {
     await Worker.runReplayHistory({ workflowBundle: this.#bundle }, history, play.id);
     if (process.env.EXPORT_HISTORIES === undefined || !KEPT.has(name)) return;
     const json = await this.cli('workflow', 'show', '--workflow-id', play.id, '--output', 'json');
-    keepHistory(`rollout-${name}`, json);
+    saveHistory(`rollout-${name}`, json);
   }
 }
 
@@ -174,8 +174,8 @@ export class RolloutPlay {
   }
 
   /** Sends an update and answers its answer. @throws WorkflowUpdateFailedError with the refusal. */
-  ask(verb: HumanVerb, message: HumanMessage = {}): Promise<string> {
-    return this.handle.executeUpdate<string, [HumanMessage]>(verb, { args: [message] });
+  ask(verb: RolloutCommand, message: CommandInput = {}): Promise<string> {
+    return this.handle.executeUpdate<string, [CommandInput]>(verb, { args: [message] });
   }
 
   /** Waits until the rollout stands at a step in a phase. */

@@ -1,7 +1,7 @@
 /** The rollout workflow against a real Temporal server: people with the stock CLI, restarts, and what the UI shows. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Step } from '../../../core/rollout/types.ts';
-import { blocked, finished, humanSignal, revise, supersede } from '../../../workflows/messages.ts';
+import { blocked, commandSignal, finished, revise, supersede } from '../../../workflows/messages.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type RolloutPlay, RolloutScene } from './fixture.ts';
 import { acceptedUpdates, eventsOf, timersOf } from './rollout-history.ts';
@@ -66,7 +66,7 @@ describe('the Temporal UI', () => {
   test('shows a history that reads as a story and stays small', async () => {
     const play = await start('timeline', CANARY.slice(0, 4));
     await play.isAt(1);
-    await play.handle.signal(humanSignal('resume'));
+    await play.handle.signal(commandSignal('resume'));
     await play.handle.result();
     const history = await play.handle.fetchHistory();
     // Each step is one bar, however the messages fall.
@@ -89,7 +89,7 @@ describe('the Temporal UI', () => {
       const listed = await scene.cli('workflow', 'list', '-q', query);
       return listed.includes(play.id);
     });
-    await play.handle.signal(humanSignal('promote'));
+    await play.handle.signal(commandSignal('promote'));
     await play.handle.result();
   });
 });
@@ -113,7 +113,7 @@ describe('people', () => {
     const play = await start('details', [{ partition: 3 }, { pause: {} }]);
     await play.isAt(1);
     await scene.cli('workflow', 'signal', '-w', play.id, '--name', 'rezume');
-    await play.handle.signal(humanSignal('retry'));
+    await play.handle.signal(commandSignal('retry'));
     await play.handle.signal('reached', 'nonsense');
     await play.handle.signal('revise', { pausedByUser: false, steps: [null], stepsHash: 'x' });
     const page = await eventually('the details tell of all', () => scene.cli('workflow', 'metadata', '-w', play.id), {
@@ -127,7 +127,7 @@ describe('people', () => {
     ]) {
       expect(page).toContain(part);
     }
-    await play.handle.signal(humanSignal('promote'));
+    await play.handle.signal(commandSignal('promote'));
     await play.handle.result();
   });
 });
@@ -137,8 +137,8 @@ describe('at the same moment', () => {
     const play = await start('twice', [{ pause: {} }, { pause: {} }]);
     await play.isAt(0);
     await scene.stopWorkers();
-    await play.handle.signal(humanSignal('resume'), { by: 'ana' });
-    await play.handle.signal(humanSignal('resume'), { by: 'bob' });
+    await play.handle.signal(commandSignal('resume'), { by: 'ana' });
+    await play.handle.signal(commandSignal('resume'), { by: 'bob' });
     await scene.startWorkers();
     const { log, notices } = await play.isAt(1);
     expect(log.map(({ by, outcome }) => [by, outcome])).toEqual([
@@ -221,7 +221,7 @@ describe('other workflows', () => {
     );
     await play.startWorkload();
     await play.isAt(1);
-    await play.handle.signal(humanSignal('promote'));
+    await play.handle.signal(commandSignal('promote'));
     await play.handle.result();
   });
 

@@ -1,8 +1,8 @@
 /** A workload that obeys at once and moves no pod: the other side of a rollout in tests. Bundled beside the real rollout. */
 import { condition, defineQuery, defineSignal, getExternalWorkflowHandle, setHandler } from '@temporalio/workflow';
-import type { HumanMessage, HumanVerb } from '../../../core/rollout/types.ts';
+import type { CommandInput, RolloutCommand } from '../../../core/rollout/types.ts';
 import type { Allow } from '../../../workflows/messages.ts';
-import { allow, humanSignal, reached } from '../../../workflows/messages.ts';
+import { allow, commandSignal, reached } from '../../../workflows/messages.ts';
 
 export { rollout } from '../../../workflows/rollout/rollout.ts';
 
@@ -13,7 +13,7 @@ export interface DoubleArgs {
 }
 
 /** A person's word that the rollout passed on. */
-type Word = HumanMessage & { verb: HumanVerb };
+type Word = CommandInput & { verb: RolloutCommand };
 
 export const heardQuery = defineQuery<{ allows: Allow[]; words: Word[] }>('heard');
 /** Sets the partition of the spec, as an edit would. */
@@ -29,7 +29,7 @@ export async function workloadDouble({ rolloutId, specPartition }: DoubleArgs): 
   const question = () => `${allows.at(-1)?.sequence ?? ''}/${partition}`;
   setHandler(allow, (message) => void allows.push(message));
   for (const verb of ['retry', 'skip'] as const)
-    setHandler(humanSignal(verb), (message) => void words.push({ verb, ...message }));
+    setHandler(commandSignal(verb), (message) => void words.push({ verb, ...message }));
   setHandler(editSignal, (value) => {
     partition = value;
   });

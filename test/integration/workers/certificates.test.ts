@@ -11,7 +11,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { readClusterUid } from '../../../workers/cluster-checks.ts';
-import { CannotStart } from '../../../workers/startup-error.ts';
+import { UserFacingError } from '../../../workers/errors.ts';
 import { connectTemporal } from '../../../workers/temporal/connection.ts';
 import { makeCertificate } from '../../support/certificates.ts';
 
@@ -42,18 +42,18 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-const refusalOf = async (attempt: Promise<unknown>): Promise<CannotStart> => {
+const refusalOf = async (attempt: Promise<unknown>): Promise<UserFacingError> => {
   const error = await attempt.then(
     () => new Error('it was accepted'),
     (thrown: unknown) => thrown,
   );
-  if (!(error instanceof CannotStart)) throw error;
+  if (!(error instanceof UserFacingError)) throw error;
   return error;
 };
 
 describe('the API server', () => {
   /** What a start says that trusts the authority, and calls the server by `name`. */
-  async function start(server: string, name?: string): Promise<CannotStart> {
+  async function start(server: string, name?: string): Promise<UserFacingError> {
     const path = join(dir, 'kubeconfig');
     const cluster = {
       server,
@@ -76,31 +76,31 @@ describe('the API server', () => {
   ])('whose certificate %s ends the start, with the reason', async (_, certificate, name, want) => {
     const error = await start(at(await listening(createHttps(certificate))), name);
     expect(error.message).toMatch(want);
-    expect(error.isPassing).toBe(false);
+    expect(error.isTransient).toBe(false);
   });
 
   test('that does not speak TLS ends the start', async () => {
     const error = await start(at(await listening(createHttp())));
     expect(error.message).toContain('the server does not speak TLS');
-    expect(error.isPassing).toBe(false);
+    expect(error.isTransient).toBe(false);
   });
 
   test('whose name nobody knows yet is waited for, and the name is said', async () => {
     const error = await start(`https://${NO_HOST}:6443`);
     expect(error.message).toMatch(NO_HOST_SAID);
-    expect(error.isPassing).toBe(true);
+    expect(error.isTransient).toBe(true);
   });
 
   test('that is not there is waited for', async () => {
     const error = await start('https://127.0.0.1:1');
     expect(error.message).toContain('ECONNREFUSED');
-    expect(error.isPassing).toBe(true);
+    expect(error.isTransient).toBe(true);
   });
 });
 
 describe('Temporal', () => {
   /** What a start says that has these settings of the Temporal CLI. */
-  async function start(temporalAddress: string, settings: Record<string, string>): Promise<CannotStart> {
+  async function start(temporalAddress: string, settings: Record<string, string>): Promise<UserFacingError> {
     for (const [name, value] of Object.entries({ TEMPORAL_CONFIG_FILE: join(dir, 'none'), ...settings }))
       vi.stubEnv(name, value);
     return await refusalOf(connectTemporal({ temporalAddress, identity: 'test', connectTimeoutMs: 500 }));
@@ -142,18 +142,18 @@ describe('Temporal', () => {
     const error = await start(at(await listening(open())), settings);
     expect(error.message).toMatch(want);
     expect(error.message).not.toContain('secret');
-    expect(error.isPassing).toBe(false);
+    expect(error.isTransient).toBe(false);
   });
 
   test('whose name nobody knows yet is waited for, and the name is said', async () => {
     const error = await start(`${NO_HOST}:7233`, {});
     expect(error.message).toMatch(NO_HOST_SAID);
-    expect(error.isPassing).toBe(true);
+    expect(error.isTransient).toBe(true);
   });
 
   test.each([{}, trusting])('that is not there is waited for', async (settings) => {
     const error = await start('127.0.0.1:1', settings);
     expect(error.message).toContain('ECONNREFUSED');
-    expect(error.isPassing).toBe(true);
+    expect(error.isTransient).toBe(true);
   });
 });

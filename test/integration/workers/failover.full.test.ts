@@ -2,7 +2,7 @@
 import { Client, Connection } from '@temporalio/client';
 import { request } from 'undici';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { DOORBELL_ID } from '../../../workflows/dispatcher/start.ts';
+import { DISPATCHER_WORKFLOW_ID } from '../../../workflows/dispatcher/start.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { gameDeployment, Installation } from './installation.ts';
@@ -96,8 +96,8 @@ test('a lost pod is replaced, a lost run is started again, and who is settled is
 
 test('somebody ends the workflow that elects who rings: it runs again, and bells are rung', async () => {
   await start();
-  await temporal.workflow.getHandle(DOORBELL_ID).terminate('by mistake');
-  await eventually('it runs again', () => temporal.workflow.getHandle(DOORBELL_ID).describe(), {
+  await temporal.workflow.getHandle(DISPATCHER_WORKFLOW_ID).terminate('by mistake');
+  await eventually('it runs again', () => temporal.workflow.getHandle(DISPATCHER_WORKFLOW_ID).describe(), {
     ...PATIENCE,
     until: ({ status }) => status.name === 'RUNNING',
   });

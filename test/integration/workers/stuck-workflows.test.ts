@@ -8,7 +8,7 @@ import { createKubernetesClient, type KubernetesClient } from '../../../kubernet
 import { createEventRecorder } from '../../../kubernetes/event-recorder.ts';
 import { gameDeployments } from '../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
-import { tellBlockedRuns } from '../../../workers/watchers/stuck-workflows.ts';
+import { reportStuckWorkflows } from '../../../workers/watchers/stuck-workflows.ts';
 import { eventually } from '../../support/eventually.ts';
 import { gameDeployment, Installation } from './installation.ts';
 
@@ -48,7 +48,7 @@ test('it is Stalled with the workflow and the cause; once it goes on its bell is
     const { items, resourceVersion } = await client.list(gameDeployments, { namespace: 'default' });
     store.replace(items, resourceVersion);
     const stores = { gameDeployments: store, gameStatefulSets: new ObjectStore<GameStatefulSet>() };
-    return tellBlockedRuns({ temporal, client, recorder, stores, nowMs: Date.now });
+    return reportStuckWorkflows({ temporal, client, recorder, stores, nowMs: Date.now });
   };
   await worker.runUntil(async () => {
     const handle = await temporal.workflow.start('workload', { workflowId: ID, taskQueue });

@@ -1,16 +1,16 @@
 import { CANARIES } from './canaries.ts';
-import { SPARED } from './concurrent-edits.ts';
+import { CONCURRENT_EDITS } from './concurrent-edits.ts';
 import { DEPLOYMENTS } from './deployments.ts';
 import { IN_PLACE_HOOKS } from './in-place-hooks.ts';
 import { SCALING } from './scaling.ts';
 import { STATEFUL_SETS } from './stateful-sets.ts';
-import type { Story } from './types.ts';
+import type { Scenario } from './types.ts';
 
-export const STORIES: readonly Story[] = [
+export const SCENARIOS: readonly Scenario[] = [
   ...DEPLOYMENTS,
   ...SCALING,
   ...CANARIES,
   ...IN_PLACE_HOOKS,
   ...STATEFUL_SETS,
-  ...SPARED,
+  ...CONCURRENT_EDITS,
 ];

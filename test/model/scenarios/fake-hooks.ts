@@ -2,7 +2,7 @@
  * Fake lifecycle hooks and step hooks. Each finishes after a fixed delay with the result that the scenario specifies.
  */
 
-import { gateRunOf } from '../../../core/workload/plan/hooks/hook-runs.ts';
+import { buildHookRunForMark } from '../../../core/workload/plan/hooks/hook-runs.ts';
 import type { Mark } from '../../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
@@ -11,30 +11,34 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import type { RolloutStory } from '../../support/fixtures/rollout.ts';
 import { REVISIONS } from '../fixtures.ts';
-import type { Story } from './types.ts';
+import type { Scenario } from './types.ts';
 
 const DURATION_MS = 3_000;
 const TEMPLATE = 'drain';
 
 export const DRAIN = { hook: { templateName: TEMPLATE } };
 
-export class HookDesk {
+export class ScriptedHooks {
   readonly templates: Record<string, HookTemplate> = {
     [TEMPLATE]: { metadata: { name: TEMPLATE }, spec: { metrics: [] } } as unknown as HookTemplate,
   };
   runs: HookRun[] = [];
-  readonly #scenario: Story;
+  readonly #scenario: Scenario;
   /** When each step HookRun was first observed. */
   readonly #stepRuns = new Map<string, number>();
 
-  constructor(scenario: Story) {
+  constructor(scenario: Scenario) {
     this.#scenario = scenario;
   }
 
   /** Creates the HookRun unless it exists. */
-  ask(pod: Pod, mark: Mark, { workload, nowMs }: { workload: GameWorkload; nowMs: number }): void {
+  start(pod: Pod, mark: Mark, { workload, nowMs }: { workload: GameWorkload; nowMs: number }): void {
     if (this.runs.some(({ metadata }) => metadata.name === mark.hookRun)) return;
-    const built = gateRunOf(pod, mark, { workload, revisions: REVISIONS, template: this.templates[TEMPLATE]! });
+    const built = buildHookRunForMark(pod, mark, {
+      workload,
+      revisions: REVISIONS,
+      template: this.templates[TEMPLATE]!,
+    });
     if (built === undefined || 'unresolved' in built) return;
     const { metadata, ...rest } = built.hookRun;
     const createdMetadata = { ...metadata, creationTimestamp: iso(nowMs) };
@@ -42,7 +46,7 @@ export class HookDesk {
   }
 
   /** Finishes the runs that are due. */
-  pass(nowMs: number, rollout: RolloutStory | undefined): void {
+  advanceTo(nowMs: number, rollout: RolloutStory | undefined): void {
     this.runs = this.runs.map((run, index) => this.#finishIfDue(run, index + 1, nowMs));
     const hook = rollout?.state.hook;
     if (hook?.status !== 'running' || hook.hookRun === undefined) return;
@@ -55,7 +59,7 @@ export class HookDesk {
     const { metadata, status } = run;
     const isDue = Date.parse(metadata.creationTimestamp ?? '') + DURATION_MS <= nowMs;
     if (status?.phase !== 'Running' || !isDue) return run;
-    const phase = this.#scenario.gate?.(number) ?? 'Successful';
+    const phase = this.#scenario.lifecycleHook?.(number) ?? 'Successful';
     return { ...run, status: { ...status, phase, finishedAt: iso(nowMs) } } as HookRun;
   }
 }

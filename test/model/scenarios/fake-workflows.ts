@@ -4,18 +4,22 @@
  */
 
 import { hashSteps, stepsOf, toSteps } from '../../../core/rollout/steps-hash.ts';
-import type { HumanMessage, HumanVerb } from '../../../core/rollout/types.ts';
-import { type GateVerb, takeGateWord } from '../../../core/workload/hook-commands.ts';
+import type { CommandInput, RolloutCommand } from '../../../core/rollout/types.ts';
+import { type HookCommand, recordHookCommand } from '../../../core/workload/hook-commands.ts';
 import type { Plan } from '../../../core/workload/plan/types.ts';
 import {
+  canSkipRollout,
   chooseRollout,
-  isSettledAtOnce,
+  markRevisionStable,
   type RolloutChoice,
-  settleTemplate,
 } from '../../../core/workload/rollout-choice.ts';
-import { askedOf, takeNews, takeSpecNews } from '../../../core/workload/rollout-notifications.ts';
+import {
+  collectRolloutSignals,
+  collectSpecChange,
+  currentBasis,
+} from '../../../core/workload/rollout-notifications.ts';
 import { newWorkloadState, type WorkloadState } from '../../../core/workload/state.ts';
-import { calmDown, takeAllowance, takeEfforts } from '../../../core/workload/state-updates.ts';
+import { increaseBackoffs, recordAllowance, resetBackoffs } from '../../../core/workload/state-updates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { RolloutStory } from '../../support/fixtures/rollout.ts';
@@ -23,7 +27,7 @@ import { RolloutStory } from '../../support/fixtures/rollout.ts';
 const UID = 'lobby';
 
 /** The parts of an observation that are not in the plan. */
-export interface Look {
+export interface ScenarioObservation {
   spec: GameWorkload['spec'];
   updateRevision: string;
   isFirstCreation: boolean;
@@ -31,7 +35,7 @@ export interface Look {
   nowMs: number;
 }
 
-export class RolloutDesk {
+export class FakeWorkflows {
   readonly state: WorkloadState;
   rollout: RolloutStory | undefined;
   #delivered = 0;
@@ -42,23 +46,23 @@ export class RolloutDesk {
   }
 
   /** Whether every signal from the rollout has been delivered. */
-  get isHeard(): boolean {
+  get isDelivered(): boolean {
     const { sent, forwarded } = this.rollout ?? { sent: [], forwarded: [] };
     return this.#delivered === sent.length && this.#forwarded === forwarded.length;
   }
 
   /** Mirrors how workflows/workload handles one observation. */
-  hear(plan: Plan, observation: Look): void {
+  handleObservation(plan: Plan, observation: ScenarioObservation): void {
     const { state } = this;
-    const requested = askedOf(state);
+    const requested = currentBasis(state);
     state.updateRevision = observation.updateRevision;
-    calmDown(state, plan);
-    takeEfforts(state, [], plan.replacesFailed, observation.nowMs);
+    resetBackoffs(state, plan);
+    increaseBackoffs(state, [], plan.replacesFailed, observation.nowMs);
     this.#syncRollout(plan, observation);
     this.#notifySpecChange(observation);
     const { partition } = plan.resolved;
     const observed = { ...plan, partition, asked: { partition: observation.partition }, asOfMs: observation.nowMs };
-    const { reached, blocked } = takeNews(state, requested, observed);
+    const { reached, blocked } = collectRolloutSignals(state, requested, observed);
     if (reached !== undefined)
       this.#rolloutAt(observation.nowMs)?.reach(
         reached.heldBy ?? reached.partition,
@@ -74,25 +78,25 @@ export class RolloutDesk {
     return this.rollout;
   }
 
-  #syncRollout(plan: Plan, observation: Look): void {
+  #syncRollout(plan: Plan, observation: ScenarioObservation): void {
     const { state } = this;
     const { updateRevision, isFirstCreation: firstCreation } = observation;
     const observed = { updateRevision, firstCreation, counts: plan.counts };
     if (plan.counts.ready > 0) delete state.hasNeverServed;
-    if (isSettledAtOnce(state, observed)) {
-      settleTemplate(state, { updateRevision });
+    if (canSkipRollout(state, observed)) {
+      markRevisionStable(state, { updateRevision });
       if (observation.spec.replicas === 0) return;
     }
     const choice = chooseRollout(state, observed);
     if (choice !== null) this.#startRollout(choice, observation);
   }
 
-  #startRollout(choice: RolloutChoice, { spec, nowMs }: Look): void {
+  #startRollout(choice: RolloutChoice, { spec, nowMs }: ScenarioObservation): void {
     const { state } = this;
     const number = (state.rollout?.number ?? 0) + 1;
     this.#rolloutAt(nowMs)?.supersede(choice.rolledBack, number);
     state.rollout = { number, ...choice, isOpen: true, sequence: 0, allowance: null, view: null };
-    state.told = { ...state.told, reached: '', blocked: '', spec: '' };
+    state.sent = { ...state.sent, reached: '', blocked: '', spec: '' };
     const { stepsHash, pausedByUser, progressDeadlineSeconds } = specOf(spec);
     const start = { number, ...choice, stepsHash, pausedByUser, progressDeadlineSeconds };
     this.rollout = new RolloutStory(toSteps(spec), start, nowMs);
@@ -100,8 +104,8 @@ export class RolloutDesk {
     this.#forwarded = 0;
   }
 
-  #notifySpecChange({ spec, nowMs }: Look): void {
-    const message = takeSpecNews(this.state, specOf(spec));
+  #notifySpecChange({ spec, nowMs }: ScenarioObservation): void {
+    const message = collectSpecChange(this.state, specOf(spec));
     if (message !== undefined) this.#rolloutAt(nowMs)?.revise(message);
   }
 
@@ -111,18 +115,19 @@ export class RolloutDesk {
     if (rollout === undefined) return;
     const { number } = rollout.state;
     for (const message of rollout.sent.slice(this.#delivered))
-      takeAllowance(this.state, { uid: UID, number, ...message }, nowMs);
-    for (const { verb, message } of rollout.forwarded.slice(this.#forwarded)) this.decideGates(verb, nowMs, message);
+      recordAllowance(this.state, { uid: UID, number, ...message }, nowMs);
+    for (const { verb, message } of rollout.forwarded.slice(this.#forwarded))
+      this.sendHookCommand(verb, nowMs, message);
     this.#delivered = rollout.sent.length;
     this.#forwarded = rollout.forwarded.length;
   }
 
   /** Mirrors how the workload workflow handles a user's lifecycle hook command. */
-  decideGates(command: GateVerb, nowMs: number, message: HumanMessage = {}): string {
-    return takeGateWord(this.state, command, message, nowMs);
+  sendHookCommand(command: HookCommand, nowMs: number, message: CommandInput = {}): string {
+    return recordHookCommand(this.state, command, message, nowMs);
   }
 
-  say(command: HumanVerb, nowMs: number, message: HumanMessage = {}): string {
+  sendCommand(command: RolloutCommand, nowMs: number, message: CommandInput = {}): string {
     return this.#rolloutAt(nowMs)?.say(command, { by: 'ann', ...message }) ?? 'rejected: there is no rollout';
   }
 }

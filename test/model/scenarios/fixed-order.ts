@@ -1,7 +1,7 @@
 import { Random } from '../random.ts';
 
 /** Alternates between two choices of node or container, which keeps traces deterministic. */
-export class InTurn extends Random {
+export class RoundRobin extends Random {
   #calls = 0;
 
   override next(): number {

@@ -5,8 +5,8 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { STORIES } from './all.ts';
-import { GoldenPlay } from './run-in-order.ts';
+import { SCENARIOS } from './all.ts';
+import { InOrderRunner } from './run-in-order.ts';
 
 const FOLDER = join(import.meta.dirname, 'traces');
 const isUpdating = process.env.UPDATE_TRACES === '1';
@@ -18,15 +18,15 @@ function readTrace(name: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : `${file} is missing: run with UPDATE_TRACES=1.`;
 }
 
-it.each(STORIES)('$name: $title', (scenario) => {
-  const { trace, violations } = new GoldenPlay(scenario).run();
+it.each(SCENARIOS)('$name: $title', (scenario) => {
+  const { trace, violations } = new InOrderRunner(scenario).run();
   if (isUpdating) writeFileSync(tracePath(scenario.name), trace);
   expect(violations).toEqual([]);
   expect(trace).toBe(readTrace(scenario.name));
 });
 
 it('each trace belongs to exactly one scenario', () => {
-  const names = STORIES.map(({ name }) => `${name}.txt`);
+  const names = SCENARIOS.map(({ name }) => `${name}.txt`);
   const unused = readdirSync(FOLDER).filter((file) => !names.includes(file));
   if (isUpdating) for (const file of unused) rmSync(join(FOLDER, file));
   else expect(unused).toEqual([]);

@@ -2,32 +2,40 @@
  * Checks, from the API history, that each pod passed its lifecycle hook before the controller took it out of service.
  */
 
-import type { GateType } from '../../../core/hooks/names.ts';
+import type { LifecycleHookType } from '../../../core/hooks/names.ts';
 import { conditionOf } from '../../../core/pods/predicates.ts';
 import { POD_UID_LABEL, READINESS_GATE } from '../../../core/well-known-keys.ts';
-import { gateBeforeUpdate, gateOfMark, hookOf } from '../../../core/workload/plan/hooks/pod-hooks.ts';
-import { markOf } from '../../../core/workload/plan/pod-view.ts';
+import {
+  getHookTypeForMark,
+  getLifecycleHook,
+  getPreUpdateHookType,
+} from '../../../core/workload/plan/hooks/pod-hooks.ts';
+import { getMoveMark } from '../../../core/workload/plan/pod-view.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import type { Actor } from './workload.ts';
+import type { ScenarioWorkload } from './workload.ts';
 
 /** The hook that must precede the pod's current state. Undefined if the pod is not being deleted or updated. */
-function getRequiredHook({ spec }: Actor, pod: Pod): GateType | undefined {
+function getRequiredHook({ spec }: ScenarioWorkload, pod: Pod): LifecycleHookType | undefined {
   if (pod.metadata.deletionTimestamp !== undefined) return 'predelete';
-  return conditionOf(pod, READINESS_GATE)?.status === 'False' ? gateBeforeUpdate({ spec }) : undefined;
+  return conditionOf(pod, READINESS_GATE)?.status === 'False' ? getPreUpdateHookType({ spec }) : undefined;
 }
 
 /** Whether the required hook succeeded, or failed and was skipped by a user. */
-function hasPassed({ desk: workflows, hooks }: Actor, pod: Pod, hookType: GateType): boolean {
-  const mark = markOf(pod);
+function hasPassed({ workflows, hooks }: ScenarioWorkload, pod: Pod, hookType: LifecycleHookType): boolean {
+  const mark = getMoveMark(pod);
   const run = hooks.runs.find(({ metadata }) => metadata.name === mark?.hookRun);
-  if (mark === undefined || gateOfMark(mark) !== hookType || run?.metadata.labels?.[POD_UID_LABEL] !== pod.metadata.uid)
+  if (
+    mark === undefined ||
+    getHookTypeForMark(mark) !== hookType ||
+    run?.metadata.labels?.[POD_UID_LABEL] !== pod.metadata.uid
+  )
     return false;
-  const { skippedAtMs = 0 } = workflows.state.gates;
+  const { skippedAtMs = 0 } = workflows.state.hookCommands;
   return run?.status?.phase === 'Successful' || Date.parse(run?.status?.finishedAt ?? '') <= skippedAtMs;
 }
 
 /** Returns a message for each Running pod that was deleted or updated without passing its configured hook. */
-export function passedOver(workload: Actor): string[] {
+export function findBypassedHooks(workload: ScenarioWorkload): string[] {
   const known = new Map<string, Pod>();
   return workload.api.history.flatMap(({ name, pod, version }) => {
     const before = known.get(name);
@@ -36,7 +44,12 @@ export function passedOver(workload: Actor): string[] {
     if (pod === undefined || before?.status?.phase !== 'Running' || getRequiredHook(workload, before) !== undefined)
       return [];
     const hookType = getRequiredHook(workload, pod);
-    if (hookType === undefined || hookOf(workload, hookType) === undefined || workload.isStrike(version)) return [];
+    if (
+      hookType === undefined ||
+      getLifecycleHook(workload, hookType) === undefined ||
+      workload.isExternalChange(version)
+    )
+      return [];
     return hasPassed(workload, before, hookType) ? [] : [`${name} bypassed its lifecycle hook`];
   });
 }

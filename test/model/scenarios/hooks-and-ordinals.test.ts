@@ -5,9 +5,9 @@
 import { describe, expect, it } from 'vitest';
 import type { GameStatefulSetSpec } from '../../../crds/game-stateful-set.ts';
 import { DRAIN } from './fake-hooks.ts';
-import { GoldenPlay } from './run-in-order.ts';
-import { calm, completed, scale, template } from './script.ts';
-import { set } from './types.ts';
+import { InOrderRunner } from './run-in-order.ts';
+import { completed, scale, steadyState, template } from './script.ts';
+import { statefulSet } from './types.ts';
 
 const HOOKS: Record<string, Partial<GameStatefulSetSpec>> = {
   'no hook': {},
@@ -43,12 +43,12 @@ describe('lifecycle hooks with reserved ordinals', () => {
     'converges with $hook, $ordinals, $podManagementPolicy, $type',
     ({ hook, podManagementPolicy, type, spec, reserved, names }) => {
       const updateStrategy = { type, rollingUpdate: { maxUnavailable: 1 } };
-      const scenario = set({
+      const scenario = statefulSet({
         ...{ name: 'hooks-and-ordinals', title: 'Update and scaling converge' },
         spec: { replicas: 3, reserveOrders: reserved, podManagementPolicy, updateStrategy, ...spec },
-        play: [template('r2'), completed, scale(2), calm, scale(3), calm],
+        script: [template('r2'), completed, scale(2), steadyState, scale(3), steadyState],
       });
-      const { ending: finalState, moments: checkpoints, violations, trace } = new GoldenPlay(scenario).run();
+      const { finalState, checkpoints, violations, trace } = new InOrderRunner(scenario).run();
       expect(violations).toEqual([]);
       expect(checkpoints.map(({ isDone }) => isDone)).toEqual([true, true, true]);
       const pods = names.map((ordinal) => `lobby-${ordinal} of r2 with game:2 and side:2`);

@@ -2,22 +2,22 @@
 import { DRAIN } from './fake-hooks.ts';
 import {
   blocked,
-  calm,
   completed,
   kubectlDelete,
   pausedAt,
   pods,
-  retryGates,
+  retryHooks,
   rolledBack,
-  say,
-  saySkipOf,
+  rolloutNotified,
   scale,
+  sendCommand,
+  skipPodHook,
+  steadyState,
   template,
-  told,
   updating,
   wait,
 } from './script.ts';
-import { deployment, IN_PLACE, type Story, set } from './types.ts';
+import { deployment, IN_PLACE, type Scenario, statefulSet } from './types.ts';
 
 const firstFails = (run: number) => (run === 1 ? 'Failed' : 'Successful');
 
@@ -29,62 +29,62 @@ const ORDERED = {
 };
 const canary = (steps: object[]) => ({ ...IN_PLACE, canary: { steps } }) as never;
 
-export const IN_PLACE_HOOKS: Story[] = [
+export const IN_PLACE_HOOKS: Scenario[] = [
   deployment({
     name: 'gd-pre-in-place',
     title: 'preInplace runs before an in-place update, and preDelete before a scale-in',
     spec: { replicas: 3, ...BEFORE },
-    play: [template('r2'), completed, scale(2), calm],
+    script: [template('r2'), completed, scale(2), steadyState],
   }),
   deployment({
     name: 'gd-pre-in-place-superseded',
     title: 'A template change during a hook discards its result and runs the hook again for the new revision',
     spec: { replicas: 2, ...BEFORE },
-    play: [template('r2'), wait(2), template('r5'), completed],
+    script: [template('r2'), wait(2), template('r5'), completed],
   }),
   deployment({
     name: 'gd-pre-in-place-partition',
     title: 'A pod waiting for its hook stays old if another pod is deleted; the replacement becomes the canary',
     spec: { replicas: 2, ...BEFORE, updateStrategy: { ...IN_PLACE, partition: '99%' } },
-    gate: firstFails,
+    lifecycleHook: firstFails,
     isUndisturbed: true,
-    play: [template('r2'), blocked('GateFailed'), kubectlDelete(1), calm, scale(3), calm],
+    script: [template('r2'), blocked('GateFailed'), kubectlDelete(1), steadyState, scale(3), steadyState],
   }),
   deployment({
     name: 'gd-pre-in-place-aborted',
     title: 'Abort during a hook removes the mark; updated pods run the hook again before rolling back',
     spec: { replicas: 3, ...BEFORE },
-    play: [template('r2'), pods(1, 'r2'), wait(7), say('abort'), rolledBack],
+    script: [template('r2'), pods(1, 'r2'), wait(7), sendCommand('abort'), rolledBack],
   }),
   deployment({
     name: 'gd-post-in-place',
     title: 'The post-update hook runs after the restart; the rollout completes when all hooks succeed',
     spec: { replicas: 3, ...AFTER },
-    play: [template('r2'), completed],
+    script: [template('r2'), completed],
   }),
   deployment({
     name: 'gd-post-in-place-retried',
     title: 'A failed post-update hook blocks updates, but not scaling, until it is retried',
     spec: { replicas: 3, ...AFTER },
-    gate: firstFails,
+    lifecycleHook: firstFails,
     isUndisturbed: true,
-    play: [template('r2'), blocked('PostInplaceHookFailed'), scale(4), wait(20), retryGates, completed],
+    script: [template('r2'), blocked('PostInplaceHookFailed'), scale(4), wait(20), retryHooks, completed],
   }),
   deployment({
     name: 'gd-post-in-place-skipped',
     title: 'Skipping a failed post-update hook for one pod still runs the hook for the others',
     spec: { replicas: 3, ...AFTER },
-    gate: firstFails,
+    lifecycleHook: firstFails,
     isUndisturbed: true,
-    play: [template('r2'), told('PostInplaceHookFailed'), saySkipOf('r2'), completed],
+    script: [template('r2'), rolloutNotified('PostInplaceHookFailed'), skipPodHook('r2'), completed],
   }),
   deployment({
     name: 'gd-post-in-place-aborted',
     title: 'A failed post-update hook does not block abort; pods roll back and run the hook again',
     spec: { replicas: 3, ...AFTER },
-    gate: firstFails,
+    lifecycleHook: firstFails,
     isUndisturbed: true,
-    play: [template('r2'), told('PostInplaceHookFailed'), say('abort'), rolledBack],
+    script: [template('r2'), rolloutNotified('PostInplaceHookFailed'), sendCommand('abort'), rolledBack],
   }),
   deployment({
     name: 'gd-post-in-place-canary',
@@ -94,27 +94,27 @@ export const IN_PLACE_HOOKS: Story[] = [
       updateStrategy: canary([{ partition: 2 }, { pause: {} }]),
       postInplaceUpdateStrategy: DRAIN,
     },
-    play: [template('r2'), updating(1), pausedAt(1), say('resume'), completed],
+    script: [template('r2'), updating(1), pausedAt(1), sendCommand('resume'), completed],
   }),
   deployment({
     name: 'gd-canary-hook-aborts',
     title: 'A hook step with onFailure: abort rolls back automatically; retry restarts at step 0',
     spec: { replicas: 3, updateStrategy: canary([{ partition: 2 }, { ...DRAIN, onFailure: 'abort' }]) },
     stepHook: (attempt) => (attempt === 1 ? 'Failed' : 'Successful'),
-    play: [template('r2'), pods(1, 'r2'), rolledBack, say('retry'), completed],
+    script: [template('r2'), pods(1, 'r2'), rolledBack, sendCommand('retry'), completed],
   }),
-  set({
+  statefulSet({
     name: 'gsts-hooks-in-place',
     title: 'A GameStatefulSet runs hooks before and after each in-place update, one ordinal at a time',
     spec: { ...ORDERED, preInplaceUpdateStrategy: DRAIN, postInplaceUpdateStrategy: DRAIN },
-    play: [template('r2'), completed],
+    script: [template('r2'), completed],
   }),
-  set({
+  statefulSet({
     name: 'gsts-post-in-place-retried',
     title: 'A failed post-update hook blocks lower ordinals until a retry succeeds',
     spec: { ...ORDERED, replicas: 3, postInplaceUpdateStrategy: DRAIN },
-    gate: firstFails,
+    lifecycleHook: firstFails,
     isUndisturbed: true,
-    play: [template('r2'), blocked('PostInplaceHookFailed'), wait(20), retryGates, completed],
+    script: [template('r2'), blocked('PostInplaceHookFailed'), wait(20), retryHooks, completed],
   }),
 ];

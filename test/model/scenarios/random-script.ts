@@ -7,28 +7,28 @@ import { Random } from '../random.ts';
 import { DRAIN } from './fake-hooks.ts';
 import {
   admitCreates,
-  calm,
   edit,
   evict,
-  findNode,
+  failNode,
   kubectlDelete,
   listToDelete,
-  loseNode,
-  refuseCreates,
-  retryGates,
-  say,
+  recoverNode,
+  rejectCreates,
+  retryHooks,
   scale,
+  sendCommand,
+  steadyState,
   strategy,
   template,
   wait,
 } from './script.ts';
-import { type Act, deployment, type Story, set } from './types.ts';
+import { deployment, type Scenario, type ScriptStep, statefulSet } from './types.ts';
 
 export const HOOKS = ['preDeleteUpdateStrategy', 'preInplaceUpdateStrategy', 'postInplaceUpdateStrategy'];
 const TEMPLATES = ['r1', 'r2', 'r4', 'r5', 'r6', 'r7'];
-export const VERBS = ['abort', 'retry', 'resume', 'skip', 'promote', 'pause'] as const;
+export const USER_COMMANDS = ['abort', 'retry', 'resume', 'skip', 'promote', 'pause'] as const;
 export const TYPES = ['RollingUpdate', 'InplaceUpdate', 'InplaceUpdate', 'HotPatchUpdate'] as const;
-export const MOST_REPLICAS = 6;
+export const MAX_REPLICAS = 6;
 /** The range covers all replicas plus surge. */
 const INDEXES = { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: '{"podStartIndex":2,"podEndIndex":12}' };
 
@@ -45,7 +45,7 @@ class ScenarioGenerator {
     this.#isStatefulSet = this.#random.chance(0.5);
   }
 
-  story(name: string): Story {
+  generate(name: string): Scenario {
     const random = this.#random;
     const actions = Array.from({ length: 2 + random.below(7) }, () => [
       this.#randomAction(),
@@ -53,14 +53,14 @@ class ScenarioGenerator {
     ]);
     const common = {
       ...{ name, title: name, isUndisturbed: true as const, ...sometimes(random, { pods: 0 }) },
-      gate: (run: number) =>
+      lifecycleHook: (run: number) =>
         (this.#hooksAlwaysSucceed || run % 3 !== 0 ? 'Successful' : 'Failed') as 'Successful' | 'Failed',
-      play: [...actions.flat(), ...this.#finalSteps()],
+      script: [...actions.flat(), ...this.#finalSteps()],
     };
-    const spec = { replicas: random.below(MOST_REPLICAS), updateStrategy: this.#strategy(), ...this.#optionalFields() };
+    const spec = { replicas: random.below(MAX_REPLICAS), updateStrategy: this.#strategy(), ...this.#optionalFields() };
     if (!this.#isStatefulSet) return deployment({ ...common, annotations: random.chance(0.25) ? INDEXES : {}, spec });
     const podManagementPolicy = random.pick(['OrderedReady', 'Parallel'] as const)!;
-    return set({ ...common, spec: { ...spec, podManagementPolicy, ...this.#statefulSetFields() } });
+    return statefulSet({ ...common, spec: { ...spec, podManagementPolicy, ...this.#statefulSetFields() } });
   }
 
   #optionalFields(): object {
@@ -106,33 +106,33 @@ class ScenarioGenerator {
     };
   }
 
-  #edit(fields: object): Act {
+  #edit(fields: object): ScriptStep {
     return edit(JSON.stringify(fields), () => fields);
   }
 
-  #randomAction(): Act {
+  #randomAction(): ScriptStep {
     const pick = <T>(items: readonly T[]): T => this.#random.pick(items) as T;
     const below = (limit: number) => this.#random.below(limit);
     const paused = this.#random.chance(0.5);
-    const actions: (() => Act)[] = [
+    const actions: (() => ScriptStep)[] = [
       ...Array(4).fill(() => template(pick([...TEMPLATES, 'r3', 'r3']))),
-      ...Array(3).fill(() => scale(below(MOST_REPLICAS))),
-      ...Array(3).fill(() => say(pick(VERBS))),
+      ...Array(3).fill(() => scale(below(MAX_REPLICAS))),
+      ...Array(3).fill(() => sendCommand(pick(USER_COMMANDS))),
       ...Array(2).fill(() => this.#edit({ updateStrategy: this.#strategy() })),
       () => strategy(`paused ${paused}`, { paused }),
       () => strategy('OnDelete', { type: 'OnDelete' }),
       () => (this.#isStatefulSet ? this.#edit(this.#reserved()) : listToDelete(below(4))),
-      () => retryGates,
+      () => retryHooks,
       () => kubectlDelete(below(4)),
       () => evict(below(4)),
-      () => pick([loseNode('n2'), findNode('n2')]),
-      () => pick([refuseCreates, admitCreates]),
+      () => pick([failNode('n2'), recoverNode('n2')]),
+      () => pick([rejectCreates, admitCreates]),
     ];
     return pick(actions)();
   }
 
   /** Clears all injected failures, then requests a full rollout without steps or a partition. */
-  #finalSteps(): Act[] {
+  #finalSteps(): ScriptStep[] {
     const random = this.#random;
     const fixHooks = () => {
       this.#hooksAlwaysSucceed = true;
@@ -142,13 +142,19 @@ class ScenarioGenerator {
       ...(this.#isStatefulSet ? { rollingUpdate: { maxUnavailable: 1 } } : {}),
     };
     return [
-      ...[findNode('n2'), admitCreates, { text: 'hooks stop failing', by: 'cluster' as const, act: fixHooks }, wait(5)],
-      this.#edit({ replicas: 1 + random.below(MOST_REPLICAS - 1), updateStrategy, scaleStrategy: {} }),
-      ...[template(random.pick(TEMPLATES)!), retryGates, wait(5), say('retry'), wait(2), say('resume')],
+      ...[
+        recoverNode('n2'),
+        admitCreates,
+        { text: 'hooks stop failing', by: 'cluster' as const, act: fixHooks },
+        wait(5),
+      ],
+      this.#edit({ replicas: 1 + random.below(MAX_REPLICAS - 1), updateStrategy, scaleStrategy: {} }),
+      ...[template(random.pick(TEMPLATES)!), retryHooks, wait(5), sendCommand('retry'), wait(2), sendCommand('resume')],
       { text: 'all pods ready at the final revision', until: (workload) => workload.isDone },
-      calm,
+      steadyState,
     ];
   }
 }
 
-export const badDay = (seed: number): Story => new ScenarioGenerator(seed).story(`random scenario ${seed}`);
+export const randomScenario = (seed: number): Scenario =>
+  new ScenarioGenerator(seed).generate(`random scenario ${seed}`);

@@ -1,77 +1,77 @@
 /** Runs a scenario one second at a time, with no faults other than the scripted ones, and records its trace. */
 
-import type { Move, Plan, Unresolved } from '../../../core/workload/plan/types.ts';
-import { settleIssued, settleUnresolved } from '../../../core/workload/plan/unresolved-writes.ts';
-import { areCreatesEarly } from '../../../core/workload/rollout-notifications.ts';
-import { issueNames, takeEfforts, takeOutcomes } from '../../../core/workload/state-updates.ts';
+import type { Move, Plan, UnresolvedWrite } from '../../../core/workload/plan/types.ts';
+import { pruneIssuedPods, pruneUnresolvedWrites } from '../../../core/workload/plan/unresolved-writes.ts';
+import { mustDelayCreates } from '../../../core/workload/rollout-notifications.ts';
+import { increaseBackoffs, recordIssuedNames, recordWaveResults } from '../../../core/workload/state-updates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { ModelApi } from '../api-server.ts';
-import { BY_NAME } from '../fixtures.ts';
-import { Judge } from '../invariants.ts';
-import { stepOf } from '../kubelet.ts';
-import { openItem } from '../pending-moves.ts';
+import { REVISIONS_BY_NAME } from '../fixtures.ts';
+import { InvariantChecker } from '../invariants.ts';
+import { advancePod } from '../kubelet.ts';
+import { toUnresolved } from '../pending-moves.ts';
 import { Random } from '../random.ts';
-import { SetJudge } from '../stateful-set-invariants.ts';
-import { openNewGate, patchAfterGate, type WriteScene, write } from '../writes.ts';
-import { endingOf } from './final-state.ts';
-import { InTurn } from './fixed-order.ts';
-import { passedOver } from './hook-invariant.ts';
+import { StatefulSetChecker } from '../stateful-set-invariants.ts';
+import { initReadinessGate, type ModelWriteContext, patchAfterGate, write } from '../writes.ts';
+import { describeFinalState } from './final-state.ts';
+import { RoundRobin } from './fixed-order.ts';
+import { findBypassedHooks } from './hook-invariant.ts';
 import { Trace } from './trace.ts';
-import type { Act, Story } from './types.ts';
-import { Actor } from './workload.ts';
+import type { Scenario, ScriptStep } from './types.ts';
+import { ScenarioWorkload } from './workload.ts';
 
 const WAIT_TIMEOUT_S = 600;
 const QUOTA_ERROR = 'pods are forbidden: exceeded quota';
 
-export interface Played {
+export interface ScenarioResult {
   trace: string;
-  ending: string[];
+  finalState: string[];
   violations: string[];
-  moments: Moment[];
+  checkpoints: Checkpoint[];
 }
 
 /** The state at the end of a wait step. */
-export interface Moment {
+export interface Checkpoint {
   text: string;
   workload: GameWorkload;
   /** All replicas are ready at the template's revision and no rollout is open. */
   isDone: boolean;
 }
 
-export class GoldenPlay {
+export class InOrderRunner {
   readonly #api = new ModelApi();
-  readonly #checker: Judge;
-  readonly #workload: Actor;
-  readonly #kubelets = new InTurn(1);
+  readonly #checker: InvariantChecker;
+  readonly #workload: ScenarioWorkload;
+  readonly #kubelets = new RoundRobin(1);
   readonly #trace: Trace;
-  readonly #checkpoints: Moment[] = [];
+  readonly #checkpoints: Checkpoint[] = [];
 
-  constructor(scenario: Story) {
+  constructor(scenario: Scenario) {
     const { kind } = scenario;
     this.#checker =
       kind === 'GameStatefulSet'
-        ? new SetJudge(this.#api, () => this.#workload.desk.state.issued)
-        : new Judge(this.#api);
-    this.#workload = new Actor({ api: this.#api, judge: this.#checker, random: new Random(1) }, scenario);
+        ? new StatefulSetChecker(this.#api, () => this.#workload.workflows.state.issued)
+        : new InvariantChecker(this.#api);
+    this.#workload = new ScenarioWorkload({ api: this.#api, checker: this.#checker, random: new Random(1) }, scenario);
     this.#trace = new Trace(this.#workload);
   }
 
-  run(): Played {
-    this.#trace.title();
-    for (const step of this.#workload.story.play) this.#runStep(step);
+  run(): ScenarioResult {
+    this.#trace.recordHeader();
+    for (const step of this.#workload.scenario.script) this.#runStep(step);
     return {
       trace: this.#trace.end(),
-      ending: endingOf(this.#workload),
-      violations: [...this.#checker.violations, ...passedOver(this.#workload)],
-      moments: this.#checkpoints,
+      finalState: describeFinalState(this.#workload),
+      violations: [...this.#checker.violations, ...findBypassedHooks(this.#workload)],
+      checkpoints: this.#checkpoints,
     };
   }
 
-  #runStep(step: Act): void {
+  #runStep(step: ScriptStep): void {
     if ('by' in step) {
       const result = step.act(this.#workload);
-      this.#trace.say(step.by, typeof result === 'string' ? `${step.text}: ${result}` : step.text);
+      this.#trace.recordAction(step.by, typeof result === 'string' ? `${step.text}: ${result}` : step.text);
       return;
     }
     const startedAt = this.#workload.seconds;
@@ -82,50 +82,50 @@ export class GoldenPlay {
       if (this.#workload.seconds > startedAt + WAIT_TIMEOUT_S)
         throw new Error(`timed out waiting for: ${step.text}\n${this.#trace.end()}`);
     } while (!isOver());
-    this.#trace.rest(step.text);
+    this.#trace.recordWaitEnd(step.text);
     const { isDone } = this.#workload;
-    this.#checkpoints.push({ text: step.text, workload: this.#workload.reported(), isDone });
+    this.#checkpoints.push({ text: step.text, workload: this.#workload.withStatus(), isDone });
   }
 
   #tick(): void {
     this.#api.nowMs += 1_000;
     for (const pod of [...this.#api.pods.values()]) {
-      openNewGate(this.#api, pod.metadata.name);
-      stepOf(this.#api, this.#api.pods.get(pod.metadata.name)!, this.#kubelets);
+      initReadinessGate(this.#api, pod.metadata.name);
+      advancePod(this.#api, this.#api.pods.get(pod.metadata.name)!, this.#kubelets);
     }
-    this.#workload.speak();
+    this.#workload.advanceRollout();
     const pods = [...this.#api.pods.values()];
     const plan = this.#observe(pods);
     this.#workload.report(plan);
-    const moves = areCreatesEarly(this.#workload.desk.state, plan.moves) ? [] : plan.moves;
-    this.#trace.moment({ ...plan, moves });
+    const moves = mustDelayCreates(this.#workload.workflows.state, plan.moves) ? [] : plan.moves;
+    this.#trace.recordPlan({ ...plan, moves });
     this.#applyMoves(moves);
   }
 
   #observe(pods: Pod[]): Plan {
-    const { state } = this.#workload.desk;
+    const { state } = this.#workload.workflows;
     const isQuorum = true;
-    const unresolved = settleUnresolved(state.unresolved, pods);
-    const issued = settleIssued(state.issued, pods, { unresolved, isQuorum });
+    const unresolved = pruneUnresolvedWrites(state.unresolved, pods);
+    const issued = pruneIssuedPods(state.issued, pods, { unresolved, isQuorum });
     const plan = this.#workload.plan({ pods, unresolved, issued });
     const { retired } = plan;
-    state.unresolved = settleUnresolved(unresolved, pods, retired);
-    state.issued = settleIssued(issued, pods, { unresolved: state.unresolved, isQuorum, retired });
+    state.unresolved = pruneUnresolvedWrites(unresolved, pods, retired);
+    state.issued = pruneIssuedPods(issued, pods, { unresolved: state.unresolved, isQuorum, retired });
     return plan;
   }
 
   #applyMoves(moves: Move[]): void {
-    const { state } = this.#workload.desk;
-    issueNames(state, moves);
+    const { state } = this.#workload.workflows;
+    recordIssuedNames(state, moves);
     const unresolved = moves.flatMap((move) => (this.#write(move) ? [] : [toRejectedWrite(move)]));
-    takeOutcomes(state, moves, [{ unresolved, written: {}, gone: [], quorum: false }]);
-    takeEfforts(state, [{ done: moves.length - unresolved.length, unresolved }], 0, this.#api.nowMs);
+    recordWaveResults(state, moves, [{ unresolved, written: {}, gone: [], quorum: false }]);
+    increaseBackoffs(state, [{ done: moves.length - unresolved.length, unresolved }], 0, this.#api.nowMs);
   }
 
   /** Returns false if the API server rejects the write. */
   #write(move: Move): boolean {
-    const context: WriteScene = {
-      ...{ api: this.#api, judge: this.#checker, revisions: BY_NAME, demand: this.#workload },
+    const context: ModelWriteContext = {
+      ...{ api: this.#api, checker: this.#checker, revisions: REVISIONS_BY_NAME, workload: this.#workload },
       sentMs: this.#api.nowMs,
     };
     const result = write(context, move, false);
@@ -134,4 +134,8 @@ export class GoldenPlay {
   }
 }
 
-const toRejectedWrite = (move: Move): Unresolved => ({ ...openItem(move), outcome: 'refused', message: QUOTA_ERROR });
+const toRejectedWrite = (move: Move): UnresolvedWrite => ({
+  ...toUnresolved(move),
+  outcome: 'refused',
+  message: QUOTA_ERROR,
+});

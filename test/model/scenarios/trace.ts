@@ -2,8 +2,8 @@
 
 import type { Blocker, Move, Plan } from '../../../core/workload/plan/types.ts';
 import { EPOCH_MS } from '../api-server.ts';
-import { endingOf } from './final-state.ts';
-import type { Actor } from './workload.ts';
+import { describeFinalState } from './final-state.ts';
+import type { ScenarioWorkload } from './workload.ts';
 
 /** These blockers occur in every update, so they are printed only at the end of a wait. */
 const ROUTINE_BLOCKERS: ReadonlySet<string> = new Set(['PodsNotReady', 'GateWaiting']);
@@ -50,33 +50,33 @@ function formatPod(move: Move): string {
 
 export class Trace {
   readonly #lines: string[] = [];
-  readonly #workload: Actor;
+  readonly #workload: ScenarioWorkload;
   /** Maps generated pod names to p1, p2, ... in order of appearance. */
   readonly #aliases = new Map<string, string>();
   #blockers = '';
   #rollout = '';
 
-  constructor(workload: Actor) {
+  constructor(workload: ScenarioWorkload) {
     this.#workload = workload;
   }
 
-  title(): void {
-    const { title, kind, spec, annotations } = this.#workload.story;
+  recordHeader(): void {
+    const { title, kind, spec, annotations } = this.#workload.scenario;
     for (const { metadata } of this.#workload.active()) this.#aliasOf(metadata.name);
     this.#lines.push(
       `# ${title}`,
       `${kind} ${JSON.stringify({ ...spec, ...(annotations ? { annotations } : {}) })}`,
       '',
     );
-    this.#line('initial', this.#formatCounts(this.#workload.truth()));
+    this.#line('initial', this.#formatCounts(this.#workload.planFromLiveState()));
   }
 
-  say(source: string, text: string): void {
+  recordAction(source: string, text: string): void {
     this.#line(source, text);
   }
 
   /** Records the moves and any new blockers of one reconcile. */
-  moment(plan: Plan): void {
+  recordPlan(plan: Plan): void {
     this.#recordRollout();
     if (plan.moves.length > 0) this.#line(this.#formatCounts(plan), this.#formatMoves(plan.moves));
     const notable = plan.blockers.filter(({ reason }) => !ROUTINE_BLOCKERS.has(reason));
@@ -86,15 +86,15 @@ export class Trace {
   }
 
   /** Records the pod counts and the first routine blocker at the end of a wait. */
-  rest(text: string): void {
+  recordWaitEnd(text: string): void {
     this.#recordRollout();
-    const plan = this.#workload.truth();
+    const plan = this.#workload.planFromLiveState();
     const blocker = plan.blockers.find(({ reason }: Blocker) => ROUTINE_BLOCKERS.has(reason));
     this.#line(this.#formatCounts(plan), `${text}${blocker === undefined ? '' : ` (${blocker.message})`}`);
   }
 
   end(): string {
-    this.#lines.push('', ...endingOf(this.#workload).map((line) => this.#normalize(line)));
+    this.#lines.push('', ...describeFinalState(this.#workload).map((line) => this.#normalize(line)));
     return `${this.#lines.join('\n')}\n`;
   }
 
@@ -125,7 +125,7 @@ export class Trace {
   }
 
   #recordRollout(): void {
-    const { rollout } = this.#workload.desk.state;
+    const { rollout } = this.#workload.workflows.state;
     const view = rollout?.view;
     if (rollout === null || view == null) return;
     const pause = view.pause === undefined ? '' : ` (${view.pause.reason})`;

@@ -2,12 +2,12 @@
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { GameStatefulSetSpec } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Actor } from './workload.ts';
+import type { ScenarioWorkload } from './workload.ts';
 
 /** An action, a wait for a condition, or a fixed wait. A string returned by an action is printed in the trace. */
-export type Act =
-  | { text: string; by: 'user' | 'cluster'; act: (workload: Actor) => unknown }
-  | { text: string; until: (workload: Actor) => boolean }
+export type ScriptStep =
+  | { text: string; by: 'user' | 'cluster'; act: (workload: ScenarioWorkload) => unknown }
+  | { text: string; until: (workload: ScenarioWorkload) => boolean }
   /** Whole seconds. */
   | { text: string; seconds: number };
 
@@ -21,27 +21,27 @@ interface ScenarioBase {
   /** Number of initial pods, all ready at r1. Defaults to `replicas`. */
   pods?: number;
   /** Result of the nth lifecycle HookRun, counted from 1. Defaults to Successful. */
-  gate?: (run: number) => 'Successful' | 'Failed';
+  lifecycleHook?: (run: number) => 'Successful' | 'Failed';
   /** Result of each attempt of a canary step hook, counted from 1. Defaults to Successful. */
   stepHook?: (attempt: number) => 'Successful' | 'Failed';
   /** Disables random pod disruptions in runs with faults. Set it if they would legitimately change the final state. */
   isUndisturbed?: true;
-  play: Act[];
+  script: ScriptStep[];
 }
 
-export interface DeploymentStory extends ScenarioBase {
+export interface DeploymentScenario extends ScenarioBase {
   kind: 'GameDeployment';
   spec: Partial<GameDeploymentSpec>;
 }
 
-export interface SetStory extends ScenarioBase {
+export interface StatefulSetScenario extends ScenarioBase {
   kind: 'GameStatefulSet';
   spec: Partial<GameStatefulSetSpec>;
 }
 
-export type Story = DeploymentStory | SetStory;
+export type Scenario = DeploymentScenario | StatefulSetScenario;
 
-export function workloadOf({ kind, spec, annotations = {}, pods }: Story): GameWorkload {
+export function buildInitialWorkload({ kind, spec, annotations = {}, pods }: Scenario): GameWorkload {
   const metadata = { name: 'lobby', uid: 'lobby', namespace: 'default', annotations };
   const fullSpec = { selector: { matchLabels: { app: 'lobby' } }, serviceName: 'lobby', ...spec };
   const status = pods === 0 ? {} : { status: { createdInFull: true } };
@@ -50,8 +50,14 @@ export function workloadOf({ kind, spec, annotations = {}, pods }: Story): GameW
 
 type WithoutKind<S> = Omit<S, 'kind'>;
 
-export const deployment = (scenario: WithoutKind<DeploymentStory>): Story => ({ kind: 'GameDeployment', ...scenario });
-export const set = (scenario: WithoutKind<SetStory>): Story => ({ kind: 'GameStatefulSet', ...scenario });
+export const deployment = (scenario: WithoutKind<DeploymentScenario>): Scenario => ({
+  kind: 'GameDeployment',
+  ...scenario,
+});
+export const statefulSet = (scenario: WithoutKind<StatefulSetScenario>): Scenario => ({
+  kind: 'GameStatefulSet',
+  ...scenario,
+});
 
 /** Common strategies that update one pod at a time. */
 export const RECREATE = { type: 'RollingUpdate', maxUnavailable: 1 } as const;

@@ -8,14 +8,19 @@ import { firstOrdinals, ordinalPodName } from '../../../core/pods/ordinals.ts';
 import { isActive, isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import { isGameStatefulSet } from '../../../core/workload/kinds.ts';
 import { planGameDeployment } from '../../../core/workload/plan/game-deployment/planner.ts';
-import { isOrdered, resolveSetBudgets } from '../../../core/workload/plan/game-stateful-set/limits.ts';
+import { isOrdered, resolveStatefulSetBudgets } from '../../../core/workload/plan/game-stateful-set/limits.ts';
 import { planGameStatefulSet } from '../../../core/workload/plan/game-stateful-set/planner.ts';
-import { askedPartition, resolveBudgets, resolvePartition, specPartition } from '../../../core/workload/plan/limits.ts';
+import {
+  getActiveSpecPartition,
+  getSpecPartition,
+  resolveBudgets,
+  resolvePartition,
+} from '../../../core/workload/plan/limits.ts';
 import type {
   Allowance,
-  ClaimFacts,
+  ClaimSummary,
   Move,
-  NodeFacts,
+  NodeSummary,
   Plan,
   PlanInput,
   Revision,
@@ -29,43 +34,43 @@ import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { deepFreeze } from '../../support/deep-freeze.ts';
-import { claimsOf, conditionAt, EPOCH_MS, type ModelApi, withCondition } from '../api-server.ts';
-import { Demand, type Facts, type Surroundings } from '../desired-state.ts';
+import { conditionAt, EPOCH_MS, getMountedClaims, type ModelApi, withCondition } from '../api-server.ts';
+import { type ModelEnvironment, type ModelObservation, ModelWorkload } from '../desired-state.ts';
 import { NODES, STABLE_REVISION } from '../fixtures.ts';
-import { stepOf } from '../kubelet.ts';
+import { advancePod } from '../kubelet.ts';
 import type { Random } from '../random.ts';
-import { openNewGate } from '../writes.ts';
-import { HookDesk } from './fake-hooks.ts';
-import { RolloutDesk } from './fake-workflows.ts';
-import { InTurn } from './fixed-order.ts';
-import { type Story, workloadOf } from './types.ts';
+import { initReadinessGate } from '../writes.ts';
+import { ScriptedHooks } from './fake-hooks.ts';
+import { FakeWorkflows } from './fake-workflows.ts';
+import { RoundRobin } from './fixed-order.ts';
+import { buildInitialWorkload, type Scenario } from './types.ts';
 
-export class Actor extends Demand<GameWorkload> {
-  readonly desk = new RolloutDesk(STABLE_REVISION);
-  readonly hooks: HookDesk;
+export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
+  readonly workflows = new FakeWorkflows(STABLE_REVISION);
+  readonly hooks: ScriptedHooks;
   protected workload: GameWorkload;
   readonly #deletedNodes = new Set<string>();
-  readonly #scenario: Story;
+  readonly #scenario: Scenario;
   readonly #externalVersions = new Set<number>();
   #template = STABLE_REVISION;
-  #lastPlan: { facts: PlanInput<GameWorkload>; plan: Plan } | undefined;
+  #lastPlan: { planInput: PlanInput<GameWorkload>; plan: Plan } | undefined;
   /** The allowance and stable revision last recorded in the checker, as JSON. */
   #recordedAllowance = '';
   /** How many more random disruptions may be injected. */
   #disruptionsLeft: number;
 
-  constructor(env: Surroundings, scenario: Story) {
+  constructor(env: ModelEnvironment, scenario: Scenario) {
     super(env);
     this.#scenario = scenario;
-    this.hooks = new HookDesk(scenario);
-    this.workload = workloadOf(scenario);
+    this.hooks = new ScriptedHooks(scenario);
+    this.workload = buildInitialWorkload(scenario);
     this.#disruptionsLeft = scenario.isUndisturbed ? 0 : 1;
-    this.announce();
+    this.recordSpec();
     this.#addReadyPods(scenario.pods ?? this.spec.replicas ?? 1);
   }
 
   get api(): ModelApi {
-    return this.world.api;
+    return this.env.api;
   }
 
   get nowMs(): number {
@@ -81,23 +86,23 @@ export class Actor extends Demand<GameWorkload> {
     const names = isGameStatefulSet(this.workload)
       ? firstOrdinals(count, new Set(reserved)).map((ordinal) => ordinalPodName('lobby', ordinal))
       : Array.from({ length: count }, (_, index) => `lobby-old${index + 1}`);
-    const kubelets = new InTurn(1);
-    for (const [index, name] of names.entries()) this.placePod(name, index, kubelets);
+    const kubelets = new RoundRobin(1);
+    for (const [index, name] of names.entries()) this.addReadyPod(name, index, kubelets);
   }
 
   /** Adds a ready pod at the stable revision, bypassing the controller. */
-  placePod(name: string, index = 0, kubelets: Random = new InTurn(1)): void {
+  addReadyPod(name: string, index = 0, kubelets: Random = new RoundRobin(1)): void {
     const pod = this.newPod(name, this.revision(STABLE_REVISION));
-    this.api.makeClaims(claimsOf(pod));
+    this.api.ensureClaims(getMountedClaims(pod));
     this.api.create({ ...pod, spec: { ...pod.spec, nodeName: Object.keys(NODES)[index % 2] } });
-    openNewGate(this.api, name);
-    for (let step = 0; step < 12; step += 1) stepOf(this.api, this.api.pods.get(name)!, kubelets);
+    initReadinessGate(this.api, name);
+    for (let step = 0; step < 12; step += 1) advancePod(this.api, this.api.pods.get(name)!, kubelets);
   }
 
   /** Simulates an abandoned create that commits late. The write protocol allows it to exceed the maximum pod count. */
-  placeLatePod(name: string): void {
-    this.world.judge.retired([name]);
-    this.placePod(name);
+  addLatePod(name: string): void {
+    this.env.checker.recordRetired([name]);
+    this.addReadyPod(name);
   }
 
   revision(name: string): Revision {
@@ -108,41 +113,41 @@ export class Actor extends Demand<GameWorkload> {
     return { ...newPod(this.workload, revision, name), status: { phase: 'Pending' } };
   }
 
-  #nodes(): Record<string, NodeFacts> {
+  #nodes(): Record<string, NodeSummary> {
     const known = Object.keys(NODES).filter((name) => !this.#deletedNodes.has(name));
-    return Object.fromEntries(known.map((name) => [name, { ready: !this.api.lostNodes.has(name) }]));
+    return Object.fromEntries(known.map((name) => [name, { ready: !this.api.unreachableNodes.has(name) }]));
   }
 
-  plan(observation: Facts): Plan {
-    const { stableRevision, backOff, failures, gates } = this.desk.state;
-    const own = { stableRevision, updateRevision: this.#template, backOff, failures, gates };
+  plan(observation: ModelObservation): Plan {
+    const { stableRevision, backOff, failures, hookCommands } = this.workflows.state;
+    const own = { stableRevision, updateRevision: this.#template, backOff, failures, gates: hookCommands };
     const hooks = { hookRuns: this.hooks.runs, hookTemplates: this.hooks.templates };
-    const claims: Record<string, ClaimFacts> = Object.fromEntries(this.api.claims);
+    const claims: Record<string, ClaimSummary> = Object.fromEntries(this.api.claims);
     const input = { ...this.planInput(observation), ...own, ...hooks, claims, nodes: this.#nodes() };
     // In production these objects belong to the cache. Freezing them makes a planner that mutates them throw.
     deepFreeze(observation.pods);
     const plan = isGameStatefulSet(this.workload)
       ? planGameStatefulSet(input as PlanInput<GameStatefulSet>)
       : planGameDeployment(input as PlanInput<GameDeployment>);
-    this.#lastPlan = { facts: input, plan };
+    this.#lastPlan = { planInput: input, plan };
     return plan;
   }
 
   /** The workload with the status computed from the last plan. */
-  reported(): GameWorkload {
+  withStatus(): GameWorkload {
     if (this.#lastPlan === undefined) throw new Error('plan() has not been called yet');
-    const view = this.desk.state.rollout?.view ?? null;
+    const view = this.workflows.state.rollout?.view ?? null;
     const moving = this.#lastPlan.plan.moves.length > 0 || this.#lastPlan.plan.inTransition;
     const status = computeStatus({ ...this.#lastPlan, view, moving, consumedResume: [] });
     return { ...this.workload, apiVersion: API_VERSION, status } as GameWorkload;
   }
 
   /** Plans from the API server's current pods, with no cache lag or unresolved writes. */
-  truth(): Plan {
+  planFromLiveState(): Plan {
     return this.plan({ pods: [...this.api.pods.values()], unresolved: [], issued: [] });
   }
 
-  protected promised() {
+  protected getLimits() {
     const { replicas = 1 } = this.spec;
     if (!isGameStatefulSet(this.workload)) {
       const { updateStrategy = {}, scaleStrategy: { podsToDelete = [] } = {} } = (this.workload as GameDeployment).spec;
@@ -151,63 +156,67 @@ export class Actor extends Demand<GameWorkload> {
     const { spec } = this.workload;
     const order = { isOrdered: isOrdered(spec), isIncomplete: isOrdered(spec) && !this.isCreated() };
     const ordering = { ...order, reserved: spec.reserveOrders ?? [] };
-    return { replicas, ...resolveSetBudgets(spec), listed: [], places: ordering };
+    return { replicas, ...resolveStatefulSetBudgets(spec), listed: [], ordering };
   }
 
   /** Also true between a template change and the new rollout's first allowance. */
   protected override isPaused(): boolean {
     const target = this.allowance?.revision;
-    const isOutdated = target !== undefined && target !== this.#template && target !== this.desk.state.stableRevision;
+    const isOutdated =
+      target !== undefined && target !== this.#template && target !== this.workflows.state.stableRevision;
     return isOutdated || super.isPaused();
   }
 
-  protected override keptOld(partition: Allowance['partition']): number {
-    return resolvePartition(partition === 'spec' ? specPartition(this.workload) : partition, this.spec.replicas ?? 1);
+  protected override countKeptOld(partition: Allowance['partition']): number {
+    return resolvePartition(
+      partition === 'spec' ? getSpecPartition(this.workload) : partition,
+      this.spec.replicas ?? 1,
+    );
   }
 
   override report(plan: Plan): void {
     super.report(plan);
     const { spec, nowMs, workload, allowance } = this;
     const pods = [...this.api.pods.values()];
-    const { stableRevision, hasNeverServed } = this.desk.state;
+    const { stableRevision, hasNeverServed } = this.workflows.state;
     const updateRevision = this.#template;
     const isFirst = isFirstCreation({ workload, pods, hasNeverServed, updateRevision, stableRevision });
-    const partition = askedPartition({ allowance, workload });
-    this.desk.hear(plan, { spec, updateRevision, isFirstCreation: isFirst, partition, nowMs });
+    const partition = getActiveSpecPartition({ allowance, workload });
+    this.workflows.handleObservation(plan, { spec, updateRevision, isFirstCreation: isFirst, partition, nowMs });
     this.#syncAllowance();
   }
 
-  override hookAsked(pod: Pod, { mark }: Extract<Move, { act: 'mark' }>): void {
-    this.hooks.ask(pod, mark, { workload: this.workload, nowMs: this.nowMs });
+  override startHook(pod: Pod, { mark }: Extract<Move, { act: 'mark' }>): void {
+    this.hooks.start(pod, mark, { workload: this.workload, nowMs: this.nowMs });
   }
 
   /** Finishes hooks that are due and delivers the rollout's signals. */
-  override speak(): void {
-    this.hooks.pass(this.nowMs, this.desk.rollout);
-    this.desk.deliver(this.nowMs);
+  override advanceRollout(): void {
+    this.hooks.advanceTo(this.nowMs, this.workflows.rollout);
+    this.workflows.deliver(this.nowMs);
     this.#syncAllowance();
   }
 
   protected override get stable(): string {
-    return this.desk.state.stableRevision;
+    return this.workflows.state.stableRevision;
   }
 
   #syncAllowance(): void {
-    const allowance = allowanceInForce(this.desk.state);
+    const allowance = allowanceInForce(this.workflows.state);
     const serialized = JSON.stringify([allowance, this.stable]);
     if (serialized === this.#recordedAllowance) return;
     this.#recordedAllowance = serialized;
     this.allowance = allowance;
-    this.announce();
+    this.recordSpec();
   }
 
   /** Only the script edits the spec. */
   override edit(): void {}
 
-  override harm(): void {
+  override injectDisruption(): void {
     if (this.#disruptionsLeft === 0) return;
     this.#disruptionsLeft -= 1;
-    super.harm();
+    super.injectDisruption();
     this.#externalVersions.add(this.api.version);
   }
 
@@ -215,9 +224,9 @@ export class Actor extends Demand<GameWorkload> {
     return true;
   }
 
-  rewrite(change: (spec: GameWorkload['spec']) => object): void {
+  editSpec(change: (spec: GameWorkload['spec']) => object): void {
     this.workload = { ...this.workload, spec: { ...this.spec, ...change(this.spec) } } as GameWorkload;
-    this.announce();
+    this.recordSpec();
   }
 
   annotate(annotations: Record<string, string>): void {
@@ -227,7 +236,7 @@ export class Actor extends Demand<GameWorkload> {
 
   setTemplate(revision: string): void {
     this.#template = revision;
-    this.announce();
+    this.recordSpec();
   }
 
   get template(): string {
@@ -235,37 +244,37 @@ export class Actor extends Demand<GameWorkload> {
   }
 
   /** Applies an external change to a pod. If `change` returns undefined, the pod is removed. */
-  strike(name: string, change: (pod: Pod) => Pod | undefined): void {
+  changePodExternally(name: string, change: (pod: Pod) => Pod | undefined): void {
     const pod = this.api.pods.get(name);
     if (pod === undefined) return;
-    this.world.judge.harmed(pod.metadata.uid ?? name);
+    this.env.checker.recordDisruption(pod.metadata.uid ?? name);
     this.api.put(name, change(pod));
     this.#externalVersions.add(this.api.version);
   }
 
-  isStrike(version: number): boolean {
+  isExternalChange(version: number): boolean {
     return this.#externalVersions.has(version);
   }
 
   /** Makes the node unreachable. With `isDeleted`, the Node object is also deleted. */
-  loseNode(node: string, isDeleted: boolean): void {
-    this.api.lostNodes.add(node);
+  failNode(node: string, isDeleted: boolean): void {
+    this.api.unreachableNodes.add(node);
     if (isDeleted) this.#deletedNodes.add(node);
     for (const { metadata, spec } of [...this.api.pods.values()]) {
       if (spec.nodeName !== node) continue;
-      this.strike(metadata.name, (pod) => withCondition(pod, conditionAt('Ready', 'False', this.nowMs)));
+      this.changePodExternally(metadata.name, (pod) => withCondition(pod, conditionAt('Ready', 'False', this.nowMs)));
     }
   }
 
-  findNode(node: string): void {
-    this.api.findNode(node);
+  recoverNode(node: string): void {
+    this.api.recoverNode(node);
     this.#deletedNodes.delete(node);
   }
 
   /** All replicas are ready at the template's revision and no rollout is open. */
   get isDone(): boolean {
     const active = this.active();
-    const { rollout } = this.desk.state;
+    const { rollout } = this.workflows.state;
     const allReady = active.every((pod) => isReady(pod) && revisionOf(pod) === this.#template);
     return allReady && active.length === (this.spec.replicas ?? 1) && rollout?.isOpen !== true;
   }
@@ -276,17 +285,17 @@ export class Actor extends Demand<GameWorkload> {
   }
 
   /** Whether no moves, signals or planner timers are pending and the rollout is not about to advance. */
-  isCalm(): boolean {
-    const { isHeard: isDelivered, state } = this.desk;
+  isSteady(): boolean {
+    const { isDelivered, state } = this.workflows;
     if (!isDelivered || state.updateRevision !== this.#template) return false;
-    const { moves, inTransition, lookAgainAtMs, blockers } = this.truth();
+    const { moves, inTransition, lookAgainAtMs, blockers } = this.planFromLiveState();
     const isIdle = moves.length === 0 && !inTransition && lookAgainAtMs === undefined;
     return isIdle && !this.#canRolloutAdvance(blockers.length > 0);
   }
 
   /** Whether the rollout is open and can advance without a user command. */
   #canRolloutAdvance(isBlocked: boolean): boolean {
-    const { state } = this.desk.rollout ?? {};
+    const { state } = this.workflows.rollout ?? {};
     if (state === undefined || state.closed !== undefined) return false;
     const { reached, blocked, pause, userPausedSinceMs } = state;
     return [reached, pause, userPausedSinceMs, isBlocked ? blocked : undefined].every((reason) => reason === undefined);
@@ -296,7 +305,7 @@ export class Actor extends Demand<GameWorkload> {
     return (this.nowMs - EPOCH_MS) / 1000;
   }
 
-  get story(): Story {
+  get scenario(): Scenario {
     return this.#scenario;
   }
 }

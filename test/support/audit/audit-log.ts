@@ -66,7 +66,7 @@ export interface CommittedWrite {
   /** The resulting resourceVersion. Undefined if the response has none (eviction, deletecollection). */
   revision: bigint | undefined;
   receivedMs: number;
-  answeredMs: number;
+  respondedMs: number;
 }
 
 /**
@@ -77,8 +77,8 @@ export function orderWrites(events: readonly AuditEvent[]): CommittedWrite[] {
   const writes = events.filter(isAccepted).map(toCommittedWrite);
   const ordered = writes.filter((write) => write.revision !== undefined).sort(byRevision);
   const unversioned = writes.filter((write) => write.revision === undefined);
-  for (const write of unversioned.sort((a, b) => a.answeredMs - b.answeredMs)) {
-    const before = ordered.findLastIndex((other) => other.answeredMs <= write.answeredMs);
+  for (const write of unversioned.sort((a, b) => a.respondedMs - b.respondedMs)) {
+    const before = ordered.findLastIndex((other) => other.respondedMs <= write.respondedMs);
     ordered.splice(before + 1, 0, write);
   }
   return ordered;
@@ -100,12 +100,12 @@ function toCommittedWrite(event: AuditEvent): CommittedWrite {
     key: `${namespace}/${name ?? response?.metadata?.name ?? ''}`,
     revision: version ? BigInt(version) : undefined,
     receivedMs: Date.parse(event.requestReceivedTimestamp),
-    answeredMs: Date.parse(event.stageTimestamp),
+    respondedMs: Date.parse(event.stageTimestamp),
   };
 }
 
 /** No-op writes share a revision. Response time breaks the tie to keep the order stable. */
 function byRevision(a: CommittedWrite, b: CommittedWrite): number {
   if (a.revision !== b.revision) return (a.revision ?? 0n) < (b.revision ?? 0n) ? -1 : 1;
-  return a.answeredMs - b.answeredMs;
+  return a.respondedMs - b.respondedMs;
 }

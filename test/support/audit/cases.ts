@@ -1,31 +1,31 @@
 /** Shared fixtures and a table-driven test helper for the audit checker. */
 import { expect, test } from 'vitest';
-import { type JudgeOptions, judge } from './checker.ts';
-import { AuditStory } from './log-builder.ts';
+import { type AuditOptions, checkAuditEvents } from './checker.ts';
+import { AuditLogBuilder } from './log-builder.ts';
 
-export const FIVE = ['a', 'b', 'c', 'd', 'e'] as const;
+export const POD_NAMES = ['a', 'b', 'c', 'd', 'e'] as const;
 
 /** Five ready r1 pods, older than every grace period. */
-export function five(spec: Parameters<AuditStory['writeSpec']>[0] = {}): AuditStory {
-  const log = new AuditStory().writeSpec({ replicas: 5, updateStrategy: { maxUnavailable: 1 }, ...spec });
-  return log.createReady(FIVE).pass(60_000);
+export function fivePods(spec: Parameters<AuditLogBuilder['writeSpec']>[0] = {}): AuditLogBuilder {
+  const log = new AuditLogBuilder().writeSpec({ replicas: 5, updateStrategy: { maxUnavailable: 1 }, ...spec });
+  return log.createReady(POD_NAMES).advance(60_000);
 }
 
 /** Returns each violation as `<invariant> <pod>`, in order. */
-export function broken(log: AuditStory, options?: JudgeOptions): string[] {
-  return judge(log.events, options).violations.map(({ promise: invariant, pod }) => `${invariant} ${pod}`);
+export function listViolations(log: AuditLogBuilder, options?: AuditOptions): string[] {
+  return checkAuditEvents(log.events, options).violations.map(({ invariant, pod }) => `${invariant} ${pod}`);
 }
 
 interface Row {
   name: string;
-  story: () => AuditStory;
+  log: () => AuditLogBuilder;
   want: string[];
 }
 
 /** Defines one test per row, which expects exactly the violations in `want`. */
-export function table(rows: readonly Row[]): void {
-  test.each(rows)('$name', ({ story: log, want }) => {
-    expect(broken(log())).toEqual(want);
+export function testCases(rows: readonly Row[]): void {
+  test.each(rows)('$name', ({ log, want }) => {
+    expect(listViolations(log())).toEqual(want);
   });
 }
 
@@ -34,14 +34,14 @@ export const STEPS = {
 };
 
 /** Five pods at the stable revision r1, with a rollout to r2 at the given step. */
-export function canary(stepIndex: number): AuditStory {
+export function canary(stepIndex: number): AuditLogBuilder {
   const strategy = { type: 'InplaceUpdate' as const, maxUnavailable: 5, ...STEPS };
   const status = { updateRevision: 'r2', currentRevision: 'r1', currentStepIndex: stepIndex };
-  return five({ updateStrategy: strategy }).writeStatus(status).pass(60_000);
+  return fivePods({ updateStrategy: strategy }).writeStatus(status).advance(60_000);
 }
 
 /** Writes the readiness-gate-off patch and the image patch for each pod. */
-export function turn(log: AuditStory, names: readonly string[], revision = 'r2'): AuditStory {
+export function updateInPlace(log: AuditLogBuilder, names: readonly string[], revision = 'r2'): AuditLogBuilder {
   for (const name of names) log.setGate(name, 'False').setImage(name, 'game:2', revision);
   return log;
 }

@@ -9,24 +9,30 @@ import { orderWrites, readAuditLog } from './audit-log.ts';
 import { HookHistory } from './hook-history.ts';
 import {
   checkBudget,
-  checkForce,
-  checkGate,
+  checkForceDelete,
+  checkLifecycleHook,
   checkPartition,
   checkSurge,
-  type Scene,
-  spendingOf,
-  turnedTo,
+  classifyDisruption,
+  getNewRevision,
+  type WriteContext,
 } from './invariants.ts';
-import { promisedPatience } from './limits.ts';
+import { getMinReadySeconds } from './limits.ts';
 import { NodeHistory } from './node-history.ts';
-import { checkByHand } from './on-delete.ts';
+import { checkOnDelete } from './on-delete.ts';
 import { owningWorkload, revisionOf } from './pod-predicates.ts';
 import { type PodChange, PodReplay } from './pod-replay.ts';
-import { checkAskedInTime, checkAskedOnce, checkHeld, checkOwed, checkTold } from './post-update.ts';
-import type { SpokenWord } from './sent-commands.ts';
+import {
+  checkBlockedByFailure,
+  checkHookNotRepeated,
+  checkHookStartTime,
+  checkPendingHook,
+  checkStepProgress,
+} from './post-update.ts';
+import type { SentCommand } from './sent-commands.ts';
 import { readWorkloads, type WorkloadHistory } from './workload-history.ts';
 
-export interface JudgeOptions {
+export interface AuditOptions {
   /** Identifies controller writes. Defaults to user agent `holdfast/…` or field manager `holdfast`. */
   isOurs?: (event: AuditEvent) => boolean;
   /** How long the controller may take to notice external changes. Defaults to 5 s. */
@@ -36,7 +42,7 @@ export interface JudgeOptions {
   /** Overrides the partition derived from the status, unless it returns undefined. */
   partitionOf?: (at: { workload: string; revision: string; atMs: number }) => IntOrString | undefined;
   /** The commands that the test sent to workflows. */
-  words?: readonly SpokenWord[];
+  commands?: readonly SentCommand[];
 }
 
 /**
@@ -47,13 +53,13 @@ export interface JudgeOptions {
  * - `hook-start`: a hook is not started too early or repeated after a success.
  * - `incomplete`: the log lacks the history needed to check the write.
  */
-export type JudgedPromise =
+export type Invariant =
   | ('budget' | 'surge' | 'partition' | 'on-delete' | 'force')
   | ('pre-hook' | 'post-hook' | 'failed-hook' | 'step-progress' | 'hook-start')
   | 'incomplete';
 
 export interface Violation {
-  promise: JudgedPromise;
+  invariant: Invariant;
   /** Response time, in milliseconds since the epoch. */
   atMs: number;
   /** `<namespace>/<name>`, or empty if the workload is unknown. */
@@ -61,42 +67,42 @@ export interface Violation {
   /** `<namespace>/<name>` of the written object: usually a pod, otherwise a HookRun or the workload. */
   pod: string;
   auditID: string;
-  sentence: string;
+  message: string;
 }
 
-export interface Verdict {
+export interface AuditResult {
   violations: Violation[];
   /** Counts of checked writes, so that a test can assert that it did not pass vacuously. */
-  judged: {
-    spending: number;
+  checked: {
+    disruptions: number;
     creates: number;
-    turns: number;
-    questions: number;
+    updates: number;
+    hookRuns: number;
     /** Updates checked against a partition from the `partitionOf` option. */
-    known: number;
+    knownPartitions: number;
   };
 }
 
 /** Runs `checkAuditEvents` on a devstack's audit log file. */
-export async function judgeAuditLog(path: string, options: JudgeOptions = {}): Promise<Verdict> {
-  return judge(await readAuditLog(path), options);
+export async function checkAuditLog(path: string, options: AuditOptions = {}): Promise<AuditResult> {
+  return checkAuditEvents(await readAuditLog(path), options);
 }
 
 /** Checks every controller write to workload pods. The events must start before the pods were created. */
-export function judge(events: readonly AuditEvent[], options: JudgeOptions = {}): Verdict {
+export function checkAuditEvents(events: readonly AuditEvent[], options: AuditOptions = {}): AuditResult {
   const checker = new AuditChecker(orderWrites(events), options);
   return checker.run();
 }
 
 /** @throws Error listing all violations, if there are any. */
-export function assertKept({ violations }: Verdict): void {
+export function assertNoViolations({ violations }: AuditResult): void {
   if (violations.length === 0) return;
-  const messages = violations.map(({ sentence: message }) => `  ${message}`);
+  const messages = violations.map(({ message }) => `  ${message}`);
   throw new Error(`${violations.length} write protocol violations:\n${messages.join('\n')}`);
 }
 
 const GRACE_MS = 5_000;
-const ZERO_COUNTS: Verdict['judged'] = { spending: 0, creates: 0, turns: 0, questions: 0, known: 0 };
+const ZERO_COUNTS: AuditResult['checked'] = { disruptions: 0, creates: 0, updates: 0, hookRuns: 0, knownPartitions: 0 };
 const STATUS_LAG_MS = 10_000;
 
 /** `workload` is undefined if the owner does not appear in the log. */
@@ -115,21 +121,21 @@ interface PodWrite extends ControllerWrite {
 
 class AuditChecker {
   readonly #writes: CommittedWrite[];
-  readonly #options: JudgeOptions;
+  readonly #options: AuditOptions;
   readonly #workloads: Map<string, WorkloadHistory>;
   readonly #replay = new PodReplay();
   readonly #nodes = new NodeHistory();
   readonly #hooks = new HookHistory();
   readonly #firstRevisions = new Map<string, string>();
-  readonly #result: Verdict = { violations: [], judged: { ...ZERO_COUNTS } };
+  readonly #result: AuditResult = { violations: [], checked: { ...ZERO_COUNTS } };
 
-  constructor(writes: CommittedWrite[], options: JudgeOptions) {
+  constructor(writes: CommittedWrite[], options: AuditOptions) {
     this.#writes = writes;
     this.#options = options;
     this.#workloads = readWorkloads(writes);
   }
 
-  run(): Verdict {
+  run(): AuditResult {
     for (const [position, write] of this.#writes.entries()) {
       const isOurs = (this.#options.isOurs ?? isHoldfast)(write.event);
       this.#nodes.apply(write);
@@ -142,25 +148,29 @@ class AuditChecker {
   }
 
   #checkHookRunCreate(position: number, write: CommittedWrite): void {
-    const run = HookHistory.made(write);
+    const run = HookHistory.getCreatedRun(write);
     const workload = this.#workloads.get(run?.owner ?? '');
     if (run === undefined || workload === undefined || workload.isDeletedAt(position)) return;
-    this.#result.judged.questions++;
+    this.#result.checked.hookRuns++;
     const entry = { write, workload, key: write.key };
-    this.#report('hook-start', entry, checkAskedOnce(this.#hooks, run));
+    this.#report('hook-start', entry, checkHookNotRepeated(this.#hooks, run));
     if (run.type === 'post-inplace-step')
-      this.#report('hook-start', entry, checkAskedInTime(this.#replay.get(run.podUid)));
+      this.#report('hook-start', entry, checkHookStartTime(this.#replay.get(run.podUid)));
   }
 
   #checkStatusWrite(position: number, write: CommittedWrite): void {
     const owner = write.resource.endsWith('/status') ? (write.event.responseObject?.metadata?.uid ?? '') : '';
     const workload = this.#workloads.get(owner);
-    const [before] = workload?.inForce(position, write.answeredMs) ?? [];
+    const [before] = workload?.inForce(position, write.respondedMs) ?? [];
     if (workload === undefined || before === undefined || workload.isDeletedAt(position)) return;
     const after = write.event.responseObject as unknown as GameWorkload;
     const { statusLagMs: lagMs = STATUS_LAG_MS } = this.#options;
     const context = this.#buildWorkloadContext(position, write, { owner, workload });
-    this.#report('step-progress', { write, workload, key: write.key }, checkTold({ ...context, before, after, lagMs }));
+    this.#report(
+      'step-progress',
+      { write, workload, key: write.key },
+      checkStepProgress({ ...context, before, after, lagMs }),
+    );
   }
 
   #replayPodChange(
@@ -172,9 +182,9 @@ class AuditChecker {
     if (isOurs && owner !== undefined)
       this.#checkPodWrite({ position, write, change, key: change.key, owner, workload });
     this.#recordFirstRevision(owner, change);
-    const [newest] = workload?.inForce(position, write.answeredMs) ?? [];
-    const minReadySeconds = newest === undefined ? 0 : promisedPatience(newest);
-    this.#replay.apply(change, { isOurs, atMs: write.answeredMs, minReadySeconds });
+    const [newest] = workload?.inForce(position, write.respondedMs) ?? [];
+    const minReadySeconds = newest === undefined ? 0 : getMinReadySeconds(newest);
+    this.#replay.apply(change, { isOurs, atMs: write.respondedMs, minReadySeconds });
   }
 
   #recordFirstRevision(owner: string | undefined, { after }: PodChange): void {
@@ -192,34 +202,34 @@ class AuditChecker {
     else this.#checkInvariants(entry, context);
   }
 
-  #checkInvariants(entry: PodWrite, context: Scene): void {
-    const { judged: checked } = this.#result;
-    const disruption = spendingOf(context);
-    this.#report('on-delete', entry, checkByHand(context));
-    this.#report('post-hook', entry, checkOwed(context));
-    this.#report('failed-hook', entry, checkHeld(context));
-    if (isForced(entry)) this.#report('force', entry, checkForce(context));
+  #checkInvariants(entry: PodWrite, context: WriteContext): void {
+    const { checked } = this.#result;
+    const disruption = classifyDisruption(context);
+    this.#report('on-delete', entry, checkOnDelete(context));
+    this.#report('post-hook', entry, checkPendingHook(context));
+    this.#report('failed-hook', entry, checkBlockedByFailure(context));
+    if (isForced(entry)) this.#report('force', entry, checkForceDelete(context));
     if (disruption !== 'none') {
-      checked.spending++;
+      checked.disruptions++;
       this.#report('budget', entry, checkBudget(context));
-      this.#report('pre-hook', entry, checkGate(context, disruption));
+      this.#report('pre-hook', entry, checkLifecycleHook(context, disruption));
     }
     if (isCreate(entry)) {
       checked.creates++;
       this.#report('surge', entry, checkSurge(context));
     }
-    const revision = turnedTo(context);
+    const revision = getNewRevision(context);
     if (revision === undefined) return;
-    checked.turns++;
+    checked.updates++;
     const workload = entry.workload?.key ?? '';
-    const knownPartition = this.#options.partitionOf?.({ workload, revision, atMs: entry.write.answeredMs });
-    if (knownPartition !== undefined) checked.known++;
+    const knownPartition = this.#options.partitionOf?.({ workload, revision, atMs: entry.write.respondedMs });
+    if (knownPartition !== undefined) checked.knownPartitions++;
     this.#report('partition', entry, checkPartition({ ...context, knownPartition }, revision));
   }
 
-  #buildWriteContext({ position, write, change, owner, workload }: PodWrite): Scene {
+  #buildWriteContext({ position, write, change, owner, workload }: PodWrite): WriteContext {
     const { graceMs = GRACE_MS, statusLagMs = STATUS_LAG_MS } = this.#options;
-    const { receivedMs, answeredMs: respondedMs } = write;
+    const { receivedMs, respondedMs } = write;
     return {
       ...this.#buildWorkloadContext(position, write, { owner, workload }),
       before: change.before,
@@ -228,42 +238,45 @@ class AuditChecker {
       following: workload?.following(position, respondedMs + statusLagMs) ?? [],
       firstRevision: this.#firstRevisions.get(owner) ?? revisionOf(change.after),
       receivedMs,
-      isNodeLost: this.#nodes.isLostSince(change.before?.object.spec.nodeName ?? '', receivedMs - graceMs),
+      isNodeUnreachable: this.#nodes.wasUnreachableSince(
+        change.before?.object.spec.nodeName ?? '',
+        receivedMs - graceMs,
+      ),
       knownPartition: undefined,
     };
   }
 
   #buildWorkloadContext(
     position: number,
-    { answeredMs: respondedMs }: CommittedWrite,
+    { respondedMs }: CommittedWrite,
     { owner, workload }: Pick<PodWrite, 'owner' | 'workload'>,
   ) {
-    const { graceMs = GRACE_MS, words: commands = [] } = this.#options;
+    const { graceMs = GRACE_MS, commands = [] } = this.#options;
     return {
-      ...{ owner, words: commands, answeredMs: respondedMs, graceMs, hooks: this.#hooks, key: workload?.key ?? '' },
+      ...{ owner, commands, respondedMs, graceMs, hooks: this.#hooks, key: workload?.key ?? '' },
       pods: this.#replay.ownedBy(owner),
       retriedMs: () => workload?.retriedMs(position) ?? 0,
       targetSinceMs: (revision: string) => workload?.targetSinceMs(position, revision) ?? 0,
     };
   }
 
-  #report(invariant: JudgedPromise, { write, key, workload }: ControllerWrite, violation: string | undefined): void {
+  #report(invariant: Invariant, { write, key, workload }: ControllerWrite, violation: string | undefined): void {
     if (violation === undefined) return;
-    const { event, answeredMs: respondedMs, revision } = write;
+    const { event, respondedMs, revision } = write;
     const time = new Date(respondedMs).toISOString().slice(11, 23);
     const request = `${event.verb} ${write.resource} ${key} at resourceVersion ${revision ?? '?'}`;
     this.#result.violations.push({
-      promise: invariant,
+      invariant,
       atMs: respondedMs,
       workload: workload?.key ?? '',
       pod: key,
       auditID: event.auditID,
-      sentence: `${time} ${invariant}: ${request} for ${workload?.key ?? 'an unknown workload'}: ${violation}`,
+      message: `${time} ${invariant}: ${request} for ${workload?.key ?? 'an unknown workload'}: ${violation}`,
     });
   }
 }
 
-function findMissingHistory(entry: PodWrite, context: Scene): string | undefined {
+function findMissingHistory(entry: PodWrite, context: WriteContext): string | undefined {
   if (context.inForce.length === 0) return 'the workload';
   return entry.change.before || isCreate(entry) ? undefined : 'the pod';
 }

@@ -1,117 +1,125 @@
 /** Tests on synthetic audit logs that a failed post-update hook blocks updates until it is resolved. */
 import { describe, expect, test } from 'vitest';
-import { broken, table } from './cases.ts';
-import type { AuditStory } from './log-builder.ts';
+import { listViolations, testCases } from './cases.ts';
+import type { AuditLogBuilder } from './log-builder.ts';
 import {
-  asked,
-  failed,
-  goOn,
   HOOK,
-  hooked,
+  STATUS,
   STRATEGY,
-  TOLD,
   AFTER_UPDATE as TYPE,
-  updated,
+  updateAndRunHook,
+  updateNextPod,
+  updatePod,
+  withFailedHook,
+  withPostUpdateHook,
 } from './post-update-logs.ts';
-import type { SpokenWord } from './sent-commands.ts';
+import type { SentCommand } from './sent-commands.ts';
 
 describe('updates after a failed post-update hook', () => {
-  table([
-    { name: 'reports a readiness-gate-off patch', story: () => goOn(failed().story), want: ['failed-hook games/b'] },
+  testCases([
+    {
+      name: 'reports a readiness-gate-off patch',
+      log: () => updateNextPod(withFailedHook().log),
+      want: ['failed-hook games/b'],
+    },
     {
       name: 'reports an image patch while the readiness gate is True',
-      story: () => failed().story.pass(30_000).update('b', 'r2'),
+      log: () => withFailedHook().log.advance(30_000).update('b', 'r2'),
       want: ['failed-hook games/b'],
     },
     {
       name: 'reports a metadata-only update',
-      story: () => failed().story.pass(30_000).setImage('b', 'game:1', 'r2'),
+      log: () => withFailedHook().log.advance(30_000).setImage('b', 'game:1', 'r2'),
       want: ['failed-hook games/b'],
     },
     {
       name: 'allows an update 4 s after the failure',
-      story: () => failed().story.pass(4_000).closeGate('b', 'r2'),
+      log: () => withFailedHook().log.advance(4_000).closeGate('b', 'r2'),
       want: [],
     },
     {
       name: 'allows finishing an update in progress',
-      story: () => {
-        const { story: log, attempt } = asked(hooked(), 'a');
+      log: () => {
+        const { log, attempt } = updateAndRunHook(withPostUpdateHook(), 'a');
         log.closeGate('b', 'r2').finishHook('a', { type: TYPE, attempt, phase: 'Failed' });
-        return log.pass(30_000).update('b', 'r2');
+        return log.advance(30_000).update('b', 'r2');
       },
       want: [],
     },
-    { name: 'allows updates while the hook is running', story: () => goOn(asked(hooked(), 'a').story), want: [] },
-    { name: 'allows a delete', story: () => failed().story.pass(30_000).delete('b'), want: [] },
+    {
+      name: 'allows updates while the hook is running',
+      log: () => updateNextPod(updateAndRunHook(withPostUpdateHook(), 'a').log),
+      want: [],
+    },
+    { name: 'allows a delete', log: () => withFailedHook().log.advance(30_000).delete('b'), want: [] },
     {
       name: 'does not treat a Terminated run as failed',
-      story: () => goOn(asked(hooked(), 'a', 'Terminated').story),
+      log: () => updateNextPod(updateAndRunHook(withPostUpdateHook(), 'a', 'Terminated').log),
       want: [],
     },
     {
       name: 'allows a rollback to the stable revision',
-      story: () => failed().story.pass(30_000).closeGate('a', 'r1'),
+      log: () => withFailedHook().log.advance(30_000).closeGate('a', 'r1'),
       want: [],
     },
     {
       name: 'allows updates to a new template',
-      story: () =>
-        failed()
-          .story.writeStatus({ ...TOLD, updateRevision: 'r3' })
-          .pass(30_000)
+      log: () =>
+        withFailedHook()
+          .log.writeStatus({ ...STATUS, updateRevision: 'r3' })
+          .advance(30_000)
           .closeGate('b', 'r3'),
       want: [],
     },
     {
       name: 'allows a later rollout to the same revision',
-      story: () => {
-        const log = failed()
-          .story.evict('a')
-          .writeStatus({ ...TOLD, updateRevision: 'r3' })
-          .writeStatus(TOLD);
-        return goOn(log);
+      log: () => {
+        const log = withFailedHook()
+          .log.evict('a')
+          .writeStatus({ ...STATUS, updateRevision: 'r3' })
+          .writeStatus(STATUS);
+        return updateNextPod(log);
       },
       want: [],
     },
     {
       name: 'reports an update after the failed pod is gone',
-      story: () => goOn(failed().story.evict('a')),
+      log: () => updateNextPod(withFailedHook().log.evict('a')),
       want: ['failed-hook games/b'],
     },
     {
       name: 'allows updates once both the pod and its HookRun are gone',
-      story: () => {
-        const { story: log, attempt } = failed();
-        return goOn(log.evict('a').removeHook('a', { type: TYPE, attempt, phase: 'Failed' }, 'kubectl'));
+      log: () => {
+        const { log, attempt } = withFailedHook();
+        return updateNextPod(log.evict('a').removeHook('a', { type: TYPE, attempt, phase: 'Failed' }, 'kubectl'));
       },
       want: [],
     },
     {
       name: 'allows updates after `retry: true` if the pod is gone',
-      story: () => {
+      log: () => {
         const spec = { replicas: 5, updateStrategy: STRATEGY, postInplaceUpdateStrategy: { ...HOOK, retry: true } };
-        return goOn(failed().story.evict('a').writeSpec(spec));
+        return updateNextPod(withFailedHook().log.evict('a').writeSpec(spec));
       },
       want: [],
     },
     {
       name: 'ignores a failure from before the pod was rolled back and updated again',
-      story: () => {
-        const { story: log } = failed();
+      log: () => {
+        const { log } = withFailedHook();
         log.closeGate('a', 'r1').update('a', 'r1', 'game:1').report('a', true, 'a-3').setGate('a', 'True');
-        updated(log.report('a', true, 'a-3').pass(10_000), 'a');
-        return goOn(log);
+        updatePod(log.report('a', true, 'a-3').advance(10_000), 'a');
+        return updateNextPod(log);
       },
       want: [],
     },
     {
       name: 'requires a successful retry if the pod still exists',
-      story: () => {
-        const { story: log } = failed();
+      log: () => {
+        const { log } = withFailedHook();
         const attempt = log.versionOf('a');
-        log.owe('a', attempt).askHook('a', { type: TYPE, attempt });
-        return goOn(log).finishHook('a', { type: TYPE, attempt }).closeGate('c', 'r2');
+        log.setPendingHook('a', attempt).startHook('a', { type: TYPE, attempt });
+        return updateNextPod(log).finishHook('a', { type: TYPE, attempt }).closeGate('c', 'r2');
       },
       want: ['failed-hook games/b'],
     },
@@ -120,7 +128,7 @@ describe('updates after a failed post-update hook', () => {
 
 describe('user commands', () => {
   /** A command that is sent now and acknowledged one second later. */
-  const command = (log: AuditStory, verb: string, pod?: string): SpokenWord => ({
+  const command = (log: AuditLogBuilder, verb: string, pod?: string): SentCommand => ({
     ...{ workload: 'games/lobby', verb, pod },
     fromMs: log.nowMs,
     toMs: log.nowMs + 1_000,
@@ -133,27 +141,31 @@ describe('user commands', () => {
     ['retry alone does not clear the failure', 'retry', undefined, false, ['failed-hook games/b']],
     ['retry clears the failure if the pod is gone', 'retry', undefined, true, []],
   ])('%s', (_title, verb, pod, isGone, want) => {
-    const { story: log } = failed();
+    const { log } = withFailedHook();
     if (isGone) log.evict('a');
     const commands = [command(log, verb, pod)];
-    expect(broken(goOn(log), { words: commands })).toEqual(want);
+    expect(listViolations(updateNextPod(log), { commands })).toEqual(want);
   });
 
   test('commands sent before the failure or after the write are ignored', () => {
-    const log = hooked();
+    const log = withPostUpdateHook();
     const early = command(log, 'skip');
-    failed(log.pass(60_000));
-    goOn(log);
-    expect(broken(log, { words: [early, command(log.pass(1_000), 'skip')] })).toEqual(['failed-hook games/b']);
+    withFailedHook(log.advance(60_000));
+    updateNextPod(log);
+    expect(listViolations(log, { commands: [early, command(log.advance(1_000), 'skip')] })).toEqual([
+      'failed-hook games/b',
+    ]);
   });
 
   test('skip applies to both post-update and pre-delete hooks', () => {
-    const { story: log } = failed(hooked({ preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } }));
+    const { log } = withFailedHook(
+      withPostUpdateHook({ preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } }),
+    );
     log.mark('b', 1).finishHook('b', { type: 'pre-delete-step', phase: 'Failed' });
     const commands = [command(log, 'skip')];
-    log.owe('a', undefined).delete('b');
-    expect(broken(log, { words: commands })).not.toContain('post-hook games/a');
-    expect(broken(log, { words: commands })).not.toContain('pre-hook games/b');
-    expect(broken(log)).toEqual(expect.arrayContaining(['post-hook games/a', 'pre-hook games/b']));
+    log.setPendingHook('a', undefined).delete('b');
+    expect(listViolations(log, { commands })).not.toContain('post-hook games/a');
+    expect(listViolations(log, { commands })).not.toContain('pre-hook games/b');
+    expect(listViolations(log)).toEqual(expect.arrayContaining(['post-hook games/a', 'pre-hook games/b']));
   });
 });

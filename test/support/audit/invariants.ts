@@ -4,15 +4,15 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString, Pod } from '../../../crds/kubernetes.ts';
-import type { HookHistory, KnownRun } from './hook-history.ts';
-import { keptOld, promisedNumbers, promisedPartition, promisedPatience, takesRoom } from './limits.ts';
-import { checkPlace } from './ordinals.ts';
+import type { HookHistory, TrackedRun } from './hook-history.ts';
+import { countsTowardMaxPods, getLimits, getMinReadySeconds, getPartitionAtStep, resolvePartition } from './limits.ts';
+import { checkOrdinalPartition } from './ordinals.ts';
 import { changedImages, isActive, isGateClosed, revisionOf } from './pod-predicates.ts';
-import { isSpendable, type TrackedPod } from './pod-replay.ts';
-import { isSpokenFor, type SpokenWord } from './sent-commands.ts';
+import { countsAsAvailable, type TrackedPod } from './pod-replay.ts';
+import { type SentCommand, wasCommandSent } from './sent-commands.ts';
 
 /** One controller write and the cluster state when it committed. */
-export interface Scene {
+export interface WriteContext {
   /** The pod before the write. Undefined for a create. */
   before: TrackedPod | undefined;
   after: Pod;
@@ -25,7 +25,7 @@ export interface Scene {
   /** First revision any pod of the workload ever had. */
   firstRevision: string | undefined;
   hooks: HookHistory;
-  words: readonly SpokenWord[];
+  commands: readonly SentCommand[];
   /** `<namespace>/<name>` of the workload, and its uid. */
   key: string;
   owner: string;
@@ -34,19 +34,19 @@ export interface Scene {
   /** When `status.updateRevision` was last written with a value other than this revision. */
   targetSinceMs(revision: string): number;
   receivedMs: number;
-  answeredMs: number;
+  respondedMs: number;
   /** How long the controller may take to notice external changes. */
   graceMs: number;
   /** Whether the pod's node was unreachable at any time in the last `graceMs`. */
-  isNodeLost: boolean;
+  isNodeUnreachable: boolean;
   /** A partition supplied by the test. Overrides the one derived from the status. */
   knownPartition: IntOrString | undefined;
 }
 
 /** How a write can reduce availability. `gate` is the readiness-gate-off patch. */
-export type Spending = 'delete' | 'gate' | 'image' | 'none';
+export type Disruption = 'delete' | 'gate' | 'image' | 'none';
 
-export function spendingOf({ before, after }: Pick<Scene, 'before' | 'after'>): Spending {
+export function classifyDisruption({ before, after }: Pick<WriteContext, 'before' | 'after'>): Disruption {
   if (!before || !isActive(before.object)) return 'none';
   if (after.metadata.deletionTimestamp !== undefined) return 'delete';
   if (isGateClosed(before.object)) return 'none';
@@ -55,22 +55,24 @@ export function spendingOf({ before, after }: Pick<Scene, 'before' | 'after'>): 
 }
 
 /** The revision that the write creates or relabels the pod with. Undefined for other writes. */
-export function turnedTo({ before, after }: Pick<Scene, 'before' | 'after'>): string | undefined {
+export function getNewRevision({ before, after }: Pick<WriteContext, 'before' | 'after'>): string | undefined {
   const revision = revisionOf(after);
   if (after.metadata.deletionTimestamp !== undefined) return undefined;
   return before && revisionOf(before.object) === revision ? undefined : revision;
 }
 
 /** The pod was already unavailable, or available − 1 ≥ replicas − maxUnavailable. */
-export function checkBudget(context: Scene): string | undefined {
-  const { before, pods, inForce, receivedMs, answeredMs: respondedMs, graceMs } = context;
-  const minReadyValues = inForce.map(promisedPatience);
+export function checkBudget(context: WriteContext): string | undefined {
+  const { before, pods, inForce, receivedMs, respondedMs, graceMs } = context;
+  const minReadyValues = inForce.map(getMinReadySeconds);
   // Reaching minReadySeconds does not change the resourceVersion, so compare-and-swap cannot detect it.
-  if (!before || !isSpendable(before, Math.max(...minReadyValues), receivedMs - graceMs)) return undefined;
+  if (!before || !countsAsAvailable(before, Math.max(...minReadyValues), receivedMs - graceMs)) return undefined;
   const minReady = Math.min(...minReadyValues);
   const since = receivedMs - graceMs;
-  const available = pods.filter((pod) => isSpendable(pod, minReady, respondedMs) || (pod.lostAvailableMs ?? 0) > since);
-  const limits = inForce.map(promisedNumbers);
+  const available = pods.filter(
+    (pod) => countsAsAvailable(pod, minReady, respondedMs) || (pod.lostAvailableMs ?? 0) > since,
+  );
+  const limits = inForce.map(getLimits);
   const lowest = limits.reduce((a, b) => (minAvailable(b) < minAvailable(a) ? b : a));
   if (available.length - 1 >= minAvailable(lowest)) return undefined;
   const minimum = `${lowest.replicas} replicas − ${lowest.maxUnavailable} maxUnavailable = ${minAvailable(lowest)}`;
@@ -82,11 +84,13 @@ function minAvailable({ replicas, maxUnavailable }: { replicas: number; maxUnava
 }
 
 /** At a create, active + 1 ≤ replicas + maxSurge. */
-export function checkSurge({ pods, inForce, receivedMs, graceMs }: Scene): string | undefined {
+export function checkSurge({ pods, inForce, receivedMs, graceMs }: WriteContext): string | undefined {
   const since = receivedMs - graceMs;
   const existing = pods.filter(({ object, gainedActiveMs = 0 }) => isActive(object) && gainedActiveMs <= since);
-  const active = existing.filter(({ object }) => inForce.some((workload) => takesRoom(workload, object))).length;
-  const limits = inForce.map(promisedNumbers);
+  const active = existing.filter(({ object }) =>
+    inForce.some((workload) => countsTowardMaxPods(workload, object)),
+  ).length;
+  const limits = inForce.map(getLimits);
   const highest = limits.reduce((a, b) => (b.replicas + b.maxSurge > a.replicas + a.maxSurge ? b : a));
   if (active + 1 <= highest.replicas + highest.maxSurge) return undefined;
   const maximum = `${highest.replicas} replicas + ${highest.maxSurge} maxSurge = ${highest.replicas + highest.maxSurge}`;
@@ -97,43 +101,43 @@ export function checkSurge({ pods, inForce, receivedMs, graceMs }: Scene): strin
  * An update must leave at least `partition` old active pods. A create at the new revision is also allowed if the new
  * pods stay within `replicas - partition`. Writes at the stable revision (rollback, abort, pod replacement) are exempt.
  */
-export function checkPartition(context: Scene, revision: string): string | undefined {
+export function checkPartition(context: WriteContext, revision: string): string | undefined {
   if (isStable(context, revision)) return undefined;
   const { before, pods, receivedMs, graceMs } = context;
-  const replicas = Math.max(...context.inForce.map((workload) => promisedNumbers(workload).replicas));
+  const replicas = Math.max(...context.inForce.map((workload) => getLimits(workload).replicas));
   const partition = knownPartition(context) ?? lowestPartition(context, revision);
-  const ordinalResult = checkPlace(context, partition);
-  if (ordinalResult !== undefined) return ordinalResult.broken;
+  const ordinalResult = checkOrdinalPartition(context, partition);
+  if (ordinalResult !== undefined) return ordinalResult.violation;
   const since = receivedMs - graceMs;
-  const old = pods.filter((pod) => revisionOf(pod.object) !== revision && isActiveFor(pod, since)).length;
+  const old = pods.filter((pod) => revisionOf(pod.object) !== revision && wasActiveSince(pod, since)).length;
   const updated = pods.filter(({ object }) => revisionOf(object) === revision && isActive(object)).length;
   const left = before ? old - 1 : old;
   if (left >= partition || (!before && updated + 1 <= replicas - partition)) return undefined;
   return `leaves ${left} of ${old} old active pods, below partition ${partition} (${updated} pods are at ${revision})`;
 }
 
-export function isActiveFor({ object, lostActiveMs = 0 }: TrackedPod, since: number): boolean {
+export function wasActiveSince({ object, lostActiveMs = 0 }: TrackedPod, since: number): boolean {
   return isActive(object) || lostActiveMs > since;
 }
 
 /** Uses the stable revision in the status, or the workload's first revision if the status has none yet. */
-export function isStable({ inForce, firstRevision }: Scene, revision: string): boolean {
+export function isStable({ inForce, firstRevision }: WriteContext, revision: string): boolean {
   const reported = inForce.flatMap(({ status }) => [status?.canary?.revision, status?.currentRevision]).filter(Boolean);
   return reported.length > 0 ? reported.includes(revision) : revision === firstRevision;
 }
 
 /** Resolves a percentage against the replica counts in effect at the write. */
-function knownPartition({ knownPartition: known, inForce }: Scene): number | undefined {
-  return known === undefined ? undefined : Math.min(...inForce.map((workload) => keptOld(known, workload)));
+function knownPartition({ knownPartition: known, inForce }: WriteContext): number | undefined {
+  return known === undefined ? undefined : Math.min(...inForce.map((workload) => resolvePartition(known, workload)));
 }
 
 /** The lowest partition over all recent specs and all step indexes that the status reported for this revision. */
-function lowestPartition({ inForce, following }: Scene, revision: string): number {
+function lowestPartition({ inForce, following }: WriteContext, revision: string): number {
   const indexes = [...inForce, ...upToNextStep(inForce[0], following)]
     .filter(({ status }) => status?.updateRevision === revision)
     .map(({ status }) => status?.currentStepIndex ?? 0);
   const candidates = indexes.length > 0 ? indexes : [0];
-  return Math.min(...inForce.flatMap((workload) => candidates.map((index) => promisedPartition(workload, index))));
+  return Math.min(...inForce.flatMap((workload) => candidates.map((index) => getPartitionAtStep(workload, index))));
 }
 
 /** The status is written concurrently with a wave, so a step's first move may commit before its index does. */
@@ -145,7 +149,7 @@ function upToNextStep(current: GameWorkload | undefined, following: readonly Gam
 const FORCE_DELETE = 'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete';
 
 /** A disruptive write to a Running pod requires the configured hook to have passed for that pod and attempt. */
-export function checkGate(context: Scene, disruption: Spending): string | undefined {
+export function checkLifecycleHook(context: WriteContext, disruption: Disruption): string | undefined {
   const { before, inForce } = context;
   if (before?.object.status?.phase !== 'Running') return undefined;
   if (disruption === 'delete' && before.object.metadata.annotations?.[FORCE_DELETE] === 'true') return undefined;
@@ -153,8 +157,8 @@ export function checkGate(context: Scene, disruption: Spending): string | undefi
   const required = hookTypes[0];
   if (required === undefined || hookTypes.some((hookType) => hookType !== required)) return undefined;
   const attempt = markedAttempt(before.object);
-  const runs = context.hooks.of(before.uid, required).filter((run) => run.verdict !== undefined);
-  const isPassed = (run: KnownRun) => run.verdict === 'Successful' || isSkipped(context, before.key, run);
+  const runs = context.hooks.listForPod(before.uid, required).filter((run) => run.result !== undefined);
+  const isPassed = (run: TrackedRun) => run.result === 'Successful' || isSkipped(context, before.key, run);
   if (
     runs.some((run) => isPassed(run) && (attempt === undefined || run.attempt === undefined || run.attempt === attempt))
   )
@@ -167,11 +171,11 @@ export function checkGate(context: Scene, disruption: Spending): string | undefi
 }
 
 function isSkipped(
-  { words: commands, key: workload, answeredMs: atMs, graceMs }: Scene,
+  { commands, key: workload, respondedMs: atMs, graceMs }: WriteContext,
   pod: string,
-  run: KnownRun,
+  run: TrackedRun,
 ): boolean {
-  return isSpokenFor(commands, ['skip'], { workload, pod, failedMs: run.endedMs ?? 0, atMs, graceMs });
+  return wasCommandSent(commands, ['skip'], { workload, pod, failedMs: run.endedMs ?? 0, atMs, graceMs });
 }
 
 /** Allows for clock skew and for kubelet cleanup after the grace period. */
@@ -181,7 +185,7 @@ const FORCE_MARGIN_MS = 10_000;
  * A force delete requires a GameStatefulSet pod with the opt-in annotation, on an unreachable node, at least
  * `FORCE_MARGIN_MS` after its deletionTimestamp.
  */
-export function checkForce({ before, inForce, receivedMs, isNodeLost: isNodeUnreachable }: Scene): string | undefined {
+export function checkForceDelete({ before, inForce, receivedMs, isNodeUnreachable }: WriteContext): string | undefined {
   const { annotations, deletionTimestamp } = before?.object.metadata ?? {};
   if (inForce.some(({ kind }) => kind !== 'GameStatefulSet')) return 'only GameStatefulSet pods may be force-deleted';
   if (annotations?.[FORCE_DELETE] !== 'true') return 'force-deleted without the opt-in annotation';
@@ -192,7 +196,7 @@ export function checkForce({ before, inForce, receivedMs, isNodeLost: isNodeUnre
 }
 
 /** The `hookrun-type` that must have passed. preInplace falls back to preDelete. Hot patches need no hook. */
-function getRequiredHook({ spec }: GameWorkload, disruption: Spending): string | undefined {
+function getRequiredHook({ spec }: GameWorkload, disruption: Disruption): string | undefined {
   if (disruption !== 'delete') {
     if (spec.updateStrategy?.type === 'HotPatchUpdate') return undefined;
     if (spec.preInplaceUpdateStrategy?.hook) return 'pre-inplace-step';

@@ -7,7 +7,7 @@ import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString, Pod } from '../../../crds/kubernetes.ts';
 
-export interface PromisedNumbers {
+export interface Limits {
   replicas: number;
   maxUnavailable: number;
   maxSurge: number;
@@ -18,14 +18,14 @@ type Rounding = 'up' | 'down';
 const isStatefulSet = (workload: GameWorkload): workload is GameStatefulSet => workload.kind === 'GameStatefulSet';
 
 /** Replicas and budgets with percentages resolved. */
-export function promisedNumbers(workload: GameWorkload): PromisedNumbers {
+export function getLimits(workload: GameWorkload): Limits {
   const { replicas, maxUnavailable, maxSurge } = isStatefulSet(workload)
     ? getStatefulSetLimits(workload)
     : getDeploymentLimits(workload);
   return { replicas, maxSurge, maxUnavailable: maxSurge === 0 && maxUnavailable === 0 ? 1 : maxUnavailable };
 }
 
-function getDeploymentLimits({ spec }: GameDeployment): PromisedNumbers {
+function getDeploymentLimits({ spec }: GameDeployment): Limits {
   const replicas = spec.replicas ?? 1;
   const { maxSurge = 0, maxUnavailable = '25%' } = spec.updateStrategy ?? {};
   const surge = resolveIntOrPercent(maxSurge, replicas, 'up');
@@ -37,7 +37,7 @@ function getDeploymentLimits({ spec }: GameDeployment): PromisedNumbers {
 }
 
 /** Surge applies only under the Parallel policy, and not under OnDelete. */
-function getStatefulSetLimits({ spec }: GameStatefulSet): PromisedNumbers {
+function getStatefulSetLimits({ spec }: GameStatefulSet): Limits {
   const replicas = spec.replicas ?? 1;
   const { rollingUpdate: { maxSurge = 0, maxUnavailable = '25%' } = {}, type } = spec.updateStrategy ?? {};
   const hasSurge = spec.podManagementPolicy === 'Parallel' && type !== 'OnDelete';
@@ -45,42 +45,42 @@ function getStatefulSetLimits({ spec }: GameStatefulSet): PromisedNumbers {
   return { replicas, maxSurge: surge, maxUnavailable: resolveIntOrPercent(maxUnavailable, replicas, 'up') };
 }
 
-export const promisedPatience = (workload: GameWorkload): number =>
+export const getMinReadySeconds = (workload: GameWorkload): number =>
   isStatefulSet(workload) ? 0 : (workload.spec.minReadySeconds ?? 0);
 
 const ordinalOf = ({ metadata: { name } }: Pod): number => Number(name.slice(name.lastIndexOf('-') + 1));
 
 /** The pod's zero-based position among the unreserved ordinals. Undefined for a GameDeployment. */
-export function placeOf(workload: GameWorkload, pod: Pod): number | undefined {
+export function getPosition(workload: GameWorkload, pod: Pod): number | undefined {
   if (!isStatefulSet(workload)) return undefined;
   const ordinal = ordinalOf(pod);
   return ordinal - new Set(workload.spec.reserveOrders?.filter((reserved) => reserved < ordinal)).size;
 }
 
 /** Whether the pod has one of the first `replicas + surge` unreserved ordinals. */
-export function hasPlace(workload: GameStatefulSet, pod: Pod, surge = 0): boolean {
+export function hasDesiredOrdinal(workload: GameStatefulSet, pod: Pod, surge = 0): boolean {
   const { replicas = 1, reserveOrders = [] } = workload.spec;
-  return !reserveOrders.includes(ordinalOf(pod)) && placeOf(workload, pod)! < replicas + surge;
+  return !reserveOrders.includes(ordinalOf(pod)) && getPosition(workload, pod)! < replicas + surge;
 }
 
 /** Whether the pod counts toward `replicas + maxSurge`. Surplus GameStatefulSet pods do not (docs/adr/0022). */
-export const takesRoom = (workload: GameWorkload, pod: Pod): boolean =>
-  !isStatefulSet(workload) || hasPlace(workload, pod, promisedNumbers(workload).maxSurge);
+export const countsTowardMaxPods = (workload: GameWorkload, pod: Pod): boolean =>
+  !isStatefulSet(workload) || hasDesiredOrdinal(workload, pod, getLimits(workload).maxSurge);
 
 /**
  * The number of pods that must stay old. Without steps, this is the spec's partition. With steps, it is the latest
  * partition at or before `stepIndex`: all replicas if there is none, and 0 past the last step.
  */
-export function promisedPartition(workload: GameWorkload, stepIndex: number): number {
+export function getPartitionAtStep(workload: GameWorkload, stepIndex: number): number {
   const { spec } = workload;
   const steps = spec.updateStrategy?.canary?.steps ?? [];
   if (steps.length > 0 && stepIndex >= steps.length) return 0;
   const stepPartition = steps.slice(0, stepIndex + 1).findLast((step) => step.partition !== undefined)?.partition;
   const effective = steps.length > 0 ? (stepPartition ?? '100%') : (partitionOf(workload) ?? 0);
-  return keptOld(effective, workload);
+  return resolvePartition(effective, workload);
 }
 
-export function keptOld(partition: IntOrString, { spec: { replicas = 1 } }: GameWorkload): number {
+export function resolvePartition(partition: IntOrString, { spec: { replicas = 1 } }: GameWorkload): number {
   return Math.min(replicas, resolveIntOrPercent(partition, replicas, 'down'));
 }
 

@@ -23,7 +23,7 @@ interface HookRunOptions {
   revision?: string;
 }
 
-export class AuditStory {
+export class AuditLogBuilder {
   readonly events: AuditEvent[] = [];
   #nowMs = START_MS;
   #revision = 1_000;
@@ -48,7 +48,7 @@ export class AuditStory {
   }
 
   /** Advances the clock. Each write also advances it by 10 ms. */
-  pass(durationMs: number): this {
+  advance(durationMs: number): this {
     this.#nowMs += durationMs;
     return this;
   }
@@ -133,7 +133,7 @@ export class AuditStory {
   }
 
   /** Sets the annotation that records a pending post-update hook, or removes it if `attempt` is undefined. */
-  owe(name: string, attempt: string | undefined, edit: (pod: Pod) => void = () => {}): this {
+  setPendingHook(name: string, attempt: string | undefined, edit: (pod: Pod) => void = () => {}): this {
     return this.change(name, CONTROLLER, (pod) => {
       const { 'holdfast.dev/updated': _, ...others } = pod.metadata.annotations ?? {};
       const mark = JSON.stringify({ kind: 'updated', attempt });
@@ -144,7 +144,7 @@ export class AuditStory {
 
   /** Patches the image and records the pending post-update hook in the same write. */
   update(name: string, revision: string, image = 'game:2'): this {
-    return this.owe(name, this.versionOf(name), (pod) => {
+    return this.setPendingHook(name, this.versionOf(name), (pod) => {
       pod.spec.containers[0]!.image = image;
       pod.metadata.labels = { 'controller-revision-hash': revision };
     });
@@ -194,7 +194,7 @@ export class AuditStory {
     return this.#write('create', 'pods/eviction', name, KUBECTL, { kind: 'Status' });
   }
 
-  askHook(podName: string, options: HookRunOptions): this {
+  startHook(podName: string, options: HookRunOptions): this {
     return this.#writeHook('create', 'hookruns', podName, { phase: 'Running', ...options });
   }
 

@@ -6,7 +6,7 @@ export class NodeHistory {
   readonly #readySinceMs = new Map<string, number>();
 
   /** Ignores writes to anything but nodes. */
-  apply({ resource, event, answeredMs: respondedMs }: CommittedWrite): void {
+  apply({ resource, event, respondedMs }: CommittedWrite): void {
     if (resource !== 'nodes' && resource !== 'nodes/status') return;
     const node = event.responseObject as unknown as Node | undefined;
     const name = event.objectRef?.name ?? node?.metadata.name ?? '';
@@ -18,7 +18,7 @@ export class NodeHistory {
   }
 
   /** Whether the node was NotReady or absent at any time after `sinceMs`. */
-  isLostSince(name: string, sinceMs: number): boolean {
+  wasUnreachableSince(name: string, sinceMs: number): boolean {
     return (this.#readySinceMs.get(name) ?? Number.POSITIVE_INFINITY) > sinceMs;
   }
 }

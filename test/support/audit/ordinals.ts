@@ -1,7 +1,7 @@
 /** The GameStatefulSet partition invariant: pods below the partition stay old, regardless of the other pods. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Scene } from './invariants.ts';
-import { placeOf } from './limits.ts';
+import type { WriteContext } from './invariants.ts';
+import { getPosition } from './limits.ts';
 import { isAvailable } from './pod-predicates.ts';
 import type { TrackedPod } from './pod-replay.ts';
 
@@ -19,14 +19,14 @@ function wasAvailable({ object, lostActiveMs }: TrackedPod): boolean {
 }
 
 /** Returns undefined for a GameDeployment. */
-export function checkPlace(context: Scene, partition: number): { broken?: string } | undefined {
+export function checkOrdinalPartition(context: WriteContext, partition: number): { violation?: string } | undefined {
   const { after, before, pods, inForce } = context;
-  const positions = inForce.flatMap((workload) => placeOf(workload, after) ?? []);
+  const positions = inForce.flatMap((workload) => getPosition(workload, after) ?? []);
   if (positions.length === 0) return undefined;
   const position = Math.max(...positions);
   const key = `${after.metadata.namespace}/${after.metadata.name}`;
   const previous = before ?? pods.findLast((pod) => pod.key === key);
   const isRepair = inForce.some(isInInitialCreation) && (previous === undefined || !wasAvailable(previous));
   if (position >= partition || isRepair) return {};
-  return { broken: `position ${position} is below partition ${partition}` };
+  return { violation: `position ${position} is below partition ${partition}` };
 }

@@ -1,55 +1,62 @@
 /** Tests the partition invariant on synthetic audit logs. */
 import { describe, expect, test } from 'vitest';
 import type { StepLogEntry } from '../../../core/rollout/types.ts';
-import { broken, canary, FIVE, five, STEPS, table, turn } from './cases.ts';
-import { judge } from './checker.ts';
-import { AuditStory } from './log-builder.ts';
-import { type EndedRollout, partitionIn } from './rollout-log.ts';
+import { canary, fivePods, listViolations, POD_NAMES, STEPS, testCases, updateInPlace } from './cases.ts';
+import { checkAuditEvents } from './checker.ts';
+import { AuditLogBuilder } from './log-builder.ts';
+import { type EndedRollout, findRolloutPartition } from './rollout-log.ts';
 
 describe('partition: in-place updates', () => {
-  table([
-    { name: 'allows two of five at partition 3', story: () => turn(canary(0), ['a', 'b']), want: [] },
-    { name: 'reports a third update', story: () => turn(canary(0), ['a', 'b', 'c']), want: ['partition games/c'] },
+  testCases([
+    { name: 'allows two of five at partition 3', log: () => updateInPlace(canary(0), ['a', 'b']), want: [] },
     {
-      name: 'keeps the previous partition during a pause',
-      story: () => turn(canary(1), ['a', 'b', 'c']),
+      name: 'reports a third update',
+      log: () => updateInPlace(canary(0), ['a', 'b', 'c']),
       want: ['partition games/c'],
     },
-    { name: 'rounds 25% of five down to 1', story: () => turn(canary(2), ['a', 'b', 'c', 'd']), want: [] },
+    {
+      name: 'keeps the previous partition during a pause',
+      log: () => updateInPlace(canary(1), ['a', 'b', 'c']),
+      want: ['partition games/c'],
+    },
+    { name: 'rounds 25% of five down to 1', log: () => updateInPlace(canary(2), ['a', 'b', 'c', 'd']), want: [] },
     {
       name: 'reports updating the last old pod at 25%',
-      story: () => turn(canary(3), FIVE),
+      log: () => updateInPlace(canary(3), POD_NAMES),
       want: ['partition games/e'],
     },
-    { name: 'allows all updates after the last step', story: () => turn(canary(4), FIVE), want: [] },
+    { name: 'allows all updates after the last step', log: () => updateInPlace(canary(4), POD_NAMES), want: [] },
     {
       name: 'reports any update before the first partition step',
-      story: () => {
+      log: () => {
         const updateStrategy = { maxUnavailable: 5, canary: { steps: [{ pause: {} }] } };
-        return turn(five({ updateStrategy }).writeStatus({ updateRevision: 'r2', currentRevision: 'r1' }), ['a']);
+        return updateInPlace(
+          fivePods({ updateStrategy }).writeStatus({ updateRevision: 'r2', currentRevision: 'r1' }),
+          ['a'],
+        );
       },
       want: ['partition games/a'],
     },
     {
       name: 'uses the partition in the spec if there are no steps',
-      story: () => turn(five({ updateStrategy: { maxUnavailable: 5, partition: 4 } }), ['a', 'b']),
+      log: () => updateInPlace(fivePods({ updateStrategy: { maxUnavailable: 5, partition: 4 } }), ['a', 'b']),
       want: ['partition games/b'],
     },
     {
       name: 'tolerates a step index that is reported up to 10 s late',
-      story: () =>
-        turn(turn(canary(1), ['a', 'b']), ['c'])
-          .pass(3_000)
+      log: () =>
+        updateInPlace(updateInPlace(canary(1), ['a', 'b']), ['c'])
+          .advance(3_000)
           .writeStatus({ updateRevision: 'r2', currentRevision: 'r1', currentStepIndex: 2 }),
       want: [],
     },
     {
       name: 'ignores the step index of another revision',
-      story: () =>
+      log: () =>
         canary(4)
           .setGate('a', 'False')
           .setImage('a', 'game:3', 'r3')
-          .pass(1)
+          .advance(1)
           .setGate('b', 'False')
           .setImage('b', 'game:3', 'r3')
           .setGate('c', 'False')
@@ -58,25 +65,25 @@ describe('partition: in-place updates', () => {
     },
     {
       name: 'allows a rollback to the stable revision',
-      story: () => turn(turn(canary(0), ['a', 'b']), ['a', 'b'], 'r1'),
+      log: () => updateInPlace(updateInPlace(canary(0), ['a', 'b']), ['a', 'b'], 'r1'),
       want: [],
     },
     {
       name: 'still counts an old pod evicted 4 s ago',
-      story: () => turn(turn(canary(0), ['a']).evict('e').pass(4_000), ['b']),
+      log: () => updateInPlace(updateInPlace(canary(0), ['a']).evict('e').advance(4_000), ['b']),
       want: [],
     },
     {
       name: 'does not count an old pod evicted 6 s ago',
-      story: () => turn(turn(canary(0), ['a']).evict('e').pass(6_000), ['b']),
+      log: () => updateInPlace(updateInPlace(canary(0), ['a']).evict('e').advance(6_000), ['b']),
       want: ['partition games/b'],
     },
   ]);
 
   test('prefers the partitionOf option to the status', () => {
-    const log = turn(canary(4), ['a', 'b']);
-    expect(broken(log, { partitionOf: () => 4 })).toEqual(['partition games/b']);
-    expect(broken(log, { partitionOf: () => undefined })).toEqual([]);
+    const log = updateInPlace(canary(4), ['a', 'b']);
+    expect(listViolations(log, { partitionOf: () => 4 })).toEqual(['partition games/b']);
+    expect(listViolations(log, { partitionOf: () => undefined })).toEqual([]);
   });
 });
 
@@ -101,7 +108,7 @@ describe('partition: from the step log of a rollout result', () => {
     entry(4, 'all pods', 60, 100),
   );
   const partition = (seconds: number, changes: object = {}, of = completed) =>
-    partitionIn([of], { workload: 'games/lobby', revision: 'r2', atMs: at(seconds), ...changes });
+    findRolloutPartition([of], { workload: 'games/lobby', revision: 'r2', atMs: at(seconds), ...changes });
 
   test.each([
     ['uses the first step', 5, 3],
@@ -126,40 +133,40 @@ describe('partition: from the step log of a rollout result', () => {
 
   test('reports an update during the final hook step regardless of status lag', () => {
     const status = { updateRevision: 'r2', currentRevision: 'r1' };
-    const log = turn(canary(3), FIVE)
-      .pass(1_000)
+    const log = updateInPlace(canary(3), POD_NAMES)
+      .advance(1_000)
       .writeStatus({ ...status, currentStepIndex: 4 });
-    const updatedAt = judge(log.events, { statusLagMs: 0 }).violations[0]!.atMs;
+    const updatedAt = checkAuditEvents(log.events, { statusLagMs: 0 }).violations[0]!.atMs;
     const late = { statusLagMs: 300_000 };
-    expect(broken(log, late)).toEqual([]);
+    expect(listViolations(log, late)).toEqual([]);
     const partitionOf = ({ atMs, ...of }: { workload: string; revision: string; atMs: number }) =>
-      partitionIn([completed], { ...of, atMs: atMs - updatedAt + at(59) });
-    expect(broken(log, { ...late, partitionOf })).toEqual(['partition games/e']);
+      findRolloutPartition([completed], { ...of, atMs: atMs - updatedAt + at(59) });
+    expect(listViolations(log, { ...late, partitionOf })).toEqual(['partition games/e']);
   });
 });
 
 describe('partition: recreated pods', () => {
   const twoRecreated = () =>
     canary(0).delete('a').create('f', { revision: 'r2' }).delete('b').create('g', { revision: 'r2' });
-  table([
+  testCases([
     {
       name: 'allows recreating two of five at the new revision',
-      story: twoRecreated,
+      log: twoRecreated,
       want: [],
     },
     {
       name: 'reports a third',
-      story: () => twoRecreated().delete('c').create('h', { revision: 'r2' }),
+      log: () => twoRecreated().delete('c').create('h', { revision: 'r2' }),
       want: ['partition games/h'],
     },
     {
       name: 'allows replacing an evicted new pod even if an old pod is also missing',
-      story: () => twoRecreated().evict('c').evict('g').pass(6_000).create('h', { revision: 'r2' }),
+      log: () => twoRecreated().evict('c').evict('g').advance(6_000).create('h', { revision: 'r2' }),
       want: [],
     },
     {
       name: 'exempts the initial creation',
-      story: () => new AuditStory().writeSpec({ replicas: 2, updateStrategy: STEPS }).createReady(['a', 'b']),
+      log: () => new AuditLogBuilder().writeSpec({ replicas: 2, updateStrategy: STEPS }).createReady(['a', 'b']),
       want: [],
     },
   ]);

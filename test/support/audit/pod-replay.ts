@@ -23,7 +23,7 @@ export interface TrackedPod {
   lostActiveMs?: number;
   gainedActiveMs?: number;
   /** When the post-update hook for the current revision became pending. Retries do not reset it. */
-  owesSinceMs?: number;
+  hookPendingSinceMs?: number;
 }
 
 /** One pod before and after a write. */
@@ -87,7 +87,7 @@ export class PodReplay {
     const kept = by.isOurs ? clearExternalChanges(before) : before;
     const restarts = nextRestarts(change, by.isOurs);
     const hookPendingSinceMs = hasPendingHook(after) ? (getPendingSince(change) ?? by.atMs) : undefined;
-    const next: TrackedPod = { ...kept, uid, key, object: after, restarts, owesSinceMs: hookPendingSinceMs };
+    const next: TrackedPod = { ...kept, uid, key, object: after, restarts, hookPendingSinceMs };
     if (!by.isOurs) recordExternalChange(before, next, by.atMs, by.minReadySeconds);
     this.#byUid.set(uid, next);
     this.#uidByKey.set(key, uid);
@@ -97,7 +97,7 @@ export class PodReplay {
 const hasPendingHook = ({ metadata }: Pod): boolean => metadata.annotations?.['holdfast.dev/updated'] !== undefined;
 
 const getPendingSince = ({ before, after }: PodChange): number | undefined =>
-  before && revisionOf(before.object) === revisionOf(after) ? before.owesSinceMs : undefined;
+  before && revisionOf(before.object) === revisionOf(after) ? before.hookPendingSinceMs : undefined;
 
 function terminating(pod: Pod, write: CommittedWrite): Pod {
   const deletionTimestamp = pod.metadata.deletionTimestamp ?? write.event.stageTimestamp;
@@ -124,8 +124,8 @@ function recordExternalChange(
   const isNowActive = isOwnedActive(next.object);
   if (wasActive && !isNowActive) next.lostActiveMs = atMs;
   if (!wasActive && isNowActive) next.gainedActiveMs = atMs;
-  const wasAvailable = before !== undefined && isSpendable(before, minReadySeconds, atMs);
-  const isNowAvailable = isSpendable(next, minReadySeconds, atMs);
+  const wasAvailable = before !== undefined && countsAsAvailable(before, minReadySeconds, atMs);
+  const isNowAvailable = countsAsAvailable(next, minReadySeconds, atMs);
   if (wasAvailable && !isNowAvailable) next.lostAvailableMs = atMs;
   if (isNowAvailable) next.lostAvailableMs = undefined;
 }
@@ -135,6 +135,6 @@ function isOwnedActive(pod: Pod): boolean {
 }
 
 /** Available, with no restart pending from an image patch by the controller. */
-export function isSpendable(pod: TrackedPod, minReadySeconds: number, atMs: number): boolean {
+export function countsAsAvailable(pod: TrackedPod, minReadySeconds: number, atMs: number): boolean {
   return Object.keys(pod.restarts).length === 0 && isAvailable(pod.object, minReadySeconds, atMs);
 }

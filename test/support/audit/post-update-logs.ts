@@ -1,35 +1,39 @@
 /** Audit log fixtures in which a post-update hook is pending, running or failed. */
 
-import { five } from './cases.ts';
-import type { AuditStory } from './log-builder.ts';
+import { fivePods } from './cases.ts';
+import type { AuditLogBuilder } from './log-builder.ts';
 
 export const AFTER_UPDATE = 'post-inplace-step';
 const STEPS = { canary: { steps: [{ partition: 4 }, { partition: 2 }, { partition: 0 }] } };
 export const STRATEGY = { type: 'InplaceUpdate' as const, maxUnavailable: 5, ...STEPS };
 export const HOOK = { hook: { templateName: 'join' } };
-export const TOLD = { updateRevision: 'r2', currentRevision: 'r1', currentStepIndex: 2 };
+export const STATUS = { updateRevision: 'r2', currentRevision: 'r1', currentStepIndex: 2 };
 
 /** Five r1 pods with a post-update hook and a rollout to r2. */
-export const hooked = (overrides: object = {}): AuditStory =>
-  five({ updateStrategy: STRATEGY, postInplaceUpdateStrategy: HOOK, ...overrides })
-    .writeStatus(TOLD)
-    .pass(60_000);
+export const withPostUpdateHook = (overrides: object = {}): AuditLogBuilder =>
+  fivePods({ updateStrategy: STRATEGY, postInplaceUpdateStrategy: HOOK, ...overrides })
+    .writeStatus(STATUS)
+    .advance(60_000);
 
 /** Updates the pod to r2 and restarts its container. `attempt` identifies its pending hook. */
-export function updated(log: AuditStory, name: string): { story: AuditStory; attempt: string } {
+export function updatePod(log: AuditLogBuilder, name: string): { log: AuditLogBuilder; attempt: string } {
   const attempt = log.closeGate(name, 'r2').versionOf(name);
   log.update(name, 'r2').report(name, true, `${name}-2`).setGate(name, 'True').report(name, true, `${name}-2`);
-  return { story: log, attempt };
+  return { log, attempt };
 }
 
 /** Updates the pod and starts its hook. If `phase` is given, the hook finishes with it. */
-export function asked(log: AuditStory, name: string, phase?: string): { story: AuditStory; attempt: string } {
-  const { attempt } = updated(log, name);
-  log.askHook(name, { type: AFTER_UPDATE, attempt });
+export function updateAndRunHook(
+  log: AuditLogBuilder,
+  name: string,
+  phase?: string,
+): { log: AuditLogBuilder; attempt: string } {
+  const { attempt } = updatePod(log, name);
+  log.startHook(name, { type: AFTER_UPDATE, attempt });
   if (phase !== undefined) log.finishHook(name, { type: AFTER_UPDATE, attempt, phase });
-  return { story: log, attempt };
+  return { log, attempt };
 }
 
-export const failed = (log = hooked()) => asked(log, 'a', 'Failed');
+export const withFailedHook = (log = withPostUpdateHook()) => updateAndRunHook(log, 'a', 'Failed');
 /** Starts updating pod `b` 30 s later. */
-export const goOn = (log: AuditStory) => log.pass(30_000).closeGate('b', 'r2');
+export const updateNextPod = (log: AuditLogBuilder) => log.advance(30_000).closeGate('b', 'r2');

@@ -10,11 +10,11 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import type { HookHistory, KnownRun } from './hook-history.ts';
-import { isStable, type Scene, turnedTo } from './invariants.ts';
+import type { HookHistory, TrackedRun } from './hook-history.ts';
+import { getNewRevision, isStable, type WriteContext } from './invariants.ts';
 import { changedImages, gateClosedFor, isActive, isGateClosed, revisionOf } from './pod-predicates.ts';
 import type { TrackedPod } from './pod-replay.ts';
-import { isSpokenFor } from './sent-commands.ts';
+import { wasCommandSent } from './sent-commands.ts';
 
 const HOOK_TYPE = 'post-inplace-step';
 
@@ -22,7 +22,7 @@ const hasPostUpdateHook = ({ spec }: GameWorkload): boolean => spec.postInplaceU
 
 const isHot = ({ spec }: GameWorkload): boolean => spec.updateStrategy?.type === 'HotPatchUpdate';
 
-export function owedAttempt({ metadata }: Pod): string | undefined {
+export function getPendingAttempt({ metadata }: Pod): string | undefined {
   const mark = metadata.annotations?.['holdfast.dev/updated'];
   if (mark === undefined) return undefined;
   const { attempt } = JSON.parse(mark) as { attempt?: string };
@@ -32,12 +32,12 @@ export function owedAttempt({ metadata }: Pod): string | undefined {
 /**
  * An image patch must record a pending hook. Only a success, a skip, a retry or another update may change the record.
  */
-export function checkOwed(context: Scene): string | undefined {
+export function checkPendingHook(context: WriteContext): string | undefined {
   const { before, after, inForce } = context;
   if (!before || !isActive(before.object) || !isActive(after)) return undefined;
-  const isUpdate = turnedTo(context) !== undefined;
+  const isUpdate = getNewRevision(context) !== undefined;
   const isChanged = isUpdate && changedImages(before.object, after).length > 0;
-  const [pending, attempt] = [owedAttempt(before.object), owedAttempt(after)];
+  const [pending, attempt] = [getPendingAttempt(before.object), getPendingAttempt(after)];
   if (isChanged && inForce.every((workload) => hasPostUpdateHook(workload) && !isHot(workload))) {
     const version = before.object.metadata.resourceVersion;
     return attempt === version
@@ -51,65 +51,65 @@ export function checkOwed(context: Scene): string | undefined {
 const describeAttempt = (attempt: string | undefined): string =>
   attempt === undefined ? 'no post-update hook' : `hook attempt ${attempt}`;
 
-function checkCleared(context: Scene, { uid, key }: TrackedPod, pending: string): string | undefined {
-  const runs = context.hooks.of(uid, HOOK_TYPE, pending);
-  if (runs.some((run) => run.verdict === 'Successful' || isClearedByCommand(context, key, run, ['skip'])))
+function checkCleared(context: WriteContext, { uid, key }: TrackedPod, pending: string): string | undefined {
+  const runs = context.hooks.listForPod(uid, HOOK_TYPE, pending);
+  if (runs.some((run) => run.result === 'Successful' || isClearedByCommand(context, key, run, ['skip'])))
     return undefined;
   return `clears pending hook attempt ${pending}, which ${describeResult(runs)}`;
 }
 
-function checkRetried({ hooks }: Scene, { uid }: TrackedPod, pending: string): string | undefined {
-  const runs = hooks.of(uid, HOOK_TYPE, pending);
-  if (runs.some(({ verdict: result }) => result !== undefined && result !== 'Successful')) return undefined;
+function checkRetried({ hooks }: WriteContext, { uid }: TrackedPod, pending: string): string | undefined {
+  const runs = hooks.listForPod(uid, HOOK_TYPE, pending);
+  if (runs.some(({ result }) => result !== undefined && result !== 'Successful')) return undefined;
   return `replaces pending hook attempt ${pending}, which ${describeResult(runs)}`;
 }
 
-const describeResult = (runs: readonly KnownRun[]): string => {
-  const result = runs.at(-1)?.verdict;
+const describeResult = (runs: readonly TrackedRun[]): string => {
+  const result = runs.at(-1)?.result;
   if (runs.length === 0) return 'never started';
   return result === undefined ? 'is still running' : `ended ${result}`;
 };
 
 const isClearedByCommand = (
   {
-    words: commands,
+    commands,
     key: workload,
-    answeredMs: atMs,
+    respondedMs: atMs,
     graceMs,
-  }: Pick<Scene, 'words' | 'key' | 'answeredMs' | 'graceMs'>,
+  }: Pick<WriteContext, 'commands' | 'key' | 'respondedMs' | 'graceMs'>,
   pod: string,
-  { endedMs }: KnownRun,
+  { endedMs }: TrackedRun,
   verbs: readonly string[],
 ): boolean =>
-  endedMs !== undefined && isSpokenFor(commands, verbs, { workload, pod, failedMs: endedMs, atMs, graceMs });
+  endedMs !== undefined && wasCommandSent(commands, verbs, { workload, pod, failedMs: endedMs, atMs, graceMs });
 
 /** The target revision if the write starts an update. Updates already in progress are never blocked. */
-function getStartedUpdate(context: Scene): string | undefined {
+function getStartedUpdate(context: WriteContext): string | undefined {
   const { before, after } = context;
   if (!before || !isActive(before.object) || !isActive(after) || isGateClosed(before.object)) return undefined;
-  const target = isGateClosed(after) ? gateClosedFor(after) : turnedTo(context);
+  const target = isGateClosed(after) ? gateClosedFor(after) : getNewRevision(context);
   return target === revisionOf(before.object) ? undefined : target;
 }
 
 /** No update to a revision may start while one of its post-update hooks has an unresolved failure. */
-export function checkHeld(context: Scene): string | undefined {
+export function checkBlockedByFailure(context: WriteContext): string | undefined {
   const target = getStartedUpdate(context);
   if (target === undefined || isStable(context, target) || !context.inForce.every(hasPostUpdateHook)) return undefined;
   const run = findBlockingRun(context, target, context.receivedMs - context.graceMs);
   if (run === undefined) return undefined;
   const when = new Date(run.endedMs ?? 0).toISOString().slice(11, 19);
-  return `post-update hook of ${run.podUid} for ${target} ended ${run.verdict} at ${when}`;
+  return `post-update hook of ${run.podUid} for ${target} ended ${run.result} at ${when}`;
 }
 
 type WorkloadContext = Pick<
-  Scene,
-  'hooks' | 'pods' | 'words' | 'key' | 'owner' | 'answeredMs' | 'graceMs' | 'retriedMs' | 'targetSinceMs'
+  WriteContext,
+  'hooks' | 'pods' | 'commands' | 'key' | 'owner' | 'respondedMs' | 'graceMs' | 'retriedMs' | 'targetSinceMs'
 >;
 
 /** Finds the first run that blocks updates to `target` and had already failed at `untilMs`. */
-function findBlockingRun(context: WorkloadContext, target: string, untilMs: number): KnownRun | undefined {
-  const failed = context.hooks.failed(context.owner, HOOK_TYPE, target);
-  const isCurrent = ({ endedMs = 0 }: KnownRun) => endedMs <= untilMs && endedMs > context.targetSinceMs(target);
+function findBlockingRun(context: WorkloadContext, target: string, untilMs: number): TrackedRun | undefined {
+  const failed = context.hooks.listFailed(context.owner, HOOK_TYPE, target);
+  const isCurrent = ({ endedMs = 0 }: TrackedRun) => endedMs <= untilMs && endedMs > context.targetSinceMs(target);
   return failed.find((run) => isCurrent(run) && isBlocking(context, target, run));
 }
 
@@ -117,7 +117,7 @@ function findBlockingRun(context: WorkloadContext, target: string, untilMs: numb
  * Skip always clears a failure. Otherwise an active pod needs a successful retry. If the pod is gone, a retry or abort
  * command is enough.
  */
-function isBlocking(context: WorkloadContext, target: string, run: KnownRun): boolean {
+function isBlocking(context: WorkloadContext, target: string, run: TrackedRun): boolean {
   const pod = context.pods.find(({ uid }) => uid === run.podUid);
   const key = pod?.key ?? '';
   if (isClearedByCommand(context, key, run, ['skip'])) return false;
@@ -129,20 +129,20 @@ function isBlocking(context: WorkloadContext, target: string, run: KnownRun): bo
 
 /** Whether the run is an attempt for the pod's latest update, as opposed to an earlier update. */
 const isForLatestUpdate = (
-  { endedMs = 0 }: KnownRun,
-  { object, owesSinceMs: hookPendingSinceMs = 0 }: TrackedPod,
+  { endedMs = 0 }: TrackedRun,
+  { object, hookPendingSinceMs = 0 }: TrackedPod,
   target: string,
 ): boolean => revisionOf(object) === target && endedMs >= hookPendingSinceMs;
 
 /** Whether the pod has a pending attempt that has not succeeded. */
 function isHookPending({ hooks }: WorkloadContext, { uid, object }: TrackedPod): boolean {
-  const attempt = owedAttempt(object);
+  const attempt = getPendingAttempt(object);
   if (attempt === undefined) return false;
-  return !hooks.of(uid, HOOK_TYPE, attempt).some(({ verdict: result }) => result === 'Successful');
+  return !hooks.listForPod(uid, HOOK_TYPE, attempt).some(({ result }) => result === 'Successful');
 }
 
 /** The context of a workload status write. */
-export interface ToldScene extends WorkloadContext {
+export interface StatusWriteContext extends WorkloadContext {
   before: GameWorkload;
   after: GameWorkload;
   /** Maximum delay of a status write. */
@@ -153,22 +153,24 @@ export interface ToldScene extends WorkloadContext {
  * The status may advance a step or complete the rollout only if no updated pod has a pending hook. Hooks that became
  * pending within `lagMs` are ignored, because they may belong to the next step.
  */
-export function checkTold(context: ToldScene): string | undefined {
-  const { before, after, pods, answeredMs: respondedMs, lagMs, words: commands, key } = context;
+export function checkStepProgress(context: StatusWriteContext): string | undefined {
+  const { before, after, pods, respondedMs, lagMs, commands, key } = context;
   const target = after.status?.updateRevision;
   const isPromoted = commands.some(({ verb, workload }) => verb === 'promote' && workload === key);
   if (target === undefined || !hasAdvanced(before, after) || isPromoted || !hasPostUpdateHook(after)) return undefined;
   const sinceMs = respondedMs - lagMs;
   const isLate = (pod: TrackedPod) =>
-    isActive(pod.object) && revisionOf(pod.object) === target && (pod.owesSinceMs ?? respondedMs) <= sinceMs;
+    isActive(pod.object) && revisionOf(pod.object) === target && (pod.hookPendingSinceMs ?? respondedMs) <= sinceMs;
   const late = pods.find((pod) => isLate(pod) && isHookPending(context, pod) && !isSkipped(context, pod));
   if (late !== undefined) return `${late.key} has a pending post-update hook for ${target}`;
   const run = findBlockingRun(context, target, sinceMs);
-  return run && `post-update hook of ${run.podUid} for ${target} ended ${run.verdict}`;
+  return run && `post-update hook of ${run.podUid} for ${target} ended ${run.result}`;
 }
 
-const isSkipped = (context: ToldScene, { uid, key, object }: TrackedPod): boolean =>
-  context.hooks.of(uid, HOOK_TYPE, owedAttempt(object)).some((run) => isClearedByCommand(context, key, run, ['skip']));
+const isSkipped = (context: StatusWriteContext, { uid, key, object }: TrackedPod): boolean =>
+  context.hooks
+    .listForPod(uid, HOOK_TYPE, getPendingAttempt(object))
+    .some((run) => isClearedByCommand(context, key, run, ['skip']));
 
 /** Whether the same rollout moved to a later step or completed. */
 function hasAdvanced({ status: before = {} }: GameWorkload, { status: after = {} }: GameWorkload): boolean {
@@ -179,7 +181,7 @@ function hasAdvanced({ status: before = {} }: GameWorkload, { status: after = {}
 }
 
 /** The hook must see the updated pod, so it may start only after the update has finished. */
-export function checkAskedInTime(pod: TrackedPod | undefined): string | undefined {
+export function checkHookStartTime(pod: TrackedPod | undefined): string | undefined {
   if (pod === undefined) return undefined;
   const waiting = Object.keys(pod.restarts);
   if (waiting.length > 0) return `hook started before ${waiting.join(', ')} restarted`;
@@ -187,11 +189,9 @@ export function checkAskedInTime(pod: TrackedPod | undefined): string | undefine
 }
 
 /** A successful attempt must not run again unless another client deleted its HookRun. */
-export function checkAskedOnce(hooks: HookHistory, { podUid, type, attempt }: KnownRun): string | undefined {
-  const known = hooks.of(podUid, type, attempt);
-  return known.some(
-    ({ verdict: result, isTaken: isDeletedExternally }) => result === 'Successful' && isDeletedExternally !== true,
-  )
+export function checkHookNotRepeated(hooks: HookHistory, { podUid, type, attempt }: TrackedRun): string | undefined {
+  const known = hooks.listForPod(podUid, type, attempt);
+  return known.some(({ result, isDeletedExternally }) => result === 'Successful' && isDeletedExternally !== true)
     ? `${type} hook attempt ${attempt} started again after it succeeded`
     : undefined;
 }

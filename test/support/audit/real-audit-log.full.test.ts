@@ -8,7 +8,7 @@ import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { isStartedFrom } from '../container-images.ts';
 import { eventually } from '../eventually.ts';
 import { type FaultProxy, startFaultProxy } from '../faults/proxy.ts';
-import { assertKept, judgeAuditLog } from './checker.ts';
+import { assertNoViolations, checkAuditLog } from './checker.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const WORKLOADS = '/apis/tkex.tencent.com/v1alpha1/namespaces/default/gamedeployments';
@@ -115,22 +115,22 @@ test('accepts valid creates and an in-place update, then reports three violation
   await setGate('lobby-a', 'True');
   await untilReady('lobby-a', 'game:2');
   await write('DELETE', `${PODS}/lobby-b`, { preconditions: { uid: (await readPod('lobby-b')).metadata.uid } });
-  const result = await judgeAuditLog(stack.auditLogPath);
-  assertKept(result);
-  expect(result.judged).toEqual({ spending: 2, creates: 3, turns: 3, questions: 0, known: 0 });
+  const result = await checkAuditLog(stack.auditLogPath);
+  assertNoViolations(result);
+  expect(result.checked).toEqual({ disruptions: 2, creates: 3, updates: 3, hookRuns: 0, knownPartitions: 0 });
 
   await setGate('lobby-c', 'False');
   await createPod('lobby-d');
   await createPod('lobby-e');
   await setImage('lobby-a', 'game:3');
-  const { violations, judged: checked } = await judgeAuditLog(stack.auditLogPath);
-  expect(violations.map(({ promise: invariant, pod }) => `${invariant} ${pod}`)).toEqual([
+  const { violations, checked } = await checkAuditLog(stack.auditLogPath);
+  expect(violations.map(({ invariant, pod }) => `${invariant} ${pod}`)).toEqual([
     'budget default/lobby-c',
     'surge default/lobby-e',
     'budget default/lobby-a',
   ]);
-  expect(checked).toEqual({ spending: 4, creates: 5, turns: 5, questions: 0, known: 0 });
-  expect(violations[0]?.sentence).toMatch(/available pods drop from 2 to 1, below 3 replicas − 1 maxUnavailable = 2$/);
+  expect(checked).toEqual({ disruptions: 4, creates: 5, updates: 5, hookRuns: 0, knownPartitions: 0 });
+  expect(violations[0]?.message).toMatch(/available pods drop from 2 to 1, below 3 replicas − 1 maxUnavailable = 2$/);
 });
 
 test('accounts for evictions and scale subresource writes after the grace period', async () => {
@@ -142,22 +142,22 @@ test('accounts for evictions and scale subresource writes after the grace period
   expect((await stack.api('POST', `${PODS}/lobby-f/eviction`, eviction)).status).toBe(201);
   await createPod('lobby-g');
   expect((await stack.api('PATCH', `${WORKLOADS}/lobby`, newer)).status).toBe(200);
-  const { violations } = await judgeAuditLog(stack.auditLogPath, { graceMs: 0 });
+  const { violations } = await checkAuditLog(stack.auditLogPath, { graceMs: 0 });
   expect(violations.map(({ pod }) => pod)).not.toContain('default/lobby-f');
   expect(violations.map(({ pod }) => pod)).not.toContain('default/lobby-g');
   await createPod('lobby-h');
-  const later = await judgeAuditLog(stack.auditLogPath, { graceMs: 0 });
-  expect(later.violations.at(-1)).toMatchObject({ promise: 'surge', pod: 'default/lobby-h' });
+  const later = await checkAuditLog(stack.auditLogPath, { graceMs: 0 });
+  expect(later.violations.at(-1)).toMatchObject({ invariant: 'surge', pod: 'default/lobby-h' });
 });
 
 test('checks a delayed write once the API server accepts it', async () => {
-  const before = (await judgeAuditLog(stack.auditLogPath)).judged;
+  const before = (await checkAuditLog(stack.auditLogPath)).checked;
   const held = proxy.holdWrite(({ method }) => method === 'DELETE');
   const deleting = write('DELETE', `${PODS}/lobby-h`);
   await eventually('the delete is held', () => held.write);
-  expect((await judgeAuditLog(stack.auditLogPath)).judged).toEqual(before);
+  expect((await checkAuditLog(stack.auditLogPath)).checked).toEqual(before);
   held.release();
   await deleting;
-  const after = (await judgeAuditLog(stack.auditLogPath)).judged;
-  expect(after.spending).toBe(before.spending + 1);
+  const after = (await checkAuditLog(stack.auditLogPath)).checked;
+  expect(after.disruptions).toBe(before.disruptions + 1);
 });

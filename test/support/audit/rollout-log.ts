@@ -18,7 +18,7 @@ interface PartitionQuery {
 }
 
 /** Returns undefined if no rollout to this revision was open at `atMs`, or if the spec determined the partition. */
-export function partitionIn(rollouts: readonly EndedRollout[], { workload, revision, atMs }: PartitionQuery) {
+export function findRolloutPartition(rollouts: readonly EndedRollout[], { workload, revision, atMs }: PartitionQuery) {
   const isOpen = ({ startedAt, endedAt }: RolloutResult) =>
     Date.parse(startedAt) <= atMs && atMs <= Date.parse(endedAt);
   const open = rollouts.find(

@@ -1,6 +1,6 @@
 /** Commands sent to workflows do not appear in the audit log, so tests record them for the checker. */
 
-export interface SpokenWord {
+export interface SentCommand {
   /** `<namespace>/<name>` of the workload. */
   workload: string;
   verb: string;
@@ -22,8 +22,8 @@ interface HookFailure {
 }
 
 /** Whether a matching command was sent after the hook failed and before the write. */
-export function isSpokenFor(
-  commands: readonly SpokenWord[],
+export function wasCommandSent(
+  commands: readonly SentCommand[],
   verbs: readonly string[],
   { workload, pod, failedMs, atMs, graceMs }: HookFailure,
 ): boolean {

@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest';
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { broken, table } from './cases.ts';
-import { judge } from './checker.ts';
-import { AuditStory } from './log-builder.ts';
+import { listViolations, testCases } from './cases.ts';
+import { checkAuditEvents } from './checker.ts';
+import { AuditLogBuilder } from './log-builder.ts';
 
 type Spec = Partial<GameStatefulSet['spec']>;
 
@@ -13,29 +13,29 @@ const updating = (
 ): Pick<Spec, 'updateStrategy'> => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
 
 /** Five ready pods at the stable revision r1, older than every grace period. */
-const fivePods = (spec: Spec, ordinals = [0, 1, 2, 3, 4]): AuditStory =>
-  new AuditStory('GameStatefulSet')
+const fivePods = (spec: Spec, ordinals = [0, 1, 2, 3, 4]): AuditLogBuilder =>
+  new AuditLogBuilder('GameStatefulSet')
     .writeSpec({ replicas: 5, ...spec })
     .writeStatus({ updateRevision: 'r2', currentRevision: 'r1' })
     .createReady(ordinals.map((ordinal) => `lobby-${ordinal}`))
-    .pass(60_000);
+    .advance(60_000);
 
-const recreate = (log: AuditStory, ordinal: number): AuditStory =>
+const recreate = (log: AuditLogBuilder, ordinal: number): AuditLogBuilder =>
   log.delete(`lobby-${ordinal}`).create(`lobby-${ordinal}`, { revision: 'r2' });
 
 describe('budget', () => {
   const deleteTwo = (spec: Spec) => fivePods(spec).delete('lobby-4').delete('lobby-3');
-  table([
-    { name: 'defaults to 25%, which is two of five', story: () => deleteTwo({}), want: [] },
-    { name: 'reports a third delete', story: () => deleteTwo({}).delete('lobby-2'), want: ['budget games/lobby-2'] },
+  testCases([
+    { name: 'defaults to 25%, which is two of five', log: () => deleteTwo({}), want: [] },
+    { name: 'reports a third delete', log: () => deleteTwo({}).delete('lobby-2'), want: ['budget games/lobby-2'] },
     {
       name: 'reads rollingUpdate.maxUnavailable',
-      story: () => deleteTwo(updating({ maxUnavailable: 1 })),
+      log: () => deleteTwo(updating({ maxUnavailable: 1 })),
       want: ['budget games/lobby-3'],
     },
     {
       name: 'rounds up even if maxSurge is set',
-      story: () => deleteTwo({ ...updating({ maxUnavailable: '25%', maxSurge: 1 }) }),
+      log: () => deleteTwo({ ...updating({ maxUnavailable: '25%', maxSurge: 1 }) }),
       want: [],
     },
   ]);
@@ -43,16 +43,17 @@ describe('budget', () => {
 
 describe('surge', () => {
   const createSixth = (spec: Spec) => fivePods({ ...spec, ...updating({ maxSurge: 1 }) }).create('lobby-5');
-  table([
+  testCases([
     {
       name: 'allows a surge pod under Parallel',
-      story: () => createSixth({ podManagementPolicy: 'Parallel' }),
+      log: () => createSixth({ podManagementPolicy: 'Parallel' }),
       want: [],
     },
-    { name: 'reports a surge pod under OrderedReady', story: () => createSixth({}), want: ['surge games/lobby-5'] },
+    { name: 'reports a surge pod under OrderedReady', log: () => createSixth({}), want: ['surge games/lobby-5'] },
     {
       name: 'allows replacing an evicted pod while surplus pods remain',
-      story: () => fivePods({}).writeSpec({ replicas: 3 }).pass(60_000).evict('lobby-0').pass(60_000).create('lobby-0'),
+      log: () =>
+        fivePods({}).writeSpec({ replicas: 3 }).advance(60_000).evict('lobby-0').advance(60_000).create('lobby-0'),
       want: [],
     },
   ]);
@@ -60,37 +61,37 @@ describe('surge', () => {
 
 describe('partition', () => {
   const budget = { maxUnavailable: 5 };
-  table([
+  testCases([
     {
       name: 'allows updating ordinals 3 and 4 at partition 3',
-      story: () => recreate(recreate(fivePods(updating({ ...budget, partition: 3 })), 4), 3),
+      log: () => recreate(recreate(fivePods(updating({ ...budget, partition: 3 })), 4), 3),
       want: [],
     },
     {
       name: 'reports updating ordinal 2 regardless of the other pods',
-      story: () => recreate(fivePods(updating({ ...budget, partition: 3 })), 2),
+      log: () => recreate(fivePods(updating({ ...budget, partition: 3 })), 2),
       want: ['partition games/lobby-2'],
     },
     {
       name: 'keeps two of five ordinals at 50%',
-      story: () => recreate(recreate(fivePods(updating({ ...budget, partition: '50%' })), 2), 1),
+      log: () => recreate(recreate(fivePods(updating({ ...budget, partition: '50%' })), 2), 1),
       want: ['partition games/lobby-1'],
     },
     {
       name: 'allows updating ordinal 4 at partition 3 if ordinal 1 is reserved',
-      story: () =>
+      log: () =>
         recreate(fivePods({ reserveOrders: [1], ...updating({ ...budget, partition: 3 }) }, [0, 2, 3, 4, 5]), 4),
       want: [],
     },
     {
       name: 'reports updating ordinal 3 at partition 3 if ordinal 1 is reserved',
-      story: () =>
+      log: () =>
         recreate(fivePods({ reserveOrders: [1], ...updating({ ...budget, partition: 3 }) }, [0, 2, 3, 4, 5]), 3),
       want: ['partition games/lobby-3'],
     },
     {
       name: 'allows recreating a pod at the stable revision',
-      story: () =>
+      log: () =>
         fivePods(updating({ partition: 5 }))
           .evict('lobby-0')
           .create('lobby-0'),
@@ -101,43 +102,43 @@ describe('partition', () => {
 
 describe('partition during the initial OrderedReady creation', () => {
   /** Ordinals 0 and 1 are ready. Ordinal 2 has never been ready. */
-  const partlyCreated = (spec: Spec, status: GameStatefulSet['status'] = {}): AuditStory =>
-    new AuditStory('GameStatefulSet')
+  const partlyCreated = (spec: Spec, status: GameStatefulSet['status'] = {}): AuditLogBuilder =>
+    new AuditLogBuilder('GameStatefulSet')
       .writeSpec({ replicas: 5, ...updating({ partition: 3, maxUnavailable: 5 }), ...spec })
       .writeStatus({ updateRevision: 'r2', currentRevision: 'r1', ...status })
       .createReady(['lobby-0', 'lobby-1'])
       .create('lobby-2')
-      .pass(60_000);
-  table([
-    { name: 'allows recreating a pod that was never ready', story: () => recreate(partlyCreated({}), 2), want: [] },
+      .advance(60_000);
+  testCases([
+    { name: 'allows recreating a pod that was never ready', log: () => recreate(partlyCreated({}), 2), want: [] },
     {
       name: 'allows patching a pod that was never ready',
-      story: () => partlyCreated({}).setImage('lobby-2', 'game:2', 'r2'),
+      log: () => partlyCreated({}).setImage('lobby-2', 'game:2', 'r2'),
       want: [],
     },
     {
       name: 'allows replacing an evicted pod at the new revision',
-      story: () => partlyCreated({}).evict('lobby-0').create('lobby-0', { revision: 'r2' }),
+      log: () => partlyCreated({}).evict('lobby-0').create('lobby-0', { revision: 'r2' }),
       want: [],
     },
     {
       name: 'reports recreating a ready pod',
-      story: () => recreate(partlyCreated({}), 1),
+      log: () => recreate(partlyCreated({}), 1),
       want: ['partition games/lobby-1'],
     },
     {
       name: 'reports patching a ready pod',
-      story: () => partlyCreated({}).setImage('lobby-0', 'game:2', 'r2'),
+      log: () => partlyCreated({}).setImage('lobby-0', 'game:2', 'r2'),
       want: ['partition games/lobby-0'],
     },
     {
       name: 'enforces the partition once createdInFull is set',
-      story: () => recreate(partlyCreated({}, { createdInFull: true }), 2),
+      log: () => recreate(partlyCreated({}, { createdInFull: true }), 2),
       want: ['partition games/lobby-2'],
     },
     {
       name: 'enforces the partition under Parallel',
-      story: () => recreate(partlyCreated({ podManagementPolicy: 'Parallel' }), 2),
+      log: () => recreate(partlyCreated({ podManagementPolicy: 'Parallel' }), 2),
       want: ['partition games/lobby-2'],
     },
   ]);
@@ -145,29 +146,29 @@ describe('partition during the initial OrderedReady creation', () => {
 
 describe('OnDelete', () => {
   const ON_DELETE = { updateStrategy: { type: 'OnDelete' } } as const;
-  const onDelete = (): AuditStory =>
+  const onDelete = (): AuditLogBuilder =>
     fivePods(ON_DELETE).change('lobby-4', 'kwok', ({ spec }) => {
       spec.nodeName = 'node-1';
     });
-  table([
+  testCases([
     {
       name: 'reports deleting a replica',
-      story: () => onDelete().delete('lobby-4'),
+      log: () => onDelete().delete('lobby-4'),
       want: ['on-delete games/lobby-4'],
     },
     {
       name: 'reports an in-place update',
-      story: () => onDelete().setImage('lobby-4', 'game:2', 'r2'),
+      log: () => onDelete().setImage('lobby-4', 'game:2', 'r2'),
       want: ['on-delete games/lobby-4'],
     },
     {
       name: 'allows recreating a pod that a user deleted',
-      story: () => onDelete().delete('lobby-4', 'kubectl').create('lobby-4', { revision: 'r2' }),
+      log: () => onDelete().delete('lobby-4', 'kubectl').create('lobby-4', { revision: 'r2' }),
       want: [],
     },
     {
       name: 'allows deleting a surplus pod',
-      story: () =>
+      log: () =>
         onDelete()
           .writeSpec({ replicas: 4, ...ON_DELETE })
           .delete('lobby-4'),
@@ -175,7 +176,7 @@ describe('OnDelete', () => {
     },
     {
       name: 'allows deleting a pod with a reserved ordinal',
-      story: () =>
+      log: () =>
         onDelete()
           .writeSpec({ replicas: 5, reserveOrders: [4], ...ON_DELETE })
           .delete('lobby-4'),
@@ -183,12 +184,13 @@ describe('OnDelete', () => {
     },
     {
       name: 'allows deleting an unscheduled pod, which may be waiting for a deleted claim',
-      story: () => onDelete().delete('lobby-0', 'kubectl').pass(6_000).create('lobby-0').pass(20_000).delete('lobby-0'),
+      log: () =>
+        onDelete().delete('lobby-0', 'kubectl').advance(6_000).create('lobby-0').advance(20_000).delete('lobby-0'),
       want: [],
     },
     {
       name: 'allows a delete right after a switch to OnDelete',
-      story: () =>
+      log: () =>
         fivePods({})
           .writeSpec({ replicas: 5, updateStrategy: { type: 'OnDelete' } })
           .delete('lobby-4'),
@@ -202,21 +204,21 @@ describe('force delete', () => {
     pod.spec.nodeName = 'node-1';
     pod.metadata.annotations = { 'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete': 'true' };
   };
-  const terminatingFor = (log: AuditStory, ms: number) => log.delete('lobby-4', 'kubectl').pass(ms);
-  table([
+  const terminatingFor = (log: AuditLogBuilder, ms: number) => log.delete('lobby-4', 'kubectl').advance(ms);
+  testCases([
     {
       name: 'is allowed with the annotation 10 s after deletionTimestamp',
-      story: () => terminatingFor(fivePods({}).change('lobby-4', 'kubectl', allowForce), 10_000).forceDelete('lobby-4'),
+      log: () => terminatingFor(fivePods({}).change('lobby-4', 'kubectl', allowForce), 10_000).forceDelete('lobby-4'),
       want: [],
     },
     {
       name: 'is reported 9 s after deletionTimestamp',
-      story: () => terminatingFor(fivePods({}).change('lobby-4', 'kubectl', allowForce), 9_000).forceDelete('lobby-4'),
+      log: () => terminatingFor(fivePods({}).change('lobby-4', 'kubectl', allowForce), 9_000).forceDelete('lobby-4'),
       want: ['force games/lobby-4'],
     },
     {
       name: 'is reported on a Ready node',
-      story: () =>
+      log: () =>
         terminatingFor(
           fivePods({}).reportNode('node-1', true).change('lobby-4', 'kubectl', allowForce),
           10_000,
@@ -225,7 +227,7 @@ describe('force delete', () => {
     },
     {
       name: 'is allowed on a node that became NotReady',
-      story: () =>
+      log: () =>
         terminatingFor(fivePods({}).reportNode('node-1', true).change('lobby-4', 'kubectl', allowForce), 10_000)
           .reportNode('node-1', false)
           .forceDelete('lobby-4'),
@@ -233,12 +235,12 @@ describe('force delete', () => {
     },
     {
       name: 'is reported without a prior graceful delete',
-      story: () => fivePods({}).change('lobby-4', 'kubectl', allowForce).forceDelete('lobby-4'),
+      log: () => fivePods({}).change('lobby-4', 'kubectl', allowForce).forceDelete('lobby-4'),
       want: ['force games/lobby-4'],
     },
     {
       name: 'is reported without the annotation',
-      story: () => terminatingFor(fivePods({}), 60_000).forceDelete('lobby-4'),
+      log: () => terminatingFor(fivePods({}), 60_000).forceDelete('lobby-4'),
       want: ['force games/lobby-4'],
     },
   ]);
@@ -246,6 +248,12 @@ describe('force delete', () => {
 
 test('checks and counts GameStatefulSet writes', () => {
   const log = recreate(fivePods(updating({ maxUnavailable: 5, partition: 3 })), 4);
-  expect(broken(log)).toEqual([]);
-  expect(judge(log.events).judged).toEqual({ spending: 1, creates: 6, turns: 6, known: 0, questions: 0 });
+  expect(listViolations(log)).toEqual([]);
+  expect(checkAuditEvents(log.events).checked).toEqual({
+    disruptions: 1,
+    creates: 6,
+    updates: 6,
+    knownPartitions: 0,
+    hookRuns: 0,
+  });
 });

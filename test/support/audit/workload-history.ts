@@ -25,7 +25,7 @@ export class WorkloadHistory {
   add(write: CommittedWrite, position: number): void {
     const object = this.#read(write);
     if (!object) return;
-    this.#versions.push({ position, atMs: write.answeredMs, object });
+    this.#versions.push({ position, atMs: write.respondedMs, object });
     if (write.event.verb === 'delete' || object.metadata.deletionTimestamp) this.markDeleted(position);
   }
 

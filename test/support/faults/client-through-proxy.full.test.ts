@@ -6,7 +6,7 @@ import { createKubernetesClient, type KubernetesClient } from '../../../kubernet
 import { isOutcomeUnknown } from '../../../kubernetes/errors.ts';
 import { startReflector } from '../../../kubernetes/reflector.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
-import { ServerPulse } from '../../../kubernetes/server-health.ts';
+import { ApiServerProber } from '../../../kubernetes/server-health.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { eventually } from '../eventually.ts';
 import { type FaultProxy, startFaultProxy } from './proxy.ts';
@@ -57,7 +57,7 @@ test('a write whose caller gave up lands later', async () => {
 
 test('a withheld watch leaves the store behind the truth; a cut one takes its freshness', async () => {
   const store = new ObjectStore<Pod>();
-  const reflector = startReflector({ client, type: pods, store, pulse: new ServerPulse(client) });
+  const reflector = startReflector({ client, type: pods, store, prober: new ApiServerProber(client) });
   const has = (name: string) => store.get({ namespace: 'default', name }) !== undefined;
   try {
     await eventually('the store is fresh', () => store.isFresh());

@@ -1,35 +1,35 @@
 /** Plans the creation of missing GameDeployment pods: their number, revisions and names. */
 import { isActive } from '../../../pods/predicates.ts';
-import { batchLimit } from '../create-batch.ts';
-import { type Extras, NOTHING_MORE, type Planned } from '../kind-planner.ts';
-import { newPodNames } from '../pod-names.ts';
-import type { Situation } from '../snapshot.ts';
+import { getBatchLimit } from '../create-batch.ts';
+import { type Extras, NO_EXTRAS, type PartialPlan } from '../kind-planner.ts';
+import { generatePodNames } from '../pod-names.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move } from '../types.ts';
-import { dealIndexes, numberingOf } from './indexes.ts';
-import { replacedOf, usableSurge } from './snapshot.ts';
-import type { DeploymentSituation } from './types.ts';
+import { allocateIndexes, getIndexAssignment } from './indexes.ts';
+import { countUsableSurge, getPodsToReplace } from './snapshot.ts';
+import type { DeploymentSnapshot } from './types.ts';
 
 /**
  * Counts the pods that need no replacement yet. A Failed pod counts until it is deleted, so its backoff also delays its
  * replacement. A pod to be released counts until the release, because the pod limit covers all owned pods.
  */
-function countOccupied({ active, terminal, input }: DeploymentSituation): number {
+function countOccupied({ active, terminal, input }: DeploymentSnapshot): number {
   return active.length + input.issued.length + terminal.length + (input.strays ?? []).filter(isActive).length;
 }
 
 /** Returns the number of pods to create, which is negative if there is a surplus. */
-export function shortage(snapshot: DeploymentSituation): number {
-  const { active, input, numbers: limits } = snapshot;
-  const wanted = Math.min(limits.replicas + usableSurge(snapshot), batchLimit(input, active));
+export function countMissingPods(snapshot: DeploymentSnapshot): number {
+  const { active, input, limits } = snapshot;
+  const wanted = Math.min(limits.replicas + countUsableSurge(snapshot), getBatchLimit(input, active));
   return wanted - countOccupied(snapshot);
 }
 
 /** Counts the new pods that get the stable revision, either to refill the partition or because updates are paused. */
-function countStableCreates(snapshot: DeploymentSituation, wanted: number): number {
-  const { target, stable, numbers: limits, input, isPaused, createsByShare: isPercentPartition } = snapshot;
+function countStableCreates(snapshot: DeploymentSnapshot, wanted: number): number {
+  const { target, stable, limits, input, isPaused, isPercentPartition } = snapshot;
   if (target === stable) return 0;
   if (isPaused && !isPercentPartition) return wanted;
-  const leaving = replacedOf(snapshot);
+  const leaving = getPodsToReplace(snapshot);
   const old = snapshot.old.filter((view) => !leaving.has(view));
   const issuedOld = input.issued.filter(({ revision }) => revision !== target).length;
   const failedOld = snapshot.terminal.filter(({ revision }) => revision !== target).length;
@@ -37,12 +37,12 @@ function countStableCreates(snapshot: DeploymentSituation, wanted: number): numb
 }
 
 /** Returns the pod names whose create was rejected or has an unknown outcome. */
-export const openCreates = ({ input }: Situation): Set<string> =>
+export const getUnresolvedCreateNames = ({ input }: PlanSnapshot): Set<string> =>
   new Set(input.unresolved.filter(({ act }) => act === 'create').map(({ pod }) => pod));
 
 /** Retries unresolved creates under the same name, so that a retry cannot produce a second pod. */
-function planCreateRetries(snapshot: DeploymentSituation): Move[] {
-  const retired = new Set(retiredNames(snapshot));
+function planCreateRetries(snapshot: DeploymentSnapshot): Move[] {
+  const retired = new Set(getRetiredNames(snapshot));
   return snapshot.input.issued.flatMap((name): Move[] => {
     const unresolved = snapshot.input.unresolved.find(({ act, pod }) => act === 'create' && pod === name.pod);
     if (unresolved === undefined || retired.has(name.pod)) return [];
@@ -52,7 +52,7 @@ function planCreateRetries(snapshot: DeploymentSituation): Move[] {
 }
 
 /** Includes `podsToDelete`: the controller never clears that list, so a new pod with such a name would be deleted. */
-function getTakenNames({ input }: DeploymentSituation): Set<string> {
+function getTakenNames({ input }: DeploymentSnapshot): Set<string> {
   const { pods, issued, workload } = input;
   const listed = workload.spec.scaleStrategy?.podsToDelete ?? [];
   return new Set([...pods.map(({ metadata }) => metadata.name), ...issued.map(({ pod }) => pod), ...listed]);
@@ -61,24 +61,30 @@ function getTakenNames({ input }: DeploymentSituation): Set<string> {
 const describeMissing = (missing: number): string =>
   missing === 1 ? '1 pod is missing' : `${missing} pods are missing`;
 
-function planNewCreates(snapshot: DeploymentSituation, missing: number): Move[] {
+function planNewCreates(snapshot: DeploymentSnapshot, missing: number): Move[] {
   if (missing === 0) return [];
   const { input, target, stable } = snapshot;
   const taken = getTakenNames(snapshot);
   const atStable = countStableCreates(snapshot, missing);
-  const allocation = dealIndexes(snapshot, missing);
+  const allocation = allocateIndexes(snapshot, missing);
   const count = missing - (allocation?.heldBack ?? 0);
-  return newPodNames(input.workload.metadata.name, count, taken, input.seed).map((pod, position) => {
+  return generatePodNames(input.workload.metadata.name, count, taken, input.seed).map((pod, position) => {
     const revision = position < atStable ? stable : target;
-    return { act: 'create', pod, revision, reason: describeMissing(missing), ...numberingOf(allocation, position) };
+    return {
+      act: 'create',
+      pod,
+      revision,
+      reason: describeMissing(missing),
+      ...getIndexAssignment(allocation, position),
+    };
   });
 }
 
-const canCreate = ({ input, revisions }: Situation, revision: string): boolean =>
+const canCreate = ({ input, revisions }: PlanSnapshot, revision: string): boolean =>
   revision !== input.invalidRevision && revisions.has(revision);
 
 /** Drops the creates whose revision is invalid or missing, because they would fail again. */
-export function creatable(snapshot: Situation, wanted: Move[]): Planned {
+export function filterCreatable(snapshot: PlanSnapshot, wanted: Move[]): PartialPlan {
   const moves = wanted.filter((move) => move.act === 'create' && canCreate(snapshot, move.revision));
   if (moves.length === wanted.length) return { moves, blockers: [] };
   const message = `${wanted.length - moves.length} pods cannot be created: their revision is missing or was rejected by the API server.`;
@@ -86,29 +92,29 @@ export function creatable(snapshot: Situation, wanted: Move[]): Planned {
 }
 
 /** Creates nothing if the index range is invalid, or during the backoff after a rejected create. */
-export function planCreates(snapshot: DeploymentSituation): Planned {
+export function planCreates(snapshot: DeploymentSnapshot): PartialPlan {
   const { indexing } = snapshot;
   if (indexing.kind === 'refused') {
     return { moves: [], blockers: [{ reason: 'FailedScale', message: indexing.message }] };
   }
   if (snapshot.input.backOff.untilMs > snapshot.input.nowMs) return { moves: [], blockers: [] };
-  const missing = Math.max(0, shortage(snapshot));
-  return creatable(snapshot, [...planCreateRetries(snapshot), ...planNewCreates(snapshot, missing)]);
+  const missing = Math.max(0, countMissingPods(snapshot));
+  return filterCreatable(snapshot, [...planCreateRetries(snapshot), ...planNewCreates(snapshot, missing)]);
 }
 
 /** Reports the new pods that are waiting for a terminating pod to free its index. */
-export function waitForIndexes(snapshot: DeploymentSituation): Extras {
-  const allocation = dealIndexes(snapshot, Math.max(0, shortage(snapshot)));
-  if (allocation === null || allocation.heldBack === 0) return NOTHING_MORE;
+export function reportIndexWait(snapshot: DeploymentSnapshot): Extras {
+  const allocation = allocateIndexes(snapshot, Math.max(0, countMissingPods(snapshot)));
+  if (allocation === null || allocation.heldBack === 0) return NO_EXTRAS;
   const pod = allocation.leaving?.name ?? '';
   const waiting = allocation.heldBack === 1 ? '1 new pod waits' : `${allocation.heldBack} new pods wait`;
   const message = `${waiting} for an index; pod ${pod} has one until it is gone.`;
-  return { ...NOTHING_MORE, blockers: [{ reason: 'WaitsForIndex', message, pod }], isWaiting: true };
+  return { ...NO_EXTRAS, blockers: [{ reason: 'WaitsForIndex', message, pod }], isWaiting: true };
 }
 
 /** Pausing also stops retries of creates at the target revision, unless the partition is a percentage. */
 function isRevisionWanted(
-  { target, stable, isPaused, createsByShare: isPercentPartition }: DeploymentSituation,
+  { target, stable, isPaused, isPercentPartition }: DeploymentSnapshot,
   revision: string,
 ): boolean {
   return revision === stable || (revision === target && (!isPaused || isPercentPartition));
@@ -118,12 +124,12 @@ function isRevisionWanted(
  * Returns the issued names that are no longer needed. If such a create is applied late, the pod is treated like any
  * other surplus pod.
  */
-export function retiredNames(snapshot: DeploymentSituation): string[] {
-  const unresolved = openCreates(snapshot);
+export function getRetiredNames(snapshot: DeploymentSnapshot): string[] {
+  const unresolved = getUnresolvedCreateNames(snapshot);
   const superseded = snapshot.input.issued.filter(
     ({ pod, revision }) => unresolved.has(pod) && !isRevisionWanted(snapshot, revision),
   );
-  const surplus = Math.max(0, -shortage(snapshot) - superseded.length);
+  const surplus = Math.max(0, -countMissingPods(snapshot) - superseded.length);
   const unneeded = snapshot.input.issued.filter((name) => unresolved.has(name.pod) && !superseded.includes(name));
   return [...superseded, ...unneeded.slice(0, surplus)].map(({ pod }) => pod);
 }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { indexed, numbered, rangeOf } from '../../../../test/support/fixtures/indexes.ts';
-import { acts, type plan } from '../../../../test/support/fixtures/plans.ts';
+import { anIndexedPod, planWithIndexes, rangeOf } from '../../../../test/support/fixtures/indexes.ts';
+import { filterMoves, type plan } from '../../../../test/support/fixtures/plans.ts';
 import { iso, NOW } from '../../../../test/support/fixtures/pods.ts';
 import { MOVE_ANNOTATION } from '../../../well-known-keys.ts';
 
@@ -12,7 +12,7 @@ const SURGE = { maxUnavailable: 0, maxSurge: 1 };
 
 /** A pod created `seconds` ago. */
 const aged = (index: number, seconds: number, name: string) =>
-  numbered(index, 'r2', `lobby-${name}`).with(({ metadata }) => {
+  anIndexedPod(index, 'r2', `lobby-${name}`).with(({ metadata }) => {
     metadata.creationTimestamp = iso(NOW - seconds * 1_000);
   });
 const zero = aged(0, 500, 'zero').build();
@@ -20,8 +20,8 @@ const older = aged(1, 400, 'older').build();
 const younger = aged(1, 300, 'younger').build();
 const two = aged(2, 10, 'two').build();
 
-const planFor = (pods: Pod[], updateStrategy: object = BUDGET, overrides: Parameters<typeof indexed>[1] = {}) =>
-  indexed(rangeOf(0, 3), { ...overrides, pods, spec: { replicas: 3, updateStrategy, ...overrides.spec } });
+const planFor = (pods: Pod[], updateStrategy: object = BUDGET, overrides: Parameters<typeof planWithIndexes>[1] = {}) =>
+  planWithIndexes(rangeOf(0, 3), { ...overrides, pods, spec: { replicas: 3, updateStrategy, ...overrides.spec } });
 const movesOf = ({ moves }: ReturnType<typeof plan>) =>
   moves.map((move) => (move.act === 'create' ? `create #${move.index}` : `${move.act} ${move.pod.slice(6)}`));
 
@@ -71,7 +71,7 @@ describe('duplicate indexes after a late create', () => {
   it('runs the pre-delete hook and keeps the choice if the other pod stops serving', () => {
     const spec = { preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } };
     const withHook = { spec, hookTemplates: { drain } };
-    const [mark] = acts(planFor([zero, older, younger], BUDGET, withHook), 'mark');
+    const [mark] = filterMoves(planFor([zero, older, younger], BUDGET, withHook), 'mark');
     expect(mark).toMatchObject({ pod: 'lobby-younger', mark: { kind: 'scale-in' } });
     const marked = aged(1, 300, 'younger').annotated({
       [MOVE_ANNOTATION]: JSON.stringify('mark' in mark! && mark.mark),

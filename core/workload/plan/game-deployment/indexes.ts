@@ -1,13 +1,13 @@
 /**
  * Assigns pod indexes in a GameDeployment. A new pod gets the smallest index that no pod holds, even a terminating one.
  */
-import { type IndexRange, indexOf, isUnnumbered } from '../../../pods/pod-index.ts';
-import { isOnLostNode, type PodView } from '../pod-view.ts';
-import type { Numbering } from '../types.ts';
-import type { DeploymentSituation } from './types.ts';
+import { getPodIndex, type IndexRange, isUnnumbered } from '../../../pods/pod-index.ts';
+import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
+import type { IndexAssignment } from '../types.ts';
+import type { DeploymentSnapshot } from './types.ts';
 
-type PartialSnapshot = Omit<DeploymentSituation, 'misnumbered'>;
-type IndexedPods = Pick<DeploymentSituation, 'active' | 'indexing' | 'listed'>;
+type PartialSnapshot = Omit<DeploymentSnapshot, 'misnumbered'>;
+type IndexedPods = Pick<DeploymentSnapshot, 'active' | 'indexing' | 'listed'>;
 
 interface IndexAllocation {
   /** In ascending order. Shorter than requested if the range is exhausted. */
@@ -25,22 +25,24 @@ function findFreeIndexes({ start, end }: IndexRange, used: ReadonlySet<number>, 
 }
 
 /** An issued name holds its index even before its pod is observed. */
-function getUsedIndexes({ input: { pods, issued } }: DeploymentSituation): Set<number> {
-  return new Set([...pods.map(indexOf), ...issued.map(({ index }) => index)].filter((index) => index !== undefined));
+function getUsedIndexes({ input: { pods, issued } }: DeploymentSnapshot): Set<number> {
+  return new Set(
+    [...pods.map(getPodIndex), ...issued.map(({ index }) => index)].filter((index) => index !== undefined),
+  );
 }
 
 /** Allocates indexes for `missing` new pods. Returns null if the workload has no valid index range. */
-export function dealIndexes(snapshot: DeploymentSituation, missing: number): IndexAllocation | null {
+export function allocateIndexes(snapshot: DeploymentSnapshot, missing: number): IndexAllocation | null {
   const { indexing, views } = snapshot;
   if (indexing.kind !== 'range') return null;
   const { range } = indexing;
   const indexes = findFreeIndexes(range, getUsedIndexes(snapshot), missing);
   const isInRange = (index = -1) => index >= range.start && index < range.end;
-  const leaving = views.filter((view) => view.isTerminating && isInRange(indexOf(view.pod)));
+  const leaving = views.filter((view) => view.isTerminating && isInRange(getPodIndex(view.pod)));
   return { indexes, heldBack: Math.min(missing - indexes.length, leaving.length), leaving: leaving[0] };
 }
 
-export function numberingOf(allocation: IndexAllocation | null, position: number): Numbering {
+export function getIndexAssignment(allocation: IndexAllocation | null, position: number): IndexAssignment {
   if (allocation === null) return {};
   const index = allocation.indexes[position];
   return index === undefined ? { isUnnumbered: true } : { index };
@@ -50,16 +52,19 @@ export function numberingOf(allocation: IndexAllocation | null, position: number
  * Finds the active pods that were created beyond the range or duplicate an index. They will be deleted anyway, so the
  * update needs no surge for them.
  */
-export function withoutPlace(snapshot: IndexedPods): ReadonlySet<PodView> {
+export function findPodsToRenumber(snapshot: IndexedPods): ReadonlySet<PodView> {
   const { active, indexing } = snapshot;
   if (indexing.kind !== 'range') return new Set();
-  return new Set([...active.filter(({ pod }) => isUnnumbered(pod)), ...twinsOf(snapshot).keys()]);
+  return new Set([...active.filter(({ pod }) => isUnnumbered(pod)), ...findDuplicateIndexes(snapshot).keys()]);
 }
 
 /** Finds the subset of `findPodsToRenumber` that can be replaced now. */
-export function misnumbered(snapshot: PartialSnapshot): ReadonlySet<PodView> {
+export function findMisnumberedPods(snapshot: PartialSnapshot): ReadonlySet<PodView> {
   if (snapshot.indexing.kind !== 'range') return new Set();
-  return new Set([...findReplaceableSurgePods(snapshot, snapshot.indexing.range), ...twinsOf(snapshot).keys()]);
+  return new Set([
+    ...findReplaceableSurgePods(snapshot, snapshot.indexing.range),
+    ...findDuplicateIndexes(snapshot).keys(),
+  ]);
 }
 
 /**
@@ -68,10 +73,10 @@ export function misnumbered(snapshot: PartialSnapshot): ReadonlySet<PodView> {
  * replace any pod.
  */
 function findReplaceableSurgePods(snapshot: PartialSnapshot, range: IndexRange): PodView[] {
-  const { active, input, surge, isPaused, isByHand: isOnDelete, listed, numbers: limits } = snapshot;
+  const { active, input, surge, isPaused, isOnDelete, listed, limits } = snapshot;
   const unnumbered = active.filter((view) => isUnnumbered(view.pod) && !listed.has(view));
   if (unnumbered.length === 0 || surge > 0 || isPaused || isOnDelete) return [];
-  const used = [...active.map(({ pod }) => indexOf(pod)), ...input.issued.map(({ index }) => index)];
+  const used = [...active.map(({ pod }) => getPodIndex(pod)), ...input.issued.map(({ index }) => index)];
   const free = findFreeIndexes(range, new Set(used.filter((index) => index !== undefined)), unnumbered.length);
   const surplus = Math.max(0, active.length - listed.size - limits.replicas);
   return unnumbered.slice(0, free.length + surplus);
@@ -84,11 +89,14 @@ function findReplaceableSurgePods(snapshot: PartialSnapshot, range: IndexRange):
  * is no surplus and scale-in would never remove the duplicate. It is therefore replaced like a lost pod, even while
  * paused. Sharing an index with a terminating pod resolves itself and is ignored.
  */
-export function twinsOf({ active, listed }: Pick<IndexedPods, 'active' | 'listed'>): ReadonlyMap<PodView, PodView> {
+export function findDuplicateIndexes({
+  active,
+  listed,
+}: Pick<IndexedPods, 'active' | 'listed'>): ReadonlyMap<PodView, PodView> {
   const keepers = new Map<number, PodView>();
   const duplicates = new Map<PodView, number>();
   for (const view of active) {
-    const index = listed.has(view) ? undefined : indexOf(view.pod);
+    const index = listed.has(view) ? undefined : getPodIndex(view.pod);
     if (index === undefined) continue;
     const other = keepers.get(index);
     const isKeeper = other === undefined || compareIndexHolders(view, other) < 0;
@@ -105,14 +113,14 @@ export function twinsOf({ active, listed }: Pick<IndexedPods, 'active' | 'listed
 function compareIndexHolders(a: PodView, b: PodView): number {
   const isMarkedForScaleIn = ({ mark }: PodView) => Number(mark?.kind === 'scale-in');
   // A pod on an unreachable node may still be serving.
-  const isIdle = (view: PodView) => Number(!view.isServing && !isOnLostNode(view));
+  const isIdle = (view: PodView) => Number(!view.isServing && !isOnUnreachableNode(view));
   const byAge = a.createdAtMs - b.createdAtMs || (a.uid < b.uid ? -1 : 1);
   return isMarkedForScaleIn(a) - isMarkedForScaleIn(b) || isIdle(a) - isIdle(b) || byAge;
 }
 
 /** Finds the active pods with a missing or duplicate index. Scale-in prefers to delete them. */
-export function lacksIndex({ indexing, active, listed }: DeploymentSituation): ReadonlySet<PodView> {
+export function findPodsWithoutUniqueIndex({ indexing, active, listed }: DeploymentSnapshot): ReadonlySet<PodView> {
   if (indexing.kind === 'none') return new Set();
-  const without = active.filter(({ pod }) => indexOf(pod) === undefined);
-  return new Set([...without, ...twinsOf({ active, listed }).keys()]);
+  const without = active.filter(({ pod }) => getPodIndex(pod) === undefined);
+  return new Set([...without, ...findDuplicateIndexes({ active, listed }).keys()]);
 }

@@ -1,13 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { acts, created, n, plan, r } from '../../../../test/support/fixtures/plans.ts';
+import {
+  anUnreadyPod,
+  aReadyPod,
+  createdRevisions,
+  filterMoves,
+  plan,
+} from '../../../../test/support/fixtures/plans.ts';
 import { aPod, pods } from '../../../../test/support/fixtures/pods.ts';
 import { MOVE_ANNOTATION } from '../../../well-known-keys.ts';
 import type { Plan } from '../types.ts';
 
 const named = (given: Pod[]) => ({ scaleStrategy: { podsToDelete: given.map(({ metadata }) => metadata.name) } });
-const deleted = (result: Plan) => acts(result, 'delete').map(({ pod }) => pod);
+const deleted = (result: Plan) => filterMoves(result, 'delete').map(({ pod }) => pod);
 const namesOf = (given: Pod[]) => given.map(({ metadata }) => metadata.name);
 
 describe('podsToDelete', () => {
@@ -19,7 +25,9 @@ describe('podsToDelete', () => {
     const result = plan({ spec: { replicas: 2, ...named(given.slice(1)) }, pods: given });
     expect(deleted(result).sort()).toEqual(namesOf(given.slice(1)).sort());
     expect(result.moves[0]?.reason).toBe('it is listed in spec.scaleStrategy.podsToDelete');
-    expect(created(plan({ spec: { replicas: 2, ...named(given.slice(1)) }, pods: given.slice(0, 1) }))).toEqual(['r2']);
+    expect(
+      createdRevisions(plan({ spec: { replicas: 2, ...named(given.slice(1)) }, pods: given.slice(0, 1) })),
+    ).toEqual(['r2']);
   });
 
   it('runs the pre-delete hook of a running pod first', () => {
@@ -41,16 +49,20 @@ describe('podsToDelete', () => {
     const marked = aPod('r2')
       .annotated({ [MOVE_ANNOTATION]: mark })
       .build();
-    const result = plan({ spec: { replicas: 2, ...withHook }, hookTemplates: { drain }, pods: [marked, r('r2')] });
+    const result = plan({
+      spec: { replicas: 2, ...withHook },
+      hookTemplates: { drain },
+      pods: [marked, aReadyPod('r2')],
+    });
     expect(result.moves).toMatchObject([{ act: 'unmark', pod: marked.metadata.name }]);
   });
 
   it('ignores names that match no pod and never gives them to new pods', () => {
-    const first = created(plan({ spec: { replicas: 1 }, pods: [] }));
+    const first = createdRevisions(plan({ spec: { replicas: 1 }, pods: [] }));
     const [move] = plan({ spec: { replicas: 1 }, pods: [] }).moves;
     const scaleStrategy = { podsToDelete: ['elsewhere', move!.pod] };
     const result = plan({ spec: { replicas: 1, scaleStrategy }, pods: [] });
-    expect(created(result)).toEqual(first);
+    expect(createdRevisions(result)).toEqual(first);
     expect(result.moves[0]?.pod).not.toBe(move?.pod);
   });
 
@@ -65,7 +77,7 @@ describe('podsToDelete', () => {
   });
 
   it('respects the budget, except for pods that are not serving', () => {
-    const given = [...pods(3, 'r2'), n('r2')];
+    const given = [...pods(3, 'r2'), anUnreadyPod('r2')];
     const spec = { replicas: 4, updateStrategy: { maxUnavailable: 2 }, ...named(given) };
     const result = plan({ spec, pods: given });
     expect(deleted(result)).toHaveLength(2);
@@ -78,17 +90,17 @@ describe('podsToDelete', () => {
     const at = { allowance: { revision: 'r2', partition: 2, paused: false } };
     const spec = { replicas: 2, updateStrategy, ...named([given[0]!]) };
     const before = plan({ spec, ...at, pods: given });
-    expect([created(before).length, deleted(before)]).toEqual([1, []]);
-    expect(deleted(plan({ spec, ...at, pods: [...given, r('r1')] }))).toEqual([given[0]!.metadata.name]);
-    expect(plan({ spec, ...at, pods: [given[1]!, r('r1')] }).moves).toEqual([]);
+    expect([createdRevisions(before).length, deleted(before)]).toEqual([1, []]);
+    expect(deleted(plan({ spec, ...at, pods: [...given, aReadyPod('r1')] }))).toEqual([given[0]!.metadata.name]);
+    expect(plan({ spec, ...at, pods: [given[1]!, aReadyPod('r1')] }).moves).toEqual([]);
   });
 
   it('deletes a listed old pod instead of updating it, and replaces it according to the partition', () => {
-    const given = [r('r1'), r('r1'), r('r2')];
+    const given = [aReadyPod('r1'), aReadyPod('r1'), aReadyPod('r2')];
     const spec = { replicas: 3, updateStrategy: { type: 'InplaceUpdate' as const }, ...named([given[0]!]) };
     const allowance = { revision: 'r2', partition: 2, paused: false };
     const result = plan({ spec, allowance, pods: given });
     expect(result.moves.map(({ act, pod }) => [act, pod])).toEqual([['delete', given[0]!.metadata.name]]);
-    expect(created(plan({ spec, allowance, pods: given.slice(1) }))).toEqual(['r1']);
+    expect(createdRevisions(plan({ spec, allowance, pods: given.slice(1) }))).toEqual(['r1']);
   });
 });

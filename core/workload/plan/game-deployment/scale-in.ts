@@ -1,12 +1,12 @@
 /** Chooses the GameDeployment pods to delete on scale-in. */
 
 import { isDown, isStuck, type PodView } from '../pod-view.ts';
-import { inScaleInOrder } from '../scale-in-order.ts';
-import { isBrokenStray, whyStray } from '../superseded-pods.ts';
-import { lacksIndex, twinsOf } from './indexes.ts';
-import { replacedOf } from './snapshot.ts';
-import type { DeploymentSituation } from './types.ts';
-import { straysOf } from './update-candidates.ts';
+import { sortForScaleIn } from '../scale-in-order.ts';
+import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
+import { findDuplicateIndexes, findPodsWithoutUniqueIndex } from './indexes.ts';
+import { getPodsToReplace } from './snapshot.ts';
+import type { DeploymentSnapshot } from './types.ts';
+import { findBrokenSupersededPods } from './update-candidates.ts';
 
 /** The pods that are deleted only if there is a surplus. */
 interface Candidates {
@@ -14,9 +14,9 @@ interface Candidates {
   updated: PodView[];
 }
 
-function getCandidates(snapshot: DeploymentSituation): Candidates {
+function getCandidates(snapshot: DeploymentSnapshot): Candidates {
   const { active, old, target } = snapshot;
-  const replaced = replacedOf(snapshot);
+  const replaced = getPodsToReplace(snapshot);
   const isCandidate = (view: PodView) => !replaced.has(view);
   const updated = active.filter(({ revision }) => revision === target);
   return replaced.size === 0
@@ -25,17 +25,15 @@ function getCandidates(snapshot: DeploymentSituation): Candidates {
 }
 
 /** A paused update gets no surge, so scale-in then goes all the way down to `replicas`. */
-const countSurplus = (
-  { numbers: limits, surge, isPaused }: DeploymentSituation,
-  { old, updated }: Candidates,
-): number => Math.max(0, old.length + updated.length - limits.replicas - (isPaused ? 0 : surge));
+const countSurplus = ({ limits, surge, isPaused }: DeploymentSnapshot, { old, updated }: Candidates): number =>
+  Math.max(0, old.length + updated.length - limits.replicas - (isPaused ? 0 : surge));
 
 /**
  * Counts the updated surge pods to delete while paused. Deleting old pods instead would advance the update, so only
  * broken old pods go before them. One serving canary is kept if there is a partition.
  */
 function countPausedSurgeDeletes(
-  { isPaused, numbers: limits }: DeploymentSituation,
+  { isPaused, limits }: DeploymentSnapshot,
   { old, updated }: Candidates,
   surplus: number,
 ): number {
@@ -45,7 +43,7 @@ function countPausedSurgeDeletes(
 }
 
 /** Counts the stuck updated pods to delete in place of old pods that the budget keeps in service. */
-function countStuckDeletes(snapshot: DeploymentSituation, { old, updated }: Candidates, fromOld: number): number {
+function countStuckDeletes(snapshot: DeploymentSnapshot, { old, updated }: Candidates, fromOld: number): number {
   const { free } = snapshot.budget;
   const releasable = old.filter(({ isServing, mark }) => !isServing || mark !== undefined).length + Math.max(0, free);
   const kept = fromOld - releasable;
@@ -56,8 +54,8 @@ function countStuckDeletes(snapshot: DeploymentSituation, { old, updated }: Cand
  * Splits the surplus by revision. Old pods beyond the partition go first. A paused rollout keeps one canary if
  * possible.
  */
-function splitSurplus(snapshot: DeploymentSituation, candidates: Candidates): { fromOld: number; fromNew: number } {
-  const { numbers: limits, isPaused, target, stable } = snapshot;
+function splitSurplus(snapshot: DeploymentSnapshot, candidates: Candidates): { fromOld: number; fromNew: number } {
+  const { limits, isPaused, target, stable } = snapshot;
   const surplus = countSurplus(snapshot, candidates);
   const keepsCanary = isPaused && target !== stable && candidates.updated.length > 0 && limits.replicas > 1;
   const partition = keepsCanary ? Math.min(limits.partition, limits.replicas - 1) : limits.partition;
@@ -71,20 +69,20 @@ function splitSurplus(snapshot: DeploymentSituation, candidates: Candidates): { 
  * Prefers pods that are already marked, then pods chosen by a BCS operator, so that the choice survives a restart or a
  * migration. Pods without a unique index come next.
  */
-function choose(snapshot: DeploymentSituation, candidates: PodView[], count: number): PodView[] {
+function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: number): PodView[] {
   if (count === 0) return [];
   const { workload, nodes } = snapshot.input;
-  const withoutIndex = lacksIndex(snapshot);
-  const earlierChoiceRank = ({ mark, isChosenBefore: isChosenByBcs }: PodView) =>
+  const withoutIndex = findPodsWithoutUniqueIndex(snapshot);
+  const earlierChoiceRank = ({ mark, isChosenByBcs }: PodView) =>
     mark?.kind === 'scale-in' ? 4 : isChosenByBcs ? 2 : 0;
   const rank = (view: PodView) => earlierChoiceRank(view) + Number(withoutIndex.has(view));
   const { annotations } = workload.metadata;
-  return inScaleInOrder(candidates, rank, { annotations, nodes }).slice(0, count);
+  return sortForScaleIn(candidates, rank, { annotations, nodes }).slice(0, count);
 }
 
 /** Chooses the pods in `podsToDelete`, misnumbered pods, surplus pods and broken pods of superseded revisions. */
-export function chooseVictims(snapshot: DeploymentSituation): PodView[] {
-  const replaced = replacedOf(snapshot);
+export function choosePodsToDelete(snapshot: DeploymentSnapshot): PodView[] {
+  const replaced = getPodsToReplace(snapshot);
   const candidates = getCandidates(snapshot);
   const { fromOld, fromNew } = splitSurplus(snapshot, candidates);
   const toDelete = [
@@ -92,19 +90,19 @@ export function chooseVictims(snapshot: DeploymentSituation): PodView[] {
     ...choose(snapshot, candidates.old, fromOld),
     ...choose(snapshot, candidates.updated, fromNew),
   ];
-  return [...toDelete, ...straysOf(snapshot, toDelete)];
+  return [...toDelete, ...findBrokenSupersededPods(snapshot, toDelete)];
 }
 
-export function whyVictim(snapshot: DeploymentSituation, view: PodView): string {
-  const { listed, misnumbered, numbers: limits, active } = snapshot;
+export function describeDeletion(snapshot: DeploymentSnapshot, view: PodView): string {
+  const { listed, misnumbered, limits, active } = snapshot;
   if (listed.has(view)) return 'it is listed in spec.scaleStrategy.podsToDelete';
   if (misnumbered.has(view)) return describeMisnumbered(snapshot, view);
-  const isSurplus = active.length > limits.replicas || !isBrokenStray(view, snapshot);
-  return isSurplus ? `more pods than replicas (${limits.replicas})` : whyStray(view, snapshot);
+  const isSurplus = active.length > limits.replicas || !isBrokenSupersededPod(view, snapshot);
+  return isSurplus ? `more pods than replicas (${limits.replicas})` : describeRevert(view, snapshot);
 }
 
-function describeMisnumbered(snapshot: DeploymentSituation, view: PodView): string {
-  const keeper = twinsOf(snapshot).get(view);
+function describeMisnumbered(snapshot: DeploymentSnapshot, view: PodView): string {
+  const keeper = findDuplicateIndexes(snapshot).get(view);
   if (keeper === undefined) return 'it has no index and is replaced by a pod with one';
   return `it shares its index with pod ${keeper.name}, so it is replaced`;
 }

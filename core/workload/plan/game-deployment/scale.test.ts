@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { acts, created, deletedRevisions, n, plan, r } from '../../../../test/support/fixtures/plans.ts';
+import {
+  anUnreadyPod,
+  aReadyPod,
+  createdRevisions,
+  deletedRevisions,
+  filterMoves,
+  plan,
+} from '../../../../test/support/fixtures/plans.ts';
 import { aPod, NOW, pods } from '../../../../test/support/fixtures/pods.ts';
 
 describe('GameDeployment scaling', () => {
@@ -23,17 +30,17 @@ describe('GameDeployment scaling', () => {
       pods: given,
     });
     expect(deletedRevisions(result, given)).toEqual(['r1', 'r1']);
-    expect(acts(result, 'delete').map(({ reason }) => reason)).toEqual([
+    expect(filterMoves(result, 'delete').map(({ reason }) => reason)).toEqual([
       'more pods than replicas (5)',
       'r1 becomes r2',
     ]);
   });
 
   it.each([
-    { when: 'both updated pods are ready', last: r('r2'), isReached: true },
-    { when: 'one updated pod is not ready', last: n('r2'), isReached: false },
+    { when: 'both updated pods are ready', last: aReadyPod('r2'), isReached: true },
+    { when: 'one updated pod is not ready', last: anUnreadyPod('r2'), isReached: false },
   ])('partition 1 of three is reached if $when: $isReached', ({ last, isReached }) => {
-    const given = [...pods(1, 'r1'), r('r2'), last];
+    const given = [...pods(1, 'r1'), aReadyPod('r2'), last];
     expect(plan({ spec: { replicas: 3 }, allowance: at(1), pods: given }).reached).toBe(isReached);
   });
 
@@ -42,8 +49,12 @@ describe('GameDeployment scaling', () => {
     { title: 'maxSurge 0', updateStrategy: { maxSurge: 0 } },
     { title: 'maxSurge 1', updateStrategy: { maxSurge: 1 } },
   ])('replaces a lost old pod at the stable revision with $title', ({ updateStrategy }) => {
-    const result = plan({ spec: { replicas: 4, updateStrategy }, allowance: at(3), pods: [...pods(2, 'r1'), r('r2')] });
-    expect(created(result)).toEqual(['r1']);
+    const result = plan({
+      spec: { replicas: 4, updateStrategy },
+      allowance: at(3),
+      pods: [...pods(2, 'r1'), aReadyPod('r2')],
+    });
+    expect(createdRevisions(result)).toEqual(['r1']);
   });
 
   it.each([
@@ -79,18 +90,18 @@ describe('GameDeployment scaling', () => {
   });
 
   it('replaces a pod that no longer matches the selector only after releasing it', () => {
-    const leaving = r('r2');
+    const leaving = aReadyPod('r2');
     const failed = aPod('r2').phase('Failed').build();
-    const given = { spec: { replicas: 2 }, pods: [r('r2')] };
+    const given = { spec: { replicas: 2 }, pods: [aReadyPod('r2')] };
     const first = plan({ ...given, strays: [leaving] });
     expect(first.moves.map(({ act, pod }) => [act, pod])).toEqual([['release', leaving.metadata.name]]);
-    expect(created(plan(given))).toEqual(['r2']);
-    expect(created(plan({ ...given, strays: [failed] }))).toEqual(['r2']);
+    expect(createdRevisions(plan(given))).toEqual(['r2']);
+    expect(createdRevisions(plan({ ...given, strays: [failed] }))).toEqual(['r2']);
   });
 
   it('refills the partition before it creates updated pods', () => {
-    const result = plan({ spec: { replicas: 5 }, allowance: at(3), pods: [r('r1'), r('r2')] });
-    expect(created(result)).toEqual(['r1', 'r1', 'r2']);
+    const result = plan({ spec: { replicas: 5 }, allowance: at(3), pods: [aReadyPod('r1'), aReadyPod('r2')] });
+    expect(createdRevisions(result)).toEqual(['r1', 'r1', 'r2']);
   });
 
   it('updates nothing if the partition covers all replicas', () => {
@@ -106,13 +117,13 @@ describe('GameDeployment scaling', () => {
   it('reaches a partition only after the surge pods are gone', () => {
     const spec = { replicas: 4, updateStrategy: { type: 'InplaceUpdate', maxSurge: 2, maxUnavailable: 1 } as const };
     const tooMany = plan({ spec, allowance: at(2), pods: [...pods(2, 'r1'), ...pods(4, 'r2')] });
-    expect([tooMany.reached, acts(tooMany, 'delete').length]).toEqual([false, 2]);
+    expect([tooMany.reached, filterMoves(tooMany, 'delete').length]).toEqual([false, 2]);
     expect(plan({ spec, allowance: at(2), pods: [...pods(2, 'r1'), ...pods(2, 'r2')] }).reached).toBe(true);
   });
 
   it('creates pods at the stable revision while paused', () => {
-    const result = plan({ spec: { replicas: 6 }, allowance: at(3, true), pods: [...pods(3, 'r1'), r('r2')] });
-    expect(created(result)).toEqual(['r1', 'r1']);
+    const result = plan({ spec: { replicas: 6 }, allowance: at(3, true), pods: [...pods(3, 'r1'), aReadyPod('r2')] });
+    expect(createdRevisions(result)).toEqual(['r1', 'r1']);
   });
 
   it('splits new pods by a percentage partition while paused', () => {
@@ -121,7 +132,7 @@ describe('GameDeployment scaling', () => {
       allowance: at('60%', true),
       pods: [...pods(3, 'r1'), ...pods(2, 'r2')],
     });
-    expect(created(result)).toEqual(['r1', 'r1', 'r1', 'r2', 'r2']);
+    expect(createdRevisions(result)).toEqual(['r1', 'r1', 'r1', 'r2', 'r2']);
   });
 
   it('keeps one canary on scale-in while paused', () => {
@@ -137,7 +148,7 @@ describe('GameDeployment scaling', () => {
   it.each([0, 1])(
     'deletes a broken old pod before a serving updated pod while paused (maxUnavailable %i)',
     (maxUnavailable) => {
-      const given = [...pods(2, 'r1'), n('r1'), ...pods(2, 'r2')];
+      const given = [...pods(2, 'r1'), anUnreadyPod('r1'), ...pods(2, 'r2')];
       const spec = { replicas: 4, updateStrategy: { maxSurge: 1, maxUnavailable } };
       const result = plan({ spec, allowance: at(0, true), pods: given });
       expect(result.moves).toMatchObject([{ act: 'delete', pod: given[2]!.metadata.name }]);
@@ -148,26 +159,26 @@ describe('GameDeployment scaling', () => {
     const updateStrategy = { maxSurge: 2, maxUnavailable: '100%' };
     const planFor = (given: Pod[], partition = 0) => {
       const result = plan({ spec: { replicas: 3, updateStrategy }, allowance: at(partition, true), pods: given });
-      return acts(result, 'delete').map(({ pod }) => given.findIndex(({ metadata }) => metadata.name === pod));
+      return filterMoves(result, 'delete').map(({ pod }) => given.findIndex(({ metadata }) => metadata.name === pod));
     };
     expect(planFor(pods(5, 'r1'))).toHaveLength(2);
-    expect(planFor([...pods(3, 'r1'), n('r2')])).toEqual([3]);
-    expect(planFor([...pods(3, 'r1'), r('r2'), n('r2')])).toEqual([4, 3]);
-    expect(planFor([...pods(3, 'r1'), r('r2'), n('r2')], 2)).toEqual([
+    expect(planFor([...pods(3, 'r1'), anUnreadyPod('r2')])).toEqual([3]);
+    expect(planFor([...pods(3, 'r1'), aReadyPod('r2'), anUnreadyPod('r2')])).toEqual([4, 3]);
+    expect(planFor([...pods(3, 'r1'), aReadyPod('r2'), anUnreadyPod('r2')], 2)).toEqual([
       expect.toSatisfy((index: number) => index < 3),
       4,
     ]);
   });
 
   it('scales in unavailable pods without budget', () => {
-    const given = [r('r2'), n('r2'), n('r2'), r('r2')];
+    const given = [aReadyPod('r2'), anUnreadyPod('r2'), anUnreadyPod('r2'), aReadyPod('r2')];
     const result = plan({
       spec: { replicas: 2, updateStrategy: { maxUnavailable: 0, maxSurge: 1 } },
       stableRevision: 'r2',
       pods: given,
     });
     expect(
-      acts(result, 'delete')
+      filterMoves(result, 'delete')
         .map(({ pod }) => pod)
         .sort(),
     ).toEqual([given[1]!.metadata.name, given[2]!.metadata.name].sort());
@@ -175,13 +186,13 @@ describe('GameDeployment scaling', () => {
 
   it('deletes failed pods without hooks and replaces them only afterward', () => {
     const failed = aPod('r2').phase('Failed').build();
-    const result = plan({ spec: { replicas: 2 }, stableRevision: 'r2', pods: [failed, r('r2')] });
-    expect(acts(result, 'delete').map(({ pod }) => pod)).toEqual([failed.metadata.name]);
-    expect(acts(result, 'create')).toEqual([]);
+    const result = plan({ spec: { replicas: 2 }, stableRevision: 'r2', pods: [failed, aReadyPod('r2')] });
+    expect(filterMoves(result, 'delete').map(({ pod }) => pod)).toEqual([failed.metadata.name]);
+    expect(filterMoves(result, 'create')).toEqual([]);
     const later = plan({
       spec: { replicas: 2 },
       stableRevision: 'r2',
-      pods: [failed, r('r2')],
+      pods: [failed, aReadyPod('r2')],
       failures: { count: 1, untilMs: NOW + 10_000 },
     });
     expect(later.moves).toEqual([]);
@@ -191,8 +202,8 @@ describe('GameDeployment scaling', () => {
   it('creates other pods while a failed pod is in backoff', () => {
     const failed = aPod('r2').phase('Failed').build();
     const failures = { count: 1, untilMs: NOW + 10_000 };
-    const result = plan({ spec: { replicas: 5 }, stableRevision: 'r2', pods: [failed, r('r2')], failures });
-    expect([acts(result, 'delete').length, created(result)]).toEqual([0, ['r2', 'r2', 'r2']]);
+    const result = plan({ spec: { replicas: 5 }, stableRevision: 'r2', pods: [failed, aReadyPod('r2')], failures });
+    expect([filterMoves(result, 'delete').length, createdRevisions(result)]).toEqual([0, ['r2', 'r2', 'r2']]);
   });
 
   it('reports a rejected create during its backoff', () => {
@@ -200,7 +211,7 @@ describe('GameDeployment scaling', () => {
     const result = plan({
       spec: { replicas: 2 },
       stableRevision: 'r2',
-      pods: [r('r2')],
+      pods: [aReadyPod('r2')],
       unresolved: [{ act: 'create', pod: 'lobby-x', outcome: 'refused', message }],
       issued: [{ pod: 'lobby-x', revision: 'r2' }],
       backOff: { count: 1, untilMs: NOW + 10_000 },

@@ -1,29 +1,29 @@
 /** Extends the plan snapshot with the state specific to a GameDeployment. */
-import { indexRequestOf } from '../../../pods/pod-index.ts';
-import { batchLimit } from '../create-batch.ts';
-import { partitionInForce, resolveNumbers } from '../limits.ts';
-import { isDown, isHalfWay, isOnLostNode, type PodView } from '../pod-view.ts';
-import { assess, type Situation } from '../snapshot.ts';
+import { parseIndexRequest } from '../../../pods/pod-index.ts';
+import { getBatchLimit } from '../create-batch.ts';
+import { getActivePartition, resolveDeploymentLimits } from '../limits.ts';
+import { isDown, isOnUnreachableNode, isServingMidUpdate, type PodView } from '../pod-view.ts';
+import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
-import { toBeUpdated } from '../updates.ts';
-import { misnumbered, withoutPlace } from './indexes.ts';
-import type { DeploymentSituation } from './types.ts';
+import { filterDisruptedByUpdate } from '../updates.ts';
+import { findMisnumberedPods, findPodsToRenumber } from './indexes.ts';
+import type { DeploymentSnapshot } from './types.ts';
 
 /** Returns the pods that are deleted regardless of `replicas`. */
-export const replacedOf = ({ listed, misnumbered }: DeploymentSituation): ReadonlySet<PodView> =>
+export const getPodsToReplace = ({ listed, misnumbered }: DeploymentSnapshot): ReadonlySet<PodView> =>
   listed.size + misnumbered.size === 0 ? NO_PODS : new Set([...listed, ...misnumbered]);
 
 const NO_PODS: ReadonlySet<PodView> = new Set();
 
 /** Counts the old pods that the partition allows to be updated. */
-export const beyondPartition = ({ old, numbers: limits }: Situation): number =>
+export const countBeyondPartition = ({ old, limits }: PlanSnapshot): number =>
   Math.max(0, old.length - limits.partition);
 
 /** Counts the surge pods allowed now: those for the update, unless it is paused, and one for each pod to replace. */
-export const usableSurge = ({ isPaused, surge, listed, misnumbered, numbers: limits }: DeploymentSituation): number =>
+export const countUsableSurge = ({ isPaused, surge, listed, misnumbered, limits }: DeploymentSnapshot): number =>
   Math.min(limits.maxSurge, (isPaused ? 0 : surge) + listed.size + misnumbered.size);
 
-function findListedPods({ active }: Situation, podsToDelete: readonly string[] = []): ReadonlySet<PodView> {
+function findListedPods({ active }: PlanSnapshot, podsToDelete: readonly string[] = []): ReadonlySet<PodView> {
   const names = new Set(podsToDelete);
   return new Set(names.size === 0 ? [] : active.filter(({ name }) => names.has(name)));
 }
@@ -32,26 +32,31 @@ function findListedPods({ active }: Situation, podsToDelete: readonly string[] =
  * Ignores the partition during a batched initial creation if all stable pods are broken or unreachable. Otherwise the
  * partition would keep those pods, and the next batch would wait for them forever.
  */
-function getEffectivePartition({ input, active, old, numbers: limits, isPaused, stable }: Situation): number {
-  const isInBatches = Number.isFinite(batchLimit(input, active));
+function getEffectivePartition({ input, active, old, limits, isPaused, stable }: PlanSnapshot): number {
+  const isInBatches = Number.isFinite(getBatchLimit(input, active));
   if (isPaused || !isInBatches) return limits.partition;
-  const mayServe = (view: PodView) => view.revision === stable && !isDown(view) && !isOnLostNode(view);
+  const mayServe = (view: PodView) => view.revision === stable && !isDown(view) && !isOnUnreachableNode(view);
   return old.some(mayServe) ? limits.partition : 0;
 }
 
-export function assessDeployment(input: PlanInput): DeploymentSituation {
+export function buildDeploymentSnapshot(input: PlanInput): DeploymentSnapshot {
   const { spec } = input.workload;
-  const partition = partitionInForce(input);
-  const base = assess(input, { numbers: resolveNumbers(spec, partition), partition });
-  const limits = { ...base.numbers, partition: getEffectivePartition(base) };
-  const snapshot: Situation = { ...base, numbers: limits };
+  const partition = getActivePartition(input);
+  const base = buildPlanSnapshot(input, { limits: resolveDeploymentLimits(spec, partition), partition });
+  const limits = { ...base.limits, partition: getEffectivePartition(base) };
+  const snapshot: PlanSnapshot = { ...base, limits };
   const listed = findListedPods(snapshot, spec.scaleStrategy?.podsToDelete);
-  const indexing = indexRequestOf(input.workload, limits.replicas);
-  const leaving = new Set([...listed, ...withoutPlace({ active: snapshot.active, indexing, listed })]);
+  const indexing = parseIndexRequest(input.workload, limits.replicas);
+  const leaving = new Set([...listed, ...findPodsToRenumber({ active: snapshot.active, indexing, listed })]);
   const staying = leaving.size === 0 ? snapshot.old : snapshot.old.filter((view) => !leaving.has(view));
-  const beyond = Math.min(beyondPartition({ ...snapshot, old: staying }), toBeUpdated(snapshot, staying).length);
-  const partlyUpdated = snapshot.underWay.filter((view) => view.revision === snapshot.target && isHalfWay(view));
-  const surge = snapshot.isByHand ? 0 : Math.min(limits.maxSurge, beyond + partlyUpdated.length);
+  const beyond = Math.min(
+    countBeyondPartition({ ...snapshot, old: staying }),
+    filterDisruptedByUpdate(snapshot, staying).length,
+  );
+  const partlyUpdated = snapshot.updating.filter(
+    (view) => view.revision === snapshot.target && isServingMidUpdate(view),
+  );
+  const surge = snapshot.isOnDelete ? 0 : Math.min(limits.maxSurge, beyond + partlyUpdated.length);
   const indexed = { ...snapshot, input, listed, indexing, surge };
-  return { ...indexed, misnumbered: misnumbered(indexed) };
+  return { ...indexed, misnumbered: findMisnumberedPods(indexed) };
 }

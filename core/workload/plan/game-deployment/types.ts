@@ -1,11 +1,11 @@
 import type { GameDeployment } from '../../../../crds/game-deployment.ts';
 import type { IndexRequest } from '../../../pods/pod-index.ts';
 import type { PodView } from '../pod-view.ts';
-import type { Situation } from '../snapshot.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 
 /** The plan snapshot of a GameDeployment, built by `buildDeploymentSnapshot`. */
-export interface DeploymentSituation extends Situation {
+export interface DeploymentSnapshot extends PlanSnapshot {
   input: PlanInput<GameDeployment>;
   /** Active pods listed in `spec.scaleStrategy.podsToDelete`. */
   listed: ReadonlySet<PodView>;

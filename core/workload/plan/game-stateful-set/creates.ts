@@ -1,11 +1,11 @@
 /** Plans the creation of missing GameStatefulSet pods: their ordinals, revisions and volume claims. */
 import { claimNames } from '../../../pods/volume-claims.ts';
-import { batchLimit } from '../create-batch.ts';
-import { creatable, openCreates } from '../game-deployment/creates.ts';
-import type { Planned } from '../kind-planner.ts';
+import { getBatchLimit } from '../create-batch.ts';
+import { filterCreatable, getUnresolvedCreateNames } from '../game-deployment/creates.ts';
+import type { PartialPlan } from '../kind-planner.ts';
 import type { Blocker, Move } from '../types.ts';
-import { firstOpenSlot } from './ordered-ready.ts';
-import type { SetSituation, Slot } from './snapshot.ts';
+import { findFirstUnavailableSlot } from './ordered-ready.ts';
+import type { Slot, StatefulSetSnapshot } from './snapshot.ts';
 
 /**
  * `issued` holds the names of pods that were requested but not yet observed. `open` holds those whose create is
@@ -18,10 +18,10 @@ interface PendingWrites {
   scaleIn: Move[];
 }
 
-const getPendingWrites = (snapshot: SetSituation, scaleIn: Move[]): PendingWrites => ({
+const getPendingWrites = (snapshot: StatefulSetSnapshot, scaleIn: Move[]): PendingWrites => ({
   scaleIn,
   issued: new Set(snapshot.input.issued.map(({ pod }) => pod)),
-  open: openCreates(snapshot),
+  open: getUnresolvedCreateNames(snapshot),
 });
 
 /**
@@ -36,7 +36,7 @@ const isMissing = ({ view, name }: Slot, { issued, open }: PendingWrites): boole
  * hook, the deletion order, the budget or a rejected delete may hold them for as long as their players stay, and a
  * missing ordinal must not wait for that (docs/adr/0022).
  */
-function countOccupied({ active, condemned, input }: SetSituation, scaleIn: Move[]): number {
+function countOccupied({ active, condemned, input }: StatefulSetSnapshot, scaleIn: Move[]): number {
   const rejected = new Set(input.unresolved.flatMap(({ outcome, pod }) => (outcome === 'refused' ? [pod] : [])));
   const isDeleting = scaleIn.some(({ act, pod }) => act === 'delete' && !rejected.has(pod));
   return active.length - (isDeleting ? 0 : condemned.length);
@@ -46,9 +46,9 @@ function countOccupied({ active, condemned, input }: SetSituation, scaleIn: Move
  * Counts the creates that may be sent or retried. A successful create counts as a pod. A Failed pod counts toward the
  * initial creation batch, but not toward `replicas + maxSurge`.
  */
-function countAllowedCreates(snapshot: SetSituation, { issued, open, scaleIn }: PendingWrites): number {
-  const { active, terminal, input, numbers: limits, isOrdered } = snapshot;
-  const batch = isOrdered ? Number.POSITIVE_INFINITY : batchLimit(input, active);
+function countAllowedCreates(snapshot: StatefulSetSnapshot, { issued, open, scaleIn }: PendingWrites): number {
+  const { active, terminal, input, limits, isOrdered } = snapshot;
+  const batch = isOrdered ? Number.POSITIVE_INFINITY : getBatchLimit(input, active);
   const succeeded = [...issued].filter((name) => !open.has(name)).length;
   const inBatch = batch - terminal.length;
   return Math.max(
@@ -58,7 +58,7 @@ function countAllowedCreates(snapshot: SetSituation, { issued, open, scaleIn }: 
 }
 
 /** Returns the names of the unresolved creates that are still wanted and fit the pod limit, lowest ordinal first. */
-function getNamesToRetry(snapshot: SetSituation, pending: PendingWrites): string[] {
+function getNamesToRetry(snapshot: StatefulSetSnapshot, pending: PendingWrites): string[] {
   const { issued, open } = pending;
   if (open.size === 0) return [];
   const wanted = [...snapshot.slots, ...snapshot.surgeSlots].map(({ name }) => name);
@@ -67,14 +67,14 @@ function getNamesToRetry(snapshot: SetSituation, pending: PendingWrites): string
 }
 
 /** Returns all slots under Parallel, and only the next one under OrderedReady. */
-function getEligibleSlots(snapshot: SetSituation): Slot[] {
+function getEligibleSlots(snapshot: StatefulSetSnapshot): Slot[] {
   if (!snapshot.isOrdered) return [...snapshot.slots, ...snapshot.surgeSlots];
-  const next = firstOpenSlot(snapshot);
+  const next = findFirstUnavailableSlot(snapshot);
   return next === undefined ? [] : [next];
 }
 
 /** Retries come first, because their creates may already have been applied. */
-function getSlotsToFill(snapshot: SetSituation, scaleIn: Move[]): Slot[] {
+function getSlotsToFill(snapshot: StatefulSetSnapshot, scaleIn: Move[]): Slot[] {
   const pending = getPendingWrites(snapshot, scaleIn);
   const kept = new Set(getNamesToRetry(snapshot, pending));
   const missing = getEligibleSlots(snapshot).filter((slot) => isMissing(slot, pending));
@@ -87,7 +87,7 @@ function getSlotsToFill(snapshot: SetSituation, scaleIn: Move[]): Slot[] {
  * Counts the missing pods beyond the partition that must get the stable revision. Reserving an ordinal can shift
  * updated pods below the partition. Each is offset by an old pod beyond it, so that `partition` pods stay old.
  */
-function countStableShortfall(snapshot: SetSituation, missing: readonly Slot[]): number {
+function countStableShortfall(snapshot: StatefulSetSnapshot, missing: readonly Slot[]): number {
   const { slots, target, input } = snapshot;
   const issuedRevisions = new Map(input.issued.map(({ pod, revision }) => [pod, revision]));
   const open = new Set(missing);
@@ -102,16 +102,16 @@ function countStableShortfall(snapshot: SetSituation, missing: readonly Slot[]):
  * Returns the missing slots that get the stable revision. While paused that is all of them, unless the partition is a
  * percentage.
  */
-function getStableSlots(snapshot: SetSituation, missing: readonly Slot[]): ReadonlySet<Slot> {
+function getStableSlots(snapshot: StatefulSetSnapshot, missing: readonly Slot[]): ReadonlySet<Slot> {
   if (missing.length === 0) return new Set();
-  const { isPaused, createsByShare: isPercentPartition, numbers: limits, target, stable } = snapshot;
+  const { isPaused, isPercentPartition, limits, target, stable } = snapshot;
   if (target === stable || (isPaused && !isPercentPartition)) return new Set(missing);
   const beyond = missing.filter((slot) => slot.isBeyondPartition && slot.position < limits.replicas);
   const offsetting = beyond.sort((a, b) => a.position - b.position).slice(0, countStableShortfall(snapshot, missing));
   return new Set([...missing.filter((slot) => !slot.isBeyondPartition), ...offsetting]);
 }
 
-function buildCreateMove(snapshot: SetSituation, slot: Slot, revision: string): Move {
+function buildCreateMove(snapshot: StatefulSetSnapshot, slot: Slot, revision: string): Move {
   const { claims = {}, workload } = snapshot.input;
   const missing = claimNames(workload, slot.name).filter((name) => claims[name] === undefined);
   return {
@@ -124,7 +124,7 @@ function buildCreateMove(snapshot: SetSituation, slot: Slot, revision: string): 
 }
 
 /** A terminating claim belongs to the ordinal's previous pod. A new pod would wait for it and then find it gone. */
-function findTerminatingClaim({ input }: SetSituation, { name }: Slot): string | undefined {
+function findTerminatingClaim({ input }: StatefulSetSnapshot, { name }: Slot): string | undefined {
   return claimNames(input.workload, name).find((claim) => input.claims?.[claim]?.isTerminating);
 }
 
@@ -139,12 +139,12 @@ function buildNameConflictBlocker({ name, ordinal }: Slot): Blocker {
 }
 
 /** Each name has its own backoff after a rejected create. */
-function getNamesInBackoff({ input }: SetSituation): ReadonlySet<string> {
+function getNamesInBackoff({ input }: StatefulSetSnapshot): ReadonlySet<string> {
   const rejected = input.unresolved.filter(({ backOff }) => (backOff?.untilMs ?? 0) > input.nowMs);
   return new Set(rejected.map(({ pod }) => pod));
 }
 
-export function planSetCreates(snapshot: SetSituation, scaleIn: Move[]): Planned {
+export function planStatefulSetCreates(snapshot: StatefulSetSnapshot, scaleIn: Move[]): PartialPlan {
   const taken = new Set(snapshot.input.takenNames);
   const rejected = getNamesInBackoff(snapshot);
   const toFill = getSlotsToFill(snapshot, scaleIn).filter(({ name }) => !rejected.has(name));
@@ -156,7 +156,7 @@ export function planSetCreates(snapshot: SetSituation, scaleIn: Move[]): Planned
   });
   const free = slots.filter((slot) => findTerminatingClaim(snapshot, slot) === undefined);
   const stableSlots = getStableSlots(snapshot, free);
-  const { moves, blockers } = creatable(
+  const { moves, blockers } = filterCreatable(
     snapshot,
     free.map((slot) => buildCreateMove(snapshot, slot, stableSlots.has(slot) ? snapshot.stable : snapshot.target)),
   );
@@ -164,7 +164,7 @@ export function planSetCreates(snapshot: SetSituation, scaleIn: Move[]): Planned
 }
 
 /** Returns the names of the unresolved creates that are no longer wanted or no longer fit the pod limit. */
-export function retiredOrdinals(snapshot: SetSituation, scaleIn: Move[]): string[] {
+export function getRetiredOrdinalNames(snapshot: StatefulSetSnapshot, scaleIn: Move[]): string[] {
   const pending = getPendingWrites(snapshot, scaleIn);
   const kept = new Set(getNamesToRetry(snapshot, pending));
   return [...pending.issued].filter((name) => pending.open.has(name) && !kept.has(name));

@@ -2,13 +2,13 @@
 import type { GameStatefulSetSpec } from '../../../../crds/game-stateful-set.ts';
 import type { IntOrString } from '../../../../crds/kubernetes.ts';
 import { resolveIntOrPercent } from '../../../util/int-or-percent.ts';
-import { type Numbers, resolvePartition } from '../limits.ts';
+import { resolvePartition, type WorkloadLimits } from '../limits.ts';
 
 /** The policy defaults to OrderedReady. */
 export const isOrdered = ({ podManagementPolicy }: GameStatefulSetSpec): boolean => podManagementPolicy !== 'Parallel';
 
 /** Both percentages always round up. maxSurge applies only under Parallel, and not with OnDelete. */
-export function resolveSetBudgets(spec: GameStatefulSetSpec): { maxUnavailable: number; maxSurge: number } {
+export function resolveStatefulSetBudgets(spec: GameStatefulSetSpec): { maxUnavailable: number; maxSurge: number } {
   const { replicas = 1, updateStrategy = {} } = spec;
   const { rollingUpdate = {}, type } = updateStrategy;
   const hasSurge = !isOrdered(spec) && type !== 'OnDelete';
@@ -18,11 +18,14 @@ export function resolveSetBudgets(spec: GameStatefulSetSpec): { maxUnavailable: 
 }
 
 /** A GameStatefulSet has no minReadySeconds field. */
-export function resolveSetNumbers(spec: GameStatefulSetSpec, partition: IntOrString | undefined): Numbers {
+export function resolveStatefulSetLimits(
+  spec: GameStatefulSetSpec,
+  partition: IntOrString | undefined,
+): WorkloadLimits {
   const { replicas = 1, updateStrategy = {} } = spec;
   return {
     replicas,
-    ...resolveSetBudgets(spec),
+    ...resolveStatefulSetBudgets(spec),
     partition: resolvePartition(partition, replicas),
     minReadySeconds: 0,
     gracePeriodSeconds: updateStrategy.inPlaceUpdateStrategy?.gracePeriodSeconds ?? 0,

@@ -3,12 +3,12 @@ import type { GameStatefulSetSpec } from '../../../../crds/game-stateful-set.ts'
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { iso, NOW } from '../../../../test/support/fixtures/pods.ts';
 import {
-  aSetPod,
+  aStatefulPod,
+  formatOrdinalMoves,
   PARALLEL,
-  setPlan,
-  setPods,
+  statefulPods,
+  statefulSetPlan,
   terminating,
-  told,
   updating,
 } from '../../../../test/support/fixtures/stateful-sets.ts';
 import { MOVE_ANNOTATION } from '../../../well-known-keys.ts';
@@ -16,29 +16,33 @@ import { MOVE_ANNOTATION } from '../../../well-known-keys.ts';
 const STABLE = { updateRevision: 'r2', stableRevision: 'r2' };
 
 describe('scale-in', () => {
-  const pods = [...setPods('uuu'), terminating(aSetPod(3, 'r2').build())];
+  const pods = [...statefulPods('uuu'), terminating(aStatefulPod(3, 'r2').build())];
 
   it('OrderedReady waits for a terminating pod and Parallel does not', () => {
-    expect(told(setPlan({ ...STABLE, spec: { replicas: 1 }, pods }))).toBe('');
-    expect(told(setPlan({ ...STABLE, spec: { replicas: 1, ...PARALLEL }, pods }))).toBe('-2 -1');
+    expect(formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec: { replicas: 1 }, pods }))).toBe('');
+    expect(formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec: { replicas: 1, ...PARALLEL }, pods }))).toBe('-2 -1');
   });
 
   it('OrderedReady deletes one pod at a time, highest ordinal first', () => {
-    expect(told(setPlan({ ...STABLE, spec: { replicas: 1 }, pods: setPods('uuu') }))).toBe('-2');
-    expect(told(setPlan({ ...STABLE, spec: { replicas: 1 }, pods: setPods('uuU') }))).toBe('-2');
+    expect(formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec: { replicas: 1 }, pods: statefulPods('uuu') }))).toBe(
+      '-2',
+    );
+    expect(formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec: { replicas: 1 }, pods: statefulPods('uuU') }))).toBe(
+      '-2',
+    );
   });
 
   describe('from five to three replicas under OrderedReady', () => {
-    const [zero, one, two, three, four] = setPods('uuuuu') as [Pod, Pod, Pod, Pod, Pod];
+    const [zero, one, two, three, four] = statefulPods('uuuuu') as [Pod, Pod, Pod, Pod, Pod];
     const starting = (ordinal: number, ageMs: number) => {
-      const pod = aSetPod(ordinal, 'r2').phase('Pending').notReady(ageMs).build();
+      const pod = aStatefulPod(ordinal, 'r2').phase('Pending').notReady(ageMs).build();
       pod.metadata.creationTimestamp = iso(NOW - ageMs);
       return pod;
     };
-    const flapping = (ordinal: number, unreadyMs: number) => aSetPod(ordinal, 'r2').notReady(unreadyMs).build();
-    const lost = aSetPod(1, 'r2').node('node-2').notReady().build();
+    const flapping = (ordinal: number, unreadyMs: number) => aStatefulPod(ordinal, 'r2').notReady(unreadyMs).build();
+    const lost = aStatefulPod(1, 'r2').node('node-2').notReady().build();
     const planFor = (pods: Pod[], maxUnavailable = 2) =>
-      setPlan({
+      statefulSetPlan({
         ...{ ...STABLE, pods, nodes: { 'node-1': { ready: true }, 'node-2': { ready: false } } },
         spec: { replicas: 3, ...updating({ maxUnavailable }) },
       });
@@ -68,13 +72,13 @@ describe('scale-in', () => {
         '',
       ],
     ])('%s', (_title, pods, moves) => {
-      expect(told(planFor(pods))).toBe(moves.trim());
+      expect(formatOrdinalMoves(planFor(pods))).toBe(moves.trim());
     });
 
     it('respects the budget if lower pods are stuck', () => {
       const pods = [zero, flapping(1, 60_000), flapping(2, 60_000), three];
-      expect(told(planFor(pods, 1))).toBe('');
-      expect(told(planFor(pods, 2))).toBe('-3');
+      expect(formatOrdinalMoves(planFor(pods, 1))).toBe('');
+      expect(formatOrdinalMoves(planFor(pods, 2))).toBe('-3');
     });
 
     it('plans again when the wait for a pod times out', () => {
@@ -88,48 +92,48 @@ describe('scale-in', () => {
     const preDeleteUpdateStrategy = { hook: { templateName: 'drain' } };
     const marked = (kind: string) => {
       const mark = JSON.stringify({ kind, revision: 'r2', attempt: '9', hookRun: 'run' });
-      return aSetPod(4, 'r1')
+      return aStatefulPod(4, 'r1')
         .annotated({ [MOVE_ANNOTATION]: mark })
         .build();
     };
-    const [, , , three, four] = setPods('uuuuu') as [Pod, Pod, Pod, Pod, Pod];
+    const [, , , three, four] = statefulPods('uuuuu') as [Pod, Pod, Pod, Pod, Pod];
     const all: Partial<GameStatefulSetSpec> = { replicas: 3, ...PARALLEL };
 
     it.each<[why: string, spec: Partial<GameStatefulSetSpec>, pods: Pod[], moves: string]>([
       [
         'is created while a surplus pod waits for its hook',
         { ...all, preDeleteUpdateStrategy },
-        [...setPods('-uu'), marked('scale-in')],
+        [...statefulPods('-uu'), marked('scale-in')],
         '+0@r2',
       ],
       [
         'is created while a surplus pod has an update mark',
         { ...all, preDeleteUpdateStrategy },
-        [...setPods('-uu'), marked('update')],
+        [...statefulPods('-uu'), marked('update')],
         '+0@r2',
       ],
       [
         'is created while a missing HookTemplate blocks scale-in',
         { ...all, preDeleteUpdateStrategy },
-        setPods('-uuuu'),
+        statefulPods('-uuuu'),
         '+0@r2',
       ],
-      ['is created while the budget blocks scale-in', all, setPods('U-uu'), '+1@r2'],
+      ['is created while the budget blocks scale-in', all, statefulPods('U-uu'), '+1@r2'],
       [
         'is created while ordered scale-in waits for a terminating pod',
         { replicas: 3 },
-        [...setPods('-uu'), three, terminating(four)],
+        [...statefulPods('-uu'), three, terminating(four)],
         '+0@r2',
       ],
       [
         'is created while the next pod of an ordered scale-in cannot be deleted',
         { replicas: 3 },
-        setPods('-u-Uu'),
+        statefulPods('-u-Uu'),
         '+0@r2',
       ],
-      ['waits for surplus pods that this plan deletes', all, setPods('-uuuu'), '-4 -3'],
+      ['waits for surplus pods that this plan deletes', all, statefulPods('-uuuu'), '-4 -3'],
     ])('%s', (_why, spec, pods, moves) => {
-      expect(told(setPlan({ ...STABLE, spec, pods }))).toBe(moves);
+      expect(formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec, pods }))).toBe(moves);
     });
 
     it('is created while the API server rejects the deletes', () => {
@@ -142,21 +146,25 @@ describe('scale-in', () => {
         },
         resourceVersion: '100',
       }));
-      expect(told(setPlan({ ...STABLE, spec: all, pods: setPods('-uuuu'), unresolved }))).toBe('-4 -3 +0@r2');
+      expect(
+        formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec: all, pods: statefulPods('-uuuu'), unresolved })),
+      ).toBe('-4 -3 +0@r2');
     });
   });
 
   it('deletes a serving surplus pod only if the budget allows', () => {
     const spec = { replicas: 2, ...PARALLEL, ...updating({ maxUnavailable: 1 }) };
-    expect(told(setPlan({ ...STABLE, spec, pods: setPods('UUu') }))).toBe('');
-    expect(told(setPlan({ ...STABLE, spec, pods: setPods('uUu') }))).toBe('-2');
+    expect(formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec, pods: statefulPods('UUu') }))).toBe('');
+    expect(formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec, pods: statefulPods('uUu') }))).toBe('-2');
   });
 
   it('unmarks a pod that is no longer surplus', () => {
     const mark = JSON.stringify({ kind: 'scale-in', attempt: '9', hookRun: 'run' });
-    const marked = aSetPod(1, 'r2').annotated({ 'holdfast.dev/move': mark }).build();
-    expect(told(setPlan({ ...STABLE, spec: { replicas: 2 }, pods: [aSetPod(0, 'r2').build(), marked] }))).toBe(
-      'unmark 1',
-    );
+    const marked = aStatefulPod(1, 'r2').annotated({ 'holdfast.dev/move': mark }).build();
+    expect(
+      formatOrdinalMoves(
+        statefulSetPlan({ ...STABLE, spec: { replicas: 2 }, pods: [aStatefulPod(0, 'r2').build(), marked] }),
+      ),
+    ).toBe('unmark 1');
   });
 });

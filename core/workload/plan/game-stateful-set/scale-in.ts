@@ -7,16 +7,16 @@
  */
 import { ordinalOf } from '../../../pods/ordinals.ts';
 import { BROKEN_AFTER_MS, conditionOf } from '../../../pods/predicates.ts';
-import type { Choice } from '../kind-planner.ts';
+import type { PodSelection } from '../kind-planner.ts';
 import { isStuck, type PodView } from '../pod-view.ts';
-import { goneByMs, type SetSituation, type Slot } from './snapshot.ts';
+import { getTerminationDeadlineMs, type Slot, type StatefulSetSnapshot } from './snapshot.ts';
 
 /** Whether the pod has run out of time to start or to terminate. */
 const isOverdue = (view: PodView, nowMs: number): boolean =>
-  view.isTerminating ? goneByMs(view) <= nowMs : isStuck(view, nowMs);
+  view.isTerminating ? getTerminationDeadlineMs(view) <= nowMs : isStuck(view, nowMs);
 
 /** Empty slots do not block scale-in, because their creates may be waiting for this very delete. */
-export function condemnedInOrder(snapshot: SetSituation, isBlocking: (slot: Slot) => boolean): Choice {
+export function chooseCondemnedPods(snapshot: StatefulSetSnapshot, isBlocking: (slot: Slot) => boolean): PodSelection {
   const { condemned: chosen, leftOver, slots, input } = snapshot;
   if (!snapshot.isOrdered) return { chosen, now: chosen };
   const first = chosen[0];
@@ -31,7 +31,7 @@ export function condemnedInOrder(snapshot: SetSituation, isBlocking: (slot: Slot
 }
 
 /** Returns the times, in epoch milliseconds, at which scale-in stops waiting for unavailable pods. */
-export function scaleInDeadlinesMs({ isOrdered, condemned, slots }: SetSituation): number[] {
+export function getScaleInDeadlinesMs({ isOrdered, condemned, slots }: StatefulSetSnapshot): number[] {
   if (!isOrdered || condemned.length === 0) return [];
   const waitedFor = slots.flatMap(({ view }) => (view?.isActive === true && !view.isAvailable ? [view] : []));
   return waitedFor.flatMap(({ createdAtMs, pod }) => {

@@ -5,12 +5,12 @@
 import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import { firstOrdinals, ordinalOf, ordinalPodName } from '../../../pods/ordinals.ts';
 import { isCreatedInFull } from '../create-batch.ts';
-import { partitionInForce } from '../limits.ts';
-import { isDown, isHalfWay, isOnLostNode, isSpendable, type PodView } from '../pod-view.ts';
-import { assess, type Situation } from '../snapshot.ts';
+import { getActivePartition } from '../limits.ts';
+import { isDown, isOnUnreachableNode, isServingMidUpdate, isUndisrupted, type PodView } from '../pod-view.ts';
+import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
-import { toBeUpdated } from '../updates.ts';
-import { isOrdered, resolveSetNumbers } from './limits.ts';
+import { filterDisruptedByUpdate } from '../updates.ts';
+import { isOrdered, resolveStatefulSetLimits } from './limits.ts';
 
 export interface Slot {
   ordinal: number;
@@ -23,7 +23,7 @@ export interface Slot {
   view?: PodView;
 }
 
-export interface SetSituation extends Situation {
+export interface StatefulSetSnapshot extends PlanSnapshot {
   input: PlanInput<GameStatefulSet>;
   /** Whether `podManagementPolicy` is OrderedReady. */
   isOrdered: boolean;
@@ -37,31 +37,34 @@ export interface SetSituation extends Situation {
   condemned: PodView[];
 }
 
-const isOld = ({ target }: Situation, { view }: Slot): boolean => view?.isActive === true && view.revision !== target;
+const isOld = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
+  view?.isActive === true && view.revision !== target;
 
 /** Returns the slots beyond the partition that hold an old pod. */
-export const slotsToUpdate = (snapshot: Situation & Pick<SetSituation, 'slots' | 'surgeSlots'>): Slot[] =>
+export const getSlotsToUpdate = (snapshot: PlanSnapshot & Pick<StatefulSetSnapshot, 'slots' | 'surgeSlots'>): Slot[] =>
   [...snapshot.slots, ...snapshot.surgeSlots].filter((slot) => slot.isBeyondPartition && isOld(snapshot, slot));
 
 /** Returns the end of the termination grace period. A healthy kubelet removes the pod by then or soon after. */
-export const goneByMs = ({ pod }: PodView): number => Date.parse(pod.metadata.deletionTimestamp ?? '') || 0;
+export const getTerminationDeadlineMs = ({ pod }: PodView): number =>
+  Date.parse(pod.metadata.deletionTimestamp ?? '') || 0;
 
 /** Whether the slot's pod is at the target revision, in service and not being updated. */
-export const isSettled = ({ target }: Situation, { view }: Slot): boolean =>
-  view !== undefined && view.revision === target && isSpendable(view) && view.stage.stage === 'none';
+export const isSettled = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
+  view !== undefined && view.revision === target && isUndisrupted(view) && view.stage.stage === 'none';
 
 const hasActivePod = ({ view }: Slot): boolean => view?.isActive === true;
 
 /** A slot is unusable while its pod is inactive or on an unreachable node. */
-const isUnusable = ({ view }: Slot): boolean => view !== undefined && (!view.isActive || isOnLostNode(view));
+const isUnusable = ({ view }: Slot): boolean => view !== undefined && (!view.isActive || isOnUnreachableNode(view));
 
 /** Counts the slots that the update has yet to settle, and reports whether any of them still needs a pod updated. */
-function countUnsettled(snapshot: Situation, slots: Slot[]): { count: number; hasOld: boolean } {
+function countUnsettled(snapshot: PlanSnapshot, slots: Slot[]): { count: number; hasOld: boolean } {
   const { target } = snapshot;
-  const moving = new Set(toBeUpdated(snapshot, snapshot.old));
+  const moving = new Set(filterDisruptedByUpdate(snapshot, snapshot.old));
   const isToSettle = (slot: Slot) => slot.isBeyondPartition && (!isOld(snapshot, slot) || moving.has(slot.view!));
   // A partly updated pod is finished even if the partition has since been raised above it.
-  const isPartlyUpdated = ({ view }: Slot) => view !== undefined && view.revision === target && isHalfWay(view);
+  const isPartlyUpdated = ({ view }: Slot) =>
+    view !== undefined && view.revision === target && isServingMidUpdate(view);
   const toSettle = slots.filter((slot) => isToSettle(slot) || isPartlyUpdated(slot));
   const old = toSettle.filter((slot) => isOld(snapshot, slot)).length;
   // For each updated pod below the partition, one old pod stays beyond it and needs no surge. Pods that are kept anyway
@@ -78,7 +81,7 @@ function countUnsettled(snapshot: Situation, slots: Slot[]): { count: number; ha
  * existing ones stay until the last slot is settled. A pod at the stable revision is left over from a scale-in and is
  * not a surge pod. While paused, only existing pods at the target revision count as surge.
  */
-function getSurgeSlots(snapshot: Situation, slots: Slot[], extra: Slot[]): Slot[] {
+function getSurgeSlots(snapshot: PlanSnapshot, slots: Slot[], extra: Slot[]): Slot[] {
   if (extra.length === 0) return [];
   const { isPaused, target, stable } = snapshot;
   const { count, hasOld } = countUnsettled(snapshot, slots);
@@ -109,7 +112,7 @@ function getMembers(unfiltered: PlanInput<GameStatefulSet>): Members {
   return members;
 }
 
-function buildSlots({ numbers: limits, views }: Situation, { input, ordinals }: Members): Slot[] {
+function buildSlots({ limits, views }: PlanSnapshot, { input, ordinals }: Members): Slot[] {
   const { metadata, spec } = input.workload;
   const wanted = firstOrdinals(limits.replicas + limits.maxSurge, new Set(spec.reserveOrders));
   const byOrdinal = new Array<PodView | undefined>((wanted.at(-1) ?? -1) + 1);
@@ -126,7 +129,7 @@ function buildSlots({ numbers: limits, views }: Situation, { input, ordinals }: 
  * Otherwise creation would wait forever for a broken pod, or create another from the same bad template
  * (kubernetes/kubernetes#67250).
  */
-function relaxPartitionDuringCreation(snapshot: Situation, slots: Slot[]): Slot[] {
+function relaxPartitionDuringCreation(snapshot: PlanSnapshot, slots: Slot[]): Slot[] {
   const input = snapshot.input as PlanInput<GameStatefulSet>;
   const { spec } = input.workload;
   const isIncomplete = isOrdered(spec) && !isCreatedInFull(input, { replicas: snapshot.active.length });
@@ -135,18 +138,18 @@ function relaxPartitionDuringCreation(snapshot: Situation, slots: Slot[]): Slot[
   return slots.map((slot) => ({ ...slot, isBeyondPartition: slot.isBeyondPartition || !mayServe(slot) }));
 }
 
-export function assessSet(unfiltered: PlanInput<GameStatefulSet>): SetSituation {
+export function buildStatefulSetSnapshot(unfiltered: PlanInput<GameStatefulSet>): StatefulSetSnapshot {
   const members = getMembers(unfiltered);
   const { input } = members;
   const { metadata, spec } = input.workload;
-  const partition = partitionInForce(input);
-  const base = assess(input, { numbers: resolveSetNumbers(spec, partition), partition });
+  const partition = getActivePartition(input);
+  const base = buildPlanSnapshot(input, { limits: resolveStatefulSetLimits(spec, partition), partition });
   const all = buildSlots(base, members);
-  const { replicas } = base.numbers;
+  const { replicas } = base.limits;
   const slots = relaxPartitionDuringCreation(base, all.slice(0, replicas));
   const kept = slots.filter(({ isBeyondPartition }) => !isBeyondPartition);
-  const limits = { ...base.numbers, partition: kept.length };
-  const snapshot: Situation = { ...base, numbers: limits };
+  const limits = { ...base.limits, partition: kept.length };
+  const snapshot: PlanSnapshot = { ...base, limits };
   const surgeSlots = getSurgeSlots(snapshot, slots, all.slice(replicas));
   const leftOver = findPodsWithoutSlot(snapshot.views, [...slots, ...surgeSlots]);
   const ordinal = ({ name }: PodView) => ordinalOf(metadata.name, name) ?? 0;

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { iso, NOW } from '../../../../test/support/fixtures/pods.ts';
 import {
-  aSetPod,
+  aStatefulPod,
+  formatOrdinalMoves,
   PARALLEL,
-  type SetChanges,
-  setPlan,
+  type StatefulSetOverrides,
+  statefulSetPlan,
   terminating,
-  told,
 } from '../../../../test/support/fixtures/stateful-sets.ts';
-import { needsPerson } from '../wave.ts';
+import { isActionableBlocker } from '../wave.ts';
 
 const STABLE = { updateRevision: 'r2', stableRevision: 'r2' };
 
@@ -16,21 +16,25 @@ describe('terminating pods on unreachable nodes', () => {
   const LOST = 'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete';
   const lost = (annotation: string, dueMs: number) =>
     terminating(
-      aSetPod(0, 'r2')
+      aStatefulPod(0, 'r2')
         .node('node-2')
         .annotated({ [LOST]: annotation })
         .build(),
       dueMs,
     );
   const notReady = { 'node-2': { ready: false } };
-  const planFor = (annotation: string, nodes: SetChanges['nodes'], changes: SetChanges = {}, dueMs = NOW - 10_000) =>
-    setPlan({ ...STABLE, spec: { replicas: 1 }, nodes, pods: [lost(annotation, dueMs)], ...changes });
+  const planFor = (
+    annotation: string,
+    nodes: StatefulSetOverrides['nodes'],
+    changes: StatefulSetOverrides = {},
+    dueMs = NOW - 10_000,
+  ) => statefulSetPlan({ ...STABLE, spec: { replicas: 1 }, nodes, pods: [lost(annotation, dueMs)], ...changes });
 
   it('force-deletes and recreates a pod with the annotation', () => {
     expect(planFor('true', notReady).moves).toMatchObject([
       { act: 'delete', pod: 'lobby-0', force: true, spends: false },
     ]);
-    expect(told(setPlan({ ...STABLE, spec: { replicas: 1 } }))).toBe('+0@r2');
+    expect(formatOrdinalMoves(statefulSetPlan({ ...STABLE, spec: { replicas: 1 } }))).toBe('+0@r2');
   });
 
   it('waits and reports a blocker without the annotation', () => {
@@ -45,17 +49,21 @@ describe('terminating pods on unreachable nodes', () => {
 
   it('reports a terminating pod immediately and plans again when its grace period ends', () => {
     const dueMs = NOW + 30_000;
-    const result = setPlan({ ...STABLE, spec: { replicas: 1 }, pods: [terminating(aSetPod(0, 'r2').build(), dueMs)] });
+    const result = statefulSetPlan({
+      ...STABLE,
+      spec: { replicas: 1 },
+      pods: [terminating(aStatefulPod(0, 'r2').build(), dueMs)],
+    });
     expect(result.blockers).toEqual([
       { reason: 'PodTerminating', pod: 'lobby-0', message: expect.stringContaining(iso(dueMs)) },
     ]);
-    expect([result.lookAgainAtMs, result.blockers.some(needsPerson)]).toEqual([dueMs, false]);
+    expect([result.lookAgainAtMs, result.blockers.some(isActionableBlocker)]).toEqual([dueMs, false]);
   });
 
   it('reports a force-deleted pod that a finalizer holds, without deleting it again', () => {
     const pod = lost('true', NOW - 10_000);
     Object.assign(pod.metadata, { deletionGracePeriodSeconds: 0, finalizers: ['example.com/backup'] });
-    const result = setPlan({ ...STABLE, spec: { replicas: 1 }, nodes: notReady, pods: [pod] });
+    const result = statefulSetPlan({ ...STABLE, spec: { replicas: 1 }, nodes: notReady, pods: [pod] });
     expect(result.moves).toEqual([]);
     expect(result.blockers).toMatchObject([{ reason: 'PodTerminating', pod: 'lobby-0' }]);
   });
@@ -83,29 +91,33 @@ describe('volume claims', () => {
 
   it('creates only the missing claims with a pod', () => {
     const claims = { 'data-lobby-0': existing, 'log-lobby-0': existing, 'data-lobby-1': existing };
-    const [zero, one] = setPlan({ ...STABLE, spec, claims }).moves;
+    const [zero, one] = statefulSetPlan({ ...STABLE, spec, claims }).moves;
     expect(zero).not.toHaveProperty('claims');
     expect(one).toMatchObject({ pod: 'lobby-1', claims: ['log-lobby-1'] });
-    expect(setPlan({ ...STABLE, spec }).moves[0]).toMatchObject({ claims: ['data-lobby-0', 'log-lobby-0'] });
+    expect(statefulSetPlan({ ...STABLE, spec }).moves[0]).toMatchObject({ claims: ['data-lobby-0', 'log-lobby-0'] });
   });
 
   it('waits for a terminating claim, and creates the other pods only under Parallel', () => {
     const claims = { 'data-lobby-0': { isTerminating: true }, 'data-lobby-1': existing };
-    const result = setPlan({ ...STABLE, spec, claims });
-    expect(told(result)).toBe('+1@r2');
+    const result = statefulSetPlan({ ...STABLE, spec, claims });
+    expect(formatOrdinalMoves(result)).toBe('+1@r2');
     expect(result.blockers).toMatchObject([{ reason: 'ClaimTerminating', pod: 'lobby-0' }]);
-    expect(told(setPlan({ ...STABLE, spec: { ...spec, podManagementPolicy: 'OrderedReady' }, claims }))).toBe('');
+    expect(
+      formatOrdinalMoves(
+        statefulSetPlan({ ...STABLE, spec: { ...spec, podManagementPolicy: 'OrderedReady' }, claims }),
+      ),
+    ).toBe('');
   });
 
   it('deletes a pod only once if it both lacks a claim and needs an update', () => {
     const old = pending(['data-lobby-0', 'log-lobby-0'], 60_000);
     old.metadata.labels!['controller-revision-hash'] = 'r1';
     const claims = { 'data-lobby-0': existing };
-    expect(told(setPlan({ spec: { ...spec, replicas: 1 }, claims, pods: [old] }))).toBe('-0');
+    expect(formatOrdinalMoves(statefulSetPlan({ spec: { ...spec, replicas: 1 }, claims, pods: [old] }))).toBe('-0');
   });
 
   const pending = (volumes: string[], ageMs: number) =>
-    aSetPod(0, 'r2')
+    aStatefulPod(0, 'r2')
       .node(undefined)
       .phase('Pending')
       .notReady()
@@ -121,13 +133,13 @@ describe('volume claims', () => {
     { title: 'mounts nothing', volumes: [], moves: '' },
   ])('recreates a pending pod only if it mounts the missing log claim: $title', ({ volumes, moves }) => {
     const planFor = (ageMs: number) =>
-      setPlan({
+      statefulSetPlan({
         ...STABLE,
         spec: { ...spec, replicas: 1 },
         claims: { 'data-lobby-0': existing },
         pods: [pending(volumes, ageMs)],
       });
-    expect(told(planFor(60_000))).toBe(moves);
+    expect(formatOrdinalMoves(planFor(60_000))).toBe(moves);
     expect(planFor(4_000).moves).toEqual([]);
   });
 });

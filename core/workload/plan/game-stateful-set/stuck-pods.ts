@@ -3,24 +3,24 @@
 import { BROKEN_AFTER_MS } from '../../../pods/predicates.ts';
 import { mountedClaims } from '../../../pods/volume-claims.ts';
 import { NODE_LOST_ANNOTATION } from '../../../well-known-keys.ts';
-import { itemOf } from '../hooks/lifecycle-hooks.ts';
+import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import type { Extras } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { Blocker, Move } from '../types.ts';
-import { scaleInDeadlinesMs } from './scale-in.ts';
-import { goneByMs, type SetSituation } from './snapshot.ts';
+import { getScaleInDeadlinesMs } from './scale-in.ts';
+import { getTerminationDeadlineMs, type StatefulSetSnapshot } from './snapshot.ts';
 
 /** Allows for clock skew against the API server, and for the kubelet's cleanup after the grace period. */
 const FORCE_MARGIN_MS = 10_000;
 
-const forceDeleteAtMs = (view: PodView): number => goneByMs(view) + FORCE_MARGIN_MS;
+const forceDeleteAtMs = (view: PodView): number => getTerminationDeadlineMs(view) + FORCE_MARGIN_MS;
 
 /** A force-deleted pod that a finalizer still holds. Deleting it again would have no effect. */
 const isAlreadyForceDeleted = ({ pod: { metadata } }: PodView): boolean =>
   metadata.deletionGracePeriodSeconds === 0 && (metadata.finalizers ?? []).length > 0;
 
 /** Whether the pod is terminating on a node that is not Ready or is gone, and the user opted in to force deletion. */
-const canForceDelete = ({ input }: SetSituation, view: PodView): boolean =>
+const canForceDelete = ({ input }: StatefulSetSnapshot, view: PodView): boolean =>
   !input.areNodesStale &&
   view.isTerminating &&
   view.isScheduled &&
@@ -30,14 +30,14 @@ const canForceDelete = ({ input }: SetSituation, view: PodView): boolean =>
 
 function forceDelete(view: PodView): Move {
   const reason = `node ${view.pod.spec.nodeName} is unreachable and ${NODE_LOST_ANNOTATION} allows force deletion`;
-  return { act: 'delete', ...itemOf(view, reason), spends: false, force: true };
+  return { act: 'delete', ...buildMoveBase(view, reason), spends: false, force: true };
 }
 
 /** Keep "since <timestamp>" in the message: status/blocked-since.ts matches it to avoid adding a second timestamp. */
 function buildOverdueBlocker(view: PodView): Blocker {
   const nodeDetail = view.isNodeReady ? '' : `, its node ${view.pod.spec.nodeName} is not Ready`;
   const message = `Pod ${view.name} has been stuck terminating since ${view.pod.metadata.deletionTimestamp}${nodeDetail}; its ordinal is reused once it is gone.`;
-  return { reason: 'PodTerminating', message, pod: view.name, sinceMs: goneByMs(view) };
+  return { reason: 'PodTerminating', message, pod: view.name, sinceMs: getTerminationDeadlineMs(view) };
 }
 
 function buildTerminatingBlocker(view: PodView): Blocker {
@@ -46,12 +46,12 @@ function buildTerminatingBlocker(view: PodView): Blocker {
 }
 
 /** Claims are created only together with their pod, so an unscheduled pod that lacks one must be recreated. */
-function lacksClaim({ input }: SetSituation, view: PodView): boolean {
+function lacksClaim({ input }: StatefulSetSnapshot, view: PodView): boolean {
   if (view.isScheduled || input.claims === undefined) return false;
   return mountedClaims(input.workload, view.pod).some((name) => input.claims?.[name] === undefined);
 }
 
-export function extrasOf(snapshot: SetSituation): Extras {
+export function planStuckPods(snapshot: StatefulSetSnapshot): Extras {
   const { views, unavailable, input, leftOver, isOrdered, condemned } = snapshot;
   const terminating = views.filter(({ isTerminating }) => isTerminating);
   const awaited = terminating.filter((view) => !leftOver.has(view) || (isOrdered && condemned.length > 0));
@@ -64,18 +64,18 @@ export function extrasOf(snapshot: SetSituation): Extras {
     moves: [
       ...toForceDelete.filter((view) => isDue(forceDeleteAtMs(view))).map(forceDelete),
       ...toRecreate.map(
-        (view): Move => ({ act: 'delete', ...itemOf(view, 'a claim that it mounts is gone'), spends: false }),
+        (view): Move => ({ act: 'delete', ...buildMoveBase(view, 'a claim that it mounts is gone'), spends: false }),
       ),
     ],
     blockers: [
-      ...unforced.filter((view) => isDue(goneByMs(view))).map(buildOverdueBlocker),
-      ...awaited.filter((view) => !isDue(goneByMs(view))).map(buildTerminatingBlocker),
+      ...unforced.filter((view) => isDue(getTerminationDeadlineMs(view))).map(buildOverdueBlocker),
+      ...awaited.filter((view) => !isDue(getTerminationDeadlineMs(view))).map(buildTerminatingBlocker),
     ],
     deadlinesMs: [
-      ...unforced.map(goneByMs),
+      ...unforced.map(getTerminationDeadlineMs),
       ...toForceDelete.map(forceDeleteAtMs),
       ...withoutClaim.map((view) => view.createdAtMs + BROKEN_AFTER_MS),
-      ...scaleInDeadlinesMs(snapshot),
+      ...getScaleInDeadlinesMs(snapshot),
     ],
     isWaiting: awaited.length > 0,
   };

@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { iso, NOW } from '../../../../test/support/fixtures/pods.ts';
 import {
-  aSetPod,
+  aStatefulPod,
+  formatOrdinalMoves,
   PARALLEL,
-  type SetChanges,
-  setPlan,
-  setPods,
+  type StatefulSetOverrides,
+  statefulPods,
+  statefulSetPlan,
   terminating,
-  told,
   updating,
 } from '../../../../test/support/fixtures/stateful-sets.ts';
 import { READINESS_GATE } from '../../../well-known-keys.ts';
@@ -18,75 +18,97 @@ const at = (partition: number | string) => ({ revision: 'r2', partition, paused:
 const PERMISSIVE = updating({ maxUnavailable: 5 });
 
 describe('choosing GameStatefulSet pods to update', () => {
-  const rows: { title: string; changes: SetChanges; moves: string }[] = [
+  const rows: { title: string; changes: StatefulSetOverrides; moves: string }[] = [
     {
       title: 'Parallel updates both pods beyond partition 3',
-      changes: { spec: PARALLEL, allowance: at(3), pods: setPods('ooooo') },
+      changes: { spec: PARALLEL, allowance: at(3), pods: statefulPods('ooooo') },
       moves: '-4 -3',
     },
-    { title: 'OrderedReady updates pod 4 first', changes: { allowance: at(3), pods: setPods('ooooo') }, moves: '-4' },
-    { title: 'OrderedReady updates pod 3 next', changes: { allowance: at(3), pods: setPods('oooou') }, moves: '-3' },
+    {
+      title: 'OrderedReady updates pod 4 first',
+      changes: { allowance: at(3), pods: statefulPods('ooooo') },
+      moves: '-4',
+    },
+    {
+      title: 'OrderedReady updates pod 3 next',
+      changes: { allowance: at(3), pods: statefulPods('oooou') },
+      moves: '-3',
+    },
     {
       title: 'OrderedReady stops at the partition',
-      changes: { allowance: at(3), pods: setPods('ooouu') },
+      changes: { allowance: at(3), pods: statefulPods('ooouu') },
       moves: '',
     },
     {
       title: 'stops when unready updated pods use up maxUnavailable',
-      changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 2 }) }, pods: setPods('oooUU') },
+      changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 2 }) }, pods: statefulPods('oooUU') },
       moves: '',
     },
     {
       title: 'updates a broken old pod first, without budget',
-      changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 1 }) }, pods: setPods('Ooooo') },
+      changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 1 }) }, pods: statefulPods('Ooooo') },
       moves: '-0',
     },
     {
       title: 'counts an unready pod below the partition against the budget',
-      changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 1 }) }, allowance: at(3), pods: setPods('Ooooo') },
+      changes: {
+        spec: { ...PARALLEL, ...updating({ maxUnavailable: 1 }) },
+        allowance: at(3),
+        pods: statefulPods('Ooooo'),
+      },
       moves: '',
     },
     {
       title: 'uses the budget left by an unready pod below the partition',
-      changes: { spec: { ...PARALLEL, ...updating({ maxUnavailable: 2 }) }, allowance: at(3), pods: setPods('Ooooo') },
+      changes: {
+        spec: { ...PARALLEL, ...updating({ maxUnavailable: 2 }) },
+        allowance: at(3),
+        pods: statefulPods('Ooooo'),
+      },
       moves: '-4',
     },
     {
       title: 'rounds a percentage partition down',
-      changes: { spec: { ...PARALLEL, ...PERMISSIVE }, allowance: at('50%'), pods: setPods('ooooo') },
+      changes: { spec: { ...PARALLEL, ...PERMISSIVE }, allowance: at('50%'), pods: statefulPods('ooooo') },
       moves: '-4 -3 -2',
     },
   ];
   it.each(rows)('$title', ({ changes, moves }) => {
-    expect(told(setPlan(changes))).toBe(moves);
+    expect(formatOrdinalMoves(statefulSetPlan(changes))).toBe(moves);
   });
 
   it('follows the partition in the spec if the rollout has no steps, clamped to replicas', () => {
     const spec = { ...PARALLEL, ...updating({ partition: 4, maxUnavailable: 5 }) };
     const allowance = { revision: 'r2', partition: 'spec', paused: false } as const;
-    expect(told(setPlan({ spec, allowance, pods: setPods('ooooo') }))).toBe('-4');
-    const staged = setPlan({ spec: { ...spec, ...updating({ partition: 9 }) }, allowance, pods: setPods('ooooo') });
+    expect(formatOrdinalMoves(statefulSetPlan({ spec, allowance, pods: statefulPods('ooooo') }))).toBe('-4');
+    const staged = statefulSetPlan({
+      spec: { ...spec, ...updating({ partition: 9 }) },
+      allowance,
+      pods: statefulPods('ooooo'),
+    });
     expect([staged.moves, staged.reached, staged.resolved.partition]).toEqual([[], true, 5]);
   });
 
   it('updates nothing while paused in the spec', () => {
     const updateStrategy = { ...updating().updateStrategy, paused: true };
-    expect(told(setPlan({ spec: { updateStrategy }, pods: setPods('ooooo') }))).toBe('');
+    expect(formatOrdinalMoves(statefulSetPlan({ spec: { updateStrategy }, pods: statefulPods('ooooo') }))).toBe('');
   });
 
   it('updates superseded canary pods beyond the partition too, highest ordinal first', () => {
-    const pods = [...setPods('ooo'), aSetPod(3, 'r3').build(), aSetPod(4, 'r3').build()];
-    expect(told(setPlan({ spec: { ...PARALLEL, ...PERMISSIVE }, allowance: at(2), pods }))).toBe('-4 -3 -2');
+    const pods = [...statefulPods('ooo'), aStatefulPod(3, 'r3').build(), aStatefulPod(4, 'r3').build()];
+    expect(formatOrdinalMoves(statefulSetPlan({ spec: { ...PARALLEL, ...PERMISSIVE }, allowance: at(2), pods }))).toBe(
+      '-4 -3 -2',
+    );
   });
 
   it('skips pods on unreachable nodes, and waits for them under OrderedReady', () => {
-    const lost = aSetPod(4, 'r1').node('node-2').notReady().build();
+    const lost = aStatefulPod(4, 'r1').node('node-2').notReady().build();
     const nodes = { 'node-1': { ready: true }, 'node-2': { ready: false } };
-    const pods = [...setPods('oooo'), lost];
+    const pods = [...statefulPods('oooo'), lost];
     const spec = updating({ maxUnavailable: 3 });
-    expect(told(setPlan({ spec: { ...spec, ...PARALLEL }, nodes, pods }))).toBe('-3 -2');
-    const ordered = setPlan({ spec, nodes, pods });
-    expect([told(ordered), ordered.blockers[0]?.message]).toEqual([
+    expect(formatOrdinalMoves(statefulSetPlan({ spec: { ...spec, ...PARALLEL }, nodes, pods }))).toBe('-3 -2');
+    const ordered = statefulSetPlan({ spec, nodes, pods });
+    expect([formatOrdinalMoves(ordered), ordered.blockers[0]?.message]).toEqual([
       '',
       'Pod lobby-4 is not available: its node node-2 is not Ready.',
     ]);
@@ -95,7 +117,7 @@ describe('choosing GameStatefulSet pods to update', () => {
 
 describe('maxUnavailable with broken and terminating pods', () => {
   const withTerminating = (letters: string, ordinal: number): Pod[] =>
-    setPods(letters).map((pod, index) => (index === ordinal ? terminating(pod) : pod));
+    statefulPods(letters).map((pod, index) => (index === ordinal ? terminating(pod) : pod));
   const rows: {
     title: string;
     replicas: number;
@@ -105,9 +127,9 @@ describe('maxUnavailable with broken and terminating pods', () => {
     moves: string;
     ordered?: string;
   }[] = [
-    { title: 'the only pod is broken', replicas: 1, max: 1, pods: setPods('O'), moves: '-0' },
-    { title: 'one of three is broken', replicas: 3, max: 1, pods: setPods('ooO'), moves: '-2' },
-    { title: 'two of five are broken', replicas: 5, max: 2, pods: setPods('oooOO'), moves: '-4 -3' },
+    { title: 'the only pod is broken', replicas: 1, max: 1, pods: statefulPods('O'), moves: '-0' },
+    { title: 'one of three is broken', replicas: 3, max: 1, pods: statefulPods('ooO'), moves: '-2' },
+    { title: 'two of five are broken', replicas: 5, max: 2, pods: statefulPods('oooOO'), moves: '-4 -3' },
     {
       title: '4 terminating and 3 crashing',
       replicas: 5,
@@ -124,15 +146,15 @@ describe('maxUnavailable with broken and terminating pods', () => {
       moves: '-4 -2',
       ordered: '-4',
     },
-    { title: 'partition 2, 4 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('ooooO'), moves: '-4' },
-    { title: 'partition 2, 2 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('ooOoo'), moves: '-2' },
-    { title: 'partition 2, 1 is broken', replicas: 5, max: 1, partition: 2, pods: setPods('oOooo'), moves: '' },
+    { title: 'partition 2, 4 is broken', replicas: 5, max: 1, partition: 2, pods: statefulPods('ooooO'), moves: '-4' },
+    { title: 'partition 2, 2 is broken', replicas: 5, max: 1, partition: 2, pods: statefulPods('ooOoo'), moves: '-2' },
+    { title: 'partition 2, 1 is broken', replicas: 5, max: 1, partition: 2, pods: statefulPods('oOooo'), moves: '' },
     {
       title: 'partition 3, 3 and 4 are broken',
       replicas: 5,
       max: 2,
       partition: 3,
-      pods: setPods('oooOO'),
+      pods: statefulPods('oooOO'),
       moves: '-4 -3',
     },
     {
@@ -140,15 +162,15 @@ describe('maxUnavailable with broken and terminating pods', () => {
       replicas: 5,
       max: 2,
       partition: 3,
-      pods: setPods('oOooO'),
+      pods: statefulPods('oOooO'),
       moves: '-4',
     },
   ];
   it.each(rows)('$title', ({ replicas, max, pods, partition = 0, moves, ordered = moves }) => {
     const spec = { replicas, ...updating({ maxUnavailable: max }) };
     const allowance = at(partition);
-    expect(told(setPlan({ spec: { ...spec, ...PARALLEL }, allowance, pods }))).toBe(moves);
-    expect(told(setPlan({ spec, allowance, pods }))).toBe(ordered);
+    expect(formatOrdinalMoves(statefulSetPlan({ spec: { ...spec, ...PARALLEL }, allowance, pods }))).toBe(moves);
+    expect(formatOrdinalMoves(statefulSetPlan({ spec, allowance, pods }))).toBe(ordered);
   });
 });
 
@@ -160,14 +182,16 @@ describe('GameStatefulSet budgets', () => {
     { given: { maxUnavailable: '0%' }, replicas: 5, budgets: [1, 0] },
     { given: { maxUnavailable: 5, maxSurge: '50%' }, replicas: 5, budgets: [5, 3] },
   ])('Parallel, $replicas replicas, $given', ({ given, replicas, budgets }) => {
-    const { maxUnavailable, maxSurge } = setPlan({ spec: { replicas, ...PARALLEL, ...updating(given) } }).resolved;
+    const { maxUnavailable, maxSurge } = statefulSetPlan({
+      spec: { replicas, ...PARALLEL, ...updating(given) },
+    }).resolved;
     expect([maxUnavailable, maxSurge]).toEqual(budgets);
   });
 
   it('OrderedReady and OnDelete have no surge, so maxUnavailable 0 becomes 1', () => {
     const budget = { maxUnavailable: 0, maxSurge: 2 };
     for (const spec of [updating(budget), { ...PARALLEL, ...updating(budget, 'OnDelete') }]) {
-      expect(setPlan({ spec }).resolved).toMatchObject({ maxUnavailable: 1, maxSurge: 0 });
+      expect(statefulSetPlan({ spec }).resolved).toMatchObject({ maxUnavailable: 1, maxSurge: 0 });
     }
   });
 });
@@ -186,35 +210,40 @@ describe('OrderedReady updates', () => {
       moves: '-4 -3 -2 -1 -0',
     },
   ])('$title', ({ pods, moves }) => {
-    expect(told(setPlan({ spec, pods: setPods(pods) }))).toBe(moves);
+    expect(formatOrdinalMoves(statefulSetPlan({ spec, pods: statefulPods(pods) }))).toBe(moves);
   });
 
   const inPlace = { ...updating({ maxUnavailable: 5 }, 'InplaceUpdate') };
-  const inGrace = aSetPod(2, 'r1')
+  const inGrace = aStatefulPod(2, 'r1')
     .condition({ ...CLOSED, lastTransitionTime: iso(NOW - 4_000) })
     .notReady(3_000)
     .build();
 
   it('updates one pod in place at a time', () => {
-    expect(told(setPlan({ spec: { replicas: 3, ...inPlace }, pods: setPods('ooo') }))).toBe('close-gate 2');
+    expect(formatOrdinalMoves(statefulSetPlan({ spec: { replicas: 3, ...inPlace }, pods: statefulPods('ooo') }))).toBe(
+      'close-gate 2',
+    );
     const grace = { ...inPlace.updateStrategy, inPlaceUpdateStrategy: { gracePeriodSeconds: 10 } };
-    const during = setPlan({ spec: { replicas: 3, updateStrategy: grace }, pods: [...setPods('oo'), inGrace] });
+    const during = statefulSetPlan({
+      spec: { replicas: 3, updateStrategy: grace },
+      pods: [...statefulPods('oo'), inGrace],
+    });
     expect([during.moves, during.lookAgainAtMs]).toEqual([[], NOW + 6_000]);
-    const after = setPlan({ spec: { replicas: 3, ...inPlace }, pods: [...setPods('oo'), inGrace] });
-    expect(told(after)).toBe('patch-images 2');
+    const after = statefulSetPlan({ spec: { replicas: 3, ...inPlace }, pods: [...statefulPods('oo'), inGrace] });
+    expect(formatOrdinalMoves(after)).toBe('patch-images 2');
   });
 
   it('Parallel instead updates as many pods in place as the budget allows, highest ordinal first', () => {
     const spec = { replicas: 3, ...PARALLEL, ...updating({ maxUnavailable: 2 }, 'InplaceUpdate') };
-    expect(told(setPlan({ spec, pods: setPods('ooo') }))).toBe('close-gate 2 close-gate 1');
+    expect(formatOrdinalMoves(statefulSetPlan({ spec, pods: statefulPods('ooo') }))).toBe('close-gate 2 close-gate 1');
   });
 
   it('keeps the mark of a pod that is waiting for its turn', () => {
     const mark = JSON.stringify({ kind: 'update', attempt: '99', hookRun: 'run', revision: 'r2' });
-    const marked = aSetPod(2, 'r1').annotated({ 'holdfast.dev/move': mark }).build();
-    const result = setPlan({
+    const marked = aStatefulPod(2, 'r1').annotated({ 'holdfast.dev/move': mark }).build();
+    const result = statefulSetPlan({
       spec: { replicas: 3, ...spec },
-      pods: [aSetPod(0, 'r2').notReady().build(), aSetPod(1, 'r1').build(), marked],
+      pods: [aStatefulPod(0, 'r2').notReady().build(), aStatefulPod(1, 'r1').build(), marked],
     });
     expect(result.moves).toEqual([]);
   });
@@ -222,10 +251,10 @@ describe('OrderedReady updates', () => {
 
 describe('other update strategies', () => {
   it('OnDelete updates nothing and reports the pods to delete', () => {
-    const result = setPlan({
+    const result = statefulSetPlan({
       spec: { ...PARALLEL, ...updating({}, 'OnDelete') },
       allowance: at(3),
-      pods: setPods('ooooo'),
+      pods: statefulPods('ooooo'),
     });
     expect(result.moves).toEqual([]);
     expect(result.blockers).toMatchObject([
@@ -239,7 +268,7 @@ describe('other update strategies', () => {
 
   it('HotPatchUpdate patches images within the budget, without closing the readiness gate', () => {
     const spec = { replicas: 3, ...PARALLEL, ...updating({ maxUnavailable: 2 }, 'HotPatchUpdate') };
-    expect(setPlan({ spec, pods: setPods('ooo') }).moves).toMatchObject([
+    expect(statefulSetPlan({ spec, pods: statefulPods('ooo') }).moves).toMatchObject([
       { act: 'patch-images', pod: 'lobby-2', isHot: true },
       { act: 'patch-images', pod: 'lobby-1', isHot: true },
     ]);

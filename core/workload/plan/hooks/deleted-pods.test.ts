@@ -3,11 +3,11 @@ import type { GameDeploymentSpec } from '../../../../crds/game-deployment.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { acts, plan, r } from '../../../../test/support/fixtures/plans.ts';
+import { aReadyPod, filterMoves, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, planInput } from '../../../../test/support/fixtures/pods.ts';
 import { UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
-import type { GateDecisions } from '../types.ts';
-import { namesWithoutUse } from './deleted-pods.ts';
+import type { HookCommandState } from '../types.ts';
+import { findObsoleteCommandPods } from './deleted-pods.ts';
 
 const join = { metadata: { name: 'join' }, spec: { metrics: [] } } as unknown as HookTemplate;
 const spec: Partial<GameDeploymentSpec> = {
@@ -43,7 +43,7 @@ const isBlocked = ({ moves, blockers }: ReturnType<typeof plan>) =>
   !moves.some(({ act }) => act === 'close-gate') && blockers.some(({ reason }) => reason === 'PostInplaceHookFailed');
 
 describe('a failed post-update hook whose pod goes away', () => {
-  const old = [r('r1'), r('r1'), r('r1')];
+  const old = [aReadyPod('r1'), aReadyPod('r1'), aReadyPod('r1')];
 
   it.each<[string, string, (pod: Pod) => Pod[]]>([
     ['has failed', 'delete', (pod) => [{ ...pod, status: { ...pod.status, phase: 'Failed' } }]],
@@ -75,7 +75,7 @@ describe('a failed post-update hook whose pod goes away', () => {
   });
 
   it('reports the pod and the remedies', () => {
-    const [first] = planFor([r('r2'), ...old], [run()]).blockers;
+    const [first] = planFor([aReadyPod('r2'), ...old], [run()]).blockers;
     expect(first?.pod).toMatch(/-x7k2p$/);
     const retry = `holdfast retry gamedeployment/lobby -n default --pod ${first?.pod}`;
     expect(first?.message).toBe(
@@ -84,11 +84,11 @@ describe('a failed post-update hook whose pod goes away', () => {
   });
 
   it('keeps the allowance from being reached even if no pod awaits a hook', () => {
-    const all = [r('r2'), r('r2'), r('r2'), r('r2')];
+    const all = [aReadyPod('r2'), aReadyPod('r2'), aReadyPod('r2'), aReadyPod('r2')];
     expect([planFor(all, [run()]).reached, planFor(all, []).reached]).toEqual([false, true]);
   });
 
-  it.each<[string, GateDecisions, boolean]>([
+  it.each<[string, HookCommandState, boolean]>([
     ['retry', { retriedAtMs: FAILED_AT }, false],
     ['skip', { skippedAtMs: FAILED_AT }, false],
     ['retry: true on this hook', { hooks: { postinplace: { retriedAtMs: FAILED_AT } } }, false],
@@ -97,14 +97,14 @@ describe('a failed post-update hook whose pod goes away', () => {
     ['an attempt that started before the failure', { target: { revision: 'r2', sinceMs: FAILED_AT - 1 } }, true],
     ['a command issued before the failure', { skippedAtMs: FAILED_AT - 1, retriedAtMs: FAILED_AT - 1 }, true],
   ])('is cleared only by a later command that applies to it: %s', (_title, gates, blocked) => {
-    expect(isBlocked(planFor([r('r2'), ...old], [run()], { gates }))).toBe(blocked);
+    expect(isBlocked(planFor([aReadyPod('r2'), ...old], [run()], { gates }))).toBe(blocked);
   });
 
   it('is cleared by a command that names the deleted pod', () => {
-    const pod = planFor([r('r2'), ...old], [run()]).blockers[0]!.pod!;
+    const pod = planFor([aReadyPod('r2'), ...old], [run()]).blockers[0]!.pod!;
     const skipped = (name: string) => ({ gates: { pods: { [name]: { skippedAtMs: NOW } } } });
-    expect(isBlocked(planFor([r('r2'), ...old], [run()], skipped(pod)))).toBe(false);
-    expect(isBlocked(planFor([r('r2'), ...old], [run()], skipped('another')))).toBe(true);
+    expect(isBlocked(planFor([aReadyPod('r2'), ...old], [run()], skipped(pod)))).toBe(false);
+    expect(isBlocked(planFor([aReadyPod('r2'), ...old], [run()], skipped('another')))).toBe(true);
   });
 
   it.each<[string, HookRun]>([
@@ -113,37 +113,37 @@ describe('a failed post-update hook whose pod goes away', () => {
     ['that the controller terminated', run('Terminated')],
     ['that is being deleted', { ...run(), metadata: { ...run().metadata, deletionTimestamp: iso(NOW) } }],
   ])('a run %s does not block updates', (_title, other) => {
-    const result = planFor([r('r2'), ...old], [other]);
-    expect([isBlocked(result), acts(result, 'close-gate').length]).toEqual([false, 2]);
+    const result = planFor([aReadyPod('r2'), ...old], [other]);
+    expect([isBlocked(result), filterMoves(result, 'close-gate').length]).toEqual([false, 2]);
   });
 
   it('a run that the user aborted blocks updates', () => {
-    expect(isBlocked(planFor([r('r2'), ...old], [run('Terminated')], { gates: { abortedAtMs: NOW - 2_000 } }))).toBe(
-      true,
-    );
+    expect(
+      isBlocked(planFor([aReadyPod('r2'), ...old], [run('Terminated')], { gates: { abortedAtMs: NOW - 2_000 } })),
+    ).toBe(true);
   });
 
   it('is ignored if the pod exists and its retry has succeeded', () => {
-    const pod = r('r2');
+    const pod = aReadyPod('r2');
     expect(isBlocked(planFor([pod, ...old], [run('Failed', { uid: pod.metadata.uid! })]))).toBe(false);
   });
 
   it('does not block a rollback, or updates after the hook is removed from the spec', () => {
     const without = { spec: { ...spec, postInplaceUpdateStrategy: {} } };
-    expect(isBlocked(planFor([r('r2'), ...old], [run()], without))).toBe(false);
+    expect(isBlocked(planFor([aReadyPod('r2'), ...old], [run()], without))).toBe(false);
     const back = { allowance: { revision: 'r1', partition: 0, paused: false } };
-    const result = planFor([r('r2'), ...old], [run(), run('Failed', { revision: 'r1' })], back);
-    expect(acts(result, 'close-gate')).toHaveLength(1);
+    const result = planFor([aReadyPod('r2'), ...old], [run(), run('Failed', { revision: 'r1' })], back);
+    expect(filterMoves(result, 'close-gate')).toHaveLength(1);
   });
 });
 
 describe('hook commands for single pods', () => {
   it('become obsolete once the pod and its HookRuns are gone', () => {
-    const pod = r('r2');
+    const pod = aReadyPod('r2');
     const named = ['lobby-x7k2p', pod.metadata.name, 'lobby-gone'];
     const gates = { pods: Object.fromEntries(named.map((name) => [name, { skippedAtMs: NOW }])) };
-    expect(namesWithoutUse(planInput({ pods: [pod], hookRuns: [run()], gates }))).toEqual(['lobby-gone']);
-    expect(namesWithoutUse(planInput({ pods: [], hookRuns: [], gates }))).toEqual(named);
-    expect(namesWithoutUse(planInput({ pods: [pod] }))).toEqual([]);
+    expect(findObsoleteCommandPods(planInput({ pods: [pod], hookRuns: [run()], gates }))).toEqual(['lobby-gone']);
+    expect(findObsoleteCommandPods(planInput({ pods: [], hookRuns: [], gates }))).toEqual(named);
+    expect(findObsoleteCommandPods(planInput({ pods: [pod] }))).toEqual([]);
   });
 });

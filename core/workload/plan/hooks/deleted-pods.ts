@@ -5,18 +5,23 @@
  */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
-import { GATE_RUN_TYPES } from '../../../hooks/new-hook-run.ts';
-import { momentOf } from '../../../util/timestamps.ts';
+import { LIFECYCLE_RUN_TYPES } from '../../../hooks/new-hook-run.ts';
+import { parseTimestampMs } from '../../../util/timestamps.ts';
 import {
   HOOK_RUN_TYPE_LABEL,
   INSTANCE_LABEL,
   POD_UID_LABEL,
   WORKLOAD_REVISION_LABEL,
 } from '../../../well-known-keys.ts';
-import type { Situation } from '../snapshot.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
 import type { Blocker, PlanInput } from '../types.ts';
-import { describeEnd, gateOfRun, wordsFor, wordsOf } from './lifecycle-hooks.ts';
-import { hookOf } from './pod-hooks.ts';
+import {
+  describeHookFailure,
+  describeHookRemedies,
+  evaluateLifecycleHookRun,
+  getHookCommandTimes,
+} from './lifecycle-hooks.ts';
+import { getLifecycleHook } from './pod-hooks.ts';
 
 function belongsToDeletedPod(target: string, activeUids: ReadonlySet<string>, { metadata }: HookRun): boolean {
   const {
@@ -24,21 +29,24 @@ function belongsToDeletedPod(target: string, activeUids: ReadonlySet<string>, { 
     [HOOK_RUN_TYPE_LABEL]: type,
     [WORKLOAD_REVISION_LABEL]: revision,
   } = metadata.labels ?? {};
-  const isForTarget = type === GATE_RUN_TYPES.postinplace && revision === target && uid !== undefined;
+  const isForTarget = type === LIFECYCLE_RUN_TYPES.postinplace && revision === target && uid !== undefined;
   return isForTarget && metadata.deletionTimestamp === undefined && !activeUids.has(uid);
 }
 
 /**
  * The controller terminates runs that it no longer needs. A terminated run is a failure only if the user aborted it.
  */
-function isTerminatedByController({ input }: Situation, pod: string, { metadata, status }: HookRun): boolean {
-  return status?.phase === 'Terminated' && momentOf(metadata.creationTimestamp) > wordsOf(input.gates, pod).abortedAtMs;
+function isTerminatedByController({ input }: PlanSnapshot, pod: string, { metadata, status }: HookRun): boolean {
+  return (
+    status?.phase === 'Terminated' &&
+    parseTimestampMs(metadata.creationTimestamp) > getHookCommandTimes(input.gates, pod).abortedAtMs
+  );
 }
 
 /** Whether the run failed before an abort or a template change, in an earlier attempt at the same target revision. */
-function isFromEarlierAttempt({ input, target }: Situation, { metadata, status }: HookRun): boolean {
+function isFromEarlierAttempt({ input, target }: PlanSnapshot, { metadata, status }: HookRun): boolean {
   const attempt = input.gates.target;
-  const failedMs = momentOf(status?.finishedAt ?? metadata.creationTimestamp) || 0;
+  const failedMs = parseTimestampMs(status?.finishedAt ?? metadata.creationTimestamp) || 0;
   return attempt?.revision === target && failedMs <= attempt.sinceMs;
 }
 
@@ -47,7 +55,7 @@ const podNameOf = ({ workload }: Pick<PlanInput<GameWorkload>, 'workload'>, { me
   `${workload.metadata.name}-${metadata.labels?.[INSTANCE_LABEL]}`;
 
 /** Finds the pod names in hook commands that no longer match a pod or a HookRun. */
-export function namesWithoutUse(
+export function findObsoleteCommandPods(
   input: Pick<PlanInput<GameWorkload>, 'gates' | 'pods' | 'hookRuns' | 'workload'>,
 ): string[] {
   const named = Object.keys(input.gates.pods ?? {});
@@ -59,17 +67,17 @@ export function namesWithoutUse(
   return named.filter((name) => !existing.has(name));
 }
 
-function getFailureBlockers(snapshot: Situation, run: HookRun): Blocker[] {
+function getFailureBlockers(snapshot: PlanSnapshot, run: HookRun): Blocker[] {
   const { name } = run.metadata;
   const pod = podNameOf(snapshot.input, run);
-  const status = gateOfRun(snapshot, pod, run);
+  const status = evaluateLifecycleHookRun(snapshot, pod, run);
   if (status.state !== 'failed' || isTerminatedByController(snapshot, pod, run) || isFromEarlierAttempt(snapshot, run))
     return [];
-  const remedies = `${wordsFor(snapshot, pod)}, abort the rollout, or delete the HookRun`;
+  const remedies = `${describeHookRemedies(snapshot, pod)}, abort the rollout, or delete the HookRun`;
   return [
     {
       reason: 'PostInplaceHookFailed',
-      message: `${describeEnd(pod, name, status)}, and the pod is gone; ${remedies}.`,
+      message: `${describeHookFailure(pod, name, status)}, and the pod is gone; ${remedies}.`,
       pod,
       sinceMs: status.sinceMs,
     },
@@ -77,9 +85,9 @@ function getFailureBlockers(snapshot: Situation, run: HookRun): Blocker[] {
 }
 
 /** These failures block updates to the pod's revision. They never block a rollback to the stable revision. */
-export function failuresOfGonePods(snapshot: Situation): Blocker[] {
+export function getDeletedPodHookFailures(snapshot: PlanSnapshot): Blocker[] {
   const { input, target, stable, active } = snapshot;
-  if (target === stable || hookOf(input.workload, 'postinplace') === undefined) return [];
+  if (target === stable || getLifecycleHook(input.workload, 'postinplace') === undefined) return [];
   const activeUids = new Set(active.map(({ uid }) => uid));
   return input.hookRuns
     .filter((run) => belongsToDeletedPod(target, activeUids, run))

@@ -5,7 +5,7 @@ import type { Pod } from '../../../../crds/kubernetes.ts';
 import { type BuiltHookRun, buildHookRun } from '../../../hooks/new-hook-run.ts';
 import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
 import type { Mark, Revision } from '../types.ts';
-import { builtInsOf, gateOfMark, hookOf } from './pod-hooks.ts';
+import { getBuiltInHookArguments, getHookTypeForMark, getLifecycleHook } from './pod-hooks.ts';
 
 interface HookRunSources {
   workload: GameWorkload;
@@ -17,10 +17,10 @@ interface HookRunSources {
  * Returns undefined if the workload has no such hook. The run takes its name from the mark, even if the spec has
  * changed since.
  */
-export function gateRunOf(pod: Pod, mark: Mark, sources: HookRunSources): BuiltHookRun | undefined {
+export function buildHookRunForMark(pod: Pod, mark: Mark, sources: HookRunSources): BuiltHookRun | undefined {
   const { workload, template, revisions } = sources;
-  const hookType = gateOfMark(mark);
-  const step = hookOf(workload, hookType);
+  const hookType = getHookTypeForMark(mark);
+  const step = getLifecycleHook(workload, hookType);
   if (step === undefined) return undefined;
   const built = buildHookRun({
     template,
@@ -34,7 +34,7 @@ export function gateRunOf(pod: Pod, mark: Mark, sources: HookRunSources): BuiltH
       podUid: pod.metadata.uid ?? '',
       attempt: mark.attempt,
     },
-    builtIns: builtInsOf(pod, mark, revisions),
+    builtIns: getBuiltInHookArguments(pod, mark, revisions),
   });
   if ('unresolved' in built) return built;
   const { hookRun, dropped } = built;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { GameDeploymentSpec } from '../../../../crds/game-deployment.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { acts, plan, r } from '../../../../test/support/fixtures/plans.ts';
+import { aReadyPod, filterMoves, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, pods } from '../../../../test/support/fixtures/pods.ts';
 import { ATTEMPT_LABEL, MOVE_ANNOTATION, POD_UID_LABEL, UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
 import type { Mark } from '../types.ts';
@@ -65,11 +65,11 @@ describe('the pre-update hook', () => {
 
   it('requires a preInplace success, and re-marks a pod that passed only preDelete', () => {
     const right = marked({ gate: 'preinplace', revision: 'r2' });
-    expect(planFor([right, r('r1')], [run(right, 'Successful')]).moves).toMatchObject([
+    expect(planFor([right, aReadyPod('r1')], [run(right, 'Successful')]).moves).toMatchObject([
       { act: 'close-gate', pod: right.metadata.name },
     ]);
     const wrong = marked({ revision: 'r2' });
-    expect(planFor([wrong, r('r1')], [run(wrong, 'Successful')]).moves).toMatchObject([
+    expect(planFor([wrong, aReadyPod('r1')], [run(wrong, 'Successful')]).moves).toMatchObject([
       { act: 'mark', pod: wrong.metadata.name, mark: { gate: 'preinplace' } },
     ]);
   });
@@ -78,7 +78,7 @@ describe('the pre-update hook', () => {
     const pod = marked({ gate: 'preinplace', revision: 'r2' });
     const fewer = { spec: { ...spec, replicas: 1 }, allowance: { revision: 'r2', partition: 1, paused: true } };
     const { moves } = planFor([pod, aPod('r1').readyFor(9_999_999).build()], [run(pod, 'Successful')], fewer);
-    expect(acts(plan({ spec, hookTemplates, pods: [pod] }), 'delete')).toEqual([]);
+    expect(filterMoves(plan({ spec, hookTemplates, pods: [pod] }), 'delete')).toEqual([]);
     expect(moves.filter(({ act }) => act === 'delete')).toEqual([]);
   });
 
@@ -94,16 +94,16 @@ describe('the pre-update hook', () => {
 
   it('runs only for running pods', () => {
     const pending = aPod('r1').phase('Pending').notReady().build();
-    const result = planFor([r('r1'), pending], [], {
+    const result = planFor([aReadyPod('r1'), pending], [], {
       spec: { ...spec, updateStrategy: { ...spec.updateStrategy, maxUnavailable: 2 } },
     });
-    expect(acts(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
-    expect(acts(result, 'mark')).toHaveLength(1);
+    expect(filterMoves(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
+    expect(filterMoves(result, 'mark')).toHaveLength(1);
   });
 
   it('reports a HookTemplate that is deleted before the run is created, without retrying', () => {
     const pod = marked({ gate: 'preinplace', revision: 'r2' });
-    const result = planFor([pod, r('r1')], [], { hookTemplates: {} });
+    const result = planFor([pod, aReadyPod('r1')], [], { hookTemplates: {} });
     expect([result.moves, result.blockers[0]?.reason]).toEqual([[], 'HookTemplateMissing']);
     expect(result.blockers[0]?.message).toContain('spec.preInplaceUpdateStrategy.hook.templateName');
   });
@@ -112,7 +112,7 @@ describe('the pre-update hook', () => {
 describe('the post-update hook', () => {
   it('starts only after the update completes', () => {
     const pod = updated();
-    expect(planFor([pod, r('r2')]).moves).toMatchObject([
+    expect(planFor([pod, aReadyPod('r2')]).moves).toMatchObject([
       { act: 'mark', pod: pod.metadata.name, template: 'join', mark: { kind: 'updated', hookRun: 'run' } },
     ]);
     const restarting = updated();
@@ -121,39 +121,39 @@ describe('the post-update hook', () => {
       updateTimestamp: iso(NOW),
       lastContainerStatuses: { game: { containerID: restarting.status!.containerStatuses![0]!.containerID } },
     });
-    expect(acts(planFor([restarting, r('r2')]), 'mark')).toEqual([]);
+    expect(filterMoves(planFor([restarting, aReadyPod('r2')]), 'mark')).toEqual([]);
   });
 
   it('lets other updates proceed while it runs, but keeps the allowance from being reached', () => {
     const pod = updated();
-    const result = planFor([pod, r('r1')], [run(pod, 'Running')]);
+    const result = planFor([pod, aReadyPod('r1')], [run(pod, 'Running')]);
     expect(result.moves).toMatchObject([{ act: 'mark', template: 'leave' }]);
-    const last = planFor([pod, r('r2')], [run(pod, 'Running')]);
+    const last = planFor([pod, aReadyPod('r2')], [run(pod, 'Running')]);
     expect([last.moves, last.reached, last.blockers[0]?.reason]).toEqual([[], false, 'GateWaiting']);
-    expect(planFor([r('r2'), r('r2')]).reached).toBe(true);
+    expect(planFor([aReadyPod('r2'), aReadyPod('r2')]).reached).toBe(true);
   });
 
   it('removes the mark on success', () => {
     const pod = updated();
-    expect(planFor([pod, r('r2')], [run(pod, 'Successful')]).moves).toMatchObject([
+    expect(planFor([pod, aReadyPod('r2')], [run(pod, 'Successful')]).moves).toMatchObject([
       { act: 'unmark', kind: 'updated', pod: pod.metadata.name, hookRun: 'run' },
     ]);
   });
 
   it('ignores the result of another attempt', () => {
     const pod = updated();
-    expect(planFor([pod, r('r2')], [run(pod, 'Successful', '80')]).moves).toMatchObject([{ act: 'mark' }]);
+    expect(planFor([pod, aReadyPod('r2')], [run(pod, 'Successful', '80')]).moves).toMatchObject([{ act: 'mark' }]);
   });
 
   it('blocks updates on failure, but not scaling or pod replacement', () => {
     const pod = updated();
-    const result = planFor([pod, r('r1')], [run(pod, 'Failed')]);
+    const result = planFor([pod, aReadyPod('r1')], [run(pod, 'Failed')]);
     expect(result.moves).toEqual([]);
     expect(result.blockers[0]).toMatchObject({ reason: 'PostInplaceHookFailed', pod: pod.metadata.name });
     expect(result.blockers[0]?.message).toMatch(
       /ended Failed; send retry or skip, as with `holdfast retry gamedeployment\/lobby -n \S+ --pod \S+`\.$/,
     );
-    const overrides = planFor([pod, r('r1')], [run(pod, 'Failed')], { spec: { ...spec, replicas: 3 } });
+    const overrides = planFor([pod, aReadyPod('r1')], [run(pod, 'Failed')], { spec: { ...spec, replicas: 3 } });
     expect(overrides.moves).toMatchObject([{ act: 'create' }]);
     const broken = planFor([pod, aPod('r1').phase('Failed').build()], [run(pod, 'Failed')]);
     expect(broken.moves.map(({ act }) => act)).toEqual(['delete']);
@@ -161,7 +161,7 @@ describe('the post-update hook', () => {
 
   it('includes a non-default Temporal namespace in the suggested command', () => {
     const pod = updated();
-    const [blocker] = planFor([pod, r('r1')], [run(pod, 'Failed')], { temporalNamespace: 'staging' }).blockers;
+    const [blocker] = planFor([pod, aReadyPod('r1')], [run(pod, 'Failed')], { temporalNamespace: 'staging' }).blockers;
     const [command] = /`holdfast retry [^`]+`/.exec(blocker!.message) ?? [];
     expect(command).toContain(' --temporal-namespace staging ');
   });
@@ -188,17 +188,17 @@ describe('the post-update hook', () => {
     ['skip removes the mark', { skippedAtMs: NOW }, { act: 'unmark', kind: 'updated' }],
   ])('%s', (_title, gates, move) => {
     const pod = updated();
-    expect(planFor([pod, r('r2')], [run(pod, 'Error')], { gates }).moves).toMatchObject([move]);
+    expect(planFor([pod, aReadyPod('r2')], [run(pod, 'Error')], { gates }).moves).toMatchObject([move]);
   });
 
   it('blocks updates until a retry succeeds', () => {
     const retried = updated();
     const mark = { kind: 'updated', attempt: '90', hookRun: 'run', isRetry: true };
     retried.metadata.annotations![UPDATED_ANNOTATION] = JSON.stringify(mark);
-    expect(planFor([retried, r('r1')], [run(retried, 'Running')]).moves).toEqual([]);
-    const again = planFor([retried, r('r1')], [run(retried, 'Failed')], { gates: { retriedAtMs: NOW } });
+    expect(planFor([retried, aReadyPod('r1')], [run(retried, 'Running')]).moves).toEqual([]);
+    const again = planFor([retried, aReadyPod('r1')], [run(retried, 'Failed')], { gates: { retriedAtMs: NOW } });
     expect(again.moves).toMatchObject([{ act: 'mark', mark: { isRetry: true, attempt: '100' } }]);
-    expect(acts(planFor([retried, r('r1')], [run(retried, 'Successful')]), 'mark')).toMatchObject([
+    expect(filterMoves(planFor([retried, aReadyPod('r1')], [run(retried, 'Successful')]), 'mark')).toMatchObject([
       { template: 'leave' },
     ]);
   });
@@ -206,16 +206,16 @@ describe('the post-update hook', () => {
   it('does not block another target revision or a rollback', () => {
     const pod = updated();
     const back = { allowance: { revision: 'r1', partition: 0, paused: false } };
-    const result = planFor([pod, r('r1')], [run(pod, 'Failed')], back);
+    const result = planFor([pod, aReadyPod('r1')], [run(pod, 'Failed')], back);
     expect(result.moves).toMatchObject([{ act: 'mark', pod: pod.metadata.name, mark: { revision: 'r1' } }]);
     expect(result.blockers.map(({ reason }) => reason)).not.toContain('PostInplaceHookFailed');
     const stable = updated('r1');
-    expect(planFor([stable, r('r2')], [run(stable, 'Failed')], back).moves).toMatchObject([{ act: 'mark' }]);
+    expect(planFor([stable, aReadyPod('r2')], [run(stable, 'Failed')], back).moves).toMatchObject([{ act: 'mark' }]);
   });
 
   it('blocks updates if its HookTemplate is missing', () => {
     const { drain, leave } = hookTemplates;
-    const result = planFor([updated(), r('r1')], [], { hookTemplates: { drain, leave } });
+    const result = planFor([updated(), aReadyPod('r1')], [], { hookTemplates: { drain, leave } });
     expect([result.moves, result.blockers[0]?.reason]).toEqual([[], 'HookTemplateMissing']);
     expect(result.blockers[0]?.message).toMatch(
       /^spec\.postInplaceUpdateStrategy\.hook\.templateName: .* this cannot be skipped: /,
@@ -223,9 +223,9 @@ describe('the post-update hook', () => {
   });
 
   it('removes the mark if the hook is removed from the spec', () => {
-    expect(planFor([updated(), r('r2')], [], { spec: { ...spec, postInplaceUpdateStrategy: {} } }).moves).toMatchObject(
-      [{ act: 'unmark', kind: 'updated' }],
-    );
+    expect(
+      planFor([updated(), aReadyPod('r2')], [], { spec: { ...spec, postInplaceUpdateStrategy: {} } }).moves,
+    ).toMatchObject([{ act: 'unmark', kind: 'updated' }]);
   });
 });
 
@@ -234,8 +234,8 @@ describe('hook commands for a single pod', () => {
     const pod = marked({ gate: 'preinplace', revision: 'r2' });
     const gates = (name: string) => ({ gates: { pods: { [name]: { [command]: NOW } } } });
     const failed = [run(pod, 'Failed')];
-    expect(planFor([pod, r('r1')], failed, gates('another')).blockers[0]?.reason).toBe('GateFailed');
-    expect(planFor([pod, r('r1')], failed, gates(pod.metadata.name)).moves).toHaveLength(1);
+    expect(planFor([pod, aReadyPod('r1')], failed, gates('another')).blockers[0]?.reason).toBe('GateFailed');
+    expect(planFor([pod, aReadyPod('r1')], failed, gates(pod.metadata.name)).moves).toHaveLength(1);
   });
 
   it.each([
@@ -244,12 +244,12 @@ describe('hook commands for a single pod', () => {
   ])('abort terminates a hook that runs %s, which then counts as failed', (_title, podOf) => {
     const pod = podOf();
     const gates = { gates: { pods: { [pod.metadata.name]: { abortedAtMs: NOW - 900 } } } };
-    expect(planFor([pod, r('r2')], [run(pod, 'Running')], gates).moves).toMatchObject([
+    expect(planFor([pod, aReadyPod('r2')], [run(pod, 'Running')], gates).moves).toMatchObject([
       { act: 'end-hook', hookRun: 'run' },
     ]);
     const terminating = { ...(run(pod, 'Running') as object), spec: { metrics: [], terminate: true } } as never;
-    expect(planFor([pod, r('r2')], [terminating], gates).moves).toEqual([]);
-    const ended = planFor([pod, r('r2')], [run(pod, 'Terminated')], gates);
+    expect(planFor([pod, aReadyPod('r2')], [terminating], gates).moves).toEqual([]);
+    const ended = planFor([pod, aReadyPod('r2')], [run(pod, 'Terminated')], gates);
     expect(ended.moves).toEqual([]);
     expect(ended.blockers[0]?.reason).toMatch(/Failed$/);
   });
@@ -257,6 +257,6 @@ describe('hook commands for a single pod', () => {
   it('abort does not affect a hook that starts later', () => {
     const pod = updated();
     const gates = { gates: { abortedAtMs: NOW - 1_001 } };
-    expect(planFor([pod, r('r2')], [run(pod, 'Running')], gates).moves).toEqual([]);
+    expect(planFor([pod, aReadyPod('r2')], [run(pod, 'Running')], gates).moves).toEqual([]);
   });
 });

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { acts, plan, r } from '../../../../test/support/fixtures/plans.ts';
+import { aReadyPod, filterMoves, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, pods } from '../../../../test/support/fixtures/pods.ts';
-import { GATE_RUN_TYPES } from '../../../hooks/new-hook-run.ts';
+import { LIFECYCLE_RUN_TYPES } from '../../../hooks/new-hook-run.ts';
 import { ATTEMPT_LABEL, HOOK_RUN_TYPE_LABEL, MOVE_ANNOTATION, POD_UID_LABEL } from '../../../well-known-keys.ts';
 
 describe('lifecycle hooks', () => {
@@ -30,7 +30,7 @@ describe('lifecycle hooks', () => {
       status: { phase },
     }) as never;
   const input = (pod: Pod, hookRuns: never[] = [], overrides = {}) =>
-    plan({ spec: withHook, hookTemplates: { drain: template }, pods: [pod, r('r1')], hookRuns, ...overrides });
+    plan({ spec: withHook, hookTemplates: { drain: template }, pods: [pod, aReadyPod('r1')], hookRuns, ...overrides });
 
   it('marks a running pod and starts its hook before updating it', () => {
     const result = plan({ spec: withHook, hookTemplates: { drain: template }, pods: pods(2, 'r1') });
@@ -38,8 +38,8 @@ describe('lifecycle hooks', () => {
   });
   it('skips the hook for a pod that is not running', () => {
     const pending = aPod('r1').phase('Pending').notReady().build();
-    const result = plan({ spec: withHook, hookTemplates: { drain: template }, pods: [r('r1'), pending] });
-    expect(acts(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
+    const result = plan({ spec: withHook, hookTemplates: { drain: template }, pods: [aReadyPod('r1'), pending] });
+    expect(filterMoves(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
   });
   it('reserves a budget slot while the hook runs', () => {
     const pod = marked();
@@ -74,7 +74,7 @@ describe('lifecycle hooks', () => {
   ] as const)('applies retry: true only to runs of the same hook: %s', (hookType, moves) => {
     const pod = marked();
     const failed = run(pod, 'Failed') as HookRun;
-    Object.assign(failed.metadata.labels!, { [HOOK_RUN_TYPE_LABEL]: GATE_RUN_TYPES.predelete });
+    Object.assign(failed.metadata.labels!, { [HOOK_RUN_TYPE_LABEL]: LIFECYCLE_RUN_TYPES.predelete });
     const gates = { hooks: { [hookType]: { retriedAtMs: NOW } } };
     expect(input(pod, [failed as never], { gates }).moves).toMatchObject(moves);
   });
@@ -124,8 +124,8 @@ describe('lifecycle hooks', () => {
     expect(plan({ ...base, pods: pods(2, 'r1'), hookRuns: [] }).moves).toMatchObject([
       { act: 'mark', mark: { kind: 'scale-in' } },
     ]);
-    expect(plan({ ...base, pods: [pod, r('r1')] }).moves).toEqual([]);
-    expect(plan({ ...base, spec: withHook, pods: [pod, r('r1')] }).moves).toMatchObject([
+    expect(plan({ ...base, pods: [pod, aReadyPod('r1')] }).moves).toEqual([]);
+    expect(plan({ ...base, spec: withHook, pods: [pod, aReadyPod('r1')] }).moves).toMatchObject([
       { act: 'unmark', pod: pod.metadata.name },
     ]);
   });

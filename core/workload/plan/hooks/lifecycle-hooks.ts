@@ -5,38 +5,38 @@
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { HookStep } from '../../../../crds/hook-step.ts';
 import { describeUnresolved, resolveArguments } from '../../../hooks/arguments.ts';
-import { type GateType, gateRunName } from '../../../hooks/names.ts';
-import { gateTypeOf } from '../../../hooks/new-hook-run.ts';
+import { type LifecycleHookType, lifecycleRunName } from '../../../hooks/names.ts';
+import { getLifecycleHookType } from '../../../hooks/new-hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
 import { instanceIdOf } from '../../../pods/predicates.ts';
-import { holdfastCommand, inTemporalNamespace } from '../../../rollout/command-text.ts';
-import { momentOf } from '../../../util/timestamps.ts';
+import { holdfastCommand, temporalNamespaceFlags } from '../../../rollout/command-text.ts';
+import { parseTimestampMs } from '../../../util/timestamps.ts';
 import { ATTEMPT_LABEL, POD_UID_LABEL } from '../../../well-known-keys.ts';
 import { notImplementedHook } from '../../not-implemented.ts';
 import type { PodView } from '../pod-view.ts';
-import type { Situation } from '../snapshot.ts';
-import type { Blocker, GateDecisions, GateWord, Mark, Move } from '../types.ts';
-import { builtInsOf, gateOfMark, hookOf, hookPath } from './pod-hooks.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
+import type { Blocker, HookCommandState, HookCommandTimes, Mark, Move } from '../types.ts';
+import { getBuiltInHookArguments, getHookPath, getHookTypeForMark, getLifecycleHook } from './pod-hooks.ts';
 
-export type Gate =
+export type LifecycleHookStatus =
   /** No hook is configured, or the pod is not running. */
   | { state: 'exempt' }
   | { state: 'passed' }
   /** The hook needs a new run, either its first or a retry. */
   | { state: 'unmarked' }
   /** `isAborted`: the user aborted the hook, so the run must be terminated. */
-  | { state: 'waiting'; runMissing: boolean; isUnwanted?: boolean; sinceMs?: number }
+  | { state: 'waiting'; runMissing: boolean; isAborted?: boolean; sinceMs?: number }
   | { state: 'failed'; phase: string; message: string; sinceMs?: number }
   /** The hook cannot be run at all. */
   | { state: 'blocked'; blocker: Blocker };
 
 /** The outcome for one pod: a move, a blocker, both or neither. */
-export interface Step {
+export interface PodDecision {
   move?: Move;
   blocker?: Blocker;
 }
 
-export function gather(decisions: readonly Step[]): { moves: Move[]; blockers: Blocker[] } {
+export function collectDecisions(decisions: readonly PodDecision[]): { moves: Move[]; blockers: Blocker[] } {
   const moves: Move[] = [];
   const blockers: Blocker[] = [];
   for (const { move, blocker } of decisions) {
@@ -47,9 +47,9 @@ export function gather(decisions: readonly Step[]): { moves: Move[]; blockers: B
 }
 
 /** The part of a mark that records why the pod was chosen. */
-export type Purpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry'>;
+export type MarkPurpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry'>;
 
-const findHookRun = ({ input }: Situation, { uid }: PodView, mark: Mark): HookRun | undefined =>
+const findHookRun = ({ input }: PlanSnapshot, { uid }: PodView, mark: Mark): HookRun | undefined =>
   input.hookRuns.find(
     ({ metadata }) =>
       metadata.name === mark.hookRun &&
@@ -58,17 +58,17 @@ const findHookRun = ({ input }: Situation, { uid }: PodView, mark: Mark): HookRu
   );
 
 /** Whether the HookRun of the pod's mark succeeded. A skipped hook does not count. */
-export const hasConsent = (snapshot: Situation, view: PodView): boolean =>
+export const hasHookSucceeded = (snapshot: PlanSnapshot, view: PodView): boolean =>
   view.mark !== undefined && findHookRun(snapshot, view, view.mark)?.status?.phase === 'Successful';
 
 /** Returns a blocker that names the spec field at fault if the hook cannot run for this pod. */
 function findConfigurationError(
-  { input }: Situation,
+  { input }: PlanSnapshot,
   view: PodView,
-  purpose: Purpose,
+  purpose: MarkPurpose,
   hook: HookStep,
 ): Blocker | undefined {
-  const path = hookPath(gateOfMark(purpose));
+  const path = getHookPath(getHookTypeForMark(purpose));
   const template = input.hookTemplates[hook.templateName];
   if (template === undefined) {
     const message = `${path}.templateName: HookTemplate "${hook.templateName}" does not exist in this namespace.`;
@@ -78,7 +78,7 @@ function findConfigurationError(
     const message = `${path}.templateName: HookTemplate "${hook.templateName}" uses a provider that is not implemented.`;
     return { reason: 'NotImplemented', message, pod: view.name };
   }
-  const builtIns = builtInsOf(view.pod, purpose, input.revisions);
+  const builtIns = getBuiltInHookArguments(view.pod, purpose, input.revisions);
   const resolution = resolveArguments(template.spec.args ?? [], hook.args ?? [], builtIns);
   if (resolution.resolved) return undefined;
   const message = `${path}.args: ${describeUnresolved(hook.templateName, resolution.unresolved)}`;
@@ -86,7 +86,11 @@ function findConfigurationError(
 }
 
 /** Returns the latest time of each command that applies to this pod and hook type, or 0 if there was none. */
-export function wordsOf(commands: GateDecisions, pod: string, hookType?: GateType): Required<GateWord> {
+export function getHookCommandTimes(
+  commands: HookCommandState,
+  pod: string,
+  hookType?: LifecycleHookType,
+): Required<HookCommandTimes> {
   const own = commands.pods?.[pod] ?? {};
   const hook = hookType === undefined ? undefined : commands.hooks?.[hookType];
   return {
@@ -97,15 +101,23 @@ export function wordsOf(commands: GateDecisions, pod: string, hookType?: GateTyp
 }
 
 /** Combines the run's phase with the user's retry, skip and abort commands for the named pod. */
-export function gateOfRun(snapshot: Situation, pod: string, run: HookRun | undefined): Gate {
+export function evaluateLifecycleHookRun(
+  snapshot: PlanSnapshot,
+  pod: string,
+  run: HookRun | undefined,
+): LifecycleHookStatus {
   const phase = run?.status?.phase;
   if (run === undefined) return { state: 'waiting', runMissing: true };
   if (phase === 'Successful') return { state: 'passed' };
-  const { retriedAtMs, skippedAtMs, abortedAtMs } = wordsOf(snapshot.input.gates, pod, gateTypeOf(run));
+  const { retriedAtMs, skippedAtMs, abortedAtMs } = getHookCommandTimes(
+    snapshot.input.gates,
+    pod,
+    getLifecycleHookType(run),
+  );
   if (phase === undefined || !isTerminal(phase)) {
-    const sinceMs = momentOf(run.metadata.creationTimestamp) || 0;
+    const sinceMs = parseTimestampMs(run.metadata.creationTimestamp) || 0;
     const isAborted = sinceMs > 0 && sinceMs <= abortedAtMs && run.spec.terminate !== true;
-    return { state: 'waiting', runMissing: false, isUnwanted: isAborted, sinceMs };
+    return { state: 'waiting', runMissing: false, isAborted, sinceMs };
   }
   // A command applies only to runs that had failed by the time it was issued (activities/hooks/server-clock.ts).
   const failedMs = Date.parse(run.status?.finishedAt ?? run.metadata.creationTimestamp ?? '') || 0;
@@ -119,19 +131,26 @@ const appendRemedy = ({ message }: Blocker): string =>
   `${message.replace(/\.$/, '')}; this cannot be skipped: fix it, or remove the hook from the spec.`;
 
 /** Returns the status of the mark's HookRun. If a run has yet to be created, also checks that the hook can run. */
-export function judgeMark(snapshot: Situation, view: PodView, mark: Mark | undefined, purpose: Purpose): Gate {
-  const hook = hookOf(snapshot.input.workload, gateOfMark(purpose));
+export function evaluateMark(
+  snapshot: PlanSnapshot,
+  view: PodView,
+  mark: Mark | undefined,
+  purpose: MarkPurpose,
+): LifecycleHookStatus {
+  const hook = getLifecycleHook(snapshot.input.workload, getHookTypeForMark(purpose));
   if (hook === undefined) return { state: 'exempt' };
-  const status: Gate =
-    mark === undefined ? { state: 'unmarked' } : gateOfRun(snapshot, view.name, findHookRun(snapshot, view, mark));
+  const status: LifecycleHookStatus =
+    mark === undefined
+      ? { state: 'unmarked' }
+      : evaluateLifecycleHookRun(snapshot, view.name, findHookRun(snapshot, view, mark));
   const needsRun = status.state === 'unmarked' || (status.state === 'waiting' && status.runMissing);
   const blocker = needsRun ? findConfigurationError(snapshot, view, purpose, hook) : undefined;
   return blocker === undefined ? status : { state: 'blocked', blocker: { ...blocker, message: appendRemedy(blocker) } };
 }
 
 /** The operation that a hook guards. `isInPlace` is true for an update that keeps the pod. */
-export interface Passing {
-  purpose: Purpose;
+export interface GuardedOperation {
+  purpose: MarkPurpose;
   isInPlace: boolean;
 }
 
@@ -139,23 +158,27 @@ export interface Passing {
  * Whether the mark's hook result is valid for the operation. Approval to delete a pod covers both a scale-in and a
  * recreation at the current target revision. A mark without a revision comes from an earlier release and is accepted.
  */
-function isMarkValidFor({ target }: Situation, mark: Mark, { purpose, isInPlace }: Passing): boolean {
-  if (gateOfMark(mark) !== gateOfMark(purpose)) return false;
+function isMarkValidFor({ target }: PlanSnapshot, mark: Mark, { purpose, isInPlace }: GuardedOperation): boolean {
+  if (getHookTypeForMark(mark) !== getHookTypeForMark(purpose)) return false;
   if (mark.kind === 'scale-in') return !isInPlace;
   return mark.revision === undefined || mark.revision === (purpose.revision ?? target);
 }
 
 /** Returns the status of the hook that guards the operation. A mark made for a different operation is ignored. */
-export function gateOfPod(snapshot: Situation, view: PodView, operation: Passing): Gate {
+export function evaluatePodHook(
+  snapshot: PlanSnapshot,
+  view: PodView,
+  operation: GuardedOperation,
+): LifecycleHookStatus {
   if (view.pod.status?.phase !== 'Running') return { state: 'exempt' };
   const { mark } = view;
   const isValid = mark !== undefined && isMarkValidFor(snapshot, mark, operation);
-  return judgeMark(snapshot, view, isValid ? mark : undefined, operation.purpose);
+  return evaluateMark(snapshot, view, isValid ? mark : undefined, operation.purpose);
 }
 
 /** The name depends on the resourceVersion at which the pod is marked, so each attempt gets its own run. */
-const buildRunName = (view: PodView, hookType: GateType, template: string): string =>
-  gateRunName({
+const buildRunName = (view: PodView, hookType: LifecycleHookType, template: string): string =>
+  lifecycleRunName({
     gate: hookType,
     podRevision: view.revision,
     instanceId: instanceIdOf(view.pod),
@@ -164,38 +187,38 @@ const buildRunName = (view: PodView, hookType: GateType, template: string): stri
   });
 
 /** Builds the move that marks the pod and starts a new HookRun. */
-export function markMove(snapshot: Situation, view: PodView, purpose: Purpose, reason: string): Move {
-  const hookType = gateOfMark(purpose);
-  const template = hookOf(snapshot.input.workload, hookType)?.templateName ?? '';
+export function buildMarkMove(snapshot: PlanSnapshot, view: PodView, purpose: MarkPurpose, reason: string): Move {
+  const hookType = getHookTypeForMark(purpose);
+  const template = getLifecycleHook(snapshot.input.workload, hookType)?.templateName ?? '';
   const mark: Mark = { ...purpose, attempt: view.resourceVersion, hookRun: buildRunName(view, hookType, template) };
-  return { act: 'mark', ...itemOf(view, reason), template, mark };
+  return { act: 'mark', ...buildMoveBase(view, reason), template, mark };
 }
 
 /** Repeats an existing mark, which only creates its missing HookRun. */
-function buildRepeatMarkMove(snapshot: Situation, view: PodView, mark: Mark): Move {
-  const template = hookOf(snapshot.input.workload, gateOfMark(mark))?.templateName ?? '';
+function buildRepeatMarkMove(snapshot: PlanSnapshot, view: PodView, mark: Mark): Move {
+  const template = getLifecycleHook(snapshot.input.workload, getHookTypeForMark(mark))?.templateName ?? '';
   const isUpdated = mark.kind === 'updated';
   const reason = isUpdated ? `run its hook after the update to ${view.revision}` : `HookRun ${mark.hookRun} is missing`;
-  return { act: 'mark', ...itemOf(view, reason), template, mark };
+  return { act: 'mark', ...buildMoveBase(view, reason), template, mark };
 }
 
 /** Handles a hook without a result: creates a missing run, terminates an aborted run, or reports the wait. */
-export function awaitRun(
-  snapshot: Situation,
+export function planPendingHook(
+  snapshot: PlanSnapshot,
   view: PodView,
   mark: Mark,
-  { runMissing, isUnwanted: isAborted, sinceMs }: WaitingHook,
-): Step {
+  { runMissing, isAborted, sinceMs }: WaitingHook,
+): PodDecision {
   if (runMissing) return { move: buildRepeatMarkMove(snapshot, view, mark) };
   const { hookRun } = mark;
-  if (isAborted) return { move: { act: 'end-hook', ...itemOf(view, 'the user aborted its hook'), hookRun } };
+  if (isAborted) return { move: { act: 'end-hook', ...buildMoveBase(view, 'the user aborted its hook'), hookRun } };
   const message = `Pod ${view.name} waits for HookRun ${hookRun}.`;
   return { blocker: { reason: 'GateWaiting', message, pod: view.name, sinceMs } };
 }
 
-type WaitingHook = Extract<Gate, { state: 'waiting' }>;
+type WaitingHook = Extract<LifecycleHookStatus, { state: 'waiting' }>;
 
-export const itemOf = ({ name, uid, resourceVersion }: PodView, reason: string) => ({
+export const buildMoveBase = ({ name, uid, resourceVersion }: PodView, reason: string) => ({
   pod: name,
   uid,
   resourceVersion,
@@ -203,26 +226,26 @@ export const itemOf = ({ name, uid, resourceVersion }: PodView, reason: string) 
 });
 
 /** Returns the first part of a hook failure message. */
-export function describeEnd(pod: string, hookRun: string, { phase, message }: FailedHook): string {
+export function describeHookFailure(pod: string, hookRun: string, { phase, message }: FailedHook): string {
   const detail = message === '' ? '' : `: ${message.replace(/\.$/, '')}`;
   return `HookRun ${hookRun} of pod ${pod} ended ${phase}${detail}`;
 }
 
 /** Lists the user's options after a hook failure, with an example command. */
-export function wordsFor({ input }: Situation, pod: string): string {
-  const namespaceFlags = inTemporalNamespace(input.temporalNamespace);
+export function describeHookRemedies({ input }: PlanSnapshot, pod: string): string {
+  const namespaceFlags = temporalNamespaceFlags(input.temporalNamespace);
   return `send retry or skip, as with \`${holdfastCommand('retry', input.workload, ...namespaceFlags, `--pod ${pod}`)}\``;
 }
 
-export const failureOf = (
-  snapshot: Situation,
+export const buildHookFailureBlocker = (
+  snapshot: PlanSnapshot,
   view: PodView,
   mark: Mark | undefined,
   status: FailedHook,
 ): Omit<Blocker, 'reason'> => ({
-  message: `${describeEnd(view.name, mark?.hookRun ?? '', status)}; ${wordsFor(snapshot, view.name)}.`,
+  message: `${describeHookFailure(view.name, mark?.hookRun ?? '', status)}; ${describeHookRemedies(snapshot, view.name)}.`,
   pod: view.name,
   sinceMs: status.sinceMs,
 });
 
-type FailedHook = Extract<Gate, { state: 'failed' }>;
+type FailedHook = Extract<LifecycleHookStatus, { state: 'failed' }>;

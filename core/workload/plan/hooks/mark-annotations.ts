@@ -5,13 +5,16 @@ import type { Mark } from '../types.ts';
 /**
  * `POD_DELETING_ANNOTATION` makes autoscalers ignore a chosen pod. A post-update mark omits it, because the pod stays.
  */
-export const markAnnotations = (mark: Mark): Record<string, string> =>
+export const buildMarkAnnotations = (mark: Mark): Record<string, string> =>
   mark.kind === 'updated'
     ? { [UPDATED_ANNOTATION]: JSON.stringify(mark) }
     : { [MOVE_ANNOTATION]: JSON.stringify(mark), [POD_DELETING_ANNOTATION]: 'true' };
 
 /** Removes a scale-in or update mark. */
-export const UNCHOSEN: Readonly<Record<string, null>> = { [MOVE_ANNOTATION]: null, [POD_DELETING_ANNOTATION]: null };
+export const REMOVE_MOVE_MARK: Readonly<Record<string, null>> = {
+  [MOVE_ANNOTATION]: null,
+  [POD_DELETING_ANNOTATION]: null,
+};
 
 /** Also removes the post-update mark. */
-export const WITHOUT_MARKS: Readonly<Record<string, null>> = { ...UNCHOSEN, [UPDATED_ANNOTATION]: null };
+export const REMOVE_ALL_MARKS: Readonly<Record<string, null>> = { ...REMOVE_MOVE_MARK, [UPDATED_ANNOTATION]: null };

@@ -3,7 +3,7 @@ import type { GameDeploymentSpec } from '../../../../crds/game-deployment.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { plan, r } from '../../../../test/support/fixtures/plans.ts';
+import { aReadyPod, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW } from '../../../../test/support/fixtures/pods.ts';
 import { ATTEMPT_LABEL, MOVE_ANNOTATION, POD_UID_LABEL } from '../../../well-known-keys.ts';
 import type { Mark } from '../types.ts';
@@ -34,7 +34,7 @@ function movesOf(mark: Partial<Mark>, type: Type, replicas: number) {
     updateStrategy: { type, maxUnavailable: 1 },
     preDeleteUpdateStrategy: { hook: { templateName: 'drain' } },
   };
-  const given = replicas === 0 ? [pod] : [pod, ...Array.from({ length: replicas - 1 }, () => r('r1'))];
+  const given = replicas === 0 ? [pod] : [pod, ...Array.from({ length: replicas - 1 }, () => aReadyPod('r1'))];
   const { moves } = plan({ spec, hookTemplates: { drain }, pods: given, hookRuns: [success(pod)] });
   return moves.filter((move) => move.pod === pod.metadata.name);
 }

@@ -3,7 +3,7 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookStep } from '../../../../crds/hook-step.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { type GivenArgument, podArguments } from '../../../hooks/arguments.ts';
-import type { GateType } from '../../../hooks/names.ts';
+import type { LifecycleHookType } from '../../../hooks/names.ts';
 import { diffRevisions, imagePatchOf } from '../../../pods/in-place/state.ts';
 import { revisionOf } from '../../../pods/predicates.ts';
 import type { Mark, Revision } from '../types.ts';
@@ -12,23 +12,25 @@ const STRATEGIES = {
   predelete: 'preDeleteUpdateStrategy',
   preinplace: 'preInplaceUpdateStrategy',
   postinplace: 'postInplaceUpdateStrategy',
-} as const satisfies Record<GateType, keyof GameWorkload['spec']>;
+} as const satisfies Record<LifecycleHookType, keyof GameWorkload['spec']>;
 
-export const gateOfField = (field: string): GateType | undefined =>
-  (Object.keys(STRATEGIES) as GateType[]).find((hookType) => STRATEGIES[hookType] === field);
+export const getHookTypeForField = (field: string): LifecycleHookType | undefined =>
+  (Object.keys(STRATEGIES) as LifecycleHookType[]).find((hookType) => STRATEGIES[hookType] === field);
 
-export const hookOf = ({ spec }: Pick<GameWorkload, 'spec'>, hookType: GateType): HookStep | undefined =>
-  spec[STRATEGIES[hookType]]?.hook;
+export const getLifecycleHook = (
+  { spec }: Pick<GameWorkload, 'spec'>,
+  hookType: LifecycleHookType,
+): HookStep | undefined => spec[STRATEGIES[hookType]]?.hook;
 
 /** Returns the hook's field path, for use in messages. */
-export const hookPath = (hookType: GateType): string => `spec.${STRATEGIES[hookType]}.hook`;
+export const getHookPath = (hookType: LifecycleHookType): string => `spec.${STRATEGIES[hookType]}.hook`;
 
-export const gateOfMark = ({ kind, gate }: Pick<Mark, 'kind' | 'gate'>): GateType =>
+export const getHookTypeForMark = ({ kind, gate }: Pick<Mark, 'kind' | 'gate'>): LifecycleHookType =>
   kind === 'updated' ? 'postinplace' : (gate ?? 'predelete');
 
 /** The pre-delete hook also guards in-place updates if there is no pre-update hook. */
-export const gateBeforeUpdate = (workload: Pick<GameWorkload, 'spec'>): GateType =>
-  hookOf(workload, 'preinplace') === undefined ? 'predelete' : 'preinplace';
+export const getPreUpdateHookType = (workload: Pick<GameWorkload, 'spec'>): LifecycleHookType =>
+  getLifecycleHook(workload, 'preinplace') === undefined ? 'predelete' : 'preinplace';
 
 /** Returns the containers whose image the update will change, in template order. */
 function getContainersToModify(pod: Pod, target: string | undefined, revisions: readonly Revision[]): string[] {
@@ -45,12 +47,12 @@ function getModifiedContainers(pod: Pod): string[] {
 }
 
 /** Returns the built-in arguments for the mark's HookRun. */
-export function builtInsOf(
+export function getBuiltInHookArguments(
   pod: Pod,
   mark: Pick<Mark, 'kind' | 'gate' | 'revision'>,
   revisions: readonly Revision[],
 ): GivenArgument[] {
-  switch (gateOfMark(mark)) {
+  switch (getHookTypeForMark(mark)) {
     case 'predelete':
       return podArguments(pod);
     case 'preinplace':

@@ -3,9 +3,15 @@ import type { HookPhase } from '../../../../crds/hook-phase.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { plan, r } from '../../../../test/support/fixtures/plans.ts';
+import { aReadyPod, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, planInput } from '../../../../test/support/fixtures/pods.ts';
-import { aSetPod, halfWayPod, setPlan, told, updating } from '../../../../test/support/fixtures/stateful-sets.ts';
+import {
+  aPartlyUpdatedPod,
+  aStatefulPod,
+  formatOrdinalMoves,
+  statefulSetPlan,
+  updating,
+} from '../../../../test/support/fixtures/stateful-sets.ts';
 import {
   ATTEMPT_LABEL,
   MOVE_ANNOTATION,
@@ -21,16 +27,16 @@ const preDeleteUpdateStrategy = { hook: { templateName: 'drain' } };
 const MARK = JSON.stringify({ kind: 'update', revision: 'r2', attempt: '90', hookRun: 'run' });
 
 describe('under OrderedReady, a marked pod that holds the budget slot a surplus pod needs', () => {
-  const marked = aSetPod(1, 'r1').annotated({ [MOVE_ANNOTATION]: MARK });
+  const marked = aStatefulPod(1, 'r1').annotated({ [MOVE_ANNOTATION]: MARK });
   // Ordinal 0 is reserved, so the slots are 1 and 2. Pod 2 is missing and pod 3 is surplus.
   const planFor = (pods: Pod[], maxUnavailable = 1) =>
-    told(
-      setPlan({
+    formatOrdinalMoves(
+      statefulSetPlan({
         spec: { replicas: 2, reserveOrders: [0], preDeleteUpdateStrategy, ...updating({ maxUnavailable }) },
         ...{ hookTemplates, pods },
       }),
     );
-  const surplus = aSetPod(3, 'r2').build();
+  const surplus = aStatefulPod(3, 'r2').build();
 
   it('is unmarked so that the surplus pod can be deleted', () => {
     expect(planFor([marked.build(), surplus])).toBe('unmark 1 +2@r2');
@@ -41,25 +47,25 @@ describe('under OrderedReady, a marked pod that holds the budget slot a surplus 
   });
 
   it('is also unmarked if it is surplus itself but not next in order', () => {
-    const slot = aSetPod(2, 'r2').build();
+    const slot = aStatefulPod(2, 'r2').build();
     const pods = [marked.build(), slot, surplus];
     const spec = { replicas: 3, reserveOrders: [0, 1, 3], preDeleteUpdateStrategy, ...updating({ maxUnavailable: 1 }) };
-    expect(told(setPlan({ spec, hookTemplates, pods }))).toBe('unmark 1 +4@r2');
+    expect(formatOrdinalMoves(statefulSetPlan({ spec, hookTemplates, pods }))).toBe('unmark 1 +4@r2');
   });
 
   it('keeps its mark if an unavailable third pod uses up the budget anyway', () => {
-    const broken = aSetPod(2, 'r2').node('node-2').notReady().build();
+    const broken = aStatefulPod(2, 'r2').node('node-2').notReady().build();
     expect(planFor([marked.build(), broken, surplus])).toBe('');
   });
 });
 
 describe('under OrderedReady, a marked pod that waits for a partly updated pod', () => {
   const planFor = (maxUnavailable: number) => {
-    const marked = aSetPod(1, 'r1')
+    const marked = aStatefulPod(1, 'r1')
       .annotated({ [MOVE_ANNOTATION]: MARK })
       .build();
     const spec = { replicas: 2, preDeleteUpdateStrategy, ...updating({ maxUnavailable }, 'InplaceUpdate') };
-    return told(setPlan({ spec, hookTemplates, pods: [halfWayPod(0, false), marked] }));
+    return formatOrdinalMoves(statefulSetPlan({ spec, hookTemplates, pods: [aPartlyUpdatedPod(0, false), marked] }));
   };
 
   it('is unmarked to free budget for the next container', () => {
@@ -75,13 +81,18 @@ describe('under OrderedReady, a partly updated surplus pod', () => {
   const spec = { replicas: 2, reserveOrders: [0, 1], ...updating({ maxUnavailable: 1 }, 'InplaceUpdate') };
 
   it('finishes its update if another pod is deleted first and needs the budget', () => {
-    const pods = [halfWayPod(0, true), ...[1, 2].map((ordinal) => aSetPod(ordinal, 'r1').build())];
-    expect(told(setPlan({ spec, pods: pods.slice(0, 2) }))).toBe('patch-images 0 +2@r2');
+    const pods = [aPartlyUpdatedPod(0, true), ...[1, 2].map((ordinal) => aStatefulPod(ordinal, 'r1').build())];
+    expect(formatOrdinalMoves(statefulSetPlan({ spec, pods: pods.slice(0, 2) }))).toBe('patch-images 0 +2@r2');
   });
 
   it('is deleted without finishing if it is next in order', () => {
     expect(
-      told(setPlan({ spec, pods: [halfWayPod(0, true), aSetPod(2, 'r2').build(), aSetPod(3, 'r2').build()] })),
+      formatOrdinalMoves(
+        statefulSetPlan({
+          spec,
+          pods: [aPartlyUpdatedPod(0, true), aStatefulPod(2, 'r2').build(), aStatefulPod(3, 'r2').build()],
+        }),
+      ),
     ).toBe('-0');
   });
 });
@@ -99,7 +110,7 @@ describe('a pod marked for update that competes for budget with a pod in podsToD
         updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 1, paused },
         scaleStrategy: { podsToDelete },
       },
-      ...{ hookTemplates, pods: [marked, named, r('r1')] },
+      ...{ hookTemplates, pods: [marked, named, aReadyPod('r1')] },
     }).moves.map(({ act, pod }) => `${act} ${pod}`);
 
   it('is unmarked while paused, so that scaling continues', () => {
@@ -137,7 +148,7 @@ describe('a marked pod whose update is delayed', () => {
         updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 1 },
         ...spec,
       },
-      ...{ hookTemplates, pods: [marked, r('r1')], hookRuns: [run(phase)], ...overrides },
+      ...{ hookTemplates, pods: [marked, aReadyPod('r1')], hookRuns: [run(phase)], ...overrides },
     }).moves.map(({ act, pod, reason }) => `${act} ${pod}: ${reason}`);
   const unmarked = ['unmark lobby-marked: its hook result would be stale when updates resume'];
 
@@ -173,12 +184,12 @@ describe('a marked pod whose update is delayed', () => {
     expect(planFor('Successful', held, { postInplaceUpdateStrategy })).toEqual(unmarked);
   });
 
-  const markedAt = (ordinal: number) => aSetPod(ordinal, 'r1').annotated({ [MOVE_ANNOTATION]: MARK });
+  const markedAt = (ordinal: number) => aStatefulPod(ordinal, 'r1').annotated({ [MOVE_ANNOTATION]: MARK });
   /** Plans three OrderedReady replicas after the hook of `chosen` has succeeded. */
   const planOrdered = (chosen: Pod, others: Pod[], maxUnavailable = 1) => {
     const chosenLabels = { ...labels, [POD_UID_LABEL]: chosen.metadata.uid! };
-    return told(
-      setPlan({
+    return formatOrdinalMoves(
+      statefulSetPlan({
         spec: { replicas: 3, preDeleteUpdateStrategy, ...updating({ maxUnavailable }) },
         ...{ hookTemplates, hookRuns: [{ ...run('Successful'), metadata: { name: 'run', labels: chosenLabels } }] },
         ...{ pods: [...others, chosen], nodes: { 'node-1': { ready: true }, 'node-2': { ready: false } } },
@@ -187,7 +198,7 @@ describe('a marked pod whose update is delayed', () => {
   };
 
   it('is unmarked if another pod is stuck, because players may return', () => {
-    const others = [aSetPod(0, 'r1').build(), aSetPod(2, 'r2').notReady(3_600_000).build()];
+    const others = [aStatefulPod(0, 'r1').build(), aStatefulPod(2, 'r2').notReady(3_600_000).build()];
     expect(planOrdered(markedAt(1).build(), others)).toBe('unmark 1');
   });
 
@@ -197,7 +208,7 @@ describe('a marked pod whose update is delayed', () => {
   ])('keeps its hook result if $who is briefly unready', ({ lower, unreadyMs }) => {
     const chosen = unreadyMs > 0 ? markedAt(2).notReady(unreadyMs) : markedAt(2);
     const others = [...lower].map((letter, at) =>
-      (letter === 'O' ? aSetPod(at, 'r1').notReady(1_000) : aSetPod(at, 'r1')).build(),
+      (letter === 'O' ? aStatefulPod(at, 'r1').notReady(1_000) : aStatefulPod(at, 'r1')).build(),
     );
     expect(planOrdered(chosen.build(), others)).not.toContain('unmark');
   });
@@ -210,8 +221,8 @@ describe('a marked pod whose update is delayed', () => {
       moves: 'unmark 2',
     },
   ])('$title', ({ node, moves }) => {
-    const lowest = aSetPod(0, 'r1').node(node);
-    const others = [(node === 'node-1' ? lowest : lowest.notReady()).build(), aSetPod(1, 'r1').build()];
+    const lowest = aStatefulPod(0, 'r1').node(node);
+    const others = [(node === 'node-1' ? lowest : lowest.notReady()).build(), aStatefulPod(1, 'r1').build()];
     expect(planOrdered(markedAt(2).build(), others, 2)).toBe(moves);
   });
 

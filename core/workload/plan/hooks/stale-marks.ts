@@ -1,11 +1,11 @@
 /** Removes marks that are no longer needed, and fences unresolved writes (docs/architecture.md#write-protocol). */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
-import type { Choice } from '../kind-planner.ts';
-import { isHalfWay, isOnLostNode, isStuck, type PodView } from '../pod-view.ts';
-import type { Situation } from '../snapshot.ts';
+import type { PodSelection } from '../kind-planner.ts';
+import { isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move, PlanInput } from '../types.ts';
-import { isStandingStill, type UpdatePlan } from '../updates.ts';
-import { hasConsent, itemOf } from './lifecycle-hooks.ts';
+import { areUpdatesHalted, type UpdatePlan } from '../updates.ts';
+import { buildMoveBase, hasHookSucceeded } from './lifecycle-hooks.ts';
 
 /** After a workflow loses its state, it cannot tell which marks are valid until the rollout resends the allowance. */
 const isAwaitingAllowance = ({ allowance, updateRevision, stableRevision }: PlanInput<GameWorkload>): boolean =>
@@ -13,7 +13,7 @@ const isAwaitingAllowance = ({ allowance, updateRevision, stableRevision }: Plan
 
 /** The results of the earlier planning stages. */
 interface PlanSoFar {
-  toDelete: Choice;
+  toDelete: PodSelection;
   update: UpdatePlan;
   /** The UIDs of the pods that other moves write to. */
   moving: Set<string>;
@@ -22,8 +22,9 @@ interface PlanSoFar {
 }
 
 /** Counts the partly updated pods whose next container is waiting only for budget. */
-function countWaitingContainers({ underWay: updating, revisions }: Situation, { toDelete, moving }: PlanSoFar): number {
-  const isWaiting = (view: PodView) => isHalfWay(view) && revisions.has(view.revision) && !moving.has(view.uid);
+function countWaitingContainers({ updating, revisions }: PlanSnapshot, { toDelete, moving }: PlanSoFar): number {
+  const isWaiting = (view: PodView) =>
+    isServingMidUpdate(view) && revisions.has(view.revision) && !moving.has(view.uid);
   return updating.filter((view) => isWaiting(view) && !toDelete.now.includes(view)).length;
 }
 
@@ -36,7 +37,7 @@ const isIdle = ({ toDelete, update }: PlanSoFar, view: PodView): boolean =>
  * would deadlock under OrderedReady, and a pause would block scaling and updates in progress. Their hooks run again
  * later.
  */
-function findPodsYieldingBudget(snapshot: Situation, plan: PlanSoFar): PodView[] {
+function findPodsYieldingBudget(snapshot: PlanSnapshot, plan: PlanSoFar): PodView[] {
   const { budget } = snapshot;
   const marked = snapshot.marked.filter((view) => view.isAvailable && isIdle(plan, view));
   if (marked.length === 0 || marked.length + budget.free < 1) return [];
@@ -45,22 +46,22 @@ function findPodsYieldingBudget(snapshot: Situation, plan: PlanSoFar): PodView[]
 }
 
 /** A hook's success goes stale if the pod is not moved soon, because players may return. */
-const filterHookSucceeded = (snapshot: Situation, views = snapshot.marked) =>
-  views.filter((view) => hasConsent(snapshot, view));
+const filterHookSucceeded = (snapshot: PlanSnapshot, views = snapshot.marked) =>
+  views.filter((view) => hasHookSucceeded(snapshot, view));
 
 /**
  * Finds the pods whose hook succeeded but whose update may be delayed for hours or days: updates are halted, or a pod
  * is stuck or unreachable.
  */
-function findStaleHookResults(snapshot: Situation, { update, toDelete }: PlanSoFar): PodView[] {
-  const isBlocking = (view: PodView) => isOnLostNode(view) || isStuck(view, snapshot.input.nowMs);
-  if (!isStandingStill(snapshot) && !snapshot.active.some(isBlocking)) return [];
+function findStaleHookResults(snapshot: PlanSnapshot, { update, toDelete }: PlanSoFar): PodView[] {
+  const isBlocking = (view: PodView) => isOnUnreachableNode(view) || isStuck(view, snapshot.input.nowMs);
+  if (!areUpdatesHalted(snapshot) && !snapshot.active.some(isBlocking)) return [];
   const idle = snapshot.marked.filter(({ uid, mark }) => mark.kind === 'update' && update.idle.has(uid));
   return filterHookSucceeded(snapshot, idle).filter((view) => !toDelete.chosen.includes(view));
 }
 
 /** Returns the pods that lose their mark although they are still chosen, each with the reason. */
-const findRevokedMarks = (snapshot: Situation, plan: PlanSoFar): ReadonlyMap<PodView, string> =>
+const findRevokedMarks = (snapshot: PlanSnapshot, plan: PlanSoFar): ReadonlyMap<PodView, string> =>
   new Map([
     ...findStaleHookResults(snapshot, plan).map(
       (view) => [view, 'its hook result would be stale when updates resume'] as const,
@@ -72,7 +73,7 @@ const findRevokedMarks = (snapshot: Situation, plan: PlanSoFar): ReadonlyMap<Pod
  * Unmarks the pods that are no longer chosen for deletion or update. While updates are halted, a pod keeps its mark
  * until its hook succeeds.
  */
-export function planUnmarks(snapshot: Situation, plan: PlanSoFar): Move[] {
+export function planUnmarks(snapshot: PlanSnapshot, plan: PlanSoFar): Move[] {
   const { toDelete, update, moving } = plan;
   const deleting = new Set(toDelete.chosen);
   const revoked = findRevokedMarks(snapshot, plan);
@@ -91,22 +92,22 @@ export function planUnmarks(snapshot: Situation, plan: PlanSoFar): Move[] {
  * Discards successful hook results, including those for scale-in, while the workload is suspended. Does nothing if the
  * workload is being deleted.
  */
-export function planFrozenUnmarks(snapshot: Situation): Move[] {
+export function planFrozenUnmarks(snapshot: PlanSnapshot): Move[] {
   if (snapshot.input.workload.metadata.deletionTimestamp !== undefined) return [];
   return filterHookSucceeded(snapshot).map((view) =>
     unmark(view, 'its hook result would be stale when the suspension ends'),
   );
 }
 
-const unmark = (view: Situation['marked'][number], reason: string): Move => ({
+const unmark = (view: PlanSnapshot['marked'][number], reason: string): Move => ({
   act: 'unmark',
-  ...itemOf(view, reason),
+  ...buildMoveBase(view, reason),
   hookRun: view.mark.hookRun,
 });
 
 /** Fences each unresolved write, unless another move of this plan changes the pod's resourceVersion anyway. */
-export function planFences(snapshot: Situation, moving: Set<string>): Move[] {
-  return snapshot.unanswered
+export function planFences(snapshot: PlanSnapshot, moving: Set<string>): Move[] {
+  return snapshot.withUnresolvedWrite
     .filter(({ uid }) => !moving.has(uid))
-    .map((view) => ({ act: 'fence', ...itemOf(view, `an earlier ${view.unresolved.act} got no response`) }));
+    .map((view) => ({ act: 'fence', ...buildMoveBase(view, `an earlier ${view.unresolved.act} got no response`) }));
 }

@@ -4,7 +4,7 @@ import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { aPod, iso, NOW, planInput } from '../../../../test/support/fixtures/pods.ts';
 import { HOOK_RUN_TYPE_LABEL, MOVE_ANNOTATION, POD_UID_LABEL, UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
-import { strayRuns } from './unused-runs.ts';
+import { findUnusedHookRuns } from './unused-runs.ts';
 
 const MINUTE = 60_000;
 
@@ -22,7 +22,7 @@ const waiting = (annotation: string, hookRun: string): Pod =>
     .build();
 
 const names = (changes: Parameters<typeof planInput>[0]) =>
-  strayRuns(planInput(changes)).map(({ metadata }) => metadata.name);
+  findUnusedHookRuns(planInput(changes)).map(({ metadata }) => metadata.name);
 
 describe('unused HookRuns', () => {
   it.each(['Running', 'Successful', 'Failed'] as const)(

@@ -6,14 +6,14 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
-import { momentOf } from '../../../util/timestamps.ts';
+import { parseTimestampMs } from '../../../util/timestamps.ts';
 import {
   ATTEMPT_LABEL,
   HOOK_RUN_TYPE_LABEL,
   POD_UID_LABEL,
   WORKLOAD_REVISION_LABEL,
 } from '../../../well-known-keys.ts';
-import { runsNamedBy } from '../pod-view.ts';
+import { getMarkedHookRunNames } from '../pod-view.ts';
 import type { PlanInput } from '../types.ts';
 
 type CleanupInput = Pick<PlanInput<GameWorkload>, 'pods' | 'hookRuns' | 'revisions' | 'nowMs'>;
@@ -31,17 +31,17 @@ const isFinished = ({ status }: HookRun): boolean => isTerminal(status?.phase);
 export const hasFailed = (run: HookRun): boolean => isFinished(run) && run.status?.phase !== 'Successful';
 
 const finishedMs = ({ metadata, status }: HookRun): number =>
-  momentOf(status?.finishedAt ?? metadata.creationTimestamp) || 0;
+  parseTimestampMs(status?.finishedAt ?? metadata.creationTimestamp) || 0;
 
 /** Matches the pod by UID, because a recreated pod can have the same name. */
 function isInUse({ metadata: { name, labels } }: HookRun, { pods }: CleanupInput): boolean {
   const pod = pods.find(({ metadata }) => metadata.uid === labels?.[POD_UID_LABEL]);
-  return pod !== undefined && !isTerminating(pod) && runsNamedBy(pod).includes(name);
+  return pod !== undefined && !isTerminating(pod) && getMarkedHookRunNames(pod).includes(name);
 }
 
 function findUnusedPodRuns(input: CleanupInput): HookRun[] {
   const isPodRun = ({ metadata: { labels } }: HookRun) => labels?.[POD_UID_LABEL] !== undefined;
-  const isRecent = ({ metadata }: HookRun) => momentOf(metadata.creationTimestamp) + MIN_AGE_MS > input.nowMs;
+  const isRecent = ({ metadata }: HookRun) => parseTimestampMs(metadata.creationTimestamp) + MIN_AGE_MS > input.nowMs;
   const unused = input.hookRuns.filter((run) => isPodRun(run) && !isRecent(run) && !isInUse(run, input));
   const failed = unused.filter(hasFailed).sort((a, b) => finishedMs(b) - finishedMs(a));
   const kept = new Set(
@@ -66,7 +66,7 @@ function findUnusedStepRuns({ hookRuns, revisions }: CleanupInput): HookRun[] {
 }
 
 /** Never returns runs created by BCS operators. */
-export const strayRuns = (input: CleanupInput): HookRun[] => [
+export const findUnusedHookRuns = (input: CleanupInput): HookRun[] => [
   ...findUnusedPodRuns(input),
   ...findUnusedStepRuns(input),
 ];

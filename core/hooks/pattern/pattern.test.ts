@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../../test/model/random.ts';
-import { compilePattern, matchesPattern, PatternError } from './pattern.ts';
+import { Random } from '../../../test/model/random.ts';
+import { PatternError } from './limits.ts';
+import { compilePattern, matchesPattern } from './pattern.ts';
 
 const matches = (pattern: string, text: string): boolean => matchesPattern(compilePattern(pattern), text, () => {});
 

@@ -1,69 +1,9 @@
 /**
- * RE2 patterns for the `matches` operator. JavaScript's RegExp backtracks, so `(a+)+$` could block the worker. re2js runs in
- * linear time but has no configurable limits, so this file bounds the pattern size and counts the matching work.
+ * Checks the size of a pattern before re2js compiles it. Also rewrites the syntax that the first release accepted and
+ * re2js does not (docs/adr/0013).
  */
-
-import { RE2JS, RE2JSSyntaxException } from 're2js';
-
-/** `length` equals the expression length limit. `parts` counts characters, class items and groups, with repeats expanded. */
-export const PATTERN_LIMITS = { length: 4096, depth: 64, repeat: 1000, parts: 5000 } as const;
-
-/** The pattern is invalid or exceeds PATTERN_LIMITS. */
-export class PatternError extends Error {
-  override readonly name = 'PatternError';
-}
-
-export interface Pattern {
-  readonly regex: RE2JS;
-  /** Compile cost, in the unit of PATTERN_LIMITS.parts. */
-  readonly parts: number;
-}
-
-/** @throws PatternError */
-export function compilePattern(source: string): Pattern {
-  if (source.length > PATTERN_LIMITS.length) {
-    throw new PatternError(`the pattern is longer than ${PATTERN_LIMITS.length} characters`);
-  }
-  const { text, parts, tableCost } = scanGroup(source.matchAll(TOKEN), 1, false);
-  try {
-    // The outer capture group disables re2js's one-pass analysis, whose compile time is superlinear.
-    const regex = RE2JS.compile(`(${text})`);
-    // Use only the NFA. The other engines and the prefix search cannot be metered, and the DFA caches 8 MiB per pattern.
-    const engine = regex.re2();
-    engine.executeEngine = engine.doExecuteNFA;
-    engine.prefix = '';
-    return { regex, parts: Math.max(parts, tableCost) };
-  } catch (error) {
-    if (!(error instanceof RE2JSSyntaxException)) throw error;
-    throw new PatternError([error.getDescription(), error.getPattern()].filter(Boolean).join(': '));
-  }
-}
-
-/** The NFA reads an instruction once to queue it and once to run it. */
-const READS_PER_STEP = 2;
-const READS_PER_CHARGE = 2048;
-
-/** Unanchored match, like Go's `MatchString`. Reports its steps to `charge` in batches. `charge` may throw to abort. */
-export function matchesPattern({ regex }: Pattern, text: string, charge: (steps: number) => void): boolean {
-  // re2js has no step callback, so count its reads of the program. Charging text length times pattern size up front would
-  // reject ordinary patterns on long responses. The tests fail if an upgrade of re2js bypasses this getter.
-  const program = regex.re2().prog;
-  const instructions: unknown = program.inst;
-  let reads = 0;
-  const get = () => {
-    reads += 1;
-    if (reads % READS_PER_CHARGE === 0) charge(READS_PER_CHARGE / READS_PER_STEP);
-    return instructions;
-  };
-  Object.defineProperty(program, 'inst', { get });
-  try {
-    const isMatch = regex.test(text);
-    charge((reads % READS_PER_CHARGE) / READS_PER_STEP);
-    return isMatch;
-  } finally {
-    Object.defineProperty(program, 'inst', { value: instructions });
-  }
-}
+import { RE2JS } from 're2js';
+import { PATTERN_LIMITS, PatternError } from './limits.ts';
 
 /** A piece of a pattern, rewritten for re2js. */
 interface Fragment {
@@ -94,6 +34,9 @@ const INVALID_TOKENS = new Map([
   ['\\', 'trailing backslash'],
   [')', 'unexpected )'],
 ]);
+
+/** @throws PatternError */
+export const scanPattern = (source: string): Fragment => scanGroup(source.matchAll(TOKEN), 1, false);
 
 /** Sizes a group before compiling it: re2js alone would expand repeats to over a million instructions. Drops captures. */
 function scanGroup(tokens: IterableIterator<RegExpExecArray>, depth: number, inheritsIgnoreCase: boolean): Fragment {
