@@ -1,4 +1,4 @@
-/** What is done to workloads of both kinds besides a canary: a scale-in, and words that end a wave in its middle. */
+/** Actions other than a canary, for both workload kinds: scale-in, and abort or rollback during a wave. */
 import { expect } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
@@ -6,8 +6,8 @@ import { isOf, type StaffedScene } from './fixture.ts';
 import type { GameVariant } from './manifests.ts';
 import type { Game } from './workload.ts';
 
-const SET = { kind: 'GameStatefulSet' } as const;
-export const ORDERED: GameVariant = { ...SET, gated: true, strategy: { type: 'RollingUpdate' } };
+const STATEFUL_SET = { kind: 'GameStatefulSet' } as const;
+export const ORDERED: GameVariant = { ...STATEFUL_SET, gated: true, strategy: { type: 'RollingUpdate' } };
 export const PARALLEL: GameVariant = { ...ORDERED, podManagementPolicy: 'Parallel' };
 export const SURGE: GameVariant = { ...PARALLEL, strategy: { type: 'RollingUpdate', maxSurge: 1 } };
 export const IN_PLACE: GameVariant = { ...PARALLEL, strategy: { type: 'InplaceUpdate' } };
@@ -19,64 +19,65 @@ export const inOneGo = (variant: GameVariant): GameVariant => ({
   strategy: { ...variant.strategy, ...NO_STEPS },
 });
 
-/** The pods that are left were there before; that each which went had its hook's word is judged by the audit log. */
-export async function scaleIn(game: Game): Promise<void> {
-  const before = new Set((await game.pods()).map(({ metadata }) => metadata.uid));
-  await game.scale(2);
-  const left = await game.isUp(1);
-  expect(left.filter(({ metadata }) => !before.has(metadata.uid))).toEqual([]);
-  const runs = await game.hookRuns();
+/** Scales in and asserts that no pod was replaced. The audit checker verifies that each deleted pod passed its hook. */
+export async function scaleIn(workload: Game): Promise<void> {
+  const before = new Set((await workload.pods()).map(({ metadata }) => metadata.uid));
+  await workload.scale(2);
+  const remaining = await workload.isUp(1);
+  expect(remaining.filter(({ metadata }) => !before.has(metadata.uid))).toEqual([]);
+  const runs = await workload.hookRuns();
   expect(runs.filter(({ status }) => status?.phase !== 'Successful')).toEqual([]);
 }
 
-/** What ends a rollout. */
+/** A user action that ends a rollout early. */
 export interface Word {
-  say: (game: Game) => Promise<unknown>;
-  /** What must be true when the game has heard it. */
-  end: (game: Game) => Promise<unknown>;
+  say: (workload: Game) => Promise<unknown>;
+  /** Waits until the interruption has taken effect. */
+  end: (workload: Game) => Promise<unknown>;
 }
 
-/** The words, and how they are said in a wave. */
+/** Returns the abort and rollback interruptions, and a helper that triggers one during a wave. */
 export function wordsOf(chaos: StaffedScene) {
-  const signal = (game: Game) => chaos.scene.temporal('workflow', 'signal', '-w', game.rolloutId, '--name', 'abort');
-  const abort: Word = { say: signal, end: isBack };
-  const rollBack: Word = { say: (game) => game.setImage(1), end: isRolledBack };
+  const signal = (workload: Game) =>
+    chaos.scene.temporal('workflow', 'signal', '-w', workload.rolloutId, '--name', 'abort');
+  const abort: Word = { say: signal, end: waitForAbort };
+  const rollBack: Word = { say: (workload) => workload.setImage(1), end: waitForRollback };
 
-  /** Says it right after the wave's n-th write to a pod, of which the controller learns nothing. */
-  function sayInWave({ say }: Word, game: Game, n: number): Promise<void> {
-    const said = Promise.withResolvers<void>();
+  /** Triggers the interruption right after the n-th pod write commits. The response to that write is dropped. */
+  function interruptAfterWrite({ say }: Word, workload: Game, n: number): Promise<void> {
+    const triggered = Promise.withResolvers<void>();
     let writes = 0;
-    const isNth = (write: WriteRecord) => isOf(write, game) && write.resource.startsWith('pods') && ++writes === n;
-    chaos.operator.proxy.afterCommit(isNth, () => say(game).then(() => said.resolve(), said.reject));
-    return said.promise;
+    const isNth = (write: WriteRecord) => isOf(write, workload) && write.resource.startsWith('pods') && ++writes === n;
+    chaos.operator.proxy.afterCommit(isNth, () => say(workload).then(() => triggered.resolve(), triggered.reject));
+    return triggered.promise;
   }
 
   const inWave =
-    (word: Word, n = 3) =>
-    async (game: Game): Promise<void> => {
-      const said = sayInWave(word, game, n);
-      await game.setImage(2);
-      await said;
-      await word.end(game);
+    (interruption: Word, n = 3) =>
+    async (workload: Game): Promise<void> => {
+      const triggered = interruptAfterWrite(interruption, workload, n);
+      await workload.setImage(2);
+      await triggered;
+      await interruption.end(workload);
     };
   return { abort, rollBack, inWave };
 }
 
-/** The status says why, and every pod has the old image, also those that a late write has taken since. */
-async function isBack(game: Game): Promise<void> {
-  await game.isSeen('is back', ({ status }) => {
+/** Waits until the status reports the abort and every pod has the old image, including pods hit by a late write. */
+async function waitForAbort(workload: Game): Promise<void> {
+  await workload.isSeen('is back at the old revision', ({ status }) => {
     const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
-    const isOld = status?.updatedReplicas === 0 && status.availableReplicas === game.replicas;
+    const isOld = status?.updatedReplicas === 0 && status.availableReplicas === workload.replicas;
     return progressing?.reason === 'RolloutAborted' && status?.moving === false && isOld;
   });
-  await game.hasPods(1);
+  await workload.hasPods(1);
 }
 
-/** The rollout back begins when the one before has ended: until then that one's result is the last. */
-async function isRolledBack(game: Game): Promise<void> {
-  await eventually(`${game.namespace} is rolled back`, async () => (await game.result()).outcome, {
+/** Polls the result, because the superseded rollout is the latest run until the rollback starts. */
+async function waitForRollback(workload: Game): Promise<void> {
+  await eventually(`${workload.namespace} is rolled back`, async () => (await workload.result()).outcome, {
     ...{ timeoutMs: 480_000, intervalMs: 500 },
     until: (outcome) => outcome === 'Completed',
   });
-  await game.isUp(1);
+  await workload.isUp(1);
 }

@@ -1,73 +1,73 @@
-/** What a person says while a large wave is on its way holds for the rest of it: nobody waits until the wave is over. */
+/** A command sent during a large wave applies to the rest of that wave, without waiting for it to end. */
 import { afterEach, expect, test } from 'vitest';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
 import { assertRestartedOnce } from './canary.ts';
 import { isOf, staffScene } from './fixture.ts';
 import { type Game, restartsOf } from './workload.ts';
 
-/** All pods are one wave of three rounds: a batch has 20 writes under way at once. */
+/** One wave updates all pods in three rounds, because a batch has 20 writes in flight at a time. */
 const REPLICAS = 60;
 const ONE_WAVE = {
   replicas: REPLICAS,
   strategy: { maxUnavailable: '100%', inPlaceUpdateStrategy: { gracePeriodSeconds: 0 }, canary: { steps: [] } },
 };
-/** A word is heard within three seconds: the first round is not over by then. */
+/** A command takes effect within three seconds. This delay makes the first round last longer than that. */
 const SLOW_WRITE_MS = 2_000;
 
 const chaos = staffScene();
 afterEach(() => chaos.operator.proxy.reset());
 
-const isPodPatch = (write: WriteRecord, game: Game) =>
-  write.method === 'PATCH' && write.resource.startsWith('pods') && isOf(write, game);
+const isPodPatch = (write: WriteRecord, workload: Game) =>
+  write.method === 'PATCH' && write.resource.startsWith('pods') && isOf(write, workload);
 
 /**
- * Changes the image with an API server that is slow to write, and says a word once the first pod is written to: over a connection that
- * is open, since a command may take as long to start as a round. The server is slow until the proxy is reset.
+ * Slows pod patches until the proxy is reset, changes the image, and sends the command at the first patch. Uses the
+ * open client connection, because starting the CLI can take as long as a round.
  */
-async function sayInTheWave(game: Game, verb: 'pause' | 'abort'): Promise<void> {
+async function sendDuringWave(workload: Game, command: 'pause' | 'abort'): Promise<void> {
   const { proxy } = chaos.operator;
-  const begun = Promise.withResolvers<void>();
+  const started = Promise.withResolvers<void>();
   proxy.reset();
   proxy.delay(SLOW_WRITE_MS, ({ method, path }) => method === 'PATCH' && /\/pods\/[^/]+(\/status)?$/.test(path));
   const isFirst = (write: WriteRecord) => {
-    if (!isPodPatch(write, game)) return false;
-    begun.resolve();
+    if (!isPodPatch(write, workload)) return false;
+    started.resolve();
     return true;
   };
   proxy.holdWrite(isFirst).release();
-  await game.setImage(2);
-  await begun.promise;
-  await chaos.scene.client.workflow.getHandle(game.rolloutId).signal(verb);
+  await workload.setImage(2);
+  await started.promise;
+  await chaos.scene.client.workflow.getHandle(workload.rolloutId).signal(command);
 }
 
-const imagesOf = async (game: Game) => (await game.pods()).map(({ spec }) => spec.containers[0]?.image);
+const imagesOf = async (workload: Game) => (await workload.pods()).map(({ spec }) => spec.containers[0]?.image);
 
-test('a pause: pods that were not begun with stay as they are until the resume', async () => {
-  const game = await chaos.scene.startGame(ONE_WAVE, 'paused');
-  await sayInTheWave(game, 'pause');
-  await game.isSeen('stands still', ({ status }) => {
+test('pause leaves the remaining pods of the wave unchanged until resume', async () => {
+  const workload = await chaos.scene.startGame(ONE_WAVE, 'paused');
+  await sendDuringWave(workload, 'pause');
+  await workload.isSeen('is paused with no moves in progress', ({ status }) => {
     const paused = status?.conditions?.find(({ type }) => type === 'Paused');
     return paused?.status === 'True' && status?.moving === false && status.availableReplicas === REPLICAS;
   });
-  expect(await imagesOf(game)).toContain('game:1');
+  expect(await imagesOf(workload)).toContain('game:1');
   chaos.operator.proxy.reset();
-  await game.resume();
-  expect((await game.result()).outcome).toBe('Completed');
-  await assertRestartedOnce(game);
-  await chaos.scene.keepHistory(game.workloadId, 'workload-paused-in-a-wave');
+  await workload.resume();
+  expect((await workload.result()).outcome).toBe('Completed');
+  await assertRestartedOnce(workload);
+  await chaos.scene.keepHistory(workload.workloadId, 'workload-paused-in-a-wave');
   await chaos.scene.assertKept();
 }, 300_000);
 
-test('an abort: pods that were not begun with are never touched', async () => {
-  const game = await chaos.scene.startGame(ONE_WAVE, 'aborted');
-  await sayInTheWave(game, 'abort');
-  await game.isSeen('is back', ({ status }) => {
+test('abort leaves the remaining pods of the wave unchanged', async () => {
+  const workload = await chaos.scene.startGame(ONE_WAVE, 'aborted');
+  await sendDuringWave(workload, 'abort');
+  await workload.isSeen('is back at the old revision', ({ status }) => {
     const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
     return progressing?.reason === 'RolloutAborted' && status?.moving === false && status.updatedReplicas === 0;
   });
-  const pods = await game.readyPods();
+  const pods = await workload.readyPods();
   expect(pods).toHaveLength(REPLICAS);
-  expect(new Set(await imagesOf(game))).toEqual(new Set(['game:1']));
+  expect(new Set(await imagesOf(workload))).toEqual(new Set(['game:1']));
   expect(restartsOf(pods)).toContain(0);
   await chaos.scene.assertKept();
 }, 300_000);

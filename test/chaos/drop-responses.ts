@@ -1,17 +1,17 @@
-/** A network that carries requests and loses answers. */
+/** Simulates a network that delivers requests but loses responses. */
 import type { WriteRecord } from '../support/faults/write-faults.ts';
 import { isOf, type Operator } from './fixture.ts';
 import type { Game } from './workload.ts';
 
-/** More than any canary here commits. */
-const ALL_WRITES = 150;
+/** More writes than any canary in these tests commits. */
+const MAX_WRITES = 150;
 
-/** Of each of the game's commits from now on, `isDropped` says whether its answer is lost. */
-export function dropAnswers({ proxy }: Operator, game: Game, isDropped: () => boolean): void {
-  const pending = Array.from({ length: ALL_WRITES }, () => isDropped());
+/** For each future committed write of the workload, `isDropped` decides whether to drop the response. */
+export function dropAnswers({ proxy }: Operator, workload: Game, isDropped: () => boolean): void {
+  const pending = Array.from({ length: MAX_WRITES }, () => isDropped());
   let commits = 0;
-  const isNext = (write: WriteRecord) => isOf(write, game) && pending[commits++] === true;
-  // A fault fires once, so the next is armed when one has fired.
+  const isNext = (write: WriteRecord) => isOf(write, workload) && pending[commits++] === true;
+  // A fault fires only once, so each one arms the next.
   const arm = () => proxy.afterCommit(isNext, arm);
   arm();
 }

@@ -1,7 +1,4 @@
-/**
- * The whole product on real servers, to be broken: a devstack, a target for hooks, and controllers as processes behind
- * fault proxies. Owns what is started; knows nothing of what a test makes of it.
- */
+/** The fixture of the chaos tests: a devstack, a hook server, and controller processes behind fault proxies. */
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -24,18 +21,18 @@ import { Game } from './workload.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const MAIN = 'cli/main.ts';
-/** Two processors and six servers: a controller takes its time to come up. */
-const READY_WITHIN_MS = 90_000;
-const STARTS = 3;
+/** A controller starts slowly when six servers share two CPUs. */
+const READY_TIMEOUT_MS = 90_000;
+const MAX_START_ATTEMPTS = 3;
 /**
- * After a kill the status comes after a heartbeat timeout, a start and a replay, on a busy machine minutes later. It counts for
- * rollouts that are still open when they are judged; of the others their own log is believed.
+ * After a kill, the next status write waits for a heartbeat timeout, a restart and a replay. That can take minutes on a
+ * busy machine. The lag applies only to open rollouts: finished ones are checked against their step log.
  */
 const STATUS_LAG_MS = 120_000;
 
 const execute = promisify(execFile);
 
-/** A controller that is started again whenever it dies, with the proxy that stands before its API server. */
+/** A supervised controller and the fault proxy between it and the API server. */
 export interface Operator {
   proxy: FaultProxy;
   controller: SupervisedController;
@@ -49,8 +46,8 @@ export class ChaosScene {
   readonly #connection: Connection;
   readonly #operators = new Set<Operator>();
   readonly #ended = new EndedRollouts();
-  readonly #firstPartitions = new Map<string, (atMs: number) => number | undefined>();
-  #games = 0;
+  readonly #partitionOverrides = new Map<string, (atMs: number) => number | undefined>();
+  #workloadCount = 0;
 
   private constructor(stack: Devstack, target: HookTarget, connection: Connection) {
     this.stack = stack;
@@ -64,9 +61,9 @@ export class ChaosScene {
     const [stack, target] = await Promise.all([startDevstack({ components }), HookTarget.open()]);
     target.answer('/age', () => ({ value: 20 }));
     const connection = await Connection.connect({ address: stack.env.TEMPORAL_ADDRESS });
-    const scene = new ChaosScene(stack, target, connection);
-    await scene.install(checkout);
-    return scene;
+    const fixture = new ChaosScene(stack, target, connection);
+    await fixture.install(checkout);
+    return fixture;
   }
 
   async install(checkout = ROOT): Promise<void> {
@@ -80,11 +77,11 @@ export class ChaosScene {
     await this.stack.stop();
   }
 
-  /** Starts a controller behind a proxy of its own. */
+  /** Starts a controller behind its own proxy. */
   async hire(checkout = ROOT): Promise<Operator> {
     const proxy = await startFaultProxy({ target: { kubeconfigPath: this.stack.kubeconfig } });
     const options = await this.#controllerOptions(proxy, checkout);
-    const operator = { proxy, controller: await superviseStart(options), readyUrl: options.readyUrl };
+    const operator = { proxy, controller: await startWithRetries(options), readyUrl: options.readyUrl };
     this.#operators.add(operator);
     return operator;
   }
@@ -104,25 +101,25 @@ export class ChaosScene {
       cwd: checkout,
       env: { ...this.stack.env, KUBECONFIG: proxy.kubeconfigPath },
       readyUrl: `http://${listen}/readyz`,
-      readyTimeoutMs: READY_WITHIN_MS,
+      readyTimeoutMs: READY_TIMEOUT_MS,
     };
   }
 
-  /** A workload in a namespace of its own, so that every write tells by its path whose it is. Not applied yet. */
+  /** Defines a workload without creating it. Each gets its own namespace, so a write's path identifies its workload. */
   game(variant: GameVariant = {}, label = 'game'): Game {
-    this.#games += 1;
-    return new Game(this, `${label}-${this.#games}`, variant);
+    this.#workloadCount += 1;
+    return new Game(this, `${label}-${this.#workloadCount}`, variant);
   }
 
-  /** A workload that was applied and of which every pod is up. */
+  /** Creates a workload and waits until all its pods are ready. */
   async startGame(variant: GameVariant, label: string): Promise<Game> {
-    const game = this.game(variant, label);
-    await game.create();
-    await game.isUp(1);
-    return game;
+    const workload = this.game(variant, label);
+    await workload.create();
+    await workload.isUp(1);
+    return workload;
   }
 
-  /** The real `temporal`, as a user types it. */
+  /** Runs the `temporal` CLI. */
   async temporal(...args: string[]): Promise<string> {
     const all = [...args, '--address', this.stack.env.TEMPORAL_ADDRESS ?? '', '--identity', TEST_IDENTITY];
     const env = childEnvironment(this.stack.env);
@@ -133,23 +130,26 @@ export class ChaosScene {
     return (await execute(this.stack.binaries.kubectl, ['--kubeconfig', this.stack.kubeconfig, ...args])).stdout;
   }
 
-  /** What a person knows better than the status, which a killed controller writes late: when the first pause was ended. */
+  /**
+   * Overrides the partition that the audit checker expects. The test has the exact time of the first resume, whereas a
+   * killed controller updates the status late.
+   */
   knowPartition(workload: string, partitionAt: (atMs: number) => number | undefined): void {
-    this.#firstPartitions.set(workload, partitionAt);
+    this.#partitionOverrides.set(workload, partitionAt);
   }
 
-  /** Every promise was kept at every write so far. @throws Error with the sentences of the broken ones. */
+  /** Checks every write so far against the invariants. @throws Error listing the violations. */
   async assertKept(): Promise<AuditResult['checked']> {
     const rollouts = await this.#ended.read(this.client);
-    const verdict = await checkAuditLog(this.stack.auditLogPath, {
+    const result = await checkAuditLog(this.stack.auditLogPath, {
       statusLagMs: STATUS_LAG_MS,
-      partitionOf: (at) => this.#firstPartitions.get(at.workload)?.(at.atMs) ?? findRolloutPartition(rollouts, at),
+      partitionOf: (at) => this.#partitionOverrides.get(at.workload)?.(at.atMs) ?? findRolloutPartition(rollouts, at),
     });
-    assertNoViolations(verdict);
-    return verdict.checked;
+    assertNoViolations(result);
+    return result.checked;
   }
 
-  /** Keeps a run's history for test/replay, where the environment asks for that. */
+  /** Saves a run's history for test/replay if EXPORT_HISTORIES is set. */
   async keepHistory(workflowId: string, name: string): Promise<void> {
     if (process.env.EXPORT_HISTORIES === undefined) return;
     const json = await this.temporal('workflow', 'show', '--workflow-id', workflowId, '--output', 'json');
@@ -157,37 +157,36 @@ export class ChaosScene {
   }
 }
 
-/** What a test file has on its hands: there from its first test on. */
+/** The state shared by a test file. The fields are set in `beforeAll`. */
 export interface StaffedScene {
   scene: ChaosScene;
   operator: Operator;
 }
 
-/** Opens a scene with one controller before the tests of the file that calls, and closes it after them. */
+/** Starts a fixture with one controller before the calling file's tests, and stops it after them. */
 export function staffScene(): StaffedScene {
-  const staffed: Partial<StaffedScene> = {};
+  const context: Partial<StaffedScene> = {};
   beforeAll(
     async () => {
-      const scene = await ChaosScene.open();
-      staffed.scene = scene;
-      staffed.operator = await scene.hire();
+      const fixture = await ChaosScene.open();
+      context.scene = fixture;
+      context.operator = await fixture.hire();
     },
-    STARTS * READY_WITHIN_MS + 120_000,
+    MAX_START_ATTEMPTS * READY_TIMEOUT_MS + 120_000,
   );
-  afterAll(() => staffed.scene?.close());
-  return staffed as StaffedScene;
+  afterAll(() => context.scene?.close());
+  return context as StaffedScene;
 }
 
-/** On a machine that is busy the first start may find servers too slow to answer; whoever runs it starts it again. */
-async function superviseStart(options: ControllerOptions): Promise<SupervisedController> {
-  for (let start = 1; ; start += 1) {
+/** Retries the initial start, which can fail on a busy machine if the servers respond too slowly. */
+async function startWithRetries(options: ControllerOptions): Promise<SupervisedController> {
+  for (let attempt = 1; ; attempt += 1) {
     try {
       return await superviseController(options);
     } catch (error) {
-      if (start === STARTS) throw error;
+      if (attempt === MAX_START_ATTEMPTS) throw error;
     }
   }
 }
 
-/** Is the write one of this game's? */
 export const isOf = ({ path }: WriteRecord, { namespace }: Game): boolean => path.includes(`/namespaces/${namespace}/`);

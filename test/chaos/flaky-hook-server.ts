@@ -1,19 +1,19 @@
 /**
- * A server that pods' hooks ask under fire: to each question of a pod it says no, then breaks, then says yes. Remembers who asked when over its
- * own restarts, which keep its port.
+ * An HTTP server for lifecycle hooks. For each hook and pod it returns a failing value, then an error, then passing
+ * values. The request log and the port survive a restart.
  */
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 export interface Question {
   atMs: number;
-  answer: 'no' | 'error' | 'yes';
+  answer: 'fail' | 'error' | 'pass';
 }
 
-const ANSWERS: readonly Question['answer'][] = ['no', 'error', 'yes'];
+const RESULTS: readonly Question['answer'][] = ['fail', 'error', 'pass'];
 
 export class StubbornHooks {
-  readonly #asked = new Map<string, Question[]>();
+  readonly #requests = new Map<string, Question[]>();
   #server: Server | undefined;
   #port = 0;
 
@@ -23,19 +23,19 @@ export class StubbornHooks {
     return hooks;
   }
 
-  /** What a template asks: the question by its name, for each pod apart. */
-  urlOf(question: string): string {
-    return `http://127.0.0.1:${this.#port}/${question}/{{ args.PodName }}`;
+  /** Returns the URL for a HookTemplate. Each hook and pod has its own path. */
+  urlOf(hookName: string): string {
+    return `http://127.0.0.1:${this.#port}/${hookName}/{{ args.PodName }}`;
   }
 
   async start(): Promise<void> {
-    const server = createServer(({ url = '/' }, response) => this.#answer(url.slice(1), response));
+    const server = createServer(({ url = '/' }, response) => this.#respond(url.slice(1), response));
     await new Promise<void>((resolve) => server.listen(this.#port, '127.0.0.1', resolve));
     this.#port = (server.address() as AddressInfo).port;
     this.#server = server;
   }
 
-  /** Whoever asks now is cut off; until it is started nobody is answered. */
+  /** Closes open connections and stops listening until `start` is called. */
   async stop(): Promise<void> {
     const server = this.#server;
     this.#server = undefined;
@@ -44,16 +44,17 @@ export class StubbornHooks {
     await new Promise((resolve) => server.close(resolve));
   }
 
-  questionsOf(question: string, pod: string): readonly Question[] {
-    return this.#asked.get(`${question}/${pod}`) ?? [];
+  questionsOf(hookName: string, pod: string): readonly Question[] {
+    return this.#requests.get(`${hookName}/${pod}`) ?? [];
   }
 
-  #answer(path: string, response: ServerResponse): void {
-    const questions = this.#asked.get(path) ?? [];
-    this.#asked.set(path, questions);
-    const answer = ANSWERS[questions.length] ?? 'yes';
-    questions.push({ atMs: Date.now(), answer });
-    if (answer === 'error') response.writeHead(500).end();
-    else response.setHeader('content-type', 'application/json').end(JSON.stringify({ age: answer === 'yes' ? 1 : 99 }));
+  #respond(path: string, response: ServerResponse): void {
+    const requests = this.#requests.get(path) ?? [];
+    this.#requests.set(path, requests);
+    const result = RESULTS[requests.length] ?? 'pass';
+    requests.push({ atMs: Date.now(), answer: result });
+    if (result === 'error') response.writeHead(500).end();
+    else
+      response.setHeader('content-type', 'application/json').end(JSON.stringify({ age: result === 'pass' ? 1 : 99 }));
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Issue 5: pods whose hooks first fail, then error, then succeed, updated while the controller is killed again and again and the
- * hooks' server is restarted: some are made anew and asked before, others are updated in place and asked before and after.
- * `HOLDFAST_CHAOS=full`: 200 and 40 pods, and 20 kills.
+ * Updates pods whose lifecycle hooks fail, then error, then succeed, while the controller is killed repeatedly and the
+ * hook server restarts. One workload recreates its pods and the other updates them in place.
+ * `HOLDFAST_CHAOS=full` uses 200 and 40 pods, and 20 kills.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { HOOK_RUN_TYPE_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
@@ -15,68 +15,71 @@ import { seeded } from './seeded.ts';
 import { type Game, restartsOf } from './workload.ts';
 
 const [REPLICAS, IN_PLACE, KILLS] = process.env.HOLDFAST_CHAOS === 'full' ? [200, 40, 20] : [30, 10, 5];
-/** Of the writes of the updates, one in so many is followed by a kill. */
+/** The average number of writes between two kills. */
 const WRITES_PER_KILL = ((REPLICAS + IN_PLACE) * 6) / KILLS;
-const PATIENCE_MS = 1_500_000;
-/** The server is away while every fourth new controller comes up. */
+const ROLLOUT_TIMEOUT_MS = 1_500_000;
+/** The hook server is down during every fourth controller restart. */
 const KILLS_PER_OUTAGE = 4;
 
 const chaos = staffScene();
-let hooks: StubbornHooks;
+let hookServer: StubbornHooks;
 beforeAll(async () => {
-  hooks = await StubbornHooks.open();
+  hookServer = await StubbornHooks.open();
 });
-afterAll(() => hooks?.stop());
+afterAll(() => hookServer?.stop());
 
-/** A poll: no number of failures or errors ends it. */
-const metricOf = (question: string) => ({
+/** A metric that polls until it succeeds, regardless of failures and errors. */
+const buildMetric = (hookName: string) => ({
   ...{ count: 0, interval: '1s', successfulLimit: 1, successCondition: 'asInt(result) < 30' },
-  provider: { web: { url: hooks.urlOf(question), jsonPath: '{$.age}' } },
+  provider: { web: { url: hookServer.urlOf(hookName), jsonPath: '{$.age}' } },
 });
 
-/** One at a time of ten, asked before each goes. */
-const startAnew = (): Promise<Game> => {
+/** A GameDeployment that recreates 10% of its pods at a time, with a pre-delete hook. */
+const startRecreating = (): Promise<Game> => {
   const strategy = { type: 'RollingUpdate' as const, maxUnavailable: '10%', canary: { steps: [] } };
-  return chaos.scene.startGame({ replicas: REPLICAS, gated: true, strategy, metric: metricOf('delete') }, 'stubborn');
+  return chaos.scene.startGame(
+    { replicas: REPLICAS, gated: true, strategy, metric: buildMetric('delete') },
+    'stubborn',
+  );
 };
 
-/** Of the other kind, two at a time of ten, asked before and after. */
+/** A GameStatefulSet that updates 20% of its pods at a time in place, with pre-update and post-update hooks. */
 const startInPlace = (): Promise<Game> => {
   const strategy = { maxUnavailable: '20%', canary: { steps: [] }, inPlaceUpdateStrategy: { gracePeriodSeconds: 0 } };
-  const around = { before: metricOf('before'), after: metricOf('after') };
-  const set = { kind: 'GameStatefulSet', podManagementPolicy: 'Parallel' } as const;
-  return chaos.scene.startGame({ ...set, replicas: IN_PLACE, strategy, around }, 'stubborn-set');
+  const inPlaceHooks = { before: buildMetric('before'), after: buildMetric('after') };
+  const statefulSet = { kind: 'GameStatefulSet', podManagementPolicy: 'Parallel' } as const;
+  return chaos.scene.startGame({ ...statefulSet, replicas: IN_PLACE, strategy, around: inPlaceHooks }, 'stubborn-set');
 };
 
-/** Kills after commits that chance chooses; with some of them the server of the hooks goes away for as long. */
-function killAtRandom(games: readonly Game[]): { kills: number; outages: number } {
-  const isChosen = seeded(games[0]!.namespace, 1 / WRITES_PER_KILL);
+/** Kills the controller after randomly chosen commits. Some kills also stop the hook server. */
+function killAtRandom(workloads: readonly Game[]): { kills: number; outages: number } {
+  const isChosen = seeded(workloads[0]!.namespace, 1 / WRITES_PER_KILL);
   const { operator } = chaos;
   const count = { kills: 0, outages: 0 };
   const arm = () =>
     operator.proxy.afterCommit(
-      (write) => games.some((game) => isOf(write, game)) && isChosen(),
+      (write) => workloads.some((workload) => isOf(write, workload)) && isChosen(),
       async () => {
         count.kills += 1;
         const isOutage = count.kills % KILLS_PER_OUTAGE === 1;
         if (isOutage) {
           count.outages += 1;
-          await hooks.stop();
+          await hookServer.stop();
         }
         if (count.kills < KILLS) arm();
         await operator.controller.current.kill();
-        if (isOutage) await comeBack();
+        if (isOutage) await restartHookServer();
       },
     );
   arm();
   return count;
 }
 
-/** Only when the next controller runs: it is to find nobody there. */
-async function comeBack(): Promise<void> {
+/** Waits for the new controller first, so that it starts while the hook server is down. */
+async function restartHookServer(): Promise<void> {
   const isReady = async () => (await fetch(chaos.operator.readyUrl)).ok || Promise.reject(new Error('not ready'));
   await eventually('the next controller is ready', isReady, { timeoutMs: 120_000 });
-  await hooks.start();
+  await hookServer.start();
 }
 
 const writesOf = async ({ namespace }: Game): Promise<CommittedWrite[]> =>
@@ -88,48 +91,58 @@ function isRunOf({ resource, event }: CommittedWrite, pod: Pod, type: string): b
   return resource.startsWith('hookruns') && isOfPod;
 }
 
-/** When the success that was used was there to be read, and how many runs were made for the pod. */
-function storyOf(writes: readonly CommittedWrite[], pod: Pod, type: string): { runs: string[]; passedAtMs: number } {
+/** Returns the HookRuns created for the pod, and the time at which the first success became readable. */
+function getHookHistory(
+  writes: readonly CommittedWrite[],
+  pod: Pod,
+  type: string,
+): { runs: string[]; passedAtMs: number } {
   const own = writes.filter((write) => isRunOf(write, pod, type));
   const created = own.filter(({ event, resource }) => resource === 'hookruns' && event.verb === 'create');
   const passed = own.find(({ event }) => (event.responseObject?.status as HookRun['status'])?.phase === 'Successful');
   return { runs: created.map(({ key }) => key), passedAtMs: passed?.respondedMs ?? Number.NaN };
 }
 
-/** Each pod was asked until it said yes, and nobody asked again after that. */
-function assertAskedInFull(
+/** Asserts that each pod's hook was called until it passed, and never after that. */
+function assertPolledUntilSuccess(
   writes: readonly CommittedWrite[],
   pods: readonly Pod[],
-  question: string,
+  hookName: string,
   type: string,
 ): void {
   for (const pod of pods) {
     const { name } = pod.metadata;
-    const { runs, passedAtMs } = storyOf(writes, pod, type);
-    const questions = hooks.questionsOf(question, name);
-    const late = questions.filter(({ atMs }) => atMs > passedAtMs);
-    expect({ name, question, runs, late }).toEqual({ name, question, runs: [...new Set(runs)], late: [] });
-    expect(questions.map(({ answer }) => answer).slice(0, 3)).toEqual(['no', 'error', 'yes']);
+    const { runs, passedAtMs } = getHookHistory(writes, pod, type);
+    const requests = hookServer.questionsOf(hookName, name);
+    const late = requests.filter(({ atMs }) => atMs > passedAtMs);
+    expect({ name, question: hookName, runs, late }).toEqual({
+      name,
+      question: hookName,
+      runs: [...new Set(runs)],
+      late: [],
+    });
+    expect(requests.map(({ answer }) => answer).slice(0, 3)).toEqual(['fail', 'error', 'pass']);
   }
 }
 
-test(`${REPLICAS} and ${IN_PLACE} pods with hooks that fail, err and succeed`, async () => {
-  const [anew, inPlace] = await Promise.all([startAnew(), startInPlace()]);
-  const [before, kept] = [await anew.pods(), await inPlace.pods()];
-  const count = killAtRandom([anew, inPlace]);
-  await Promise.all([anew.setImage(2), inPlace.setImage(2)]);
-  for (const game of [anew, inPlace]) expect((await game.result(PATIENCE_MS)).outcome).toBe('Completed');
+test(`recreates ${REPLICAS} pods and updates ${IN_PLACE} in place despite flaky hooks and controller kills`, async () => {
+  const [recreating, inPlace] = await Promise.all([startRecreating(), startInPlace()]);
+  const [before, kept] = [await recreating.pods(), await inPlace.pods()];
+  const count = killAtRandom([recreating, inPlace]);
+  await Promise.all([recreating.setImage(2), inPlace.setImage(2)]);
+  for (const workload of [recreating, inPlace])
+    expect((await workload.result(ROLLOUT_TIMEOUT_MS)).outcome).toBe('Completed');
   const old = new Set(before.map(({ metadata }) => metadata.uid));
-  expect((await anew.isUp(2)).filter(({ metadata }) => old.has(metadata.uid))).toEqual([]);
+  expect((await recreating.isUp(2)).filter(({ metadata }) => old.has(metadata.uid))).toEqual([]);
   expect(restartsOf(await inPlace.isUp(2))).toEqual(kept.map(() => 1));
   expect(count.kills).toBe(KILLS);
   expect(count.outages).toBeGreaterThan(0);
-  // No pod went or was changed before its own hook had succeeded for its own attempt, and none was asked too early or twice.
-  const judged = await chaos.scene.assertKept();
-  expect(judged.disruptions).toBeGreaterThanOrEqual(REPLICAS + IN_PLACE);
-  expect(judged.hookRuns).toBeGreaterThanOrEqual(REPLICAS + 2 * IN_PLACE);
-  await chaos.scene.keepHistory(anew.workloadId, 'workload-hooks-killed');
-  assertAskedInFull(await writesOf(anew), before, 'delete', 'pre-delete-step');
-  assertAskedInFull(await writesOf(inPlace), kept, 'before', 'pre-inplace-step');
-  assertAskedInFull(await writesOf(inPlace), kept, 'after', 'post-inplace-step');
+  // No pod was deleted or updated before its hook succeeded for that attempt. No hook ran too early or twice.
+  const checked = await chaos.scene.assertKept();
+  expect(checked.disruptions).toBeGreaterThanOrEqual(REPLICAS + IN_PLACE);
+  expect(checked.hookRuns).toBeGreaterThanOrEqual(REPLICAS + 2 * IN_PLACE);
+  await chaos.scene.keepHistory(recreating.workloadId, 'workload-hooks-killed');
+  assertPolledUntilSuccess(await writesOf(recreating), before, 'delete', 'pre-delete-step');
+  assertPolledUntilSuccess(await writesOf(inPlace), kept, 'before', 'pre-inplace-step');
+  assertPolledUntilSuccess(await writesOf(inPlace), kept, 'after', 'post-inplace-step');
 }, 1_800_000);

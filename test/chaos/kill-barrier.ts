@@ -1,37 +1,37 @@
 /**
- * One kill for many kill points: each game is stopped right after its n-th write is committed and before that is answered,
- * and waits there with all its later writes until the others have come to their points; then the controller dies once.
+ * Tests many kill points with one kill. The proxy blocks each workload after its n-th write commits, before the
+ * response, and holds its later writes. The controller is killed once all workloads are blocked, or after a timeout.
  */
 import type { WriteRecord } from '../support/faults/write-faults.ts';
 import { isOf, type Operator } from './fixture.ts';
 import type { Game } from './workload.ts';
 
-/** The client gives up on a write after 12 s; by then it must be dead. */
+/** The controller must be killed before its 12 s write timeout expires. */
 const WAIT_FOR_OTHERS_MS = 8_000;
-/** Later writes of a stopped game that may be under way at once. */
-const LATER_WRITES = 12;
+/** The maximum number of further writes that a blocked workload can have in flight. */
+const MAX_IN_FLIGHT_WRITES = 12;
 
 export interface KillPoint {
   game: Game;
-  /** Counts the commits of this game from now on. */
+  /** The commit to kill after, counted for this workload from the creation of the barrier. */
   n: number;
 }
 
 export class KillBarrier {
   readonly #operator: Operator;
   readonly #hit: { point: KillPoint; write: WriteRecord }[] = [];
-  readonly #armed: number;
-  #dying: Promise<void> | undefined;
+  readonly #pointCount: number;
+  #pendingKill: Promise<void> | undefined;
   #kills = 0;
-  readonly #everybodyIsHere = Promise.withResolvers<void>();
+  readonly #allReached = Promise.withResolvers<void>();
 
   constructor(operator: Operator, points: readonly KillPoint[]) {
     this.#operator = operator;
-    this.#armed = points.length;
+    this.#pointCount = points.length;
     for (const point of points) this.#arm(point);
   }
 
-  /** The kill points that were come to. */
+  /** The kill points that were reached. */
   get hit(): readonly { point: KillPoint; write: WriteRecord }[] {
     return this.#hit;
   }
@@ -43,17 +43,17 @@ export class KillBarrier {
   #arm(point: KillPoint): void {
     let commits = 0;
     const isNth = (write: WriteRecord) => isOf(write, point.game) && ++commits === point.n;
-    this.#operator.proxy.afterCommit(isNth, (write) => this.#stop(point, write));
+    this.#operator.proxy.afterCommit(isNth, (write) => this.#block(point, write));
   }
 
-  async #stop(point: KillPoint, write: WriteRecord): Promise<void> {
+  async #block(point: KillPoint, write: WriteRecord): Promise<void> {
     this.#hit.push({ point, write });
     const isLater = (other: WriteRecord) => other !== write && isOf(other, point.game);
-    const later = Array.from({ length: LATER_WRITES }, () => this.#operator.proxy.holdWrite(isLater));
-    if (this.#hit.length === this.#armed) this.#everybodyIsHere.resolve();
-    this.#dying ??= this.#kill();
-    await this.#dying;
-    // Of half of the games what was on the wire reaches the API server after the death, of half it is lost.
+    const later = Array.from({ length: MAX_IN_FLIGHT_WRITES }, () => this.#operator.proxy.holdWrite(isLater));
+    if (this.#hit.length === this.#pointCount) this.#allReached.resolve();
+    this.#pendingKill ??= this.#kill();
+    await this.#pendingKill;
+    // In-flight writes reach the API server after the kill for half of the workloads, and are lost for the rest.
     const isLost = point.n % 2 === 1;
     for (const held of later) {
       if (isLost && held.write !== undefined) held.discard();
@@ -62,12 +62,12 @@ export class KillBarrier {
   }
 
   async #kill(): Promise<void> {
-    const late = Promise.withResolvers<void>();
-    const timer = setTimeout(late.resolve, WAIT_FOR_OTHERS_MS);
-    await Promise.race([late.promise, this.#everybodyIsHere.promise]);
+    const timeout = Promise.withResolvers<void>();
+    const timer = setTimeout(timeout.resolve, WAIT_FOR_OTHERS_MS);
+    await Promise.race([timeout.promise, this.#allReached.promise]);
     clearTimeout(timer);
     this.#kills += 1;
     await this.#operator.controller.current.kill();
-    this.#dying = undefined;
+    this.#pendingKill = undefined;
   }
 }

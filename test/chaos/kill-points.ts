@@ -1,88 +1,99 @@
-/** Games of which each is killed after another one of its writes, many by one kill; asserts which of the numbers were come to. */
+/**
+ * Runs scenarios on many workloads at once, each with a different kill point, and asserts which points were reached.
+ */
 import { createHash } from 'node:crypto';
 import { expect } from 'vitest';
 import { isOf, type StaffedScene } from './fixture.ts';
-import { KillBarrier } from './kill-barrier.ts';
+import { KillBarrier, type KillPoint } from './kill-barrier.ts';
 import type { GameVariant } from './manifests.ts';
 import type { Game } from './workload.ts';
 
-/** Something that is done to a game of one shape, and how many writes that takes. */
-export interface Deed {
-  what: string;
-  variant: GameVariant;
-  /** Changes it and sees it through. */
-  act: (game: Game) => Promise<unknown>;
-  /** Pods that are taken from it at least. */
-  takes: number;
-  /** How many writes of its status it makes depends on its pace: `sure` ones it makes always, `beyond` ones never. */
+/** Bounds on the number of writes in a scenario. The number of status writes depends on timing. */
+export interface WriteBounds {
+  /** Every run commits at least this many writes. */
   sure: number;
+  /** Every run commits fewer writes than this. */
   beyond: number;
 }
 
-/** A deed that is killed after its n-th write. */
+/** An action on a workload variant. */
+export interface Deed extends WriteBounds {
+  what: string;
+  variant: GameVariant;
+  /** Changes the workload and waits for the result. */
+  act: (workload: Game) => Promise<unknown>;
+  /** The minimum number of pods that the action disrupts. */
+  takes: number;
+}
+
+/** A scenario in which the controller is killed after the n-th write. */
 export interface Killed extends Deed {
   n: number;
 }
 
-export const killedAt = (deed: Deed, numbers: readonly number[]): Killed[] => numbers.map((n) => ({ ...deed, n }));
+export const killedAt = (scenario: Deed, numbers: readonly number[]): Killed[] =>
+  numbers.map((n) => ({ ...scenario, n }));
 
-/** Every number of each, so far that the last one is beyond the end. */
-export const killedAtAll = (deeds: readonly Deed[]): Killed[] =>
-  deeds.flatMap((deed) =>
+/** Returns a case for every write of every scenario. The last case of each lies past its final write. */
+export const killedAtAll = (scenarios: readonly Deed[]): Killed[] =>
+  scenarios.flatMap((scenario) =>
     killedAt(
-      deed,
-      Array.from({ length: deed.beyond }, (_, index) => index + 1),
+      scenario,
+      Array.from({ length: scenario.beyond }, (_, index) => index + 1),
     ),
   );
 
-/** As many as a controller that comes back has replayed within a task's ten seconds. */
-const BATCH = 18;
+/** The number of workloads that a restarted controller can replay within the 10 s workflow task timeout. */
+const BATCH_SIZE = 18;
 
-export function inBatches(killed: readonly Killed[]): { title: string; killed: readonly Killed[] }[] {
-  const starts = Array.from({ length: Math.ceil(killed.length / BATCH) }, (_, index) => index * BATCH);
+export function inBatches(cases: readonly Killed[]): { title: string; cases: readonly Killed[] }[] {
+  const starts = Array.from({ length: Math.ceil(cases.length / BATCH_SIZE) }, (_, index) => index * BATCH_SIZE);
   return starts.map((start) => {
-    const batch = killed.slice(start, start + BATCH);
-    return { title: sayNumbers(batch), killed: batch };
+    const batch = cases.slice(start, start + BATCH_SIZE);
+    return { title: formatKillPoints(batch), cases: batch };
   });
 }
 
-/** Kills all of them, sees them through, has every write judged; each number that is surely there must have been come to. */
-export async function killAll(chaos: StaffedScene, killed: readonly Killed[]): Promise<void> {
+/** Runs the cases concurrently and checks the invariants. Every kill point up to `minWrites` must be reached. */
+export async function killAll(chaos: StaffedScene, cases: readonly Killed[]): Promise<void> {
   const startedAt = performance.now();
-  const games = await Promise.all(killed.map(({ variant }) => chaos.scene.startGame(variant, 'set')));
+  const workloads = await Promise.all(cases.map(({ variant }) => chaos.scene.startGame(variant, 'set')));
   chaos.operator.proxy.reset();
-  const points = games.map((game, index) => ({ game, n: killed[index]!.n }));
+  const points = workloads.map((workload, index): KillPoint => ({ game: workload, n: cases[index]!.n }));
   const barrier = new KillBarrier(chaos.operator, points);
-  await Promise.all(games.map((game, index) => killed[index]!.act(game)));
-  const judged = await chaos.scene.assertKept();
+  await Promise.all(workloads.map((workload, index) => cases[index]!.act(workload)));
+  const checked = await chaos.scene.assertKept();
   const indexes = new Set(barrier.hit.map(({ point }) => points.indexOf(point)));
-  const hit = killed.filter((_, index) => indexes.has(index));
+  const hit = cases.filter((_, index) => indexes.has(index));
   const seconds = Math.round((performance.now() - startedAt) / 1000);
   console.log(
-    `${seconds} s, ${barrier.kills} kills, killed after ${sayNumbers(hit)}; judged ${JSON.stringify(judged)}`,
+    `${seconds} s, ${barrier.kills} kills, killed after ${formatKillPoints(hit)}; checked ${JSON.stringify(checked)}`,
   );
-  console.log(`writes of each: ${games.map((game) => writesOf(chaos, game)).join(' ')}`);
-  expect(judged.disruptions).toBeGreaterThanOrEqual(killed.reduce((sum, { takes }) => sum + takes, 0));
-  expect(sayNumbers(killed.filter((each) => each.n <= each.sure && !hit.includes(each))), 'never come to').toBe('');
-  expect(sayNumbers(hit.filter(({ n, beyond }) => n >= beyond)), 'there are more writes than numbers').toBe('');
-  await Promise.all(games.map((game) => game.retire()));
+  console.log(`writes per workload: ${workloads.map((workload) => countCommits(chaos, workload)).join(' ')}`);
+  expect(checked.disruptions).toBeGreaterThanOrEqual(cases.reduce((sum, { takes }) => sum + takes, 0));
+  expect(
+    formatKillPoints(cases.filter((each) => each.n <= each.sure && !hit.includes(each))),
+    'kill points not reached',
+  ).toBe('');
+  expect(formatKillPoints(hit.filter(({ n, beyond }) => n >= beyond)), 'more writes than kill points').toBe('');
+  await Promise.all(workloads.map((workload) => workload.retire()));
 }
 
-const writesOf = ({ operator: { proxy } }: StaffedScene, game: Game): number =>
-  proxy.writes.filter((write) => isOf(write, game) && write.commit !== undefined).length;
+const countCommits = ({ operator: { proxy } }: StaffedScene, workload: Game): number =>
+  proxy.writes.filter((write) => isOf(write, workload) && write.commit !== undefined).length;
 
-/** The numbers of each deed, in order. */
-function sayNumbers(killed: readonly Killed[]): string {
-  const numbers = Map.groupBy(killed, ({ what }) => what);
-  const says = [...numbers].map(([what, of]) => `${what} ${of.map(({ n }) => n).sort((a, b) => a - b)}`);
-  return says.join('; ');
+/** Lists the sorted write numbers of each scenario. */
+function formatKillPoints(cases: readonly Killed[]): string {
+  const numbers = Map.groupBy(cases, ({ what }) => what);
+  const parts = [...numbers].map(([what, group]) => `${what} ${group.map(({ n }) => n).sort((a, b) => a - b)}`);
+  return parts.join('; ');
 }
 
-/** One number of each of `count` equal parts of the numbers up to `last`; the same seed chooses the same ones. */
+/** Splits 1..`last` into `count` equal ranges and picks one number from each, determined by the seed. */
 export function spread(seed: string, last: number, count: number): number[] {
   const startOf = (part: number) => Math.floor((part * last) / count);
   return Array.from({ length: count }, (_, part) => {
-    const chance = createHash('sha256').update(`${seed}/${part}`).digest().readUInt32BE(0) / 2 ** 32;
-    return 1 + startOf(part) + Math.floor(chance * (startOf(part + 1) - startOf(part)));
+    const fraction = createHash('sha256').update(`${seed}/${part}`).digest().readUInt32BE(0) / 2 ** 32;
+    return 1 + startOf(part) + Math.floor(fraction * (startOf(part + 1) - startOf(part)));
   });
 }

@@ -1,4 +1,4 @@
-/** What a game is made of: a workload of either kind in one vocabulary, and the hook that its steps and gates ask. */
+/** Builds a workload of either kind from the same options, and the HookTemplates that it references. */
 import { API_VERSION } from '../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../crds/game-deployment.ts';
 import type { GameStatefulSetSpec } from '../../crds/game-stateful-set.ts';
@@ -7,21 +7,21 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 export type Strategy = NonNullable<GameDeploymentSpec['updateStrategy']>;
 
 export interface GameVariant {
-  /** GameDeployment where absent. */
+  /** Defaults to GameDeployment. */
   kind?: GameWorkload['kind'];
-  /** Of a GameStatefulSet. */
+  /** GameStatefulSet only. */
   podManagementPolicy?: GameStatefulSetSpec['podManagementPolicy'];
   replicas?: number;
-  /** Changes to the strategy of `test/integration/game-deployment/inputs/gamedeployment.yaml`, shortened; of both kinds in the words of that one. */
+  /** Overrides for `DEFAULT_STRATEGY`, in the GameDeployment format for both kinds. */
   strategy?: Partial<Strategy>;
-  /** Every pod asks a hook before it is deleted or changed. */
+  /** Adds a pre-delete hook, which runs before a pod is deleted or updated. */
   gated?: boolean;
-  /** What the hook asks, in place of the one below. */
+  /** Overrides for the metric of the `test` HookTemplate. */
   metric?: object;
-  /** What two more hooks ask, before a pod is updated in place and after that. */
+  /** Adds hooks before and after an in-place update, with these metric overrides. */
   around?: { before: object; after: object };
   podAnnotations?: Record<string, string>;
-  /** Of the workload itself. */
+  /** Annotations on the workload itself. */
   annotations?: Record<string, string>;
 }
 
@@ -29,8 +29,8 @@ export const NAME = 'lobby';
 export const REPLICAS = 5;
 export const FIRST_PARTITION = 3;
 
-/** partition 3, a person, partition 1, two seconds, a hook, done. */
-const STRATEGY: Strategy = {
+/** A shortened version of the strategy in `test/integration/game-deployment/inputs/gamedeployment.yaml`. */
+const DEFAULT_STRATEGY: Strategy = {
   type: 'InplaceUpdate',
   maxUnavailable: 2,
   inPlaceUpdateStrategy: { gracePeriodSeconds: 1 },
@@ -54,14 +54,14 @@ export function gameManifest(namespace: string, variant: GameVariant): object {
     metadata: { name: NAME, namespace, annotations },
     spec: {
       replicas,
-      // With one a rollout hears of progress, which is one message more that may be lost or come twice.
+      // A deadline enables progress signals to the rollout: one more message that can be lost or duplicated.
       progressDeadlineSeconds: 60,
       selector: { matchLabels: labels },
       template: {
         metadata: { labels, annotations: podAnnotations },
         spec: { nodeName: 'node-1', containers: [{ name: 'game', image: 'game:1' }] },
       },
-      ...(kind === 'GameStatefulSet' ? partOfSet(variant) : { updateStrategy: strategyOf(variant) }),
+      ...(kind === 'GameStatefulSet' ? buildStatefulSetFields(variant) : { updateStrategy: strategyOf(variant) }),
       ...(gated ? { preDeleteUpdateStrategy: hookOf('test') } : {}),
       ...(around ? { preInplaceUpdateStrategy: hookOf('before'), postInplaceUpdateStrategy: hookOf('after') } : {}),
     },
@@ -70,10 +70,10 @@ export function gameManifest(namespace: string, variant: GameVariant): object {
 
 const hookOf = (templateName: string) => ({ hook: { templateName } });
 
-const strategyOf = ({ strategy }: GameVariant): Strategy => ({ ...STRATEGY, ...strategy });
+const strategyOf = ({ strategy }: GameVariant): Strategy => ({ ...DEFAULT_STRATEGY, ...strategy });
 
-/** The numbers have a place of their own there. */
-function partOfSet(variant: GameVariant): Partial<GameStatefulSetSpec> {
+/** A GameStatefulSet nests its limits under `rollingUpdate`. */
+function buildStatefulSetFields(variant: GameVariant): Partial<GameStatefulSetSpec> {
   const { maxUnavailable, maxSurge, partition, ...updateStrategy } = strategyOf(variant);
   return {
     serviceName: NAME,
@@ -82,13 +82,20 @@ function partOfSet(variant: GameVariant): Partial<GameStatefulSetSpec> {
   };
 }
 
-/** `test` asks once, and is content with less than 30; those around updates are there where somebody asks for them. */
+/**
+ * Builds the `test` template, plus `before` and `after` if the variant has in-place hooks. By default each takes one
+ * measurement and passes if the value is below 30.
+ */
 export function hookTemplates(namespace: string, origin: string, { metric, around }: GameVariant): object[] {
-  const asked = { ...(around ?? {}), test: metric ?? {} };
-  return Object.entries(asked).map(([name, changes]) => hookTemplate(namespace, name, { origin, changes }));
+  const metrics = { ...(around ?? {}), test: metric ?? {} };
+  return Object.entries(metrics).map(([name, changes]) => buildHookTemplate(namespace, name, { origin, changes }));
 }
 
-const hookTemplate = (namespace: string, name: string, { origin, changes }: { origin: string; changes: object }) => ({
+const buildHookTemplate = (
+  namespace: string,
+  name: string,
+  { origin, changes }: { origin: string; changes: object },
+) => ({
   apiVersion: API_VERSION,
   kind: 'HookTemplate',
   metadata: { name, namespace },

@@ -1,34 +1,35 @@
-/** Whatever people do to workloads at random, on real servers and with a controller that dies: in the end each pod serves what was asked for last. */
+/** Randomized fault test on real servers: after random user actions and controller kills, pods match the final spec. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { GameScene } from '../integration/game-deployment/fixture.ts';
 import { checkAuditLog } from '../support/audit/checker.ts';
 import { BadDay } from './random-faults.ts';
 
-/** HOLDFAST_BAD_DAYS=<from>-<to> plays others. */
-const [FROM = 1, TO = 8] = (process.env.HOLDFAST_BAD_DAYS ?? '').split('-').filter(Boolean).map(Number);
+/** Set HOLDFAST_FAULT_SEEDS=<from>-<to> to run other seeds. */
+const [FROM = 1, TO = 8] = (process.env.HOLDFAST_FAULT_SEEDS ?? '').split('-').filter(Boolean).map(Number);
 const SEEDS = Array.from({ length: TO - FROM + 1 }, (_, index) => FROM + index);
 
 vi.setConfig({ maxConcurrency: 12, testTimeout: 600_000 });
 
-let scene: GameScene;
+let fixture: GameScene;
 beforeAll(async () => {
-  scene = await GameScene.open();
+  fixture = await GameScene.open();
 });
-afterAll(() => scene?.close());
+afterAll(() => fixture?.close());
 
-it.concurrent.each(SEEDS)('bad day %i', async (seed) => {
-  const day = await BadDay.begin(scene, seed);
+it.concurrent.each(SEEDS)('converges after random faults, seed %i', async (seed) => {
+  const scenario = await BadDay.begin(fixture, seed);
   try {
-    await day.live();
-    await day.end();
+    await scenario.live();
+    await scenario.end();
   } catch (cause) {
-    throw new Error(`${(cause as Error).message}\n${day.diary}`, { cause });
+    throw new Error(`${(cause as Error).message}\n${scenario.diary}`, { cause });
   }
 });
 
-it('no write of ours on these days broke a promise', async () => {
-  const { violations } = await checkAuditLog(scene.stack.auditLogPath, { commands: scene.words });
-  // A judge hears of steps by the status, and a controller that dies writes none: partitions are judged by test/model/scenarios/random-scripts.test.ts.
-  const known = violations.filter(({ invariant }) => invariant !== 'partition');
-  expect(known.map(({ message }) => message)).toEqual([]);
+it('no controller write in these runs violated an invariant', async () => {
+  const { violations } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.words });
+  // The checker reads the current step from the status, which a killed controller does not write. Partitions are
+  // checked in test/model/scenarios/random-scripts.test.ts instead.
+  const relevant = violations.filter(({ invariant }) => invariant !== 'partition');
+  expect(relevant.map(({ message }) => message)).toEqual([]);
 });

@@ -1,6 +1,6 @@
 /**
- * One bad day of a workload on real servers: what people do to it by chance, on top of each other, until they make up their minds.
- * test/model/scenarios/random-script.ts is the same for the planner alone, thousands of times.
+ * Applies random, overlapping user actions and faults to a workload on real servers, followed by a final spec.
+ * test/model/scenarios/random-script.ts does the same for the planner alone, thousands of times.
  */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -20,96 +20,101 @@ import { HOOKS, MAX_REPLICAS, TYPES, USER_COMMANDS } from '../model/scenarios/ra
 import { eventually } from '../support/eventually.ts';
 
 const NAME = 'lobby';
-const ACTS = 8;
-/** Whoever comes last waits while others still kill the controller. */
-const PATIENCE_MS = 360_000;
-/** Looks between two acts, at most: five a second. */
-const MOST_LOOKS = 40;
-/** No pod of it ever starts. */
-const BROKEN = 'game:404';
+const ACTION_COUNT = 8;
+/** Long, because concurrent scenarios may still be killing the controller. */
+const CONVERGENCE_TIMEOUT_MS = 360_000;
+/** The maximum delay between two actions, in polls. There are five polls per second. */
+const MAX_DELAY_POLLS = 40;
+/** Pods with this image never start. */
+const BROKEN_IMAGE = 'game:404';
 
 export class BadDay {
   readonly #random: Random;
-  readonly #isSet: boolean;
-  readonly #scene: GameScene;
-  readonly #space: GameNamespace<GameWorkload>;
-  readonly #did: string[] = [];
+  readonly #isStatefulSet: boolean;
+  readonly #fixture: GameScene;
+  readonly #namespace: GameNamespace<GameWorkload>;
+  readonly #entries: string[] = [];
 
-  private constructor(scene: GameScene, space: GameNamespace<GameWorkload>, random: Random, isSet: boolean) {
-    this.#scene = scene;
-    this.#space = space;
+  private constructor(
+    fixture: GameScene,
+    namespace: GameNamespace<GameWorkload>,
+    random: Random,
+    isStatefulSet: boolean,
+  ) {
+    this.#fixture = fixture;
+    this.#namespace = namespace;
     this.#random = random;
-    this.#isSet = isSet;
+    this.#isStatefulSet = isStatefulSet;
   }
 
-  static async begin(scene: GameScene, seed: number): Promise<BadDay> {
-    const isSet = seed % 2 === 1;
-    const namespace = await scene.namespace(`bad-day-${seed}`);
-    const space = (isSet ? namespace.sets : namespace) as GameNamespace<GameWorkload>;
-    const day = new BadDay(scene, space, new Random(seed), isSet);
-    await day.#create();
-    return day;
+  static async begin(fixture: GameScene, seed: number): Promise<BadDay> {
+    const isStatefulSet = seed % 2 === 1;
+    const created = await fixture.namespace(`faults-${seed}`);
+    const namespace = (isStatefulSet ? created.sets : created) as GameNamespace<GameWorkload>;
+    const scenario = new BadDay(fixture, namespace, new Random(seed), isStatefulSet);
+    await scenario.#create();
+    return scenario;
   }
 
-  /** All that was done, for who has to find out what went wrong. */
+  /** All actions so far, for debugging a failure. */
   get diary(): string {
-    return this.#did.join('\n');
+    return this.#entries.join('\n');
   }
 
   async live(): Promise<void> {
-    for (let act = 0; act < ACTS; act += 1) {
-      await this.#act();
-      await this.#someTime();
+    for (let index = 0; index < ACTION_COUNT; index += 1) {
+      await this.#runRandomAction();
+      await this.#waitRandomDelay();
     }
   }
 
-  /** One more edit says what is wanted, hooks answer well, and every pod serves that. */
+  /** Makes the hooks pass, applies the final spec, and waits until every pod matches it. */
   async end(): Promise<void> {
-    this.#answerHooks(() => 10);
+    this.#setHookResponse(() => 10);
     const replicas = 1 + this.#random.below(MAX_REPLICAS - 1);
     const rollingUpdate = { partition: null, maxSurge: null, maxUnavailable: 1 };
-    const budgets = this.#isSet ? { rollingUpdate } : rollingUpdate;
-    const updateStrategy = { type: 'InplaceUpdate', paused: false, canary: null, ...budgets };
+    const limits = this.#isStatefulSet ? { rollingUpdate } : rollingUpdate;
+    const updateStrategy = { type: 'InplaceUpdate', paused: false, canary: null, ...limits };
     await this.#edit({ replicas, updateStrategy, ...this.#template('game:9') });
-    await this.#say('retry');
-    await eventually(`${this.#space.name} serves what was asked for last`, () => this.#served('game:9'), {
-      ...{ timeoutMs: PATIENCE_MS, intervalMs: 500 },
-      until: (served) => served === `Ready with ${replicas} of ${replicas} pods`,
+    await this.#sendCommand('retry');
+    await eventually(`${this.#namespace.name} converges to the final spec`, () => this.#describeState('game:9'), {
+      ...{ timeoutMs: CONVERGENCE_TIMEOUT_MS, intervalMs: 500 },
+      until: (state) => state === `Ready with ${replicas} of ${replicas} pods`,
     });
   }
 
-  async #served(image: string): Promise<string> {
-    const workload = await this.#space.workload(NAME);
-    const pods = await this.#space.pods();
+  async #describeState(image: string): Promise<string> {
+    const workload = await this.#namespace.workload(NAME);
+    const pods = await this.#namespace.pods();
     const isReady = isCurrent(workload) && isTrue(workload, 'Ready');
     const updated = pods.filter((pod) => imageOf(pod) === image);
-    const said = isReady ? 'Ready' : conditionOf(workload, 'Ready')?.message;
-    return `${said} with ${updated.length} of ${pods.length} pods`;
+    const readiness = isReady ? 'Ready' : conditionOf(workload, 'Ready')?.message;
+    return `${readiness} with ${updated.length} of ${pods.length} pods`;
   }
 
   async #create(): Promise<void> {
     const random = this.#random;
-    const path = `/${this.#space.name}`;
-    this.#answerHooks((question) => (question % 3 === 0 ? 99 : 10));
-    await this.#space.apply(hookTemplate('asked', this.#scene.target.origin + path));
-    const hooks = random.chance(0.4) ? HOOKS.filter(() => random.chance(0.5)).map((name) => [name, hook('asked')]) : [];
-    const given = { replicas: 1 + random.below(MAX_REPLICAS - 1), ...Object.fromEntries(hooks) };
+    const path = `/${this.#namespace.name}`;
+    this.#setHookResponse((requestNumber) => (requestNumber % 3 === 0 ? 99 : 10));
+    await this.#namespace.apply(hookTemplate('check', this.#fixture.target.origin + path));
+    const hooks = random.chance(0.4) ? HOOKS.filter(() => random.chance(0.5)).map((name) => [name, hook('check')]) : [];
+    const spec = { replicas: 1 + random.below(MAX_REPLICAS - 1), ...Object.fromEntries(hooks) };
     const podManagementPolicy = random.pick(['OrderedReady', 'Parallel'] as const);
-    const manifest = this.#isSet
-      ? gameStatefulSet(NAME, { ...given, podManagementPolicy, updateStrategy: this.#strategy() })
-      : gameDeployment(NAME, { ...given, updateStrategy: this.#strategy() });
-    this.#did.push(JSON.stringify(manifest.spec));
-    await this.#space.apply(manifest);
+    const manifest = this.#isStatefulSet
+      ? gameStatefulSet(NAME, { ...spec, podManagementPolicy, updateStrategy: this.#randomStrategy() })
+      : gameDeployment(NAME, { ...spec, updateStrategy: this.#randomStrategy() });
+    this.#entries.push(JSON.stringify(manifest.spec));
+    await this.#namespace.apply(manifest);
   }
 
-  #answerHooks(age: (question: number) => number): void {
-    this.#scene.target.answer(`/${this.#space.name}`, (question) => ({ value: age(question) }));
+  #setHookResponse(age: (requestNumber: number) => number): void {
+    this.#fixture.target.answer(`/${this.#namespace.name}`, (requestNumber) => ({ value: age(requestNumber) }));
   }
 
-  #strategy(): object {
+  #randomStrategy(): object {
     const random = this.#random;
     const maxSurge = random.pick([0, 0, 1, '25%'])!;
-    const budgets = {
+    const limits = {
       maxSurge,
       maxUnavailable: random.pick([1, 2, '50%']),
       partition: random.pick([0, 0, 1, 3, '50%']),
@@ -120,89 +125,94 @@ export class BadDay {
       { partition: random.below(2) },
     ];
     const canary = random.chance(0.3) ? { steps } : undefined;
-    return { type: random.pick(TYPES), ...(this.#isSet ? { rollingUpdate: budgets } : budgets), canary };
+    return { type: random.pick(TYPES), ...(this.#isStatefulSet ? { rollingUpdate: limits } : limits), canary };
   }
 
   #template(image: string, annotations = {}): object {
     return { template: { metadata: { annotations }, spec: { containers: [{ name: 'game', image }] } } };
   }
 
-  async #act(): Promise<void> {
+  async #runRandomAction(): Promise<void> {
     const random = this.#random;
-    const some = <T>(items: readonly T[]): T => random.pick(items) as T;
-    const image = () => some(['game:1', 'game:2', 'game:3', BROKEN]);
-    const acts: (() => Promise<unknown>)[] = [
+    const pick = <T>(items: readonly T[]): T => random.pick(items) as T;
+    const image = () => pick(['game:1', 'game:2', 'game:3', BROKEN_IMAGE]);
+    const actions: (() => Promise<unknown>)[] = [
       () => this.#edit(this.#template(image())),
       () => this.#edit(this.#template(image())),
-      () => this.#edit(this.#template(image(), { map: some(['desert', 'ice']) })),
+      () => this.#edit(this.#template(image(), { map: pick(['desert', 'ice']) })),
       () => this.#edit({ replicas: random.below(MAX_REPLICAS) }),
       () => this.#edit({ replicas: random.below(MAX_REPLICAS) }),
       () => this.#edit({ updateStrategy: { paused: random.chance(0.5) } }),
-      () => this.#edit({ updateStrategy: { canary: null, ...this.#strategy() } }),
-      () => this.#say(some(USER_COMMANDS)),
-      () => this.#say(some(USER_COMMANDS)),
+      () => this.#edit({ updateStrategy: { canary: null, ...this.#randomStrategy() } }),
+      () => this.#sendCommand(pick(USER_COMMANDS)),
+      () => this.#sendCommand(pick(USER_COMMANDS)),
       () => this.#deletePod(),
       () => this.#killController(),
-      () => this.#makeAnew(),
-      () => this.#hitWorkflow(some(['workloadId', 'rolloutId'])),
+      () => this.#recreateWorkload(),
+      () => this.#terminateOrReset(pick(['workloadId', 'rolloutId'])),
     ];
-    await some(acts)();
+    await pick(actions)();
   }
 
   #edit(spec: object): Promise<void> {
-    this.#note(JSON.stringify(spec));
-    return this.#space.patch(NAME, { spec });
+    this.#log(JSON.stringify(spec));
+    return this.#namespace.patch(NAME, { spec });
   }
 
-  /** Refusals are an answer, too. */
-  async #say(verb: string): Promise<void> {
-    const { code, stdout, stderr } = await this.#scene.holdfast([
-      verb,
-      `${this.#isSet ? 'gsts' : 'gd'}/${NAME}`,
+  /** A rejected command is logged and does not fail the test. */
+  async #sendCommand(command: string): Promise<void> {
+    const { code, stdout, stderr } = await this.#fixture.holdfast([
+      command,
+      `${this.#isStatefulSet ? 'gsts' : 'gd'}/${NAME}`,
       '-n',
-      this.#space.name,
+      this.#namespace.name,
     ]);
-    this.#note(`${verb}: ${code} ${(stdout + stderr).trim()}`);
+    this.#log(`${command}: ${code} ${(stdout + stderr).trim()}`);
   }
 
   async #deletePod(): Promise<void> {
-    const pod = this.#random.pick(await this.#space.pods());
+    const pod = this.#random.pick(await this.#namespace.pods());
     if (pod === undefined) return;
-    this.#note(`delete ${pod.metadata.name}`);
-    await this.#space.kubectl('delete', 'pod', pod.metadata.name, '--wait=false', '--ignore-not-found');
+    this.#log(`delete ${pod.metadata.name}`);
+    await this.#namespace.kubectl('delete', 'pod', pod.metadata.name, '--wait=false', '--ignore-not-found');
   }
 
   #killController(): Promise<void> {
-    this.#note('kill -9 of the controller');
-    return this.#scene.replaceController();
+    this.#log('kill -9 of the controller');
+    return this.#fixture.replaceController();
   }
 
-  /** Another object under the name; its pods stay. */
-  async #makeAnew(): Promise<void> {
-    const { apiVersion, kind, metadata, spec } = await this.#space.workload(NAME);
-    this.#note('delete --cascade=orphan, and create it again');
-    await this.#space.kubectl('delete', kind.toLowerCase(), NAME, '--cascade=orphan');
-    await this.#space.apply({ apiVersion, kind, metadata: { name: NAME, labels: metadata.labels }, spec });
+  /** Replaces the workload with a new object of the same name, keeping its pods. */
+  async #recreateWorkload(): Promise<void> {
+    const { apiVersion, kind, metadata, spec } = await this.#namespace.workload(NAME);
+    this.#log('delete --cascade=orphan, and create it again');
+    await this.#namespace.kubectl('delete', kind.toLowerCase(), NAME, '--cascade=orphan');
+    await this.#namespace.apply({ apiVersion, kind, metadata: { name: NAME, labels: metadata.labels }, spec });
   }
 
-  /** As somebody does who thinks that this helps. */
-  async #hitWorkflow(which: 'workloadId' | 'rolloutId'): Promise<void> {
-    const id = this.#space[which](NAME);
-    const verb = this.#random.pick([['terminate'], ['reset', '--type', 'FirstWorkflowTask']])!;
-    const { code } = await this.#scene.temporal(['workflow', ...verb, '-w', id, '--reason', 'a bad day']);
-    this.#note(`${verb[0]} ${id}: ${code}`);
+  async #terminateOrReset(which: 'workloadId' | 'rolloutId'): Promise<void> {
+    const id = this.#namespace[which](NAME);
+    const command = this.#random.pick([['terminate'], ['reset', '--type', 'FirstWorkflowTask']])!;
+    const { code } = await this.#fixture.temporal([
+      'workflow',
+      ...command,
+      '-w',
+      id,
+      '--reason',
+      'randomized fault test',
+    ]);
+    this.#log(`${command[0]} ${id}: ${code}`);
   }
 
-  #note(what: string): void {
-    this.#did.push(`${new Date().toISOString()} ${what}`);
+  #log(what: string): void {
+    this.#entries.push(`${new Date().toISOString()} ${what}`);
   }
 
-  /** As long as a person looks at it before the next idea comes. */
-  async #someTime(): Promise<void> {
-    let looks = this.#random.below(MOST_LOOKS);
-    await this.#space.eventually('a person has looked', () => {
-      looks -= 1;
-      return looks < 0;
+  async #waitRandomDelay(): Promise<void> {
+    let polls = this.#random.below(MAX_DELAY_POLLS);
+    await this.#namespace.eventually('the delay has elapsed', () => {
+      polls -= 1;
+      return polls < 0;
     });
   }
 }

@@ -1,12 +1,12 @@
-/** Chance that can be repeated: the same text gives the same answers in the same order. */
+/** Reproducible randomness: the same seed yields the same sequence. */
 import { createHash } from 'node:crypto';
 
-/** Says yes with the given share. */
-export function seeded(seed: string, share: number): () => boolean {
-  let asked = 0;
+/** Creates a function that returns true with the given probability. */
+export function seeded(seed: string, probability: number): () => boolean {
+  let calls = 0;
   return () => {
-    asked += 1;
-    const hash = createHash('sha256').update(`${seed}/${asked}`).digest();
-    return hash.readUInt32BE(0) / 2 ** 32 < share;
+    calls += 1;
+    const hash = createHash('sha256').update(`${seed}/${calls}`).digest();
+    return hash.readUInt32BE(0) / 2 ** 32 < probability;
   };
 }

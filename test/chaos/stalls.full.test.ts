@@ -1,4 +1,4 @@
-/** What does not die but stands still: a watch that brings nothing, a controller that is frozen and wakes as a zombie. */
+/** Stalls without a crash: a watch that delivers no events, and a frozen controller that resumes with stale state. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
@@ -7,77 +7,77 @@ import { ChaosScene, isOf, type Operator } from './fixture.ts';
 import type { Game } from './workload.ts';
 
 const STALL_MS = 20_000;
-/** Twelve pods, two at a time, nobody to wait for: waves follow each other. */
+/** Twelve pods, two at a time and without pauses, so waves run back to back. */
 const WAVES = { replicas: 12, strategy: { maxUnavailable: 2, canary: { steps: [] } } };
 
-let scene: ChaosScene;
+let fixture: ChaosScene;
 let operator: Operator;
 
 beforeAll(async () => {
-  scene = await ChaosScene.open();
+  fixture = await ChaosScene.open();
 });
-afterAll(() => scene.close());
+afterAll(() => fixture.close());
 
 beforeEach(async () => {
-  operator = await scene.hire();
+  operator = await fixture.hire();
 }, 300_000);
-afterEach(() => scene.dismiss(operator));
+afterEach(() => fixture.dismiss(operator));
 
-const isClosing = (write: WriteRecord) => write.method === 'PATCH' && write.resource === 'pods/status';
+const isPodStatusPatch = (write: WriteRecord) => write.method === 'PATCH' && write.resource === 'pods/status';
 
-/** Resolves when `ms` have gone by since now; a stall has no other end. */
-function untilOver(ms: number): Promise<unknown> {
+/** Waits a fixed time, because no event marks the end of a stall. */
+function waitForStall(ms: number): Promise<unknown> {
   const endsAt = performance.now() + ms;
   return eventually('the stall is over', () => performance.now() >= endsAt, { timeoutMs: ms + 10_000 });
 }
 
-const podsTouched = (writes: readonly WriteRecord[], game: Game): Set<string | undefined> =>
-  new Set(writes.filter((write) => isOf(write, game) && write.resource.startsWith('pods')).map(({ name }) => name));
+const podsTouched = (writes: readonly WriteRecord[], workload: Game): Set<string | undefined> =>
+  new Set(writes.filter((write) => isOf(write, workload) && write.resource.startsWith('pods')).map(({ name }) => name));
 
-async function assertUpdated(game: Game): Promise<void> {
-  expect((await game.result()).outcome).toBe('Completed');
-  await assertRestartedOnce(game);
-  expect((await scene.assertKept()).disruptions).toBeGreaterThan(0);
+async function assertUpdated(workload: Game): Promise<void> {
+  expect((await workload.result()).outcome).toBe('Completed');
+  await assertRestartedOnce(workload);
+  expect((await fixture.assertKept()).disruptions).toBeGreaterThan(0);
 }
 
 test.each(['withhold', 'cut'] as const)(
-  'the pod watch stops in a wave: %s',
-  async (how) => {
-    const game = await scene.startGame(WAVES, how);
+  'completes an update when the pod watch stalls during a wave: %s',
+  async (mode) => {
+    const workload = await fixture.startGame(WAVES, mode);
     const { proxy } = operator;
     const stopped = Promise.withResolvers<void>();
     proxy.reset();
     proxy
       .holdWrite((write) => {
-        if (!isOf(write, game) || !isClosing(write)) return false;
-        proxy.stopWatch('pods', how);
+        if (!isOf(write, workload) || !isPodStatusPatch(write)) return false;
+        proxy.stopWatch('pods', mode);
         stopped.resolve();
         return true;
       })
       .release();
-    await game.setImage(2);
+    await workload.setImage(2);
     await stopped.promise;
-    await untilOver(STALL_MS);
-    // Blind, it may finish what it began and no more.
-    const touched = podsTouched(proxy.writes, game);
-    expect(touched.size).toBeLessThanOrEqual(how === 'cut' ? 2 : game.replicas);
+    await waitForStall(STALL_MS);
+    // With its watch cut, the controller may finish the moves in progress but must not start others.
+    const touched = podsTouched(proxy.writes, workload);
+    expect(touched.size).toBeLessThanOrEqual(mode === 'cut' ? 2 : workload.replicas);
     proxy.resumeWatch('pods');
-    await assertUpdated(game);
+    await assertUpdated(workload);
   },
   600_000,
 );
 
-test.each(['its write is committed', 'its write is on the wire'])(
-  'a controller is frozen for 20 s when %s, another takes over, and it wakes',
+test.each(['its write is committed', 'its write is in flight'])(
+  'completes an update when one of two controllers freezes for 20 s while %s',
   async (when) => {
-    const other = await scene.hire();
-    const game = await scene.startGame(WAVES, 'frozen');
+    const other = await fixture.hire();
+    const workload = await fixture.startGame(WAVES, 'frozen');
     const frozen = Promise.withResolvers<{ operator: Operator; wake: () => void }>();
-    let isTaken = false;
-    const isFirst = (write: WriteRecord) => !isTaken && isOf(write, game) && isClosing(write);
+    let hasFrozen = false;
+    const isFirst = (write: WriteRecord) => !hasFrozen && isOf(write, workload) && isPodStatusPatch(write);
     for (const each of [operator, other]) {
       const freeze = () => {
-        isTaken = true;
+        hasFrozen = true;
         each.controller.current.freeze();
       };
       if (when.endsWith('committed')) {
@@ -94,27 +94,29 @@ test.each(['its write is committed', 'its write is on the wire'])(
         return true;
       });
     }
-    await game.setImage(2);
+    await workload.setImage(2);
     const zombie = await frozen.promise;
-    await untilOver(STALL_MS);
+    await waitForStall(STALL_MS);
     zombie.wake();
     zombie.operator.controller.current.thaw();
-    await assertUpdated(game);
-    await scene.dismiss(other);
+    await assertUpdated(workload);
+    await fixture.dismiss(other);
   },
   600_000,
 );
 
-test('a controller is frozen at the pause of a canary and wakes behind the times', async () => {
-  const other = await scene.hire();
-  const game = await scene.startGame({}, 'frozen');
-  const walking = walkCanary(game);
-  await game.isPausedAt(1);
+test('a controller frozen at a canary pause repeats nothing when it resumes after the rollout', async () => {
+  const other = await fixture.hire();
+  const workload = await fixture.startGame({}, 'frozen');
+  const canary = walkCanary(workload);
+  await workload.isPausedAt(1);
   operator.controller.current.freeze();
-  await walking;
+  await canary;
   operator.controller.current.thaw();
-  await eventually('it answers again', async () => (await fetch(operator.readyUrl)).ok, { timeoutMs: 60_000 });
-  await assertRestartedOnce(game);
-  await scene.assertKept();
-  await scene.dismiss(other);
+  await eventually('the controller is ready again', async () => (await fetch(operator.readyUrl)).ok, {
+    timeoutMs: 60_000,
+  });
+  await assertRestartedOnce(workload);
+  await fixture.assertKept();
+  await fixture.dismiss(other);
 }, 600_000);

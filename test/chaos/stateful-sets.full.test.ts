@@ -1,7 +1,7 @@
 /**
- * The fault runs on GameStatefulSets, whose pods come back under their names, and on what both kinds do in the same way: gates at
- * scale-in, abort and rollback in a wave. Killed at a few writes of each, in HOLDFAST_CHAOS=full at every one
- * until there is no such write any more.
+ * Fault tests for GameStatefulSets, which reuse pod names, and for behavior common to both kinds: pre-delete hooks on
+ * scale-in, and abort and rollback during a wave. The controller is killed at a sample of each scenario's writes, or at
+ * every write with HOLDFAST_CHAOS=full.
  */
 import { afterEach, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
@@ -10,7 +10,7 @@ import { DEPLOYMENT, IN_PLACE, inOneGo, ORDERED, PARALLEL, SURGE, scaleIn, type 
 import { assertMadeAnew, assertWalked, walkCanary } from './canary.ts';
 import { dropAnswers } from './drop-responses.ts';
 import { isOf, staffScene } from './fixture.ts';
-import { type Deed, inBatches, killAll, killedAt, killedAtAll, spread } from './kill-points.ts';
+import { type Deed, inBatches, killAll, killedAt, killedAtAll, spread, type WriteBounds } from './kill-points.ts';
 import type { GameVariant } from './manifests.ts';
 import { seeded } from './seeded.ts';
 import type { Game } from './workload.ts';
@@ -21,121 +21,134 @@ afterEach(() => chaos.operator.proxy.reset());
 const isFull = process.env.HOLDFAST_CHAOS === 'full';
 const { abort, rollBack, inWave } = wordsOf(chaos);
 
-const canary = (what: string, variant: GameVariant, counted: Pick<Deed, 'sure' | 'beyond'>): Deed => ({
-  ...{ what, variant, takes: 5 },
-  act: (game) => walkCanary(game, variant === IN_PLACE ? assertWalked : assertMadeAnew),
-  ...counted,
+const canaryScenario = (what: string, variant: GameVariant, bounds: WriteBounds): Deed => ({
+  what,
+  variant,
+  takes: 5,
+  act: (workload) => walkCanary(workload, variant === IN_PLACE ? assertWalked : assertMadeAnew),
+  ...bounds,
 });
 
 const CANARIES = [
-  canary('one after the other', ORDERED, { sure: 42, beyond: 64 }),
-  canary('side by side', PARALLEL, { sure: 42, beyond: 64 }),
-  canary('with a surge', SURGE, { sure: 60, beyond: 90 }),
-  canary('in place', IN_PLACE, { sure: 42, beyond: 64 }),
+  canaryScenario('one after the other', ORDERED, { sure: 42, beyond: 64 }),
+  canaryScenario('side by side', PARALLEL, { sure: 42, beyond: 64 }),
+  canaryScenario('with a surge', SURGE, { sure: 60, beyond: 90 }),
+  canaryScenario('in place', IN_PLACE, { sure: 42, beyond: 64 }),
 ];
-/** For each shape two numbers before the pause and one behind it. */
-const CHOSEN = CANARIES.flatMap((deed, index) => killedAt(deed, [3 + 2 * index, 10 + 2 * index, 20 + 2 * index]));
+/** For each variant, two kill points before the pause and one after it. */
+const SAMPLED_CANARIES = CANARIES.flatMap((scenario, index) =>
+  killedAt(scenario, [3 + 2 * index, 10 + 2 * index, 20 + 2 * index]),
+);
 
-test.each(inBatches(isFull ? killedAtAll(CANARIES) : CHOSEN))(
-  'a canary, killed in its waves and between them: $title',
-  ({ killed }) => killAll(chaos, killed),
+test.each(inBatches(isFull ? killedAtAll(CANARIES) : SAMPLED_CANARIES))(
+  'completes a canary when killed during and between waves: $title',
+  ({ cases }) => killAll(chaos, cases),
   600_000,
 );
 
-const shrinking = (what: string, variant: GameVariant, counted: Pick<Deed, 'sure' | 'beyond'>): Deed => ({
-  ...{ what: `scale-in ${what}`, variant, act: scaleIn, takes: 3 },
-  ...counted,
+const scaleInScenario = (what: string, variant: GameVariant, bounds: WriteBounds): Deed => ({
+  what: `scale-in ${what}`,
+  variant,
+  act: scaleIn,
+  takes: 3,
+  ...bounds,
 });
-const ending = (what: string, word: Word, variant: GameVariant, counted: Pick<Deed, 'sure' | 'beyond'>): Deed => ({
-  ...{ what, variant: inOneGo(variant), act: inWave(word), takes: 1 },
-  ...counted,
+const interruptionScenario = (what: string, interruption: Word, variant: GameVariant, bounds: WriteBounds): Deed => ({
+  what,
+  variant: inOneGo(variant),
+  act: inWave(interruption),
+  takes: 1,
+  ...bounds,
 });
 
-/** With gates all of them. */
+/** All of these variants have a pre-delete hook. */
 const SCALE_INS = [
-  shrinking('of a deployment', DEPLOYMENT, { sure: 17, beyond: 24 }),
-  shrinking('one after the other', ORDERED, { sure: 17, beyond: 24 }),
-  shrinking('side by side', PARALLEL, { sure: 17, beyond: 24 }),
+  scaleInScenario('of a deployment', DEPLOYMENT, { sure: 17, beyond: 24 }),
+  scaleInScenario('one after the other', ORDERED, { sure: 17, beyond: 24 }),
+  scaleInScenario('side by side', PARALLEL, { sure: 17, beyond: 24 }),
 ];
 const ABORTS = [
-  ending('abort of a deployment', abort, DEPLOYMENT, { sure: 14, beyond: 26 }),
-  ending('abort one after the other', abort, ORDERED, { sure: 16, beyond: 28 }),
-  ending('abort with a surge', abort, SURGE, { sure: 17, beyond: 32 }),
+  interruptionScenario('abort of a deployment', abort, DEPLOYMENT, { sure: 14, beyond: 26 }),
+  interruptionScenario('abort one after the other', abort, ORDERED, { sure: 16, beyond: 28 }),
+  interruptionScenario('abort with a surge', abort, SURGE, { sure: 17, beyond: 32 }),
 ];
 const ROLLBACKS = [
-  ending('rollback of a deployment', rollBack, DEPLOYMENT, { sure: 16, beyond: 36 }),
-  ending('rollback one after the other', rollBack, ORDERED, { sure: 16, beyond: 36 }),
-  ending('rollback with a surge', rollBack, SURGE, { sure: 16, beyond: 36 }),
+  interruptionScenario('rollback of a deployment', rollBack, DEPLOYMENT, { sure: 16, beyond: 36 }),
+  interruptionScenario('rollback one after the other', rollBack, ORDERED, { sure: 16, beyond: 36 }),
+  interruptionScenario('rollback with a surge', rollBack, SURGE, { sure: 16, beyond: 36 }),
 ];
 
 const SAMPLES = 4;
-/** Of each group four numbers, from its first writes to its last ones, over the shapes by turns. */
-const SAMPLED = [SCALE_INS, ABORTS, ROLLBACKS].flatMap((deeds) =>
+/**
+ * Four kill points per group, spread from the first writes to the last and rotating through the variants. The scenario
+ * name is the seed, so renaming a scenario changes its kill points.
+ */
+const SAMPLED = [SCALE_INS, ABORTS, ROLLBACKS].flatMap((scenarios) =>
   Array.from({ length: SAMPLES }, (_, part) => {
-    const deed = deeds[part % deeds.length]!;
-    return { ...deed, n: spread(deed.what, deed.sure, SAMPLES)[part]! };
+    const scenario = scenarios[part % scenarios.length]!;
+    return { ...scenario, n: spread(scenario.what, scenario.sure, SAMPLES)[part]! };
   }),
 );
 
 test.each(inBatches(isFull ? killedAtAll([...SCALE_INS, ...ABORTS, ...ROLLBACKS]) : SAMPLED))(
-  'scale-in with gates, and abort and rollback in a wave, killed at their writes: $title',
-  ({ killed }) => killAll(chaos, killed),
+  'completes a scale-in with hooks, or an abort or rollback during a wave, when killed: $title',
+  ({ cases }) => killAll(chaos, cases),
   600_000,
 );
 
-const LATE_MS = 60_000;
-/** Without gates, so that the first write is the one that is meant. */
-const BARE: GameVariant = { ...inOneGo(ORDERED), gated: false };
+const WRITE_DELAY_MS = 60_000;
+/** No lifecycle hooks, so the first write is the one under test. */
+const ORDERED_NO_HOOKS: GameVariant = { ...inOneGo(ORDERED), gated: false };
 
-interface Late {
+interface LateWriteCase {
   what: string;
   variant: GameVariant;
   method: 'POST' | 'DELETE';
-  /** What is said while the write is on its way. */
-  word?: Word;
+  /** Triggered while the write is held. */
+  interruption?: Word;
 }
 
-const SIDE_BY_SIDE: GameVariant = { ...BARE, podManagementPolicy: 'Parallel' };
-const BARE_DEPLOYMENT: GameVariant = { ...inOneGo(DEPLOYMENT), gated: false };
+const PARALLEL_NO_HOOKS: GameVariant = { ...ORDERED_NO_HOOKS, podManagementPolicy: 'Parallel' };
+const DEPLOYMENT_NO_HOOKS: GameVariant = { ...inOneGo(DEPLOYMENT), gated: false };
 
-const LATE: readonly Late[] = [
-  { what: 'a delete whose name has another pod by then', variant: BARE, method: 'DELETE' },
-  { what: 'a create of a pod that was made meanwhile', variant: BARE, method: 'POST' },
-  { what: 'a create, rolled back meanwhile', variant: SIDE_BY_SIDE, method: 'POST', word: rollBack },
-  { what: 'a delete, rolled back meanwhile', variant: BARE_DEPLOYMENT, method: 'DELETE', word: rollBack },
-  { what: 'a create, aborted meanwhile', variant: SIDE_BY_SIDE, method: 'POST', word: abort },
-  { what: 'a delete, aborted meanwhile', variant: BARE_DEPLOYMENT, method: 'DELETE', word: abort },
+const LATE_WRITES: readonly LateWriteCase[] = [
+  { what: 'a delete whose pod name was reused meanwhile', variant: ORDERED_NO_HOOKS, method: 'DELETE' },
+  { what: 'a create of a pod that exists by then', variant: ORDERED_NO_HOOKS, method: 'POST' },
+  { what: 'a create, rolled back meanwhile', variant: PARALLEL_NO_HOOKS, method: 'POST', interruption: rollBack },
+  { what: 'a delete, rolled back meanwhile', variant: DEPLOYMENT_NO_HOOKS, method: 'DELETE', interruption: rollBack },
+  { what: 'a create, aborted meanwhile', variant: PARALLEL_NO_HOOKS, method: 'POST', interruption: abort },
+  { what: 'a delete, aborted meanwhile', variant: DEPLOYMENT_NO_HOOKS, method: 'DELETE', interruption: abort },
 ];
 
-const isPodWrite = (write: WriteRecord, game: Game) => isOf(write, game) && write.resource === 'pods';
-const createsOf = (game: Game) =>
-  chaos.operator.proxy.writes.filter((write) => isPodWrite(write, game) && write.method === 'POST' && write.commit);
+const isPodWrite = (write: WriteRecord, workload: Game) => isOf(write, workload) && write.resource === 'pods';
+const createsOf = (workload: Game) =>
+  chaos.operator.proxy.writes.filter((write) => isPodWrite(write, workload) && write.method === 'POST' && write.commit);
 
-async function arriveLate({ what, variant, method, word }: Late): Promise<void> {
-  const game = await chaos.scene.startGame(variant, 'late');
-  const held = chaos.operator.proxy.holdWrite((write) => isPodWrite(write, game) && write.method === method, {
-    releaseAfterMs: LATE_MS,
+async function runLateWrite({ what, variant, method, interruption }: LateWriteCase): Promise<void> {
+  const workload = await chaos.scene.startGame(variant, 'late');
+  const held = chaos.operator.proxy.holdWrite((write) => isPodWrite(write, workload) && write.method === method, {
+    releaseAfterMs: WRITE_DELAY_MS,
   });
-  const madeBefore = createsOf(game).length;
-  await game.setImage(2);
-  const patience = { timeoutMs: 150_000, intervalMs: 500 };
-  await eventually(`${what} is on its way`, () => held.write, patience);
-  await word?.say(game);
-  await eventually(`${what} is answered at last`, () => held.write?.status, patience);
-  await (word === undefined ? game.isUp(2) : word.end(game));
-  console.log(`${what}: answered ${held.write?.status}`);
-  if (word !== undefined) return;
+  const createsBefore = createsOf(workload).length;
+  await workload.setImage(2);
+  const waitOptions = { timeoutMs: 150_000, intervalMs: 500 };
+  await eventually(`${what} is held`, () => held.write, waitOptions);
+  await interruption?.say(workload);
+  await eventually(`${what} gets a response`, () => held.write?.status, waitOptions);
+  await (interruption === undefined ? workload.isUp(2) : interruption.end(workload));
+  console.log(`${what}: status ${held.write?.status}`);
+  if (interruption !== undefined) return;
   expect(held.write?.status).toBe(409);
-  expect(createsOf(game)).toHaveLength(madeBefore + game.replicas);
+  expect(createsOf(workload)).toHaveLength(createsBefore + workload.replicas);
 }
 
 const ALL = () => true;
-const UNANSWERED = [
+const LOST_RESPONSE_CANARIES = [
   { variant: ORDERED, isDropped: ALL },
   { variant: SURGE, isDropped: seeded('a third', 1 / 3) },
 ];
-/** With gates; the words are said in a wave. */
-const UNANSWERED_DEEDS = [
+/** These variants have a pre-delete hook. Aborts and rollbacks happen during a wave. */
+const LOST_RESPONSE_SCENARIOS = [
   { variant: ORDERED, act: scaleIn, isDropped: ALL },
   { variant: DEPLOYMENT, act: scaleIn, isDropped: seeded('a half', 1 / 2) },
   { variant: inOneGo(DEPLOYMENT), act: inWave(abort), isDropped: ALL },
@@ -144,32 +157,32 @@ const UNANSWERED_DEEDS = [
   { variant: inOneGo(DEPLOYMENT), act: inWave(rollBack), isDropped: seeded('a rollback', 1 / 2) },
 ];
 
-test('answers that are lost, and writes that come 60 s late when their name has another pod or a word has come between', async () => {
-  const unanswered = UNANSWERED.map(async ({ variant, isDropped }) => {
-    const game = chaos.scene.game(variant, 'unanswered');
-    dropAnswers(chaos.operator, game, isDropped);
-    await game.create();
-    await walkCanary(game, assertMadeAnew);
+test('tolerates lost responses, and writes that arrive 60 s late after a pod name reuse, an abort or a rollback', async () => {
+  const canaries = LOST_RESPONSE_CANARIES.map(async ({ variant, isDropped }) => {
+    const workload = chaos.scene.game(variant, 'unanswered');
+    dropAnswers(chaos.operator, workload, isDropped);
+    await workload.create();
+    await walkCanary(workload, assertMadeAnew);
   });
-  const deeds = UNANSWERED_DEEDS.map(async ({ variant, act, isDropped }) => {
-    const game = await chaos.scene.startGame(variant, 'unanswered');
-    dropAnswers(chaos.operator, game, isDropped);
-    await act(game);
-    expect(droppedOf(game), game.namespace).toBeGreaterThan(3);
+  const scenarios = LOST_RESPONSE_SCENARIOS.map(async ({ variant, act, isDropped }) => {
+    const workload = await chaos.scene.startGame(variant, 'unanswered');
+    dropAnswers(chaos.operator, workload, isDropped);
+    await act(workload);
+    expect(countDropped(workload), workload.namespace).toBeGreaterThan(3);
   });
-  await Promise.all([...unanswered, ...deeds, ...LATE.map(arriveLate)]);
+  await Promise.all([...canaries, ...scenarios, ...LATE_WRITES.map(runLateWrite)]);
   expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(26);
 }, 600_000);
 
-const droppedOf = (game: Game): number =>
-  chaos.operator.proxy.writes.filter((write) => isOf(write, game) && write.outcome === 'dropped').length;
+const countDropped = (workload: Game): number =>
+  chaos.operator.proxy.writes.filter((write) => isOf(write, workload) && write.outcome === 'dropped').length;
 
 const STALL_MS = 20_000;
 
-test('the pod watch brings nothing for 20 s in a rolling update, in a scale-in, and while an update is aborted or rolled back', async () => {
-  const rolling = await chaos.scene.startGame({ ...SIDE_BY_SIDE, replicas: 8 }, 'blind');
+test('tolerates a 20 s pod watch stall during a rolling update, a scale-in, an abort and a rollback', async () => {
+  const rolling = await chaos.scene.startGame({ ...PARALLEL_NO_HOOKS, replicas: 8 }, 'stalled');
   const [shrinking, aborted, rolledBack] = await Promise.all(
-    [ORDERED, BARE_DEPLOYMENT, SIDE_BY_SIDE].map((variant) => chaos.scene.startGame(variant, 'blind')),
+    [ORDERED, DEPLOYMENT_NO_HOOKS, PARALLEL_NO_HOOKS].map((variant) => chaos.scene.startGame(variant, 'stalled')),
   );
   const { proxy } = chaos.operator;
   const stopped = Promise.withResolvers<number>();
@@ -183,11 +196,11 @@ test('the pod watch brings nothing for 20 s in a rolling update, in a scale-in, 
   await rolling.setImage(2);
   const shrunk = scaleIn(shrinking!);
   const endsAt = (await stopped.promise) + STALL_MS;
-  // Blind, a wave may come to its first pods and not to the third write.
-  const words = [inWave(abort, 1)(aborted!), inWave(rollBack, 1)(rolledBack!)];
+  // Interrupt at the first write: with the watch stalled, a wave may never reach the third.
+  const interruptions = [inWave(abort, 1)(aborted!), inWave(rollBack, 1)(rolledBack!)];
   await eventually('the stall is over', () => performance.now() >= endsAt, { timeoutMs: STALL_MS + 10_000 });
   proxy.resumeWatch('pods');
-  await Promise.all([rolling.isUp(2), shrunk, ...words]);
+  await Promise.all([rolling.isUp(2), shrunk, ...interruptions]);
   expect((await rolling.result()).outcome).toBe('Completed');
   expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(13);
 }, 600_000);

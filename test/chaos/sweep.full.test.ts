@@ -1,93 +1,93 @@
 /**
- * A canary of 5 pods with every write number as the kill point (protocol.md §7). Each game of a batch is stopped after
- * another one of its writes, committed and never answered; one kill serves the batch. The numbers of the creation and of the
- * walk go on until there is no such write. HOLDFAST_CHAOS=full adds the same canary without gates.
+ * Runs a 5-pod canary with every write as a kill point (see docs/architecture.md#write-protocol). Each workload in a
+ * batch is blocked after a different committed write, so one kill covers the batch. Creation and rollout are each swept
+ * up to their last write. HOLDFAST_CHAOS=full adds the same canary without lifecycle hooks.
  */
 import { expect, test } from 'vitest';
 import { walkCanary } from './canary.ts';
 import { staffScene } from './fixture.ts';
-import { KillBarrier } from './kill-barrier.ts';
+import { KillBarrier, type KillPoint } from './kill-barrier.ts';
 import type { Game } from './workload.ts';
 
 interface Batch {
   what: string;
-  gated: boolean;
+  hasHooks: boolean;
   from: number;
   to: number;
-  /** The last batch of what is swept: so many of its numbers may be those of no write. */
+  /** Set on the last batch of a sweep: how many of its kill points may lie past the final write. */
   spare?: number;
 }
 
-/** How many writes of its status a run makes depends on its pace. */
+/** The number of status writes depends on timing. */
 const SPARE = 6;
 
-/** Small enough that a controller that comes back has replayed all of a batch's games within a task's ten seconds. */
-const GATED: readonly Batch[] = [
-  { what: 'from the apply until the pods are up', gated: true, from: 1, to: 15, spare: 4 },
-  { what: 'until the first hooks are measured', gated: true, from: 1, to: 9 },
-  { what: 'until the first pause', gated: true, from: 10, to: 18 },
-  { what: 'until the second hooks are measured', gated: true, from: 19, to: 27 },
-  { what: 'to partition 1', gated: true, from: 28, to: 36 },
-  { what: 'until the last hook is measured', gated: true, from: 37, to: 45 },
-  { what: 'to the end', gated: true, from: 46, to: 54, spare: SPARE },
+/** Batches are small enough for a restarted controller to replay within the 10 s workflow task timeout. */
+const WITH_HOOKS: readonly Batch[] = [
+  { what: 'from creation until the pods are ready', hasHooks: true, from: 1, to: 15, spare: 4 },
+  { what: 'until the first hooks are measured', hasHooks: true, from: 1, to: 9 },
+  { what: 'until the first pause', hasHooks: true, from: 10, to: 18 },
+  { what: 'until the second hooks are measured', hasHooks: true, from: 19, to: 27 },
+  { what: 'to partition 1', hasHooks: true, from: 28, to: 36 },
+  { what: 'until the last hook is measured', hasHooks: true, from: 37, to: 45 },
+  { what: 'to the end', hasHooks: true, from: 46, to: 54, spare: SPARE },
 ];
-/** Their writes are a part of those above. */
-const BARE: readonly Batch[] = [
-  { what: 'without gates, until the first pause', gated: false, from: 1, to: 8 },
-  { what: 'without gates, to partition 1', gated: false, from: 9, to: 16 },
-  { what: 'without gates, to the end', gated: false, from: 17, to: 28, spare: SPARE },
+/** These writes are a subset of those above. */
+const WITHOUT_HOOKS: readonly Batch[] = [
+  { what: 'without lifecycle hooks, until the first pause', hasHooks: false, from: 1, to: 8 },
+  { what: 'without lifecycle hooks, to partition 1', hasHooks: false, from: 9, to: 16 },
+  { what: 'without lifecycle hooks, to the end', hasHooks: false, from: 17, to: 28, spare: SPARE },
 ];
-const BATCHES = process.env.HOLDFAST_CHAOS === 'full' ? [...GATED, ...BARE] : GATED;
-const isCreation = ({ what }: Batch) => what.startsWith('from the apply');
+const BATCHES = process.env.HOLDFAST_CHAOS === 'full' ? [...WITH_HOOKS, ...WITHOUT_HOOKS] : WITH_HOOKS;
+const isCreation = ({ what }: Batch) => what.startsWith('from creation');
 
 const chaos = staffScene();
 
-const numbersOf = ({ from, to }: Batch) => Array.from({ length: to - from + 1 }, (_, index) => from + index);
+const listKillPoints = ({ from, to }: Batch) => Array.from({ length: to - from + 1 }, (_, index) => from + index);
 
-/** Games are armed before they are applied where their creation is judged, otherwise once they are up. */
-async function prepare(batch: Batch): Promise<{ games: Game[]; barrier: KillBarrier }> {
+/** Arms the barrier before creating the workloads if the batch tests creation, and otherwise once they are ready. */
+async function prepare(batch: Batch): Promise<{ workloads: Game[]; barrier: KillBarrier }> {
   chaos.operator.proxy.reset();
-  const games = numbersOf(batch).map(() => chaos.scene.game({ gated: batch.gated }));
+  const workloads = listKillPoints(batch).map(() => chaos.scene.game({ gated: batch.hasHooks }));
   const arm = () =>
     new KillBarrier(
       chaos.operator,
-      games.map((game, index) => ({ game, n: batch.from + index })),
+      workloads.map((workload, index): KillPoint => ({ game: workload, n: batch.from + index })),
     );
-  const early = isCreation(batch) ? arm() : undefined;
-  await Promise.all(games.map((game) => game.create()));
-  await Promise.all(games.map((game) => game.isUp(1)));
-  if (early === undefined) return { games, barrier: arm() };
-  // The writes of the walk have numbers of their own.
+  const creationBarrier = isCreation(batch) ? arm() : undefined;
+  await Promise.all(workloads.map((workload) => workload.create()));
+  await Promise.all(workloads.map((workload) => workload.isUp(1)));
+  if (creationBarrier === undefined) return { workloads, barrier: arm() };
+  // Disarm the unreached kill points. Other batches cover the rollout's writes.
   chaos.operator.proxy.reset();
-  return { games, barrier: early };
+  return { workloads, barrier: creationBarrier };
 }
 
-/** Walks a canary for each number, and answers those that were come to. */
+/** Runs a canary for each kill point and returns the points that were reached. */
 async function sweep(batch: Batch): Promise<number[]> {
   const startedAt = performance.now();
-  const { games, barrier } = await prepare(batch);
-  await Promise.all(games.map((game) => walkCanary(game)));
-  const judged = await chaos.scene.assertKept();
+  const { workloads, barrier } = await prepare(batch);
+  await Promise.all(workloads.map((workload) => walkCanary(workload)));
+  const checked = await chaos.scene.assertKept();
   const hit = barrier.hit.map(({ point }) => point.n).sort((a, b) => a - b);
   const seconds = Math.round((performance.now() - startedAt) / 1000);
-  console.log(`${seconds} s, ${barrier.kills} kills, killed after ${hit}; judged ${JSON.stringify(judged)}`);
+  console.log(`${seconds} s, ${barrier.kills} kills, killed after ${hit}; checked ${JSON.stringify(checked)}`);
   const { to, spare = 0 } = batch;
-  expect(hit).toEqual(expect.arrayContaining(numbersOf({ ...batch, to: to - spare })));
-  expect(judged.disruptions).toBeGreaterThanOrEqual(5 * games.length);
-  expect(judged.knownPartitions).toBeGreaterThanOrEqual(5 * games.length);
-  await Promise.all(games.map((game) => game.retire()));
+  expect(hit).toEqual(expect.arrayContaining(listKillPoints({ ...batch, to: to - spare })));
+  expect(checked.disruptions).toBeGreaterThanOrEqual(5 * workloads.length);
+  expect(checked.knownPartitions).toBeGreaterThanOrEqual(5 * workloads.length);
+  await Promise.all(workloads.map((workload) => workload.retire()));
   return hit;
 }
 
-/** The numbers after those of the batch; none of them is surely one of a write. */
-const after = ({ to, ...batch }: Batch): Batch => ({ ...batch, from: to + 1, to: to + SPARE, spare: SPARE });
+/** Returns the kill points that follow the batch. All of them may lie past the final write. */
+const nextBatch = ({ to, ...batch }: Batch): Batch => ({ ...batch, from: to + 1, to: to + SPARE, spare: SPARE });
 
 test.each(BATCHES)(
   '$what: killed after write $from … $to',
   async (batch) => {
     let last = batch;
-    // A slow machine makes more writes of the status than there are numbers here.
-    while ((await sweep(last)).includes(last.to) && last.spare !== undefined) last = after(last);
+    // A slow machine makes more status writes than the batches cover.
+    while ((await sweep(last)).includes(last.to) && last.spare !== undefined) last = nextBatch(last);
   },
   900_000,
 );

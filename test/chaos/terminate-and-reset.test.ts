@@ -1,6 +1,6 @@
 /**
- * People with the `temporal` command: a workload and a rollout that are terminated or reset, in a pause and in a wave. Nothing
- * is done twice, nothing is skipped, and a pause stays one (decision 18).
+ * Terminates or resets workload and rollout workflows with the `temporal` CLI, during a pause and during a wave.
+ * Nothing may be repeated or skipped, and a paused rollout must stay paused.
  */
 import { expect, test, vi } from 'vitest';
 import { rolloutState } from '../../workflows/rollout/query.ts';
@@ -17,12 +17,12 @@ vi.setConfig({ maxConcurrency: 16 });
 const chaos = staffScene();
 
 const DEPLOYMENT: GameVariant = {};
-const SET: GameVariant = { kind: 'GameStatefulSet', podManagementPolicy: 'Parallel' };
-const MADE_ANEW: GameVariant = { kind: 'GameStatefulSet', gated: true, strategy: { type: 'RollingUpdate' } };
+const STATEFUL_SET: GameVariant = { kind: 'GameStatefulSet', podManagementPolicy: 'Parallel' };
+const RECREATING: GameVariant = { kind: 'GameStatefulSet', gated: true, strategy: { type: 'RollingUpdate' } };
 
-const REASON = ['--reason', 'a person tries what it does'] as const;
+const REASON = ['--reason', 'chaos test'] as const;
 const terminate = (id: string) => chaos.scene.temporal('workflow', 'terminate', '-w', id, ...REASON);
-/** In a wave the server may be too busy with the workflow to reset it; a person tries again. */
+/** Retries, because Temporal may reject the reset of a workflow that is busy with a wave. */
 const reset = (id: string) =>
   eventually(
     `${id} is reset`,
@@ -33,162 +33,162 @@ const reset = (id: string) =>
     { timeoutMs: 120_000, intervalMs: 500 },
   );
 
-type Verb = (id: string) => Promise<unknown>;
-const VERBS: Record<string, Verb> = { terminate, reset };
+type Command = (id: string) => Promise<unknown>;
+const COMMANDS: Record<string, Command> = { terminate, reset };
 
-/** Acts right after the third write to a pod, whose answer is lost. */
-function inWave(game: Game, act: () => Promise<unknown>): Promise<void> {
+/** Runs `act` right after the third pod write commits. The response to that write is dropped. */
+function runDuringWave(workload: Game, act: () => Promise<unknown>): Promise<void> {
   const done = Promise.withResolvers<void>();
   let writes = 0;
-  const isThird = (write: WriteRecord) => isOf(write, game) && write.resource.startsWith('pods') && ++writes === 3;
+  const isThird = (write: WriteRecord) => isOf(write, workload) && write.resource.startsWith('pods') && ++writes === 3;
   chaos.operator.proxy.afterCommit(isThird, () => act().then(() => done.resolve(), done.reject));
   return done.promise;
 }
 
-const assertEnd = (variant: GameVariant) => (variant === MADE_ANEW ? assertMadeAnew : assertWalked);
+const assertEnd = (variant: GameVariant) => (variant === RECREATING ? assertMadeAnew : assertWalked);
 
-const WORKLOADS = variants([DEPLOYMENT, SET, MADE_ANEW]).flatMap((variant) =>
-  Object.entries(VERBS).map(([verb, say]) => ({ verb, say, variant, kind: variant.kind ?? 'GameDeployment' })),
+const WORKLOADS = variants([DEPLOYMENT, STATEFUL_SET, RECREATING]).flatMap((variant) =>
+  Object.entries(COMMANDS).map(([command, run]) => ({ command, run, variant, kind: variant.kind ?? 'GameDeployment' })),
 );
 
 test.concurrent.each(WORKLOADS)(
-  '$verb of a workload in a pause: its canary goes on where it was ($kind)',
-  async ({ say, variant }) => {
-    const game = await chaos.scene.startGame(variant, 'workload-pause');
-    const before = await game.pods();
-    await game.setImage(2);
-    await game.isPausedAt(1);
-    await say(game.workloadId);
-    await resumeWhenPaused(game);
-    await assertEnd(variant)(game, before);
+  '$command of a workload during a pause: the canary continues at the same step ($kind)',
+  async ({ run, variant }) => {
+    const workload = await chaos.scene.startGame(variant, 'workload-pause');
+    const before = await workload.pods();
+    await workload.setImage(2);
+    await workload.isPausedAt(1);
+    await run(workload.workloadId);
+    await resumeWhenPaused(workload);
+    await assertEnd(variant)(workload, before);
   },
   300_000,
 );
 
 test.concurrent.each(WORKLOADS)(
-  '$verb of a workload in a wave: no pod is moved twice ($kind)',
-  async ({ say, variant }) => {
-    const game = await chaos.scene.startGame(variant, 'workload-wave');
-    const before = await game.pods();
-    const said = inWave(game, () => say(game.workloadId));
-    await game.setImage(2);
-    await said;
-    await resumeWhenPaused(game);
-    await assertEnd(variant)(game, before);
+  '$command of a workload during a wave: no pod is updated twice ($kind)',
+  async ({ run, variant }) => {
+    const workload = await chaos.scene.startGame(variant, 'workload-wave');
+    const before = await workload.pods();
+    const commandDone = runDuringWave(workload, () => run(workload.workloadId));
+    await workload.setImage(2);
+    await commandDone;
+    await resumeWhenPaused(workload);
+    await assertEnd(variant)(workload, before);
   },
   300_000,
 );
 
-/** The run that is open now waits for a person there: a status may still tell of the one before. */
-function isAsking(game: Game, step: number): Promise<unknown> {
-  const handle = chaos.scene.client.workflow.getHandle(game.rolloutId);
+/** Waits until the current run is paused at `step`. Uses a query, since the status may describe the previous run. */
+function waitForRunPaused(workload: Game, step: number): Promise<unknown> {
+  const handle = chaos.scene.client.workflow.getHandle(workload.rolloutId);
   const probe = async () => {
     const { status } = await handle.describe();
     const { view } = await handle.query(rolloutState);
     return status.name === 'RUNNING' && view.stepIndex === step && view.phase === 'Paused';
   };
-  return eventually(`${game.rolloutId} asks at step ${step}`, probe, { timeoutMs: 120_000, intervalMs: 500 });
+  return eventually(`${workload.rolloutId} is paused at step ${step}`, probe, { timeoutMs: 120_000, intervalMs: 500 });
 }
 
-const ROLLOUTS = WORKLOADS.filter(({ variant }) => variant !== MADE_ANEW);
+const ROLLOUTS = WORKLOADS.filter(({ variant }) => variant !== RECREATING);
 
-/** The steps from the untimed pause on, each of them once. */
+/** The expected step log from the indefinite pause onward. */
 const FROM_PAUSE = [
   ...['pause until resumed: resumed', 'partition 1: done', 'pause 2 s: elapsed', 'hook test: done', 'all pods: done'],
 ];
 
 test.concurrent.each(ROLLOUTS)(
-  '$verb of a rollout in a pause: it stays paused, and goes on when it is resumed ($kind)',
-  async ({ say, variant }) => {
-    const game = await chaos.scene.startGame(variant, 'rollout-pause');
-    await game.setImage(2);
-    await game.isPausedAt(1);
-    await say(game.rolloutId);
-    await isAsking(game, 1);
-    await resumeWhenPaused(game);
-    const [outcome, ...story] = storyOf(await game.result());
-    expect([outcome, ...story.slice(-FROM_PAUSE.length)]).toEqual(['Completed', ...FROM_PAUSE]);
-    await assertRestartedOnce(game);
+  '$command of a rollout during a pause: it stays paused until resumed ($kind)',
+  async ({ run, variant }) => {
+    const workload = await chaos.scene.startGame(variant, 'rollout-pause');
+    await workload.setImage(2);
+    await workload.isPausedAt(1);
+    await run(workload.rolloutId);
+    await waitForRunPaused(workload, 1);
+    await resumeWhenPaused(workload);
+    const [outcome, ...steps] = storyOf(await workload.result());
+    expect([outcome, ...steps.slice(-FROM_PAUSE.length)]).toEqual(['Completed', ...FROM_PAUSE]);
+    await assertRestartedOnce(workload);
   },
   300_000,
 );
 
-test.concurrent.each(ROLLOUTS.filter(({ verb }) => verb === 'terminate'))(
-  'terminate of a rollout in a wave: it is found at the end of the wave and held there until a person resumes it ($kind)',
+test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'terminate'))(
+  'terminate of a rollout during a wave: it pauses at the end of the wave until resumed ($kind)',
   async ({ variant }) => {
-    const game = await chaos.scene.startGame(variant, 'rollout-wave');
-    const said = inWave(game, () => terminate(game.rolloutId));
-    await game.setImage(2);
-    await said;
-    await game.isSeen('is held', ({ status }) => {
+    const workload = await chaos.scene.startGame(variant, 'rollout-wave');
+    const commandDone = runDuringWave(workload, () => terminate(workload.rolloutId));
+    await workload.setImage(2);
+    await commandDone;
+    await workload.isSeen('is paused at step 0', ({ status }) => {
       const paused = status?.conditions?.find(({ type }) => type === 'Paused');
       return paused?.status === 'True' && status?.currentStepIndex === 0 && status.moving === false;
     });
-    await isAsking(game, 0);
-    await game.resume(0);
-    await resumeWhenPaused(game);
-    expect((await game.result()).outcome).toBe('Completed');
-    await assertRestartedOnce(game);
+    await waitForRunPaused(workload, 0);
+    await workload.resume(0);
+    await resumeWhenPaused(workload);
+    expect((await workload.result()).outcome).toBe('Completed');
+    await assertRestartedOnce(workload);
   },
   300_000,
 );
 
-/** A reset takes the status back to the first step: that partition 1 was in force, it may never have said. */
-function knowResumes(game: Game): { askedAgainAtMs: number } {
-  const resumed = { atMs: Date.now(), askedAgainAtMs: Number.POSITIVE_INFINITY };
-  chaos.scene.knowPartition(`${game.namespace}/${NAME}`, (atMs) => {
+/** A reset returns the status to the first step, so the status may never show that partition 1 applied. */
+function overridePartitionAfterResume(workload: Game): { pausedAgainAtMs: number } {
+  const resumed = { atMs: Date.now(), pausedAgainAtMs: Number.POSITIVE_INFINITY };
+  chaos.scene.knowPartition(`${workload.namespace}/${NAME}`, (atMs) => {
     if (atMs < resumed.atMs) return FIRST_PARTITION;
-    return atMs < resumed.askedAgainAtMs ? 1 : undefined;
+    return atMs < resumed.pausedAgainAtMs ? 1 : undefined;
   });
   return resumed;
 }
 
-test.concurrent.each(ROLLOUTS.filter(({ verb }) => verb === 'reset'))(
-  'reset of a rollout in a wave behind its pause: a person is asked again, and no pod is moved twice ($kind)',
+test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'reset'))(
+  'reset of a rollout during a wave after its pause: it pauses again, and no pod is updated twice ($kind)',
   async ({ variant }) => {
-    const game = await chaos.scene.startGame(variant, 'rollout-wave');
-    await game.setImage(2);
-    await game.isPausedAt(1);
-    const said = inWave(game, () => reset(game.rolloutId));
-    const known = knowResumes(game);
-    await resumeWhenPaused(game);
-    await said;
-    await isAsking(game, 1);
-    known.askedAgainAtMs = Date.now();
-    await game.resume(1);
-    expect((await game.result()).outcome).toBe('Completed');
-    await assertRestartedOnce(game);
+    const workload = await chaos.scene.startGame(variant, 'rollout-wave');
+    await workload.setImage(2);
+    await workload.isPausedAt(1);
+    const commandDone = runDuringWave(workload, () => reset(workload.rolloutId));
+    const override = overridePartitionAfterResume(workload);
+    await resumeWhenPaused(workload);
+    await commandDone;
+    await waitForRunPaused(workload, 1);
+    override.pausedAgainAtMs = Date.now();
+    await workload.resume(1);
+    expect((await workload.result()).outcome).toBe('Completed');
+    await assertRestartedOnce(workload);
   },
   300_000,
 );
 
-const ABORTED = WORKLOADS.filter(({ variant }) => variant !== SET).flatMap((row) => [
-  { ...row, whose: 'a workload whose rollout was aborted', idOf: ({ workloadId }: Game) => workloadId },
-  { ...row, whose: 'a rollout that was aborted', idOf: ({ rolloutId }: Game) => rolloutId },
+const ABORTED = WORKLOADS.filter(({ variant }) => variant !== STATEFUL_SET).flatMap((row) => [
+  { ...row, target: 'a workload whose rollout was aborted', idOf: ({ workloadId }: Game) => workloadId },
+  { ...row, target: 'a rollout that was aborted', idOf: ({ rolloutId }: Game) => rolloutId },
 ]);
 
 test.concurrent.each(ABORTED)(
-  '$verb of $whose: it stays aborted ($kind)',
-  async ({ say, variant, idOf }) => {
-    const game = await chaos.scene.startGame(variant, 'aborted');
-    await game.setImage(2);
-    await game.isPausedAt(1);
-    await chaos.scene.temporal('workflow', 'signal', '-w', game.rolloutId, '--name', 'abort');
-    const isBack = () =>
-      game.isSeen('is back', ({ status }) => {
+  '$command of $target: it stays aborted ($kind)',
+  async ({ run, variant, idOf }) => {
+    const workload = await chaos.scene.startGame(variant, 'aborted');
+    await workload.setImage(2);
+    await workload.isPausedAt(1);
+    await chaos.scene.temporal('workflow', 'signal', '-w', workload.rolloutId, '--name', 'abort');
+    const waitForAbort = () =>
+      workload.isSeen('is back at the old revision', ({ status }) => {
         const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
-        const isOld = status?.updatedReplicas === 0 && status.availableReplicas === game.replicas;
+        const isOld = status?.updatedReplicas === 0 && status.availableReplicas === workload.replicas;
         return progressing?.reason === 'RolloutAborted' && status?.moving === false && isOld;
       });
-    await isBack();
-    await say(idOf(game));
-    await game.scale(6);
-    await isBack();
-    expect((await game.readyPods()).map(({ spec }) => spec.containers[0]?.image)).toEqual(Array(6).fill('game:1'));
+    await waitForAbort();
+    await run(idOf(workload));
+    await workload.scale(6);
+    await waitForAbort();
+    expect((await workload.readyPods()).map(({ spec }) => spec.containers[0]?.image)).toEqual(Array(6).fill('game:1'));
   },
   300_000,
 );
 
-test('no write in any of these broke a promise', async () => {
+test('no write in these tests violated an invariant', async () => {
   expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(IS_FULL ? 100 : 40);
 });

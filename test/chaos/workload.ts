@@ -1,6 +1,6 @@
 /**
- * One workload of either kind under chaos: how it is made and changed, as a user does it, and how its end is judged. Reads the
- * object, its pods and the result of its rollout; never asks the controller.
+ * Creates and changes a workload of either kind as a user would. Checks read the object, its pods and the rollout
+ * result, and never call the controller.
  */
 
 import type { RolloutResult } from '../../core/rollout/types.ts';
@@ -15,24 +15,24 @@ import type { ChaosScene } from './fixture.ts';
 import { FIRST_PARTITION, type GameVariant, gameManifest, hookTemplates, NAME, REPLICAS } from './manifests.ts';
 
 const GROUP = `/apis/${API_VERSION}`;
-/** A kill costs the ten seconds of a heartbeat timeout, and a start on a busy machine as much again. */
-const PATIENT = { timeoutMs: 240_000, intervalMs: 500 };
+/** Each kill costs a 10 s heartbeat timeout, plus about as long for the restart on a busy machine. */
+const WAIT_OPTIONS = { timeoutMs: 240_000, intervalMs: 500 };
 
 export class Game {
   readonly namespace: string;
   replicas: number;
-  readonly #scene: ChaosScene;
+  readonly #fixture: ChaosScene;
   readonly #variant: GameVariant;
-  /** Until then nothing moves beyond the first partition. */
+  /** No pod beyond the first partition may be updated before this time. */
   #resumedAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(scene: ChaosScene, namespace: string, variant: GameVariant) {
-    this.#scene = scene;
+  constructor(fixture: ChaosScene, namespace: string, variant: GameVariant) {
+    this.#fixture = fixture;
     this.namespace = namespace;
     this.replicas = variant.replicas ?? REPLICAS;
     this.#variant = variant;
     if (variant.strategy?.canary === undefined)
-      scene.knowPartition(`${namespace}/${NAME}`, (atMs) => (atMs < this.#resumedAtMs ? FIRST_PARTITION : undefined));
+      fixture.knowPartition(`${namespace}/${NAME}`, (atMs) => (atMs < this.#resumedAtMs ? FIRST_PARTITION : undefined));
   }
 
   get workloadId(): string {
@@ -58,14 +58,14 @@ export class Game {
 
   async create(): Promise<void> {
     const { namespace } = this;
-    const { origin } = this.#scene.target;
+    const { origin } = this.#fixture.target;
     await this.#call('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
     for (const template of hookTemplates(namespace, origin, this.#variant))
       await this.#call('POST', `${GROUP}/namespaces/${namespace}/hooktemplates`, template);
     await this.#call('POST', this.#collection, gameManifest(namespace, this.#variant));
   }
 
-  /** The new image of the game, as `kubectl set image` writes it. */
+  /** Changes the image, like `kubectl set image`. */
   async setImage(tag: number | string): Promise<void> {
     const image = [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: `game:${tag}` }];
     await this.#call('PATCH', this.#path, image, 'application/json-patch+json');
@@ -76,7 +76,7 @@ export class Game {
     await this.#call('PATCH', this.#path, { spec: { replicas } });
   }
 
-  /** As a script of before ends a pause: `kubectl patch … paused: false`. */
+  /** Ends a pause the way scripts written for the BCS operators do: `kubectl patch … paused: false`. */
   async lift(): Promise<void> {
     this.#resumedAtMs = Math.min(this.#resumedAtMs, Date.now());
     await this.#call('PATCH', this.#path, { spec: { updateStrategy: { paused: false } } });
@@ -86,32 +86,36 @@ export class Game {
     await this.#call('PATCH', this.#path, { spec: { updateStrategy: { paused: true } } });
   }
 
-  /** As `kubectl drain` asks for it. */
+  /** Uses the Eviction API, like `kubectl drain`. */
   async evict({ metadata: { name, namespace } }: Pod): Promise<void> {
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
     await this.#call('POST', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, eviction);
   }
 
-  /** Types the command that the Paused condition prints; without the step where a person leaves it out. */
+  /** Sends the resume signal with the `temporal` CLI, optionally for a specific step. */
   async resume(step?: number): Promise<void> {
     this.#resumedAtMs = Math.min(this.#resumedAtMs, Date.now());
     const input = JSON.stringify({ step, by: 'chaos' });
-    await this.#scene.temporal('workflow', 'signal', '-w', this.rolloutId, '--name', 'resume', '--input', input);
+    await this.#fixture.temporal('workflow', 'signal', '-w', this.rolloutId, '--name', 'resume', '--input', input);
   }
 
-  /** The same as an update. @throws Error with the refusal. */
+  /** Sends resume as a Temporal update. @throws Error if it is rejected. */
   async askToResume(step?: number): Promise<void> {
     const input = JSON.stringify({ step, by: 'chaos' });
-    await this.#scene.temporal(
+    await this.#fixture.temporal(
       ...['workflow', 'update', 'execute', '-w', this.rolloutId, '--name', 'resume', '--input', input],
     );
   }
 
-  /** Takes the object away and waits until its workflow has ended: the next controller need not replay it. */
+  /** Deletes the workload and its pods. Waits for the workflow to end, so the next controller need not replay it. */
   async retire(): Promise<void> {
     await this.#call('DELETE', this.#path);
-    const handle = this.#scene.client.workflow.getHandle(this.workloadId);
-    await eventually(`the workflow of ${this.namespace} has ended`, () => endOf(handle).then(() => true), PATIENT);
+    const handle = this.#fixture.client.workflow.getHandle(this.workloadId);
+    await eventually(
+      `the workflow of ${this.namespace} has ended`,
+      () => getResultIfClosed(handle).then(() => true),
+      WAIT_OPTIONS,
+    );
     await this.#call('DELETE', `/api/v1/namespaces/${this.namespace}/pods`);
   }
 
@@ -133,29 +137,29 @@ export class Game {
     return (body as { items: HookRun[] }).items;
   }
 
-  /** As many ready pods as asked for, all with this image. */
+  /** Waits until exactly `replicas` pods exist, all ready and with this image. */
   async hasPods(tag: number | string): Promise<void> {
     const probe = async () => {
       const pods = await this.pods();
       if (pods.length === this.replicas && pods.every((pod) => isReadyAt(pod, `game:${tag}`))) return pods;
-      throw new Error(pods.map(sayPod).join('; '));
+      throw new Error(pods.map(describePod).join('; '));
     };
-    await eventually(`${this.namespace} is up with game:${tag}`, probe, PATIENT);
+    await eventually(`${this.namespace} is ready with game:${tag}`, probe, WAIT_OPTIONS);
   }
 
-  /** The same, and the status says so. */
+  /** Like `waitForPods`, but also waits for the status to settle. */
   async isUp(tag: number | string = 1): Promise<Pod[]> {
     await this.hasPods(tag);
     await this.isSeen('is settled', ({ status }) => isSettled(status, this.replicas));
     return await this.pods();
   }
 
-  isSeen(what: string, until: (game: GameWorkload) => boolean): Promise<GameWorkload> {
+  isSeen(what: string, until: (workload: GameWorkload) => boolean): Promise<GameWorkload> {
     const probe = async () => {
-      const game = await this.read();
-      return until(game) ? game : Promise.reject(new Error(JSON.stringify(game.status)));
+      const workload = await this.read();
+      return until(workload) ? workload : Promise.reject(new Error(JSON.stringify(workload.status)));
     };
-    return eventually(`${this.namespace} ${what}`, probe, PATIENT) as Promise<GameWorkload>;
+    return eventually(`${this.namespace} ${what}`, probe, WAIT_OPTIONS) as Promise<GameWorkload>;
   }
 
   isPausedAt(step: number): Promise<GameWorkload> {
@@ -165,11 +169,11 @@ export class Game {
     });
   }
 
-  /** The result of the present or last rollout; of one that is killed many times after a longer patience. */
-  async result(timeoutMs = PATIENT.timeoutMs): Promise<RolloutResult> {
-    const handle = this.#scene.client.workflow.getHandle(this.rolloutId);
-    const result = await eventually(`the rollout of ${this.namespace} has ended`, () => endOf(handle), {
-      ...PATIENT,
+  /** Waits for the result of the latest rollout. Tests with many kills need a longer timeout. */
+  async result(timeoutMs = WAIT_OPTIONS.timeoutMs): Promise<RolloutResult> {
+    const handle = this.#fixture.client.workflow.getHandle(this.rolloutId);
+    const result = await eventually(`the rollout of ${this.namespace} has ended`, () => getResultIfClosed(handle), {
+      ...WAIT_OPTIONS,
       timeoutMs,
     });
     return result as RolloutResult;
@@ -181,21 +185,22 @@ export class Game {
     body?: object,
     contentType?: string,
   ): Promise<unknown> {
-    const answer = await this.#scene.stack.api(method, path, body, contentType);
-    if (answer.status >= 300) throw new Error(`${method} ${path}: ${answer.status} ${JSON.stringify(answer.body)}`);
-    return answer.body;
+    const response = await this.#fixture.stack.api(method, path, body, contentType);
+    if (response.status >= 300)
+      throw new Error(`${method} ${path}: ${response.status} ${JSON.stringify(response.body)}`);
+    return response.body;
   }
 }
 
-interface Ending {
+interface ResultHandle {
   describe(): Promise<{ status: { name: string } }>;
   result(): Promise<unknown>;
 }
 
-/** A probe that does not hang on a server that is being restarted. */
-async function endOf(handle: Ending): Promise<unknown> {
+/** Throws while the workflow is running, because a long poll for the result can hang if the server restarts. */
+async function getResultIfClosed(handle: ResultHandle): Promise<unknown> {
   const { status } = await handle.describe();
-  if (status.name === 'RUNNING') throw new Error('it runs');
+  if (status.name === 'RUNNING') throw new Error('the workflow is still running');
   return await handle.result();
 }
 
@@ -207,7 +212,7 @@ export const revisionsOf = (pods: readonly Pod[]): string[] => [
   ...new Set(pods.map(({ metadata }) => metadata.labels?.[REVISION_LABEL] ?? '')),
 ];
 
-const sayPod = ({ metadata, spec, status }: Pod): string => {
+const describePod = ({ metadata, spec, status }: Pod): string => {
   const conditions = status?.conditions?.map(({ type, status: value, reason }) => `${type}=${value}/${reason}`);
   return `${metadata.name} ${metadata.deletionTimestamp ?? ''} ${spec.containers[0]?.image} ${status?.phase} ${conditions}`;
 };

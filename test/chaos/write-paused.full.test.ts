@@ -1,4 +1,4 @@
-/** Pauses that are written into the spec, with a controller that dies around that one write (decision 9). */
+/** Kills the controller just before or after it writes a canary pause to `spec.updateStrategy.paused`. */
 import { beforeEach, expect, test } from 'vitest';
 import { PAUSED_AT_ANNOTATION, WRITE_PAUSED_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -11,97 +11,101 @@ import type { Game } from './workload.ts';
 const chaos = staffScene();
 beforeEach(() => chaos.operator.proxy.reset());
 
-const isPauseWrite = (game: Game) => (write: WriteRecord) =>
-  /^game(deployments|statefulsets)$/.test(write.resource) && isOf(write, game);
+const isPauseWrite = (workload: Game) => (write: WriteRecord) =>
+  /^game(deployments|statefulsets)$/.test(write.resource) && isOf(write, workload);
 
 const start = (kind: GameWorkload['kind'], label: string) =>
   chaos.scene.startGame({ kind, annotations: { [WRITE_PAUSED_ANNOTATION]: 'true' } }, label);
 
 const isPaused = ({ spec }: GameWorkload) => spec.updateStrategy?.paused === true;
 
-/** Every step once, and of each pause one `true` and one `false`: whatever was tried again wrote nothing more. */
-async function assertOnce(game: Game): Promise<void> {
-  const story = storyOf(await game.result());
-  expect(story.filter((line) => line.includes('pause'))).toEqual([
+/** Asserts that each pause ran once and set `paused` to true and to false once each, so retries added no writes. */
+async function assertPausesWrittenOnce(workload: Game): Promise<void> {
+  const summary = storyOf(await workload.result());
+  expect(summary.filter((line) => line.includes('pause'))).toEqual([
     'pause until resumed: resumed',
     'pause 2 s: elapsed',
   ]);
-  const isLeft = ({ spec, metadata }: GameWorkload) =>
+  const isPauseCleared = ({ spec, metadata }: GameWorkload) =>
     spec.updateStrategy?.paused === false && metadata.annotations?.[PAUSED_AT_ANNOTATION] === undefined;
-  const { metadata } = await game.isSeen('has its spec back', isLeft);
+  const { metadata } = await workload.isSeen('has no pause left in its spec', isPauseCleared);
   expect(metadata.generation).toBe(6);
-  await game.isUp(2);
+  await workload.isUp(2);
   await chaos.scene.assertKept();
 }
 
 test.each(['GameDeployment', 'GameStatefulSet'] as const)(
-  '%s: killed after the write, before its answer',
+  '%s: writes the pause once when killed between the commit and the response',
   async (kind) => {
-    const game = await start(kind, 'pause-committed');
+    const workload = await start(kind, 'pause-committed');
     const killed = Promise.withResolvers<void>();
-    chaos.operator.proxy.afterCommit(isPauseWrite(game), async () => {
+    chaos.operator.proxy.afterCommit(isPauseWrite(workload), async () => {
       await chaos.operator.controller.current.kill();
       killed.resolve();
     });
-    await game.setImage(2);
+    await workload.setImage(2);
     await killed.promise;
-    await game.isPausedAt(1);
-    expect(isPaused(await game.read())).toBe(true);
-    await game.lift();
-    await assertOnce(game);
-    if (kind === 'GameDeployment') await chaos.scene.keepHistory(game.workloadId, 'workload-write-paused');
+    await workload.isPausedAt(1);
+    expect(isPaused(await workload.read())).toBe(true);
+    await workload.lift();
+    await assertPausesWrittenOnce(workload);
+    if (kind === 'GameDeployment') await chaos.scene.keepHistory(workload.workloadId, 'workload-write-paused');
   },
   600_000,
 );
 
-test('killed in the pause, which the user lifts to pause himself: his true stays when the pause is over', async () => {
-  const game = await start('GameDeployment', 'pause-own');
-  await game.setImage(2);
-  await game.isPausedAt(1);
+test('keeps a pause that the user set while the controller was down, after the canary pause ends', async () => {
+  const workload = await start('GameDeployment', 'pause-own');
+  await workload.setImage(2);
+  await workload.isPausedAt(1);
   await chaos.operator.controller.current.kill();
-  // Nobody looks between the two.
-  await game.lift();
-  await game.pause();
-  await game.resume(1);
-  const isHis = ({ spec, metadata, status }: GameWorkload) =>
+  // The controller is down and does not observe the state between these two patches.
+  await workload.lift();
+  await workload.pause();
+  await workload.resume(1);
+  const isPausedByUser = ({ spec, metadata, status }: GameWorkload) =>
     spec.updateStrategy?.paused === true &&
     metadata.annotations?.[PAUSED_AT_ANNOTATION] === undefined &&
     status?.conditions?.some(({ reason, status: value }) => value === 'True' && reason === 'PausedByUser') === true;
-  await game.isSeen('is paused by its user', isHis);
-  await game.lift();
-  await game.result();
-  await game.isUp(2);
+  await workload.isSeen('is paused by the user', isPausedByUser);
+  await workload.lift();
+  await workload.result();
+  await workload.isUp(2);
   await chaos.scene.assertKept();
 }, 600_000);
 
-test('killed between the pause and the write; what was on its way comes late and changes nothing', async () => {
-  const game = await start('GameDeployment', 'pause-held');
-  const held = chaos.operator.proxy.holdWrite(isPauseWrite(game));
-  await game.setImage(2);
-  await eventually('the write is on its way', () => held.write !== undefined, { timeoutMs: 120_000 });
-  expect((await game.read()).status?.pauseConditions ?? []).toEqual([]);
+test('a pause write that arrives late from a killed controller changes nothing', async () => {
+  const workload = await start('GameDeployment', 'pause-held');
+  const held = chaos.operator.proxy.holdWrite(isPauseWrite(workload));
+  await workload.setImage(2);
+  await eventually('the write is held', () => held.write !== undefined, { timeoutMs: 120_000 });
+  expect((await workload.read()).status?.pauseConditions ?? []).toEqual([]);
   await chaos.operator.controller.current.kill();
-  await game.isPausedAt(1);
-  expect(isPaused(await game.read())).toBe(true);
-  await game.lift();
+  await workload.isPausedAt(1);
+  expect(isPaused(await workload.read())).toBe(true);
+  await workload.lift();
   held.release();
-  await eventually('the late write is answered', () => held.write?.status === 409, { timeoutMs: 60_000 });
-  await assertOnce(game);
+  await eventually('the late write is rejected with a conflict', () => held.write?.status === 409, {
+    timeoutMs: 60_000,
+  });
+  await assertPausesWrittenOnce(workload);
 }, 600_000);
 
-test('killed before the write and resumed by message meanwhile: nothing of the pause is left', async () => {
-  const game = await start('GameDeployment', 'pause-resumed');
-  const held = chaos.operator.proxy.holdWrite(isPauseWrite(game));
-  await game.setImage(2);
-  await eventually('the write is on its way', () => held.write !== undefined, { timeoutMs: 120_000 });
+test('leaves no pause in the spec when killed before the write and resumed by signal', async () => {
+  const workload = await start('GameDeployment', 'pause-resumed');
+  const held = chaos.operator.proxy.holdWrite(isPauseWrite(workload));
+  await workload.setImage(2);
+  await eventually('the write is held', () => held.write !== undefined, { timeoutMs: 120_000 });
   await chaos.operator.controller.current.kill();
-  await game.resume(1);
-  expect(storyOf(await game.result())).toContain('pause until resumed: resumed');
-  await game.isUp(2);
+  await workload.resume(1);
+  expect(storyOf(await workload.result())).toContain('pause until resumed: resumed');
+  await workload.isUp(2);
   held.release();
-  await eventually('the late write is answered', () => held.write?.status === 409, { timeoutMs: 60_000 });
-  const isLeft = (workload: GameWorkload) =>
-    !isPaused(workload) && workload.metadata.annotations?.[PAUSED_AT_ANNOTATION] === undefined;
-  await game.isSeen('has its spec back', isLeft);
+  await eventually('the late write is rejected with a conflict', () => held.write?.status === 409, {
+    timeoutMs: 60_000,
+  });
+  const isPauseCleared = (current: GameWorkload) =>
+    !isPaused(current) && current.metadata.annotations?.[PAUSED_AT_ANNOTATION] === undefined;
+  await workload.isSeen('has no pause left in its spec', isPauseCleared);
   await chaos.scene.assertKept();
 }, 600_000);

@@ -5,20 +5,21 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { assertWalked, resumeWhenPaused, walkCanary } from '../../chaos/canary.ts';
 import { ChaosScene, isOf, type Operator } from '../../chaos/fixture.ts';
+import type { GameVariant } from '../../chaos/manifests.ts';
 import type { Game } from '../../chaos/workload.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkOutRelease, RELEASE } from './release.ts';
 
 const WAIT = { timeoutMs: 120_000 };
 
-async function startCanary(fixture: ChaosScene, name: string, variant = {}) {
+async function startCanary(fixture: ChaosScene, name: string, variant: GameVariant = {}) {
   const workload = await fixture.startGame(variant, name);
   const pods = await workload.pods();
   await workload.setImage(2);
   return { workload, pods };
 }
 
-/** Signals count towards the limit of a run, even those that change nothing. */
+/** Signals count toward a run's continue-as-new threshold, even if they change nothing. */
 async function forceContinueAsNew({ client }: ChaosScene, workflowId: string, signal: string) {
   const handle = client.workflow.getHandle(workflowId);
   const { runId } = await handle.describe();

@@ -1,14 +1,11 @@
-/**
- * What one HTTP request asks of a Kubernetes API server, read from its method and URL alone: which resource, whether it
- * is a watch, whether it writes. Pure; knows nothing of bodies or answers.
- */
+/** Classifies a Kubernetes API request by its method and URL. */
 
 export interface ApiRequest {
   method: string;
   /** Path without the query. */
   path: string;
   query: URLSearchParams;
-  /** Plural and subresource as audit policies spell them, e.g. `pods` or `pods/status`; empty for `/readyz` and the like. */
+  /** The resource in audit policy format, e.g. `pods` or `pods/status`. Empty for non-resource URLs like `/readyz`. */
   resource: string;
   namespace: string | undefined;
   name: string | undefined;
@@ -17,28 +14,28 @@ export interface ApiRequest {
 
 const WRITING_METHODS: ReadonlySet<string> = new Set(['POST', 'PUT', 'PATCH', 'DELETE']);
 
-/** Reads the request line; `dryRun` requests count as reads because they change nothing. */
+/** Parses the request line. `dryRun` requests count as reads because they change nothing. */
 export function readApiRequest(method: string, url: string): ApiRequest {
   const { pathname, searchParams } = new URL(url, 'http://apiserver');
-  const target = readPath(pathname);
-  return { method, path: pathname, query: searchParams, ...target, kind: kindOf(method, searchParams) };
+  const target = parsePath(pathname);
+  return { method, path: pathname, query: searchParams, ...target, kind: classify(method, searchParams) };
 }
 
-function kindOf(method: string, query: URLSearchParams): ApiRequest['kind'] {
+function classify(method: string, query: URLSearchParams): ApiRequest['kind'] {
   if (WRITING_METHODS.has(method)) return query.has('dryRun') ? 'read' : 'write';
   return ['true', '1'].includes(query.get('watch') ?? '') ? 'watch' : 'read';
 }
 
-function readPath(path: string): Pick<ApiRequest, 'resource' | 'namespace' | 'name'> {
+function parsePath(path: string): Pick<ApiRequest, 'resource' | 'namespace' | 'name'> {
   const segments = path.split('/').filter(Boolean).map(decodeURIComponent);
-  const rest = afterGroupVersion(segments);
+  const rest = stripGroupVersion(segments);
   const namespaced = rest[0] === 'namespaces' && rest.length > 2 && !isNamespaceSubresource(rest);
   const namespace = namespaced ? rest[1] : undefined;
   const [plural = '', name, ...subresource] = namespaced ? rest.slice(2) : rest;
   return { resource: [plural, ...subresource].filter(Boolean).join('/'), namespace, name };
 }
 
-function afterGroupVersion(segments: string[]): string[] {
+function stripGroupVersion(segments: string[]): string[] {
   if (segments[0] === 'api') return segments.slice(2);
   if (segments[0] === 'apis') return segments.slice(3);
   return [];

@@ -1,4 +1,4 @@
-/** Holdfast's own client and reflector behind the fault proxy: each fault reaches them as what protocol.md says it is. */
+/** Checks that the client and the reflector report each proxy fault as docs/architecture.md#write-protocol assumes. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
@@ -34,7 +34,7 @@ function createPod(name: string, signal?: AbortSignal): Promise<Pod> {
   return client.create(pods, { metadata: { name, namespace: 'default' }, spec }, { signal });
 }
 
-test('a dropped answer is an unknown outcome, and a GET finds what was written', async () => {
+test('a dropped response is an unknown outcome, and a GET finds the written object', async () => {
   proxy.dropAnswer(1);
   const failure = await createPod('unknown-1').catch((error: unknown) => error);
   expect(isOutcomeUnknown(failure)).toBe(true);
@@ -43,19 +43,19 @@ test('a dropped answer is an unknown outcome, and a GET finds what was written',
   expect(proxy.writes).toMatchObject([{ outcome: 'dropped', userAgent: 'holdfast/test' }]);
 });
 
-test('a write whose caller gave up lands later', async () => {
+test('a write can commit after its caller aborted it', async () => {
   const held = proxy.holdWrite(1);
-  const leaving = new AbortController();
-  const failing = createPod('late-1', leaving.signal).catch((error: unknown) => error);
+  const abortController = new AbortController();
+  const failing = createPod('late-1', abortController.signal).catch((error: unknown) => error);
   await eventually('the write is held', () => held.write);
-  leaving.abort();
+  abortController.abort();
   expect(isOutcomeUnknown(await failing)).toBe(true);
   held.release();
   await eventually('the late write is committed', () => held.write?.status === 201);
   expect((await client.get(pods, { namespace: 'default', name: 'late-1' })).metadata.name).toBe('late-1');
 });
 
-test('a withheld watch leaves the store behind the truth; a cut one takes its freshness', async () => {
+test('the store lags behind a withheld watch, and is marked stale when the watch is cut', async () => {
   const store = new ObjectStore<Pod>();
   const reflector = startReflector({ client, type: pods, store, prober: new ApiServerProber(client) });
   const has = (name: string) => store.get({ namespace: 'default', name }) !== undefined;
@@ -69,9 +69,9 @@ test('a withheld watch leaves the store behind the truth; a cut one takes its fr
     expect(await store.whenReached(metadata.resourceVersion ?? '', { timeoutMs: 500 })).toBe(false);
     expect(has('unseen-1')).toBe(false);
     proxy.resumeWatch('pods');
-    await eventually('the store sees the pod', () => has('unseen-1'));
+    await eventually('the store has the pod', () => has('unseen-1'));
     proxy.stopWatch('pods', 'cut');
-    await eventually('the store knows that it is blind', () => !store.isFresh());
+    await eventually('the store is marked stale', () => !store.isFresh());
     await createPod('unseen-2');
     proxy.resumeWatch('pods');
     await eventually('the store is fresh again and complete', () => store.isFresh() && has('unseen-2'));

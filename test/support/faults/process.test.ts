@@ -5,13 +5,13 @@ import { afterEach, expect, test } from 'vitest';
 import { eventually } from '../eventually.ts';
 import { type ControllerOptions, startController, superviseController } from './process.ts';
 
-/** Stands in for the controller: says hello, answers /readyz, stops or not when asked. */
+/** A fake controller that logs a line and serves /readyz. Depending on the mode, it exits or ignores SIGTERM. */
 const SCRIPT = `
-  const [port, manner] = process.argv.slice(1);
+  const [port, mode] = process.argv.slice(1);
   console.log('hello from', process.env.GREETING);
-  if (manner === 'fail') { console.error('no database'); process.exit(3); }
-  if (manner === 'deaf') process.on('SIGTERM', () => console.log('not now'));
-  require('node:http').createServer((_, answer) => answer.end('ok')).listen(port, '127.0.0.1');
+  if (mode === 'fail') { console.error('no database'); process.exit(3); }
+  if (mode === 'ignore-sigterm') process.on('SIGTERM', () => console.log('not now'));
+  require('node:http').createServer((_, response) => response.end('ok')).listen(port, '127.0.0.1');
 `;
 
 const cleanups: (() => Promise<unknown>)[] = [];
@@ -19,9 +19,9 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0)) await cleanup();
 });
 
-async function optionsFor(manner: 'good' | 'fail' | 'deaf'): Promise<ControllerOptions> {
+async function optionsFor(mode: 'good' | 'fail' | 'ignore-sigterm'): Promise<ControllerOptions> {
   const port = await freePort();
-  const args = ['-e', SCRIPT, String(port), manner];
+  const args = ['-e', SCRIPT, String(port), mode];
   const readyUrl = `http://127.0.0.1:${port}/readyz`;
   return { command: process.execPath, args, env: { GREETING: 'tests' }, readyUrl, readyTimeoutMs: 15_000 };
 }
@@ -34,60 +34,60 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-async function isAnswering(url: string): Promise<boolean> {
+async function isResponding(url: string): Promise<boolean> {
   try {
-    const answer = await request(url, { headersTimeout: 500, reset: true });
-    await answer.body.dump();
+    const response = await request(url, { headersTimeout: 500, reset: true });
+    await response.body.dump();
     return true;
   } catch {
     return false;
   }
 }
 
-test('a controller is ready, frozen, woken and stopped', async () => {
+test('starts, freezes, thaws and stops a controller', async () => {
   const options = await optionsFor('good');
   const controller = await startController(options);
   cleanups.push(() => controller.kill());
   expect(controller.lines).toContain('hello from tests');
   controller.freeze();
-  await eventually('a frozen controller is silent', async () => !(await isAnswering(options.readyUrl)));
+  await eventually('the frozen controller stops responding', async () => !(await isResponding(options.readyUrl)));
   expect(controller.isRunning).toBe(true);
   controller.thaw();
-  await eventually('a woken controller answers', () => isAnswering(options.readyUrl));
+  await eventually('the thawed controller responds', () => isResponding(options.readyUrl));
   expect(await controller.stop()).toEqual({ code: null, signal: 'SIGTERM' });
   expect(controller.isRunning).toBe(false);
 });
 
-test('kill -9 ends it without a word', async () => {
-  const controller = await startController(await optionsFor('deaf'));
+test('kill ends the process without running its signal handler', async () => {
+  const controller = await startController(await optionsFor('ignore-sigterm'));
   await controller.kill();
   expect(await controller.exited).toEqual({ code: null, signal: 'SIGKILL' });
   expect(controller.lines).not.toContain('not now');
 });
 
-test('one that does not stop is killed, and the error shows its last lines', async () => {
-  const controller = await startController(await optionsFor('deaf'));
+test('stop kills a process that ignores SIGTERM and reports its last output', async () => {
+  const controller = await startController(await optionsFor('ignore-sigterm'));
   await expect(controller.stop(2_000)).rejects.toThrow(/did not stop within 2000 ms\n(.*\n)*not now/);
   expect(controller.isRunning).toBe(false);
 });
 
-test('one that exits at its start is told of at once, with its last lines', async () => {
+test('start fails immediately with the last output if the process exits', async () => {
   const starting = startController(await optionsFor('fail'));
   await expect(starting).rejects.toThrow(/did not become ready: it exited with 3\n(.*\n)*no database/);
 });
 
-test('a command that does not exist is told of', async () => {
+test('start fails if the command does not exist', async () => {
   const options = await optionsFor('good');
   await expect(startController({ ...options, command: '/no/such/command' })).rejects.toThrow('ENOENT');
 });
 
-test('a supervised controller comes back after each kill', async () => {
+test('restarts a supervised controller after a kill', async () => {
   const options = await optionsFor('good');
   const supervised = await superviseController(options);
   cleanups.push(() => supervised.stop());
   const first = supervised.current;
   await first.kill();
-  await eventually('it was started again', () => supervised.restarts === 1);
+  await eventually('the controller has restarted', () => supervised.restarts === 1);
   await supervised.current.whenReady();
   expect(supervised.current.pid).not.toBe(first.pid);
   await supervised.stop();

@@ -1,7 +1,4 @@
-/**
- * The controller as a child process that tests kill, freeze and wake. Knows the command it is given and its `/readyz`;
- * nothing of what the controller does.
- */
+/** Runs the controller as a child process that tests can kill, freeze and thaw. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -12,13 +9,13 @@ import { eventually } from '../eventually.ts';
 export interface ControllerOptions {
   command: string;
   args: readonly string[];
-  /** Added to the environment of the tests, of which settings of other servers are left out. */
+  /** Added to the test process's environment, after settings for other servers are removed from it. */
   env?: Record<string, string>;
   cwd?: string;
-  /** Answers 200 once the controller works, e.g. `http://127.0.0.1:1234/readyz`. */
+  /** Returns 200 once the controller is ready, e.g. `http://127.0.0.1:1234/readyz`. */
   readyUrl: string;
   readyTimeoutMs?: number;
-  /** Told every line of output; what outlives a run, such as a log of all restarts, hangs here. */
+  /** Called for every output line. Use it to collect output across restarts. */
   onLine?: (line: string) => void;
 }
 
@@ -27,10 +24,10 @@ export interface ControllerExit {
   signal: NodeJS.Signals | null;
 }
 
-const KEPT_LINES = 2_000;
-const SHOWN_LINES = 40;
+const MAX_LINES = 2_000;
+const TAIL_LINES = 40;
 
-/** One run of the controller. Its output is kept, the last 2,000 lines. */
+/** One controller process. Keeps the last `MAX_LINES` lines of output. */
 export class ControllerProcess {
   readonly exited: Promise<ControllerExit>;
   readonly #options: ControllerOptions;
@@ -43,7 +40,7 @@ export class ControllerProcess {
     this.#options = options;
     this.#child = spawn(command, args, { cwd, env: childEnvironment(env ?? {}), stdio: ['ignore', 'pipe', 'pipe'] });
     this.exited = this.#watchExit();
-    this.#keepLines();
+    this.#captureOutput();
   }
 
   get isRunning(): boolean {
@@ -54,31 +51,33 @@ export class ControllerProcess {
     return this.#child.pid;
   }
 
-  /** Output so far, both streams as they came. */
+  /** stdout and stderr so far, in order of arrival. */
   get lines(): readonly string[] {
     return this.#lines;
   }
 
-  /** Waits until `/readyz` says 200. @throws Error with the last lines of output when it exits or takes too long. */
+  /** Waits until `/readyz` returns 200. @throws Error with the last output if the process exits or times out. */
   async whenReady(): Promise<void> {
     const { readyUrl, readyTimeoutMs = 60_000 } = this.#options;
-    const gone = this.exited.then((exit) => Promise.reject(new Error(`it exited with ${exit.code ?? exit.signal}`)));
-    const ready = eventually(`${readyUrl} answers 200`, () => answersOk(readyUrl), { timeoutMs: readyTimeoutMs });
+    const earlyExit = this.exited.then((exit) =>
+      Promise.reject(new Error(`it exited with ${exit.code ?? exit.signal}`)),
+    );
+    const ready = eventually(`${readyUrl} returns 200`, () => respondsOk(readyUrl), { timeoutMs: readyTimeoutMs });
     try {
-      await Promise.race([ready, gone]);
+      await Promise.race([ready, earlyExit]);
     } catch (cause) {
       ready.catch(() => undefined);
       throw new Error(`the controller did not become ready: ${(cause as Error).message}\n${this.tail()}`, { cause });
     }
   }
 
-  /** kill -9: no handler runs, connections are reset by the kernel. Resolves when it is gone. */
+  /** Sends SIGKILL and waits for the exit. No handler runs, and the kernel resets the connections. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
     await this.exited;
   }
 
-  /** Asks it to stop (SIGTERM) and waits. @throws Error with its last lines when it has to be killed after `graceMs`. */
+  /** Sends SIGTERM and waits. @throws Error with the last output if the process had to be killed after `graceMs`. */
   async stop(graceMs = 20_000): Promise<ControllerExit> {
     this.#child.kill('SIGTERM');
     this.thaw();
@@ -91,55 +90,55 @@ export class ControllerProcess {
     return this.exited;
   }
 
-  /** SIGSTOP: a zombie that keeps its connections and knows nothing of the time that goes by. */
+  /** Sends SIGSTOP. The process stops running, but its connections stay open. */
   freeze(): void {
     this.#child.kill('SIGSTOP');
   }
 
-  /** SIGCONT. */
+  /** Resumes a frozen process. */
   thaw(): void {
     this.#child.kill('SIGCONT');
   }
 
-  /** The last lines of output, for messages. */
-  tail(count = SHOWN_LINES): string {
+  /** Returns the last lines of output, for error messages. */
+  tail(count = TAIL_LINES): string {
     return this.#lines.length > 0 ? this.#lines.slice(-count).join('\n') : '(no output)';
   }
 
   async #watchExit(): Promise<ControllerExit> {
-    killedWithTests.add(this.#child);
+    runningChildren.add(this.#child);
     const failed = once(this.#child, 'error').then(([error]) => this.#lines.push(String(error)));
     const exit = once(this.#child, 'exit').then(([code, signal]) => ({ code, signal }) as ControllerExit);
-    // A command that cannot be spawned errors and never exits.
+    // A command that cannot be spawned emits `error` but never `exit`.
     this.#exit = await Promise.race([exit, failed.then((): ControllerExit => ({ code: 127, signal: null }))]);
-    killedWithTests.delete(this.#child);
+    runningChildren.delete(this.#child);
     return this.#exit;
   }
 
-  #keepLines(): void {
+  #captureOutput(): void {
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       createInterface({ input: stream! }).on('line', (line) => {
         this.#options.onLine?.(line);
         this.#lines.push(line);
-        if (this.#lines.length > KEPT_LINES) this.#lines.shift();
+        if (this.#lines.length > MAX_LINES) this.#lines.shift();
       });
     }
   }
 }
 
-/** Children that must not outlive a test run that ends early. */
-const killedWithTests = new Set<ChildProcess>();
+/** Killed on exit, so that they do not outlive an aborted test run. */
+const runningChildren = new Set<ChildProcess>();
 process.on('exit', () => {
-  for (const child of killedWithTests) child.kill('SIGKILL');
+  for (const child of runningChildren) child.kill('SIGKILL');
 });
 
-async function answersOk(url: string): Promise<boolean> {
-  const answer = await request(url, { headersTimeout: 2_000, bodyTimeout: 2_000, reset: true });
-  await answer.body.dump();
-  return answer.statusCode === 200;
+async function respondsOk(url: string): Promise<boolean> {
+  const response = await request(url, { headersTimeout: 2_000, bodyTimeout: 2_000, reset: true });
+  await response.body.dump();
+  return response.statusCode === 200;
 }
 
-/** Starts the controller and waits until it is ready. @throws Error with its last lines; it is then killed. */
+/** Starts the controller and waits until it is ready. On failure, kills it and throws with its last output. */
 export async function startController(options: ControllerOptions): Promise<ControllerProcess> {
   const controller = new ControllerProcess(options);
   try {
@@ -151,19 +150,18 @@ export async function startController(options: ControllerOptions): Promise<Contr
   return controller;
 }
 
-/** A controller that is started again whenever it ends, as a Deployment would do it. */
+/** A controller that is restarted whenever it exits, as in a Deployment. */
 export interface SupervisedController {
-  /** The run of this moment; a new one after each end. */
+  /** The current process. Changes on every restart. */
   readonly current: ControllerProcess;
-  /** How often it was started again. */
   readonly restarts: number;
-  /** Ends the supervision and the controller. */
+  /** Stops restarting the controller and kills it. */
   stop(): Promise<void>;
 }
 
 /**
- * Starts the controller, waits until it is ready, and starts it anew at each end, at once and without end: what the tests
- * judge is the outcome, not the number of tries.
+ * Starts the controller and waits until it is ready. Restarts have no backoff or limit, because tests check the outcome
+ * and not the number of attempts.
  */
 export async function superviseController(options: ControllerOptions): Promise<SupervisedController> {
   let current = await startController(options);

@@ -1,7 +1,8 @@
 /**
- * The fault proxy of protocol.md §7: stands between a controller and the real API server and breaks what passes through:
- * answers that get lost, writes that land late, watches that fall silent, a kill exactly between commit and answer.
- * HTTP/1.1 only: clients that prefer HTTP/2 fall back to it on a plain `http:` address. No upgrade (exec, attach).
+ * A proxy between a controller and a real API server that injects faults: lost responses, late writes, stalled watches,
+ * and a kill between commit and response.
+ * Supports HTTP/1.1 only. HTTP/2 clients fall back to it on a plain `http:` address. Connection upgrades (exec, attach)
+ * are not supported.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -25,37 +26,37 @@ import { type HeldWrite, WriteFaults, type WriteRecord, type WriteSelector } fro
 export interface FaultProxyOptions {
   /** The real API server: a kubeconfig file or its address and credentials. */
   target: { kubeconfigPath: string } | UpstreamTarget;
-  /** Resources whose writes count, spelled like `pods` or `pods/status`. */
+  /** Resources whose writes are recorded and can be selected for faults, e.g. `pods` or `pods/status`. */
   countedResources?: readonly string[];
 }
 
 export interface FaultProxy {
   readonly url: string;
-  /** A kubeconfig that leads through the proxy; removed by `close`. */
+  /** A kubeconfig that points at the proxy. `close` removes it. */
   readonly kubeconfigPath: string;
   /** The counted writes since the start or the last `reset`, in order of arrival. */
   readonly writes: readonly WriteRecord[];
   /** Counted writes that the API server accepted. */
   readonly commits: number;
-  /** When the selected write is committed (numbers count commits): runs `act`, waits for it, drops the answer. Once. */
+  /** After the selected write commits, awaits `act` and drops the response. Fires once. A number counts commits. */
   afterCommit(selector: WriteSelector, act: (write: WriteRecord) => void | Promise<void>): void;
-  /** Commits the selected write (numbers count commits) and resets its connection instead of answering. Once. */
+  /** Commits the selected write, then resets its connection without a response. Fires once. A number counts commits. */
   dropAnswer(selector: WriteSelector): void;
-  /** Keeps the selected write (numbers count arrivals) from the API server until released, by hand or by time. Once. */
+  /** Holds the selected write until `release` or `releaseAfterMs`. Fires once. A number counts arrivals. */
   holdWrite(selector: WriteSelector, options?: { releaseAfterMs?: number }): HeldWrite;
-  /** Every request that matches waits this long before it is passed on, until `reset`. */
+  /** Delays every matching request before forwarding it, until `reset`. */
   delay(delayMs: number, matches?: (request: ApiRequest) => boolean): void;
   /** Stops the watches of one resource until `resumeWatch` or `reset`. */
-  stopWatch(resource: string, how?: WatchStop): void;
+  stopWatch(resource: string, mode?: WatchStop): void;
   resumeWatch(resource: string): void;
-  /** Watches of a resource that are open through the proxy now. */
+  /** Returns the number of open watches on a resource. */
   countWatches(resource: string): number;
-  /** Disarms every fault, discards held writes, lets watches flow, empties the log and counts from 1 again. */
+  /** Disarms all faults, discards held writes, resumes watches, and clears the log and the counters. */
   reset(): void;
   close(): Promise<void>;
 }
 
-/** Counted when nothing else is said: what protocol.md §7 calls a write of ours. */
+/** The resources that the controller writes during a rollout. */
 export const DEFAULT_COUNTED_RESOURCES = [
   'pods',
   'pods/status',
@@ -87,10 +88,10 @@ export async function startFaultProxy(options: FaultProxyOptions): Promise<Fault
   return exposeProxy(core, { url, kubeconfigPath, close });
 }
 
-function exposeProxy(core: ProxyCore, place: Pick<FaultProxy, 'url' | 'kubeconfigPath' | 'close'>): FaultProxy {
+function exposeProxy(core: ProxyCore, endpoint: Pick<FaultProxy, 'url' | 'kubeconfigPath' | 'close'>): FaultProxy {
   const { writes, watches } = core;
   return {
-    ...place,
+    ...endpoint,
     get writes() {
       return writes.records;
     },
@@ -101,7 +102,7 @@ function exposeProxy(core: ProxyCore, place: Pick<FaultProxy, 'url' | 'kubeconfi
     dropAnswer: (selector) => writes.armCommit(selector, () => undefined),
     holdWrite: (selector, options) => writes.armHold(selector, options?.releaseAfterMs),
     delay: (delayMs, matches = () => true) => core.delays.push({ delayMs, matches }),
-    stopWatch: (resource, how = 'withhold') => watches.stop(resource, how),
+    stopWatch: (resource, mode = 'withhold') => watches.stop(resource, mode),
     resumeWatch: (resource) => watches.resume(resource),
     countWatches: (resource) => watches.countOpen(resource),
     reset: () => core.reset(),
@@ -113,7 +114,7 @@ interface Delay {
   matches: (request: ApiRequest) => boolean;
 }
 
-/** Carries requests to the API server and answers back, under the faults armed at each moment. */
+/** Forwards requests and responses, applying the currently armed faults. */
 class ProxyCore {
   readonly writes = new WriteFaults();
   readonly watches = new WatchFaults();
@@ -132,7 +133,7 @@ class ProxyCore {
     this.watches.resumeAll();
   }
 
-  /** Never throws: whatever fails on the way is a reset connection for the client. */
+  /** Never throws. Any error resets the client's connection. */
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     response.on('error', () => undefined);
     try {
@@ -142,61 +143,66 @@ class ProxyCore {
     }
   }
 
-  async #route(asked: ApiRequest, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (asked.kind === 'watch') return this.#serveWatch(asked, request, response);
-    if (asked.kind === 'write' && this.#counted.has(asked.resource)) return this.#serveWrite(asked, request, response);
-    await this.#wait(asked);
-    const answer = await this.#ask(request, await buffer(request));
-    response.writeHead(answer.statusCode ?? 502, endToEndHeaders(answer.headers));
-    await pipeline(answer, response);
+  async #route(apiRequest: ApiRequest, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (apiRequest.kind === 'watch') return this.#serveWatch(apiRequest, request, response);
+    if (apiRequest.kind === 'write' && this.#counted.has(apiRequest.resource))
+      return this.#serveWrite(apiRequest, request, response);
+    await this.#applyDelays(apiRequest);
+    const upstreamResponse = await this.#forward(request, await buffer(request));
+    response.writeHead(upstreamResponse.statusCode ?? 502, endToEndHeaders(upstreamResponse.headers));
+    await pipeline(upstreamResponse, response);
   }
 
-  async #serveWatch(asked: ApiRequest, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    await this.#wait(asked);
-    if (this.watches.isCut(asked.resource)) return resetConnection(response);
-    const answer = await this.#ask(request, Buffer.alloc(0));
-    if (response.destroyed || this.watches.isCut(asked.resource)) {
-      answer.destroy();
+  async #serveWatch(apiRequest: ApiRequest, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    await this.#applyDelays(apiRequest);
+    if (this.watches.isCut(apiRequest.resource)) return resetConnection(response);
+    const upstreamResponse = await this.#forward(request, Buffer.alloc(0));
+    if (response.destroyed || this.watches.isCut(apiRequest.resource)) {
+      upstreamResponse.destroy();
       return resetConnection(response);
     }
-    response.writeHead(answer.statusCode ?? 502, endToEndHeaders(answer.headers));
+    response.writeHead(upstreamResponse.statusCode ?? 502, endToEndHeaders(upstreamResponse.headers));
     response.flushHeaders();
-    this.watches.attach(asked.resource, answer, response);
+    this.watches.attach(apiRequest.resource, upstreamResponse, response);
   }
 
-  /** The body is complete before anything is passed on: a client killed in mid-send has written nothing. */
-  async #serveWrite(asked: ApiRequest, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  /** Buffers the whole body before forwarding, so a client killed while sending writes nothing. */
+  async #serveWrite(apiRequest: ApiRequest, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = await buffer(request);
-    const write = this.writes.arrive(asked, request.headers['user-agent'] ?? '');
-    await this.#wait(asked);
+    const write = this.writes.arrive(apiRequest, request.headers['user-agent'] ?? '');
+    await this.#applyDelays(apiRequest);
     if ((await this.writes.passArrival(write)) === 'discard') {
       write.outcome = 'discarded';
       return resetConnection(response);
     }
-    const answer = await this.#deliver(write, request, body);
+    const upstreamResponse = await this.#deliver(write, request, body);
     const fault = this.writes.takeCommitFault(write);
     if (fault) await fault.act(write);
     if (fault || response.destroyed) {
       write.outcome = 'dropped';
       return resetConnection(response);
     }
-    response.writeHead(answer.status, answer.headers).end(answer.body);
-    write.outcome = 'answered';
+    response.writeHead(upstreamResponse.status, upstreamResponse.headers).end(upstreamResponse.body);
+    write.outcome = 'responded';
   }
 
   async #deliver(write: WriteRecord, request: IncomingMessage, body: Buffer) {
     try {
-      const answer = await this.#ask(request, body);
-      const received = await buffer(answer);
-      this.writes.answer(write, answer.statusCode ?? 502);
-      return { status: answer.statusCode ?? 502, headers: endToEndHeaders(answer.headers), body: received };
+      const upstreamResponse = await this.#forward(request, body);
+      const received = await buffer(upstreamResponse);
+      this.writes.answer(write, upstreamResponse.statusCode ?? 502);
+      return {
+        status: upstreamResponse.statusCode ?? 502,
+        headers: endToEndHeaders(upstreamResponse.headers),
+        body: received,
+      };
     } catch (error) {
       write.outcome = 'unreachable';
       throw error;
     }
   }
 
-  #ask(request: IncomingMessage, body: Buffer): Promise<IncomingMessage> {
+  #forward(request: IncomingMessage, body: Buffer): Promise<IncomingMessage> {
     const headers: Record<string, string | string[] | undefined> = endToEndHeaders(request.headers);
     delete headers.host;
     if (body.length > 0 || request.method !== 'GET') headers['content-length'] = String(body.length);
@@ -204,18 +210,20 @@ class ProxyCore {
       headers.authorization = `Bearer ${this.#upstream.token}`;
     }
     const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
-    const asking = this.#upstream.request({ method: request.method, path: request.url, headers });
-    asking.once('response', resolve).on('error', reject).end(body);
+    const upstreamRequest = this.#upstream.request({ method: request.method, path: request.url, headers });
+    upstreamRequest.once('response', resolve).on('error', reject).end(body);
     return promise;
   }
 
-  async #wait(asked: ApiRequest): Promise<void> {
-    const delayMs = this.delays.filter(({ matches }) => matches(asked)).reduce((sum, delay) => sum + delay.delayMs, 0);
+  async #applyDelays(apiRequest: ApiRequest): Promise<void> {
+    const delayMs = this.delays
+      .filter(({ matches }) => matches(apiRequest))
+      .reduce((sum, delay) => sum + delay.delayMs, 0);
     if (delayMs > 0) await sleep(delayMs);
   }
 }
 
-/** Headers that speak of the message, not of the connection it came on (RFC 9110 §7.6.1). */
+/** Removes hop-by-hop headers (RFC 9110 §7.6.1). */
 function endToEndHeaders<T extends Record<string, unknown>>(headers: T): T {
   const copy = { ...headers };
   for (const name of ['connection', 'keep-alive', 'transfer-encoding', 'te', 'trailer', 'upgrade']) delete copy[name];
@@ -223,7 +231,7 @@ function endToEndHeaders<T extends Record<string, unknown>>(headers: T): T {
 }
 
 async function listen(server: Server): Promise<string> {
-  // A keep-alive connection that the proxy closes by itself would look like a fault that nobody armed.
+  // Disable timeouts: a connection closed by the proxy would look like an injected fault.
   server.keepAliveTimeout = 0;
   server.requestTimeout = 0;
   const { promise, resolve, reject } = Promise.withResolvers<void>();

@@ -1,6 +1,6 @@
 /**
- * The API server behind the fault proxy: how to reach it, taken from a kubeconfig or given outright, and the kubeconfig
- * that leads clients to the proxy instead. Credentials go through unchanged; the proxy adds them only where a client cannot.
+ * Connects the fault proxy to the API server, and writes the kubeconfig that points clients at the proxy. Credentials
+ * pass through unchanged. The proxy adds them only if a client cannot send them.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type RequestOptions } from 'node:http';
@@ -8,7 +8,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { dirname, resolve } from 'node:path';
 import { parse } from 'yaml';
 
-/** Where the real API server is. `ca`, `cert` and `key` are PEM texts. */
+/** The address and credentials of the real API server. `ca`, `cert` and `key` are PEM-encoded. */
 export interface UpstreamTarget {
   url: string;
   ca?: string;
@@ -18,18 +18,18 @@ export interface UpstreamTarget {
   skipTlsVerify?: boolean;
 }
 
-/** Opens requests to the API server over kept-alive HTTP/1.1 connections. */
+/** Sends requests to the API server over HTTP/1.1 keep-alive connections. */
 export interface Upstream {
   token: string | undefined;
   request(options: Pick<RequestOptions, 'method' | 'path' | 'headers'>): ClientRequest;
   close(): void;
 }
 
-/** Makes the connection pool; nothing is opened before the first request. */
+/** Creates the connection pool. Connections are opened lazily. */
 export function createUpstream(target: UpstreamTarget): Upstream {
   const url = new URL(target.url);
   const secure = url.protocol === 'https:';
-  // Idle connections go before the server's own 90 s: a request that meets its closing would be a fault nobody armed.
+  // Close idle connections before the server does at 90 s. A request racing that close would be an unintended fault.
   const pooling = { keepAlive: true, timeout: 30_000 };
   const agent = secure ? new HttpsAgent(pooling) : new HttpAgent(pooling);
   const open = secure ? httpsRequest : httpRequest;
@@ -54,9 +54,9 @@ interface Kubeconfig {
 }
 
 /**
- * Reads the current context of a kubeconfig file. Understands a token, client certificates and a CA, each inline or as a
- * file; no exec plugins.
- * @throws Error when the file has no usable current context.
+ * Reads the current context of a kubeconfig file. Supports an inline token, and client certificates and a CA either
+ * inline or as files. Exec plugins are not supported.
+ * @throws Error if the file has no usable current context.
  */
 export function readUpstreamTarget(kubeconfigPath: string): UpstreamTarget {
   const config = parse(readFileSync(kubeconfigPath, 'utf8')) as Kubeconfig;
@@ -87,7 +87,7 @@ function readPem(from: Record<string, unknown>, field: string, directory: string
   return typeof file === 'string' ? readFileSync(resolve(directory, file), 'utf8') : undefined;
 }
 
-/** Writes a kubeconfig that leads to the proxy. Plain `http:` needs `insecure-skip-tls-verify` for client-node. */
+/** Writes a kubeconfig that points at the proxy. client-node requires `insecure-skip-tls-verify` for plain `http:`. */
 export function writeProxyKubeconfig(path: string, url: string, token: string | undefined): void {
   const config = {
     apiVersion: 'v1',

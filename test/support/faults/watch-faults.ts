@@ -1,17 +1,14 @@
-/**
- * The watches that run through the proxy, and how they are stopped: bytes withheld while the connection stays open, or
- * cut and refused. Owns the flow of a watch's bytes; knows nothing of what they say.
- */
+/** Streams watches through the proxy without parsing them, and stalls or cuts them on demand. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-/** `withhold`: silence on an open connection. `cut`: running watches are reset, new ones refused. */
+/** `withhold` buffers data and keeps the connection open. `cut` resets open watches and rejects new ones. */
 export type WatchStop = 'withhold' | 'cut';
 
 interface WatchStream {
   resource: string;
-  answer: IncomingMessage;
+  upstream: IncomingMessage;
   client: ServerResponse;
-  /** What arrived while withheld, in order. */
+  /** Chunks buffered during a `withhold` stop, in order. */
   withheld: Buffer[];
   ended: boolean;
 }
@@ -21,16 +18,16 @@ export class WatchFaults {
   #stops = new Map<string, WatchStop>();
   #streams = new Set<WatchStream>();
 
-  /** Stops the watches of a resource such as `pods`, running and coming ones, until `resume`. */
-  stop(resource: string, how: WatchStop): void {
-    this.#stops.set(resource, how);
-    if (how === 'cut') for (const stream of this.#of(resource)) resetConnection(stream.client);
+  /** Stops current and future watches on a resource such as `pods`, until `resume`. */
+  stop(resource: string, mode: WatchStop): void {
+    this.#stops.set(resource, mode);
+    if (mode === 'cut') for (const stream of this.#getStreams(resource)) resetConnection(stream.client);
   }
 
-  /** Lets a resource's watches flow again; what was withheld is delivered first, in order. */
+  /** Resumes the watches on a resource. Buffered chunks are delivered first, in order. */
   resume(resource: string): void {
     this.#stops.delete(resource);
-    for (const stream of this.#of(resource)) release(stream);
+    for (const stream of this.#getStreams(resource)) flush(stream);
   }
 
   resumeAll(): void {
@@ -41,25 +38,24 @@ export class WatchFaults {
     return this.#stops.get(resource) === 'cut';
   }
 
-  /** Number of watches of a resource that are open now. */
   countOpen(resource: string): number {
-    return [...this.#of(resource)].length;
+    return [...this.#getStreams(resource)].length;
   }
 
-  /** Streams an answer to its client from now on, under the stops in force at each moment. */
-  attach(resource: string, answer: IncomingMessage, client: ServerResponse): void {
-    const stream: WatchStream = { resource, answer, client, withheld: [], ended: false };
+  /** Streams the upstream response to the client, subject to any stop on the resource. */
+  attach(resource: string, upstream: IncomingMessage, client: ServerResponse): void {
+    const stream: WatchStream = { resource, upstream, client, withheld: [], ended: false };
     this.#streams.add(stream);
     client.once('close', () => {
       this.#streams.delete(stream);
-      answer.destroy();
+      upstream.destroy();
     });
-    answer.on('data', (chunk: Buffer) => this.#pass(stream, chunk));
-    answer.once('end', () => this.#end(stream));
-    answer.once('error', () => resetConnection(client));
+    upstream.on('data', (chunk: Buffer) => this.#forward(stream, chunk));
+    upstream.once('end', () => this.#end(stream));
+    upstream.once('error', () => resetConnection(client));
   }
 
-  #pass(stream: WatchStream, chunk: Buffer): void {
+  #forward(stream: WatchStream, chunk: Buffer): void {
     if (this.#stops.get(stream.resource) === 'withhold') stream.withheld.push(chunk);
     else sendChunk(stream, chunk);
   }
@@ -69,23 +65,23 @@ export class WatchFaults {
     if (this.#stops.get(stream.resource) !== 'withhold') stream.client.end();
   }
 
-  #of(resource: string): WatchStream[] {
+  #getStreams(resource: string): WatchStream[] {
     return [...this.#streams].filter((stream) => stream.resource === resource);
   }
 }
 
-function release(stream: WatchStream): void {
+function flush(stream: WatchStream): void {
   for (const chunk of stream.withheld.splice(0)) sendChunk(stream, chunk);
   if (stream.ended) stream.client.end();
 }
 
-function sendChunk({ answer, client }: WatchStream, chunk: Buffer): void {
+function sendChunk({ upstream, client }: WatchStream, chunk: Buffer): void {
   if (client.write(chunk)) return;
-  answer.pause();
-  client.once('drain', () => answer.resume());
+  upstream.pause();
+  client.once('drain', () => upstream.resume());
 }
 
-/** Ends a client's connection the way a lost network does: no answer, no end of stream. */
+/** Resets the client's connection like a network failure, with no response and no end of stream. */
 export function resetConnection(client: ServerResponse): void {
   if (client.socket) client.socket.resetAndDestroy();
   else client.destroy();

@@ -1,38 +1,38 @@
 /**
- * The log of counted writes and the faults armed against them. Two orders are counted: `n` as writes arrive at the proxy,
- * `commit` as the API server accepts them (2xx). Decides only; the proxy carries it out.
+ * Records counted writes and selects the faults that the proxy applies to them. Writes have two sequence numbers: `n`
+ * in order of arrival at the proxy, and `commit` in order of acceptance (2xx) by the API server.
  */
 import type { ApiRequest } from './api-request.ts';
 
-/** One counted write. Live: the proxy fills it in while the write proceeds. */
+/** One counted write. The proxy updates the record as the write proceeds. */
 export interface WriteRecord {
-  /** 1 for the first counted write that arrived. */
+  /** Arrival order, starting at 1. */
   n: number;
-  /** 1 for the first counted write the API server accepted; absent while unanswered or refused. */
+  /** Commit order, starting at 1. Absent if the write is pending or was rejected. */
   commit?: number;
   method: string;
   path: string;
   resource: string;
   name?: string;
   userAgent: string;
-  /** The API server's answer; absent while it has none. */
+  /** The HTTP status, once the API server has responded. */
   status?: number;
   /** Milliseconds since the epoch. */
   arrivedAt: number;
   answeredAt?: number;
   /** `discarded`: never reached the API server. `unreachable`: the connection to the API server failed. */
-  outcome: 'pending' | 'held' | 'answered' | 'dropped' | 'discarded' | 'unreachable';
+  outcome: 'pending' | 'held' | 'responded' | 'dropped' | 'discarded' | 'unreachable';
 }
 
-/** A number counts in the order that the fault names; a predicate takes the first write it says yes to. */
+/** A number matches `n` or `commit`, depending on the fault. A predicate selects the first matching write. */
 export type WriteSelector = number | ((write: WriteRecord) => boolean);
 
 export interface HeldWrite {
-  /** The write, once it has arrived and is held; its `status` tells when the API server has answered it. */
+  /** The write, once it has arrived. Its `status` is set when the API server responds. */
   readonly write: WriteRecord | undefined;
-  /** Lets the write go to the API server, whether or not its client still waits. */
+  /** Forwards the write to the API server, even if its client has disconnected. */
   release(): void;
-  /** Lets the write never reach the API server; its connection is reset. */
+  /** Resets the write's connection without forwarding it. */
   discard(): void;
 }
 
@@ -53,20 +53,20 @@ export class WriteFaults {
   #commits = 0;
   #commitFaults: CommitFault[] = [];
   #holds: Hold[] = [];
-  #taken: Hold[] = [];
+  #triggeredHolds: Hold[] = [];
 
   get records(): readonly WriteRecord[] {
     return this.#records;
   }
 
-  /** Forgets the log, starts both counts anew, disarms every fault; held writes are discarded. */
+  /** Clears the log and the counters, disarms all faults, and discards held writes. */
   reset(): void {
-    for (const hold of this.#taken) hold.discard();
+    for (const hold of this.#triggeredHolds) hold.discard();
     this.#records = [];
     this.#commits = 0;
     this.#commitFaults = [];
     this.#holds = [];
-    this.#taken = [];
+    this.#triggeredHolds = [];
   }
 
   arrive(request: ApiRequest, userAgent: string): WriteRecord {
@@ -78,48 +78,48 @@ export class WriteFaults {
     return record;
   }
 
-  /** Notes the API server's answer; gives the write its place in the order of commits when it was accepted. */
+  /** Records the API server's response, and assigns a commit number if the write was accepted. */
   answer(write: WriteRecord, status: number): void {
     write.status = status;
     write.answeredAt = Date.now();
-    // A write that outlived a reset belongs to no count any more.
+    // A write that arrived before the last reset is not counted.
     if (status < 300 && this.#records.includes(write)) write.commit = ++this.#commits;
   }
 
-  /** Arms: once the selected write is committed, `act` runs and then its answer is dropped. Counts commits. */
+  /** After the selected write commits, `act` runs and the response is dropped. A number counts commits. */
   armCommit(selector: WriteSelector, act: CommitFault['act']): void {
     this.#commitFaults.push({ selector, act });
   }
 
-  /** Arms: the selected write waits before the API server. Counts arrivals. */
+  /** Holds the selected write in the proxy. A number counts arrivals. */
   armHold(selector: WriteSelector, releaseAfterMs: number | undefined): HeldWrite {
-    const gate = Promise.withResolvers<'deliver' | 'discard'>();
+    const decision = Promise.withResolvers<'deliver' | 'discard'>();
     const held: { write: WriteRecord | undefined } = { write: undefined };
     const take = (write: WriteRecord) => {
       held.write = write;
       write.outcome = 'held';
-      if (releaseAfterMs !== undefined) setTimeout(() => gate.resolve('deliver'), releaseAfterMs).unref();
-      return gate.promise;
+      if (releaseAfterMs !== undefined) setTimeout(() => decision.resolve('deliver'), releaseAfterMs).unref();
+      return decision.promise;
     };
-    this.#holds.push({ selector, take, discard: () => gate.resolve('discard') });
+    this.#holds.push({ selector, take, discard: () => decision.resolve('discard') });
     return {
       get write() {
         return held.write;
       },
-      release: () => gate.resolve('deliver'),
-      discard: () => gate.resolve('discard'),
+      release: () => decision.resolve('deliver'),
+      discard: () => decision.resolve('discard'),
     };
   }
 
-  /** Waits while the write is held; `discard` when the proxy was reset meanwhile. */
+  /** Waits while the write is held. Returns `discard` if it was discarded or the proxy was reset. */
   async passArrival(write: WriteRecord): Promise<'deliver' | 'discard'> {
     const hold = takeFirst(this.#holds, (fault) => selects(fault.selector, write, write.n));
     if (!hold) return 'deliver';
-    this.#taken.push(hold);
+    this.#triggeredHolds.push(hold);
     return hold.take(write);
   }
 
-  /** The fault that waits for this committed write, if any. */
+  /** Removes and returns the first fault that matches this committed write. */
   takeCommitFault(write: WriteRecord): CommitFault | undefined {
     const { commit } = write;
     if (commit === undefined) return undefined;
