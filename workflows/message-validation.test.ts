@@ -11,8 +11,8 @@ import {
 
 const reached = { number: 1, sequence: 2, observedGeneration: 1, partition: 0, counts: {} };
 
-describe('messages of other workflows', () => {
-  test('are taken in their shape', () => {
+describe('signals from other workflows', () => {
+  test('are accepted if well-formed', () => {
     expect(isReached(reached)).toBe(true);
     expect(isReached({ ...reached, heldBy: '50%' })).toBe(true);
     expect(isReached({ ...reached, heldBy: {} })).toBe(false);
@@ -40,13 +40,13 @@ describe('messages of other workflows', () => {
     { pausedByUser: true, progressDeadlineSeconds: '600' },
     { pausedByUser: true, progressDeadlineSeconds: 0 },
     { pausedByUser: true, progressDeadlineSeconds: 0.5 },
-  ])('%j is none', (value) => {
-    for (const is of [isReached, isProgressed, isBlocked, isSupersede, isFinished, isRevise])
-      expect(is(value)).toBe(false);
+  ])('rejects %j', (value) => {
+    for (const isValid of [isReached, isProgressed, isBlocked, isSupersede, isFinished, isRevise])
+      expect(isValid(value)).toBe(false);
   });
 });
 
-describe("people's messages", () => {
+describe('parseCommandInput', () => {
   test.each([
     [undefined, {}],
     [null, {}],
@@ -66,7 +66,7 @@ describe("people's messages", () => {
     expect(parseCommandInput(message)).toEqual(want);
   });
 
-  test('are cut to what fits a line', () => {
+  test('truncates long strings', () => {
     expect(parseCommandInput({ reason: 'x'.repeat(5_000) })).toEqual({ reason: 'x'.repeat(200) });
   });
 });

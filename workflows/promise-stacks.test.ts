@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest';
 import { withoutPromiseStacks } from './promise-stacks.ts';
 
-const Light = withoutPromiseStacks(Error);
+const PatchedError = withoutPromiseStacks(Error);
 
-it('errors without a message have no stack: making one costs the time', () => {
-  const idle = new Light();
-  expect([idle.stack, idle instanceof Error, idle instanceof Light]).toEqual([undefined, true, true]);
+it('skips the costly stack capture for errors without a message', () => {
+  const error = new PatchedError();
+  expect([error.stack, error instanceof Error, error instanceof PatchedError]).toEqual([undefined, true, true]);
 });
 
-it('errors that say something have one, and so have those of a class of their own', () => {
-  class Refused extends Light {}
-  for (const error of [new Light('no'), new Refused(), new Refused('no')])
+it('keeps the stack of errors with a message and of subclasses', () => {
+  class CustomError extends PatchedError {}
+  for (const error of [new PatchedError('no'), new CustomError(), new CustomError('no')])
     expect(error.stack).toContain('promise-stacks.test.ts');
-  expect(new Refused()).toBeInstanceOf(Light);
-  expect(new Light('no', { cause: 'this' }).cause).toBe('this');
+  expect(new CustomError()).toBeInstanceOf(PatchedError);
+  expect(new PatchedError('no', { cause: 'this' }).cause).toBe('this');
 });

@@ -50,7 +50,7 @@ describe('parallel metrics', () => {
       { interval: '10ms', count: 3 },
       { name: 'faulty', provider, consecutiveErrorLimit: 0, initialDelay: '1s' },
     ]);
-    const message = 'metric faulty could not be measured: a fault of Holdfast: TypeError';
+    const message = 'metric faulty could not be measured: internal error: TypeError';
     expect(await fixture.measure()).toMatchObject({ outcome: { phase: 'Error', message } });
     expect(resultOf('m')).toMatchObject({ phase: 'Successful', count: 3 });
     expect(fixture.warnings).toEqual(['internal error in measurement']);

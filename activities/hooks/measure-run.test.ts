@@ -91,7 +91,7 @@ describe('bad input', () => {
 
   it('reports an internal error as Error and logs it', async () => {
     fixture.given([{}], { args: [null as never] });
-    const message = 'a fault of Holdfast: TypeError';
+    const message = 'internal error: TypeError';
     expect(await fixture.measure()).toMatchObject({ state: 'ended', outcome: { phase: 'Error', message } });
     expect([fixture.phases(), fixture.warnings]).toEqual([['Error'], ['internal error in HookRun']]);
   });
@@ -115,7 +115,7 @@ describe('bad input', () => {
     expect(await fixture.measure()).toMatchObject({ state: 'waiting' });
     expect(fixture.api.run?.status?.metricResults?.[0]?.measurements?.[0]).toMatchObject({
       phase: 'Error',
-      message: 'successCondition: asInt cannot read a text of 4 characters as a whole number (column 1)',
+      message: 'successCondition: asInt cannot read a string of 4 characters as a whole number (column 1)',
     });
   });
 });

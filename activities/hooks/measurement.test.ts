@@ -39,13 +39,13 @@ describe('only conditions see the unredacted value', () => {
       'successCondition',
       { successCondition: 'asInt(result) > 1' },
       'Error',
-      'successCondition: asInt cannot read a text',
+      'successCondition: asInt cannot read a string',
     ],
     [
       'failureCondition',
       { failureCondition: 'asFloat(result) > 1' },
       'Error',
-      'failureCondition: asFloat cannot read a text',
+      'failureCondition: asFloat cannot read a string',
     ],
   ])('%s %j is %s', async (_name, conditions, phase, message) => {
     const measurement = await measure(conditions);
@@ -72,7 +72,7 @@ describe('an internal error', () => {
 
   it('becomes an Error with only the error name, and is logged with its stack', async () => {
     const { made: measurement, warnings } = measureWithBug(new AbortController().signal);
-    expect(await measurement).toMatchObject({ phase: 'Error', message: 'a fault of Holdfast: TypeError' });
+    expect(await measurement).toMatchObject({ phase: 'Error', message: 'internal error: TypeError' });
     expect(warnings).toMatchObject([
       [{ fault: 'TypeError', hookRun: 'run', metric: 'm' }, 'internal error in measurement'],
     ]);

@@ -66,7 +66,7 @@ describe('an internal error', () => {
     const template = { ...TEMPLATE, spec: { metrics: [null] } };
     expect(await bindCreate(apiWith(LOBBY, template))(1)).toEqual({
       blocked: 'HookTemplateInvalid',
-      message: expect.stringContaining('It could not be checked: a fault of Holdfast: TypeError.'),
+      message: expect.stringContaining('Validation failed: internal error: TypeError.'),
     });
   });
 
@@ -76,9 +76,7 @@ describe('an internal error', () => {
     const logged: object[] = [];
     const create = bindCreate(apiWith(lobby, TEMPLATE), lobby, (fields) => void logged.push(fields));
     const path = 'spec.updateStrategy.canary.steps[0].hook';
-    const message = expect.stringContaining(
-      `${path}: its HookRun could not be created: a fault of Holdfast: TypeError`,
-    );
+    const message = expect.stringContaining(`${path}: its HookRun could not be created: internal error: TypeError`);
     expect(await create(1)).toEqual({ blocked: 'HookRunNotCreated', message });
     expect(logged).toMatchObject([{ fault: 'TypeError', name: 'lobby' }]);
   });

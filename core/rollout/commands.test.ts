@@ -5,35 +5,35 @@ import { ROLLOUT_COMMANDS, type RolloutCommand, type Step } from './types.ts';
 const hook = { templateName: 'check' };
 const STEPS: Step[] = [{ partition: 3 }, { pause: {} }, { partition: 2 }, { pause: { durationSeconds: 60 } }, { hook }];
 
-const moving = () => new RolloutStory(STEPS);
-const paused = () => moving().reach(3);
-const soaking = () => {
-  const story = paused().pass(1);
-  story.say('resume');
-  return story.pass(1).reach(2);
+const updating = () => new RolloutStory(STEPS);
+const paused = () => updating().reach(3);
+const inTimedPause = () => {
+  const rollout = paused().pass(1);
+  rollout.say('resume');
+  return rollout.pass(1).reach(2);
 };
-const hooked = () => soaking().pass(60);
-const failed = () => hooked().hookEnds('Failed', 'value 3');
+const inHookStep = () => inTimedPause().pass(60);
+const afterFailedHook = () => inHookStep().hookEnds('Failed', 'value 3');
 const aborted = () => {
-  const story = paused().pass(1);
-  story.say('abort');
-  return story.pass(1);
+  const rollout = paused().pass(1);
+  rollout.say('abort');
+  return rollout.pass(1);
 };
-const final = () => {
-  const story = hooked().hookEnds('Successful');
-  return story.pass(1);
+const afterLastStep = () => {
+  const rollout = inHookStep().hookEnds('Successful');
+  return rollout.pass(1);
 };
-const over = () => final().reach(0);
+const completed = () => afterLastStep().reach(0);
 
-/** What each verb does in each situation: the new place, or why it is refused. */
+/** The result of each command in each state: the new position, or the rejection. */
 const TABLE: [string, () => RolloutStory, Record<RolloutCommand, string>][] = [
   [
-    'while pods move',
-    moving,
+    'while pods are being updated',
+    updating,
     {
       pause: '0 partition held',
-      resume: 'refused: Nothing to resume. Step 0 moves pods',
-      skip: 'refused: Nothing to skip',
+      resume: 'rejected: Nothing to resume. Step 0 is updating pods',
+      skip: 'rejected: Nothing to skip',
       retry: '0 partition',
       abort: 'aborted',
       promote: '5 partition',
@@ -43,43 +43,43 @@ const TABLE: [string, () => RolloutStory, Record<RolloutCommand, string>][] = [
     'in an untimed pause',
     paused,
     {
-      pause: 'refused: Already paused. Step 1 is paused since 2026-01-01T00:00:00Z until someone resumes it',
+      pause: 'rejected: Already paused. Step 1 is paused since 2026-01-01T00:00:00Z until someone resumes it',
       resume: '2 partition',
       skip: '2 partition',
-      retry: 'refused: Nothing to retry',
+      retry: 'rejected: Nothing to retry',
       abort: 'aborted',
       promote: '5 partition',
     },
   ],
   [
     'in a timed pause',
-    soaking,
+    inTimedPause,
     {
       pause: '3 pause paused held',
       resume: '4 hook',
       skip: '4 hook',
-      retry: 'refused: Nothing to retry',
+      retry: 'rejected: Nothing to retry',
       abort: 'aborted',
       promote: '5 partition',
     },
   ],
   [
     'while a hook runs',
-    hooked,
+    inHookStep,
     {
       pause: '4 hook held',
-      resume: 'refused: Nothing to resume. Step 4 waits for its hook check (HookRun run-4-1)',
+      resume: 'rejected: Nothing to resume. Step 4 is waiting for hook check (HookRun run-4-1)',
       skip: '5 partition',
-      retry: 'refused: Nothing to retry',
+      retry: 'rejected: Nothing to retry',
       abort: 'aborted',
       promote: '5 partition',
     },
   ],
   [
     'after a failed hook',
-    failed,
+    afterFailedHook,
     {
-      pause: 'refused: Already paused. Step 4 is paused since 2026-01-01T00:01:02Z because run-4-1 is Failed: value 3',
+      pause: 'rejected: Already paused. Step 4 is paused since 2026-01-01T00:01:02Z because run-4-1 is Failed: value 3',
       resume: '5 partition',
       skip: '5 partition',
       retry: '4 hook',
@@ -91,206 +91,209 @@ const TABLE: [string, () => RolloutStory, Record<RolloutCommand, string>][] = [
     'when aborted',
     aborted,
     {
-      pause: 'refused: The rollout is aborted: send retry to start it again',
-      resume: 'refused: The rollout is aborted: send retry to start it again',
-      skip: 'refused: The rollout is aborted: send retry to start it again',
+      pause: 'rejected: The rollout is aborted: send retry to start it again',
+      resume: 'rejected: The rollout is aborted: send retry to start it again',
+      skip: 'rejected: The rollout is aborted: send retry to start it again',
       retry: '0 partition',
-      abort: 'refused: The rollout is aborted: send retry to start it again',
-      promote: 'refused: The rollout is aborted: send retry to start it again',
+      abort: 'rejected: The rollout is aborted: send retry to start it again',
+      promote: 'rejected: The rollout is aborted: send retry to start it again',
     },
   ],
   [
     'after the last step',
-    final,
+    afterLastStep,
     {
       pause: '5 partition held',
-      resume: 'refused: Nothing to resume. Moves all pods to lobby-new',
-      skip: 'refused: Nothing to skip',
+      resume: 'rejected: Nothing to resume. Updating all pods to lobby-new',
+      skip: 'rejected: Nothing to skip',
       retry: '5 partition',
       abort: 'aborted',
-      promote: 'refused: No step is left to pass',
+      promote: 'rejected: No steps remain',
     },
   ],
   [
-    'when it is over',
-    over,
-    Object.fromEntries(ROLLOUT_COMMANDS.map((verb) => [verb, 'refused: The rollout is over (Completed)'])) as Record<
-      RolloutCommand,
-      string
-    >,
+    'when completed',
+    completed,
+    Object.fromEntries(
+      ROLLOUT_COMMANDS.map((command) => [command, 'rejected: The rollout has ended (Completed)']),
+    ) as Record<RolloutCommand, string>,
   ],
 ];
 
-describe.each(TABLE)('%s', (_, situation, wants) => {
-  test.each(ROLLOUT_COMMANDS)('%s', (verb) => {
-    const story = situation();
-    const answer = story.say(verb);
-    const place = story.state.aborted ? 'aborted' : story.at;
-    expect(answer.startsWith('refused') ? answer : place).toContain(wants[verb]);
+describe.each(TABLE)('%s', (_, setUp, expected) => {
+  test.each(ROLLOUT_COMMANDS)('%s', (command) => {
+    const rollout = setUp();
+    const response = rollout.say(command);
+    const position = rollout.state.aborted ? 'aborted' : rollout.at;
+    expect(response.startsWith('rejected') ? response : position).toContain(expected[command]);
   });
 
-  test('an answer says each thing once', () => {
-    for (const verb of ROLLOUT_COMMANDS) {
-      const sentences = situation().say(verb).split('. ');
-      const beginnings = sentences.map((sentence) => sentence.split(/[ :]/)[0]);
-      expect(beginnings).toEqual([...new Set(beginnings)]);
+  test('responses do not repeat themselves', () => {
+    for (const command of ROLLOUT_COMMANDS) {
+      const sentences = setUp().say(command).split('. ');
+      const firstWords = sentences.map((sentence) => sentence.split(/[ :]/)[0]);
+      expect(firstWords).toEqual([...new Set(firstWords)]);
     }
   });
 
-  test('another step than the present one is refused', () => {
-    const story = situation();
-    const why = story.state.closed ? /^refused: The rollout is over/ : /^refused: .*not at step 9$/;
-    for (const verb of ROLLOUT_COMMANDS) expect(story.say(verb, { step: 9 })).toMatch(why);
+  test('rejects a command that names another step', () => {
+    const rollout = setUp();
+    const rejection = rollout.state.closed ? /^rejected: The rollout has ended/ : /^rejected: .*not at step 9$/;
+    for (const command of ROLLOUT_COMMANDS) expect(rollout.say(command, { step: 9 })).toMatch(rejection);
   });
 });
 
 describe('resume', () => {
-  test('two of the same moment open one pause only', () => {
-    const story = new RolloutStory([{ pause: {} }, { pause: {} }]).reach(4);
-    expect(story.say('resume')).toContain('Resumed step 0');
-    story.reach(4);
-    expect(story.say('resume')).toBe('refused: Another resume of the same moment was applied already');
-    expect(story.at).toBe('1 pause paused');
-    expect(story.pass(0.3).say('resume'), 'a bit later').toContain('refused: Another resume of the same moment');
-    expect(story.pass(0.1).say('resume', { step: 1 }), 'with its step').toContain('Resumed step 1');
+  test('ends only one pause if two arrive concurrently', () => {
+    const rollout = new RolloutStory([{ pause: {} }, { pause: {} }]).reach(4);
+    expect(rollout.say('resume')).toContain('Resumed step 0');
+    rollout.reach(4);
+    expect(rollout.say('resume')).toBe('rejected: A concurrent resume was already applied');
+    expect(rollout.at).toBe('1 pause paused');
+    expect(rollout.pass(0.3).say('resume'), 'a bit later').toContain('rejected: A concurrent resume');
+    expect(rollout.pass(0.1).say('resume', { step: 1 }), 'with an explicit step').toContain('Resumed step 1');
   });
 
-  test('ends the pause of a person and leaves the timed pause below it', () => {
-    const story = soaking();
-    story.say('pause', { by: 'ana', reason: 'spike' });
-    expect(story.state.view.message).toContain('Paused by ana at 2026-01-01T00:00:02Z (spike) while at step 3');
-    expect(story.pass(30).say('resume')).toContain('Resumed at step 3. Step 3 is paused until 2026-01-01T00:01:02Z');
-    expect(story.pass(30).at).toBe('4 hook');
+  test('ends a user pause without ending the timed pause of the step', () => {
+    const rollout = inTimedPause();
+    rollout.say('pause', { by: 'ana', reason: 'spike' });
+    expect(rollout.state.view.message).toContain('Paused by ana at 2026-01-01T00:00:02Z (spike) while at step 3');
+    expect(rollout.pass(30).say('resume')).toContain('Resumed at step 3. Step 3 is paused until 2026-01-01T00:01:02Z');
+    expect(rollout.pass(30).at).toBe('4 hook');
   });
 
-  test('a timed pause that ran out below the pause of a person passes with its resume', () => {
-    const story = soaking();
-    story.say('pause');
-    expect(story.pass(600).at).toBe('3 pause paused held');
-    story.say('resume');
-    expect(story.at).toBe('4 hook');
+  test('also passes a timed pause that expired during the user pause', () => {
+    const rollout = inTimedPause();
+    rollout.say('pause');
+    expect(rollout.pass(600).at).toBe('3 pause paused held');
+    rollout.say('resume');
+    expect(rollout.at).toBe('4 hook');
   });
 
-  test('the step log says who and why (report 42)', () => {
-    const story = paused();
-    story.say('resume', { by: 'ana', reason: 'graphs are flat' });
+  test('records the user and the reason in the step log', () => {
+    const rollout = paused();
+    rollout.say('resume', { by: 'ana', reason: 'graphs are flat' });
     const entry = { outcome: 'resumed', by: 'ana', reason: 'graphs are flat' };
-    expect(story.state.log.find(({ step }) => step === 1)).toMatchObject(entry);
+    expect(rollout.state.log.find(({ step }) => step === 1)).toMatchObject(entry);
   });
 });
 
 describe('pause', () => {
-  test('stops the pods, and the same partition is asked for again after it', () => {
-    const story = moving();
-    story.say('pause');
-    expect(story.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: true });
-    expect(story.reach(3).pass(1).at).toBe('0 partition held');
-    story.say('resume');
-    expect(story.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: false });
-    expect(story.at).toBe('0 partition');
+  test('stops pod updates, and allows the same partition again after resume', () => {
+    const rollout = updating();
+    rollout.say('pause');
+    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: true });
+    expect(rollout.reach(3).pass(1).at).toBe('0 partition held');
+    rollout.say('resume');
+    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: false });
+    expect(rollout.at).toBe('0 partition');
   });
 
-  test('a hook that ends below it is acted on after the resume', () => {
-    const story = hooked();
-    story.say('pause');
-    expect(story.hookEnds('Successful').at).toBe('4 hook held');
-    story.pass(1).say('resume');
-    expect(story.at).toBe('5 partition');
+  test('defers a hook result until resume', () => {
+    const rollout = inHookStep();
+    rollout.say('pause');
+    expect(rollout.hookEnds('Successful').at).toBe('4 hook held');
+    rollout.pass(1).say('resume');
+    expect(rollout.at).toBe('5 partition');
   });
 });
 
 describe('abort and retry', () => {
-  test('decision 16: pods go back to stable under the normal budget, and the run stays open', () => {
-    const story = aborted();
-    expect(story.allowance).toEqual({ revision: 'lobby-old', partition: 0, paused: false });
-    expect(story.state.view).toMatchObject({
+  test('abort returns pods to the stable revision and keeps the workflow running', () => {
+    const rollout = aborted();
+    expect(rollout.allowance).toEqual({ revision: 'lobby-old', partition: 0, paused: false });
+    expect(rollout.state.view).toMatchObject({
       phase: 'Aborted',
-      message: expect.stringContaining('go back to lobby-old'),
+      message: expect.stringContaining('are returning to lobby-old'),
     });
-    story.reach(0);
-    expect(story.state.view.message).toContain('all pods are back at lobby-old');
-    expect(story.result).toBeUndefined();
+    rollout.reach(0);
+    expect(rollout.state.view.message).toContain('all pods are back at lobby-old');
+    expect(rollout.result).toBeUndefined();
   });
 
   test('retry starts again at step 0', () => {
-    const story = aborted();
-    story.say('retry');
-    expect(story.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: false });
-    expect(story.reach(3).at).toBe('1 pause paused');
+    const rollout = aborted();
+    rollout.say('retry');
+    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: false });
+    expect(rollout.reach(3).at).toBe('1 pause paused');
   });
 
-  test('the step log says who started it again, and who had aborted it', () => {
-    for (const story of [aborted(), aborted().reach(0)]) {
-      story.say('retry', { by: 'bob', reason: 'false alarm' });
-      const [back, again] = story.state.log.slice(-3);
-      expect(back).toMatchObject({ what: 'back to lobby-old' });
-      expect(back).not.toMatchObject({ by: 'bob' });
-      expect(again).toMatchObject({ what: 'start again', by: 'bob', reason: 'false alarm', outcome: 'done' });
+  test('the step log attributes the restart, but not the abort, to the user who retried', () => {
+    for (const rollout of [aborted(), aborted().reach(0)]) {
+      rollout.say('retry', { by: 'bob', reason: 'false alarm' });
+      const [abortEntry, restartEntry] = rollout.state.log.slice(-3);
+      expect(abortEntry).toMatchObject({ what: 'back to lobby-old' });
+      expect(abortEntry).not.toMatchObject({ by: 'bob' });
+      expect(restartEntry).toMatchObject({ what: 'start again', by: 'bob', reason: 'false alarm', outcome: 'done' });
     }
   });
 
-  test('a hook that ran before the abort runs anew', () => {
-    const story = failed();
-    story.say('abort');
-    story.pass(1).say('retry');
-    story.reach(3).pass(1).say('resume');
-    story.reach(2).pass(60);
-    expect(story.created).toEqual([
+  test('a hook that ran before the abort runs again', () => {
+    const rollout = afterFailedHook();
+    rollout.say('abort');
+    rollout.pass(1).say('retry');
+    rollout.reach(3).pass(1).say('resume');
+    rollout.reach(2).pass(60);
+    expect(rollout.created).toEqual([
       { stepIndex: 4, attempt: 1 },
       { stepIndex: 4, attempt: 2 },
     ]);
   });
 
-  test('an aborted rollout that is superseded ended as aborted; by the stable template as rolled back', () => {
+  test('a superseded aborted rollout ends as Aborted, or as RolledBack if the stable template superseded it', () => {
     expect(aborted().supersede().result?.outcome).toBe('Aborted');
     expect(aborted().supersede(true).result?.outcome).toBe('RolledBack');
   });
 
-  test('a running hook is terminated', () => {
-    const story = hooked();
-    story.say('abort');
-    expect(story.terminated).toEqual(['run-4-1']);
+  test('abort terminates a running hook', () => {
+    const rollout = inHookStep();
+    rollout.say('abort');
+    expect(rollout.terminated).toEqual(['run-4-1']);
   });
 });
 
-describe('failed gates of pods belong to the workload', () => {
-  test.each(['retry', 'skip'] as const)('%s is passed on', (verb) => {
-    const story = moving().block('GateFailed', 'lobby-7 failed');
-    expect(story.say(verb, { by: 'ana' })).toContain(`Told the workload to ${verb} the gates that failed, if any did`);
-    expect(story.forwarded).toEqual([{ verb, message: { by: 'ana' } }]);
+describe('commands for failed lifecycle hooks', () => {
+  test.each(['retry', 'skip'] as const)('forwards %s to the workload', (command) => {
+    const rollout = updating().block('GateFailed', 'lobby-7 failed');
+    expect(rollout.say(command, { by: 'ana' })).toContain(
+      `Forwarded to the workload: ${command} any failed lifecycle hooks.`,
+    );
+    expect(rollout.forwarded).toEqual([{ verb: command, message: { by: 'ana' } }]);
   });
 
-  test.each(['retry', 'skip'] as const)('%s of one pod is passed on whatever the rollout waits for', (verb) => {
-    for (const story of [moving(), paused(), failed(), aborted()]) {
-      expect(story.say(verb, { pod: 'lobby-7' })).toContain(`to ${verb} the gates of pod lobby-7 that failed`);
-      expect(story.forwarded).toEqual([{ verb, message: { pod: 'lobby-7' } }]);
+  test.each(['retry', 'skip'] as const)('forwards %s for one pod in any rollout state', (command) => {
+    for (const rollout of [updating(), paused(), afterFailedHook(), aborted()]) {
+      expect(rollout.say(command, { pod: 'lobby-7' })).toContain(
+        `${command} any failed lifecycle hooks of pod lobby-7`,
+      );
+      expect(rollout.forwarded).toEqual([{ verb: command, message: { pod: 'lobby-7' } }]);
     }
   });
 
-  test('other verbs take no pod', () => {
-    expect(moving().say('abort', { pod: 'lobby-7' })).toMatch(
-      /^refused: Only retry and skip take a pod; abort with a pod is for /,
+  test('rejects other commands that name a pod', () => {
+    expect(updating().say('abort', { pod: 'lobby-7' })).toMatch(
+      /^rejected: Only retry and skip take a pod; to abort the hook of a pod, send abort to /,
     );
-    expect(moving().say('promote', { pod: 'lobby-7' })).toBe('refused: Only retry and skip take a pod');
+    expect(updating().say('promote', { pod: 'lobby-7' })).toBe('rejected: Only retry and skip take a pod');
   });
 
-  test('a retry is passed on also before the rollout has heard of one', () => {
-    const story = moving();
-    expect(story.say('retry')).toContain('Told the workload to retry');
-    expect(story.forwarded).toEqual([{ verb: 'retry', message: {} }]);
+  test('forwards retry before the workload has reported a failure', () => {
+    const rollout = updating();
+    expect(rollout.say('retry')).toContain('Forwarded to the workload: retry');
+    expect(rollout.forwarded).toEqual([{ verb: 'retry', message: {} }]);
   });
 
-  test('a second skip, of the same moment as the one that passed a hook, lets no pod past its gate', () => {
-    const story = failed();
-    expect(story.say('skip')).toContain('Skipped the hook');
-    expect(story.say('skip')).toContain('refused: Nothing to skip');
-    expect(story.forwarded).toEqual([]);
+  test('does not forward a duplicate of the skip that passed a hook step', () => {
+    const rollout = afterFailedHook();
+    expect(rollout.say('skip')).toContain('Skipped the hook');
+    expect(rollout.say('skip')).toContain('rejected: Nothing to skip');
+    expect(rollout.forwarded).toEqual([]);
   });
 
-  test('one that failed during a pause is told to the rollout first', () => {
-    const story = paused();
-    expect(story.say('retry')).toContain('refused: Nothing to retry');
-    story.block('GateFailed', 'lobby-7 failed');
-    expect(story.say('retry')).toContain('Told the workload to retry');
+  test('forwards retry during a pause only after the workload has reported a failure', () => {
+    const rollout = paused();
+    expect(rollout.say('retry')).toContain('rejected: Nothing to retry');
+    rollout.block('GateFailed', 'lobby-7 failed');
+    expect(rollout.say('retry')).toContain('Forwarded to the workload: retry');
   });
 });

@@ -10,47 +10,49 @@ const STEPS: Step[] = [
   { hook: { templateName: 'check' } },
 ];
 
-describe('a rollout whose run was lost (decision 18)', () => {
-  test('is paused again at the pause step where it was', () => {
-    const story = new RolloutStory(STEPS, { resumeAt: { stepIndex: 1, paused: true, aborted: false } });
-    expect([story.at, story.allowance]).toEqual([
+describe('a rollout that replaces a terminated workflow run', () => {
+  test('pauses again at the same pause step', () => {
+    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 1, paused: true, aborted: false } });
+    expect([rollout.at, rollout.allowance]).toEqual([
       '1 pause paused',
       { revision: 'lobby-new', partition: 3, paused: true },
     ]);
   });
 
-  test('is held at any other step, and does it when resumed', () => {
-    const story = new RolloutStory(STEPS, { resumeAt: { stepIndex: 4, paused: true, aborted: false } });
-    expect([story.at, story.created.length]).toEqual(['4 partition held', 0]);
-    story.say('resume');
-    expect([story.at, story.created.length]).toEqual(['4 hook', 1]);
+  test('is held at any other step, and runs that step after resume', () => {
+    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 4, paused: true, aborted: false } });
+    expect([rollout.at, rollout.created.length]).toEqual(['4 partition held', 0]);
+    rollout.say('resume');
+    expect([rollout.at, rollout.created.length]).toEqual(['4 hook', 1]);
   });
 
-  test('says that nobody paused it, and what ends that', () => {
-    const story = new RolloutStory(STEPS, { resumeAt: { stepIndex: 0, paused: true, aborted: false } });
-    const { pause, message } = story.state.view;
-    expect([pause?.reason, story.allowance?.paused]).toEqual(['PausedByLostRun', true]);
-    expect(message).toMatch(/^Held since its run was lost, .* until someone resumes step 0, .* holdfast resume/);
-    expect(story.waits?.summary).toBe('step 0: held since its run was lost');
-    expect(story.state.log.at(-1)).toMatchObject({ what: 'hold after the run was lost', by: 'holdfast' });
-    story.say('resume');
-    expect(story.state.log.at(-2)).toMatchObject({ what: 'hold after the run was lost', outcome: 'resumed' });
+  test('reports why it is held and how to resume', () => {
+    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 0, paused: true, aborted: false } });
+    const { pause, message } = rollout.state.view;
+    expect([pause?.reason, rollout.allowance?.paused]).toEqual(['PausedByLostRun', true]);
+    expect(message).toMatch(
+      /^Held at .* because its workflow run was lost; resuming repeats step 0; .* holdfast resume/,
+    );
+    expect(rollout.waits?.summary).toBe('step 0: held because its workflow run was lost');
+    expect(rollout.state.log.at(-1)).toMatchObject({ what: 'hold after the run was lost', by: 'holdfast' });
+    rollout.say('resume');
+    expect(rollout.state.log.at(-2)).toMatchObject({ what: 'hold after the run was lost', outcome: 'resumed' });
   });
 
-  test('says that a person had paused it, where one had', () => {
+  test('reports PausedByUser if a user had paused it', () => {
     const resumeAt = { stepIndex: 0, paused: true, aborted: false, pausedBy: 'PausedByUser' as const };
     expect(new RolloutStory(STEPS, { resumeAt }).state.view).toMatchObject({
       pause: { reason: 'PausedByUser' },
-      message: expect.stringContaining('it was paused when its run was lost'),
+      message: expect.stringContaining('it was paused when its workflow run was lost'),
     });
   });
 
-  test('is paused again at the pause of a step that does more, and goes on with one word', () => {
+  test('pauses again at the pause of a combined step, and needs only one resume', () => {
     const resumeAt = { stepIndex: 0, paused: true, aborted: false, pausedBy: 'PausedByCanaryPauseStep' as const };
-    const story = new RolloutStory([{ partition: 2, pause: {} }, { partition: 1 }], { resumeAt });
-    expect(story.reach(2).at).toBe('0 pause paused');
-    story.say('resume');
-    expect(story.at).toBe('1 partition');
+    const rollout = new RolloutStory([{ partition: 2, pause: {} }, { partition: 1 }], { resumeAt });
+    expect(rollout.reach(2).at).toBe('0 pause paused');
+    rollout.say('resume');
+    expect(rollout.at).toBe('1 partition');
   });
 
   describe('at a hook that had failed', () => {
@@ -58,54 +60,56 @@ describe('a rollout whose run was lost (decision 18)', () => {
       ...{ stepIndex: 4, paused: true, aborted: false, pausedBy: 'PausedByStepBasedHook' as const },
       ...{ hookRun: 'run-4-2', hookAttempt: 2 },
     };
-    const lost = () => new RolloutStory(STEPS, { resumeAt });
+    const recovered = () => new RolloutStory(STEPS, { resumeAt });
 
-    test('says what failed, and waits', () => {
-      const story = lost();
-      expect([story.at, story.created]).toEqual(['4 hook paused', []]);
-      const { pause, hookRun, message } = story.state.view;
+    test('reports the failed HookRun and waits', () => {
+      const rollout = recovered();
+      expect([rollout.at, rollout.created]).toEqual(['4 hook paused', []]);
+      const { pause, hookRun, message } = rollout.state.view;
       expect([pause?.reason, hookRun]).toEqual(['PausedByStepBasedHook', 'run-4-2']);
-      expect(message).toMatch(/^Step 4 .* because HookRun run-4-2 did not succeed, .*; retry runs the hook again/);
+      expect(message).toMatch(
+        /^Step 4 .* because HookRun run-4-2 did not succeed before .*; retry runs the hook again/,
+      );
     });
 
-    test('retry asks again, as an attempt that was never made', () => {
-      const story = lost();
-      story.say('retry');
-      expect(story.created).toEqual([{ stepIndex: 4, attempt: 3 }]);
+    test('retry uses a new attempt number', () => {
+      const rollout = recovered();
+      rollout.say('retry');
+      expect(rollout.created).toEqual([{ stepIndex: 4, attempt: 3 }]);
     });
 
-    test('resume passes it, as before the loss', () => {
-      const story = lost();
-      story.say('resume');
-      expect(story.at).toBe('5 partition');
+    test('resume continues without the hook', () => {
+      const rollout = recovered();
+      rollout.say('resume');
+      expect(rollout.at).toBe('5 partition');
     });
 
-    test('a hook that was taken out of the step meanwhile is not waited for', () => {
-      const story = new RolloutStory([...STEPS.slice(0, 4), { partition: 1 }], { resumeAt });
-      expect([story.at, story.state.view.pause?.reason]).toEqual(['4 partition held', 'PausedByLostRun']);
+    test('does not wait for a hook that has since been removed from the step', () => {
+      const rollout = new RolloutStory([...STEPS.slice(0, 4), { partition: 1 }], { resumeAt });
+      expect([rollout.at, rollout.state.view.pause?.reason]).toEqual(['4 partition held', 'PausedByLostRun']);
     });
   });
 
-  test('goes on at its step where it was not paused', () => {
-    const story = new RolloutStory(STEPS, { resumeAt: { stepIndex: 2, paused: false, aborted: false } });
-    expect([story.at, story.allowance?.partition]).toEqual(['2 partition', 2]);
+  test('continues at its step if it was not paused', () => {
+    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 2, paused: false, aborted: false } });
+    expect([rollout.at, rollout.allowance?.partition]).toEqual(['2 partition', 2]);
   });
 
-  test('speaks in numbers above those of the lost run', () => {
-    const story = new RolloutStory(STEPS, { resumeAt: { stepIndex: 0, paused: false, aborted: false } });
-    expect(story.sent[0]?.sequence).toBeGreaterThan(1e12);
-    expect(story.reach(3).sent.at(-1)?.sequence).toBe(story.sent[0]!.sequence + 1);
+  test('uses higher sequence numbers than the terminated run', () => {
+    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 0, paused: false, aborted: false } });
+    expect(rollout.sent[0]?.sequence).toBeGreaterThan(1e12);
+    expect(rollout.reach(3).sent.at(-1)?.sequence).toBe(rollout.sent[0]!.sequence + 1);
   });
 
   test('stays aborted', () => {
-    const story = new RolloutStory(STEPS, { resumeAt: { stepIndex: 2, paused: false, aborted: true } });
-    expect(story.allowance).toEqual({ revision: 'lobby-old', partition: 0, paused: false });
-    expect(story.state.view.phase).toBe('Aborted');
+    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 2, paused: false, aborted: true } });
+    expect(rollout.allowance).toEqual({ revision: 'lobby-old', partition: 0, paused: false });
+    expect(rollout.state.view.phase).toBe('Aborted');
   });
 
-  test('does not act again on an annotation that may have acted before', () => {
+  test('ignores a resume annotation that may already have been applied', () => {
     const resumeAt = { stepIndex: 1, paused: true, aborted: false };
-    const story = new RolloutStory(STEPS, { resumeAt, resumeToken: 'lobby-new/1' });
-    expect(story.revise({ resumeToken: 'lobby-new/1' }).at).toBe('1 pause paused');
+    const rollout = new RolloutStory(STEPS, { resumeAt, resumeToken: 'lobby-new/1' });
+    expect(rollout.revise({ resumeToken: 'lobby-new/1' }).at).toBe('1 pause paused');
   });
 });

@@ -5,11 +5,7 @@ import { hashSteps, toSteps } from './steps-hash.ts';
 describe('hashSteps', () => {
   it.each<[string, CanaryStep[], CanaryStep[]]>([
     ['the order of keys', [{ partition: 1, pause: {} }], [{ pause: {}, partition: 1 }]],
-    [
-      'a field that a later release adds and nobody sets',
-      [{ partition: 1 }],
-      [{ partition: 1, later: undefined } as CanaryStep],
-    ],
+    ['an unset field added by a later release', [{ partition: 1 }], [{ partition: 1, later: undefined } as CanaryStep]],
   ])('is not changed by %s', (_name, left, right) => {
     expect(hashSteps(left)).toBe(hashSteps(right));
   });
@@ -17,20 +13,20 @@ describe('hashSteps', () => {
   it.each<[string, CanaryStep[], CanaryStep[]]>([
     ['a step', [{ partition: 1 }], [{ partition: 2 }]],
     ['the order of steps', [{ partition: 2 }, { pause: {} }], [{ pause: {} }, { partition: 2 }]],
-    ['a pause that gets a time', [{ pause: {} }], [{ pause: { duration: 1 } }]],
+    ['adding a pause duration', [{ pause: {} }], [{ pause: { duration: 1 } }]],
     [
-      'an argument of a hook',
+      'a hook argument',
       [{ hook: { templateName: 't', args: [{ name: 'a', value: '1' }] } }],
       [{ hook: { templateName: 't', args: [{ name: 'a', value: '2' }] } }],
     ],
-    ['no steps at all', [], [{ pause: {} }]],
+    ['adding the first step', [], [{ pause: {} }]],
   ])('is changed by %s', (_name, left, right) => {
     expect(hashSteps(left)).not.toBe(hashSteps(right));
   });
 });
 
 describe('toSteps', () => {
-  it('leaves hook arguments behind and keeps the rest', () => {
+  it('drops hook arguments and keeps the rest', () => {
     const steps = [
       { partition: '50%', pause: {} },
       { pause: { duration: 60 }, hook: { templateName: 'drain', args: [{ name: 'token', value: 'secret' }] } },
@@ -41,7 +37,7 @@ describe('toSteps', () => {
     ]);
   });
 
-  it('answers none for a spec without a strategy', () => {
+  it('returns no steps for a spec without an update strategy', () => {
     expect(toSteps({})).toEqual([]);
   });
 });

@@ -4,8 +4,8 @@ import { effectivePartition } from './allowance.ts';
 import type { Step } from './types.ts';
 
 const hook = { templateName: 'check' };
-/** game-workloads §6 row 59. */
-const DOC_STEPS: Step[] = [
+/** The canary example from the documentation of the BCS operators. */
+const EXAMPLE_STEPS: Step[] = [
   { partition: 3 },
   { pause: {} },
   { partition: 2 },
@@ -16,75 +16,77 @@ const DOC_STEPS: Step[] = [
 describe('effective partition', () => {
   const pauseThenOne: Step[] = [{ pause: {} }, { partition: 1 }];
   test.each([
-    { row: 'row 52: no canary follows the spec', steps: [], index: 0, want: 'spec' },
-    { row: 'row 52: the nearest step with a partition', steps: pauseThenOne, index: 1, want: 1 },
-    { row: 'row 52: no step with a partition yet keeps all pods', steps: pauseThenOne, index: 0, want: '100%' },
-    { row: 'row 53: past the end', steps: [{ partition: 1 }], index: 1, want: 0 },
-    { row: 'a percentage stays one', steps: [{ partition: '30%' }, { pause: {} }], index: 1, want: '30%' },
-    { row: 'a step without partition keeps the one before', steps: DOC_STEPS, index: 4, want: 2 },
-  ] satisfies { row: string; steps: Step[]; index: number; want: unknown }[])('$row', ({ steps, index, want }) => {
+    { title: 'follows the spec if there are no steps', steps: [], index: 0, want: 'spec' },
+    { title: 'comes from the nearest step with a partition', steps: pauseThenOne, index: 1, want: 1 },
+    { title: 'keeps all pods before the first step with a partition', steps: pauseThenOne, index: 0, want: '100%' },
+    { title: 'is 0 after the last step', steps: [{ partition: 1 }], index: 1, want: 0 },
+    { title: 'leaves a percentage unresolved', steps: [{ partition: '30%' }, { pause: {} }], index: 1, want: '30%' },
+    { title: 'carries over to a step without a partition', steps: EXAMPLE_STEPS, index: 4, want: 2 },
+  ] satisfies { title: string; steps: Step[]; index: number; want: unknown }[])('$title', ({ steps, index, want }) => {
     expect(effectivePartition(steps, index)).toBe(want);
   });
 });
 
 describe('one step', () => {
-  test('row 54: a timed pause passes when its time is over', () => {
-    const story = new RolloutStory([{ pause: { durationSeconds: 1 } }]).reach(5);
-    expect(story.at).toBe('0 pause paused');
-    expect(story.pass(5).at).toBe('1 partition');
+  test('a timed pause ends after its duration', () => {
+    const rollout = new RolloutStory([{ pause: { durationSeconds: 1 } }]).reach(5);
+    expect(rollout.at).toBe('0 pause paused');
+    expect(rollout.pass(5).at).toBe('1 partition');
   });
 
-  test('row 55: an untimed pause waits for a person and passes on resume', () => {
-    const story = new RolloutStory([{ partition: 1 }, { pause: {} }]).reach(1);
-    expect(story.pass(1e6).at).toBe('1 pause paused');
-    expect(story.say('resume')).toContain('Resumed step 1');
-    expect(story.at).toBe('2 partition');
+  test('an untimed pause waits for resume', () => {
+    const rollout = new RolloutStory([{ partition: 1 }, { pause: {} }]).reach(1);
+    expect(rollout.pass(1e6).at).toBe('1 pause paused');
+    expect(rollout.say('resume')).toContain('Resumed step 1');
+    expect(rollout.at).toBe('2 partition');
   });
 
-  test('row 56: a partition step completes when the workload says that it is reached', () => {
-    const story = new RolloutStory([{ partition: 1 }]);
-    expect(story.allowance).toEqual({ revision: 'lobby-new', partition: 1, paused: false });
-    expect(story.reach(1).allowance).toEqual({ revision: 'lobby-new', partition: 0, paused: false });
+  test('a partition step completes when the workload signals reached', () => {
+    const rollout = new RolloutStory([{ partition: 1 }]);
+    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 1, paused: false });
+    expect(rollout.reach(1).allowance).toEqual({ revision: 'lobby-new', partition: 0, paused: false });
   });
 
-  test('row 57: a hook step completes on success', () => {
+  test('a hook step completes on success', () => {
     expect(new RolloutStory([{ hook }]).hookEnds('Successful').at).toBe('1 partition');
   });
 
-  test('row 57: a hook step without a verdict waits', () => {
+  test('a hook step waits for a result', () => {
     expect(new RolloutStory([{ hook }]).hookEnds('Running').at).toBe('0 hook');
   });
 
-  test('row 57: the pause after a failed hook ends by a resume', () => {
-    const story = new RolloutStory([{ hook }]).hookEnds('Failed');
-    expect(story.state.view.pause?.reason).toBe('PausedByStepBasedHook');
-    story.say('resume');
-    expect(story.at).toBe('1 partition');
+  test('resume ends the pause after a failed hook', () => {
+    const rollout = new RolloutStory([{ hook }]).hookEnds('Failed');
+    expect(rollout.state.view.pause?.reason).toBe('PausedByStepBasedHook');
+    rollout.say('resume');
+    expect(rollout.at).toBe('1 partition');
   });
 
-  test('row 58: paused=true by the user stays, and is shown, when all steps are done', () => {
-    const story = new RolloutStory([{ partition: 1 }]).reach(1).revise({ pausedByUser: true });
-    expect(story.state.view.pause?.reason).toBe('PausedByUser');
-    expect(story.state.view.message).toContain('spec.updateStrategy.paused is true');
-    expect(story.say('resume')).toContain('refused: The pause is in the spec');
-    expect(story.result).toBeUndefined();
+  test('paused: true in the spec still applies and is reported after the last step', () => {
+    const rollout = new RolloutStory([{ partition: 1 }]).reach(1).revise({ pausedByUser: true });
+    expect(rollout.state.view.pause?.reason).toBe('PausedByUser');
+    expect(rollout.state.view.message).toContain('spec.updateStrategy.paused is true');
+    expect(rollout.say('resume')).toContain('rejected: The pause is in the spec');
+    expect(rollout.result).toBeUndefined();
   });
 });
 
-describe('a run of steps', () => {
-  test('row 59: the documented run', () => {
-    const story = new RolloutStory(DOC_STEPS).reach(3);
-    expect([story.at, story.allowance?.partition]).toEqual(['1 pause paused', 3]);
-    story.say('resume');
-    story.reach(2);
-    expect([story.at, story.waits?.untilMs]).toEqual(['3 pause paused', story.nowMs + 60_000]);
-    story.pass(60).hookEnds('Failed', 'assertion was false');
-    expect(story.at).toBe('4 hook paused');
-    expect(story.state.view.pause?.reason).toBe('PausedByStepBasedHook');
-    story.say('resume', { by: 'ana' });
-    story.reach();
-    expect(story.result?.outcome).toBe('Completed');
-    expect(story.result?.steps.map(({ step, what, outcome }) => `${step} ${what}: ${outcome}`)).toMatchInlineSnapshot(`
+describe('a sequence of steps', () => {
+  test('runs the canary example to completion', () => {
+    const rollout = new RolloutStory(EXAMPLE_STEPS).reach(3);
+    expect([rollout.at, rollout.allowance?.partition]).toEqual(['1 pause paused', 3]);
+    rollout.say('resume');
+    rollout.reach(2);
+    expect([rollout.at, rollout.waits?.untilMs]).toEqual(['3 pause paused', rollout.nowMs + 60_000]);
+    rollout.pass(60).hookEnds('Failed', 'assertion was false');
+    expect(rollout.at).toBe('4 hook paused');
+    expect(rollout.state.view.pause?.reason).toBe('PausedByStepBasedHook');
+    rollout.say('resume', { by: 'ana' });
+    rollout.reach();
+    expect(rollout.result?.outcome).toBe('Completed');
+    expect(
+      rollout.result?.steps.map(({ step, what, outcome }) => `${step} ${what}: ${outcome}`),
+    ).toMatchInlineSnapshot(`
       [
         "0 partition 3: done",
         "1 pause until resumed: resumed",
@@ -97,113 +99,107 @@ describe('a run of steps', () => {
     `);
   });
 
-  test('row 61: a third revision ends the rollout and terminates its hook', () => {
-    const story = new RolloutStory([{ hook }]).supersede();
-    expect(story.terminated).toEqual(['run-0-1']);
-    expect(story.result?.outcome).toBe('Superseded');
+  test('a third revision ends the rollout and terminates its hook', () => {
+    const rollout = new RolloutStory([{ hook }]).supersede();
+    expect(rollout.terminated).toEqual(['run-0-1']);
+    expect(rollout.result?.outcome).toBe('Superseded');
   });
 
-  test('row 62: the first steps of a workload hold from step 0', () => {
-    const story = new RolloutStory(DOC_STEPS, { number: 3 });
-    expect(story.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: false });
+  test('the first steps added to a workload apply from step 0', () => {
+    const rollout = new RolloutStory(EXAMPLE_STEPS, { number: 3 });
+    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: false });
   });
 
-  test('row 63: a partition above replicas completes when the workload has nothing to do', () => {
+  test('a partition above replicas completes when the workload has nothing to do', () => {
     expect(new RolloutStory([{ partition: 5 }]).reach(3).at).toBe('1 partition');
   });
 
-  test('row 102: a timed pause of a billion seconds waits on', () => {
-    const story = new RolloutStory([{ pause: { durationSeconds: 1_000_000_000 } }]).reach(5);
-    expect(story.pass(86_400 * 365).at).toBe('0 pause paused');
-    expect(story.waits?.untilMs).toBeGreaterThan(story.nowMs);
+  test('a timed pause of a billion seconds keeps waiting', () => {
+    const rollout = new RolloutStory([{ pause: { durationSeconds: 1_000_000_000 } }]).reach(5);
+    expect(rollout.pass(86_400 * 365).at).toBe('0 pause paused');
+    expect(rollout.waits?.untilMs).toBeGreaterThan(rollout.nowMs);
   });
 
-  test('row 104: a paused rollout allows no update but still answers the workload', () => {
-    const story = new RolloutStory([{ partition: 3 }, { pause: {} }]).reach(3);
-    expect(story.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: true });
-    expect(story.reach(3).at).toBe('1 pause paused');
+  test('a paused rollout sends a paused allowance and stays paused on reached', () => {
+    const rollout = new RolloutStory([{ partition: 3 }, { pause: {} }]).reach(3);
+    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: true });
+    expect(rollout.reach(3).at).toBe('1 pause paused');
   });
 
-  test('decision 14: keys combined in one step are all done, partition, hook, pause', () => {
-    const story = new RolloutStory([{ partition: 2, hook, pause: { durationSeconds: 10 } }]);
-    expect([story.at, story.created.length]).toEqual(['0 partition', 0]);
-    expect([story.reach(2).at, story.created.length]).toEqual(['0 hook', 1]);
-    expect(story.hookEnds('Successful').at).toBe('0 pause paused');
-    expect(story.pass(10).at).toBe('1 partition');
+  test('a combined step runs its partition, hook and pause in that order', () => {
+    const rollout = new RolloutStory([{ partition: 2, hook, pause: { durationSeconds: 10 } }]);
+    expect([rollout.at, rollout.created.length]).toEqual(['0 partition', 0]);
+    expect([rollout.reach(2).at, rollout.created.length]).toEqual(['0 hook', 1]);
+    expect(rollout.hookEnds('Successful').at).toBe('0 pause paused');
+    expect(rollout.pass(10).at).toBe('1 partition');
   });
 
-  test('a pause begins only when the partition of before is reached', () => {
-    const story = new RolloutStory([{ pause: {} }]);
-    expect([story.at, story.allowance?.partition]).toEqual(['0 pause', '100%']);
-    expect(story.reach(4).at).toBe('0 pause paused');
+  test('a pause starts only once the preceding partition is reached', () => {
+    const rollout = new RolloutStory([{ pause: {} }]);
+    expect([rollout.at, rollout.allowance?.partition]).toEqual(['0 pause', '100%']);
+    expect(rollout.reach(4).at).toBe('0 pause paused');
   });
 
-  test('the same partition twice passes at once', () => {
+  test('a repeated partition passes immediately', () => {
     expect(new RolloutStory([{ partition: 3 }, { partition: 3 }]).reach(3).at).toBe('2 partition');
   });
 });
 
 describe('completion', () => {
-  test('decision 15: only a reached partition of 0 completes', () => {
-    const story = new RolloutStory([]);
-    expect(story.allowance?.partition).toBe('spec');
-    story.reach(3);
-    expect(story.result).toBeUndefined();
-    expect(story.state.view.message).toBe('Held by spec partition 3');
-    story.reach(0);
-    expect(story.result?.outcome).toBe('Completed');
-    expect(story.sent.at(-1)?.view.phase).toBe('Completed');
+  test('requires reaching partition 0', () => {
+    const rollout = new RolloutStory([]);
+    expect(rollout.allowance?.partition).toBe('spec');
+    rollout.reach(3);
+    expect(rollout.result).toBeUndefined();
+    expect(rollout.state.view.message).toBe('Held by spec partition 3');
+    rollout.reach(0);
+    expect(rollout.result?.outcome).toBe('Completed');
+    expect(rollout.sent.at(-1)?.view.phase).toBe('Completed');
   });
 
   test.each([
-    ['gamedeployment', {}, 'spec.updateStrategy.partition'],
-    ['gamestatefulset', {}, 'spec.updateStrategy.rollingUpdate.partition'],
-    ['gamestatefulset', { rulesVersion: 3 }, 'spec.updateStrategy.partition'],
-  ])('a %s %j names the field of its spec that holds pods', (kind, rules, field) => {
-    const story = new RolloutStory([], { workload: `${kind}/default/lobby`, ...rules });
-    expect(story.state.view.message).toBe(`Moves pods to lobby-new as far as ${field} allows`);
-    expect(story.waits?.summary).toBe(`as far as ${field} allows`);
+    ['gamedeployment', 'spec.updateStrategy.partition'],
+    ['gamestatefulset', 'spec.updateStrategy.rollingUpdate.partition'],
+  ])('the message of a %s names its partition field', (kind, field) => {
+    const rollout = new RolloutStory([], { workload: `${kind}/default/lobby` });
+    expect(rollout.state.view.message).toBe(`Updating pods to lobby-new as far as ${field} allows`);
+    expect(rollout.waits?.summary).toBe(`as far as ${field} allows`);
   });
 
-  test('decision 12: a rollback runs no steps and ignores the partition of the spec', () => {
-    const story = new RolloutStory(DOC_STEPS, { rolledBack: true });
-    expect(story.allowance).toEqual({ revision: 'lobby-new', partition: 0, paused: false });
+  test('a rollback runs no steps and ignores the spec partition', () => {
+    const rollout = new RolloutStory(EXAMPLE_STEPS, { rolledBack: true });
+    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 0, paused: false });
     expect(new RolloutStory([], { rolledBack: true }).allowance?.partition).toBe(0);
-    expect(story.reach().result?.outcome).toBe('Completed');
+    expect(rollout.reach().result?.outcome).toBe('Completed');
   });
 
   test.each([
-    { what: 'of another rollout', later: 0, number: 2 },
-    { what: 'to an allowance that was replaced', later: -1, number: 3 },
-    { what: 'to an allowance that was never sent', later: 8, number: 3 },
-  ])('an answer $what is ignored', ({ later, number }) => {
-    const story = new RolloutStory([{ partition: 1 }]);
-    expect(story.reach(1, story.state.sequence + later, number).at).toBe('0 partition');
+    { what: 'for another rollout', offset: 0, number: 2 },
+    { what: 'for a superseded allowance', offset: -1, number: 3 },
+    { what: 'for an allowance that was never sent', offset: 8, number: 3 },
+  ])('ignores a reached signal $what', ({ offset, number }) => {
+    const rollout = new RolloutStory([{ partition: 1 }]);
+    expect(rollout.reach(1, rollout.state.sequence + offset, number).at).toBe('0 partition');
   });
 
-  const numbersOf = (story: RolloutStory) => story.sent.map(({ sequence }) => sequence);
-  const walk = (story: RolloutStory) => {
-    story.reach(3).say('resume');
-    return story.reach(2).pass(60).hookEnds('Successful').reach();
+  const sequencesOf = (rollout: RolloutStory) => rollout.sent.map(({ sequence }) => sequence);
+  const runToCompletion = (rollout: RolloutStory) => {
+    rollout.reach(3).say('resume');
+    return rollout.reach(2).pass(60).hookEnds('Successful').reach();
   };
 
-  test('each message to the workload has a later number', () => {
-    const story = walk(new RolloutStory(DOC_STEPS));
-    expect(story.result?.outcome).toBe('Completed');
-    expect(numbersOf(story)).toEqual([...new Set(numbersOf(story))].sort((a, b) => a - b));
+  test('sequence numbers strictly increase', () => {
+    const rollout = runToCompletion(new RolloutStory(EXAMPLE_STEPS));
+    expect(rollout.result?.outcome).toBe('Completed');
+    expect(sequencesOf(rollout)).toEqual([...new Set(sequencesOf(rollout))].sort((a, b) => a - b));
   });
 
-  test('decision 18: all that a run says after a reset is later than what it said before', () => {
-    const before = walk(new RolloutStory(DOC_STEPS));
-    const [first = 0] = numbersOf(new RolloutStory(DOC_STEPS, {}, before.nowMs + 1_000));
-    expect(first).toBeGreaterThan(Math.max(...numbersOf(before)));
-    // Reset to a moment in the middle, it goes on from what it remembers of then.
-    const middle = new RolloutStory(DOC_STEPS).pass(3_600).reach(3);
-    expect(numbersOf(middle).at(-1)).toBeGreaterThan(Math.max(...numbersOf(before)));
-  });
-
-  test('a run that began under the rules of then counts on as it did', () => {
-    const story = walk(new RolloutStory(DOC_STEPS, { rulesVersion: 1 }));
-    expect(numbersOf(story)).toEqual(numbersOf(story).map((_, index) => index + 1));
+  test('sequence numbers keep increasing after a workflow reset', () => {
+    const before = runToCompletion(new RolloutStory(EXAMPLE_STEPS));
+    const [first = 0] = sequencesOf(new RolloutStory(EXAMPLE_STEPS, {}, before.nowMs + 1_000));
+    expect(first).toBeGreaterThan(Math.max(...sequencesOf(before)));
+    // A reset to the middle of the history continues from the state at that point.
+    const middle = new RolloutStory(EXAMPLE_STEPS).pass(3_600).reach(3);
+    expect(sequencesOf(middle).at(-1)).toBeGreaterThan(Math.max(...sequencesOf(before)));
   });
 });

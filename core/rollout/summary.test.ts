@@ -20,14 +20,14 @@ const result = (count: number, reason: string): RolloutResult => ({
 });
 
 describe('summaryText', () => {
-  it('is the whole result where it fits', () => {
+  it('contains the whole result if it fits', () => {
     expect(JSON.parse(summaryText(result(6, 'looks good')))).toEqual(result(6, 'looks good'));
   });
 
-  it('cuts long words before it leaves steps out', () => {
-    const cut = JSON.parse(summaryText(result(6, 'ä'.repeat(5000))));
-    expect(cut.left).toBe(0);
-    expect(cut.steps).toHaveLength(6);
+  it('truncates long strings before it omits steps', () => {
+    const summary = JSON.parse(summaryText(result(6, 'ä'.repeat(5000))));
+    expect(summary.left).toBe(0);
+    expect(summary.steps).toHaveLength(6);
   });
 
   it.each([
@@ -36,10 +36,10 @@ describe('summaryText', () => {
   ])('is at most 8 KiB and keeps both ends of %i steps', (count, reason) => {
     const text = summaryText(result(count, reason));
     expect(Buffer.byteLength(text)).toBeLessThanOrEqual(8192);
-    const cut = JSON.parse(text);
-    expect(cut.steps[0].step).toBe(0);
-    expect(cut.steps.at(-1).step).toBe(count - 1);
-    expect(cut.steps.length + cut.left).toBe(count);
-    expect(cut).toMatchObject({ outcome: 'Completed', toRevision: 'lobby-new' });
+    const summary = JSON.parse(text);
+    expect(summary.steps[0].step).toBe(0);
+    expect(summary.steps.at(-1).step).toBe(count - 1);
+    expect(summary.steps.length + summary.left).toBe(count);
+    expect(summary).toMatchObject({ outcome: 'Completed', toRevision: 'lobby-new' });
   });
 });

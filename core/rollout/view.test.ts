@@ -9,32 +9,32 @@ const COMMAND = '-w gamedeployment/default/lobby/rollout --namespace staging --n
 describe('a rollout in a Temporal namespace other than default', () => {
   const { state } = new RolloutStory(STEPS, { temporalNamespace: 'staging' }).reach(3);
 
-  test('tells the workload, and names it in its own sentence', () => {
+  test('includes the namespace in its view and its message', () => {
     expect(state.view.temporalNamespace).toBe('staging');
     expect(state.view.message).toContain(`temporal workflow signal ${COMMAND} resume --input '{"step":1}'`);
   });
 
-  test('keeps it in the commands of its page, whatever the verb', () => {
+  test('includes the namespace in every command of its details', () => {
     expect(renderRolloutDetails(state)).toContain(`${COMMAND} resume`);
     const failed = new RolloutStory([{ hook: { templateName: 'check' } }], { temporalNamespace: 'staging' });
     const page = renderRolloutDetails(failed.hookEnds('Failed').state);
-    for (const verb of ['retry', 'skip']) expect(page).toContain(`${COMMAND} ${verb}`);
+    for (const command of ['retry', 'skip']) expect(page).toContain(`${COMMAND} ${command}`);
   });
 });
 
-test('a rollout in the namespace default says what one of before said, which knew none', () => {
+test('a rollout in the default Temporal namespace omits the namespace', () => {
   const { state } = new RolloutStory(STEPS, { temporalNamespace: 'default' }).reach(3);
   expect(state).toEqual(new RolloutStory(STEPS).reach(3).state);
   expect(Object.keys(state.view)).not.toContain('temporalNamespace');
   expect(state.view.message).toContain('-w gamedeployment/default/lobby/rollout --name resume');
 });
 
-test('the sentence of a pause can be told without its ways on', () => {
+test('withoutResumeHint removes the suggested commands from pause messages', () => {
   const held = new RolloutStory(STEPS);
   held.say('pause', { by: 'ada' });
   const failed = new RolloutStory([{ hook: { templateName: 'check' } }]).hookEnds('Failed');
   for (const { state } of [held, new RolloutStory(STEPS).reach(3), failed]) {
     expect(state.view.message).toMatch(/resume/);
-    expect(withoutResumeHint(state.view.message)).not.toMatch(/resume with|resume passes/);
+    expect(withoutResumeHint(state.view.message)).not.toMatch(/resume with|resume continues/);
   }
 });

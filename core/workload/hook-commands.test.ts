@@ -6,12 +6,12 @@ import {
   recordHookCommand,
   recordSpecRetry,
 } from './hook-commands.ts';
-import { newWorkloadState, type RolloutLink, type WorkloadState } from './state.ts';
+import { newWorkloadState, type RolloutLink } from './state.ts';
 
 const open = { isOpen: true } as RolloutLink;
 
-describe('words about hooks of pods', () => {
-  it('are about all pods, or about one; each remembers its moment', () => {
+describe('lifecycle hook commands', () => {
+  it('are recorded with a timestamp, for all pods or for one', () => {
     const state = newWorkloadState();
     expect(recordHookCommand(state, 'retry', { by: 'ana' }, 10)).toBe('failed hooks of all pods are asked again');
     expect(recordHookCommand(state, 'skip', { pod: 'a', reason: 'empty' }, 20)).toBe(
@@ -27,7 +27,7 @@ describe('words about hooks of pods', () => {
     expect(state.notices[1]).toBe('skip (empty): failed hooks of pod a are passed');
   });
 
-  it('the last hundred pods are remembered', () => {
+  it('are kept for the last 100 pods', () => {
     const state = newWorkloadState();
     for (let at = 0; at < 101; at += 1) recordHookCommand(state, 'skip', { pod: `pod-${at}` }, at);
     recordHookCommand(state, 'skip', { pod: 'pod-1' }, 200);
@@ -41,7 +41,7 @@ describe('words about hooks of pods', () => {
     ]);
   });
 
-  it('are forgotten when nothing is left that they could be about, unless they were just said', () => {
+  it('are pruned once their pod is gone, unless they are recent', () => {
     const state = newWorkloadState();
     for (const [pod, at] of [
       ['gone', 10],
@@ -61,9 +61,9 @@ describe('words about hooks of pods', () => {
     expect(state.hookCommands).toEqual({ retriedAtMs: 40 });
   });
 
-  it('retry and skip would do nothing where no hook is known to have failed', () => {
+  it('retry and skip are rejected if no hook failure has been observed', () => {
     const state = newWorkloadState();
-    expect(findNoOpRejection(state, 'skip')).toMatch(/^Nothing to skip: no hook of a pod has failed/);
+    expect(findNoOpRejection(state, 'skip')).toMatch(/^Nothing to skip: no lifecycle hook had failed/);
     state.sent.blockers = 'GateWaiting,PodsNotReady';
     expect(findNoOpRejection(state, 'retry')).toMatch(/^Nothing to retry/);
     expect(findNoOpRejection(state, 'abort')).toBeUndefined();
@@ -73,7 +73,7 @@ describe('words about hooks of pods', () => {
     }
   });
 
-  it('abort without a pod is for the rollout, while one is open', () => {
+  it('abort without a pod is rejected while a rollout is open', () => {
     const state = newWorkloadState();
     expect(findHookCommandRejection(state, 'abort', {})).toBeUndefined();
     state.rollout = open;
@@ -83,38 +83,26 @@ describe('words about hooks of pods', () => {
   });
 });
 
-describe('retry: true in the spec (decision 10)', () => {
-  const look = (
-    state: WorkloadState,
-    retried: string[] | undefined,
-    nowMs: number,
-    retryGates = retried !== undefined,
-  ) => recordSpecRetry(state, { retryGates, ...(retried && { retried }) }, nowMs);
-
-  it('is a word when it turns true, about the runs of that hook, and not again', () => {
+describe('retry: true in the spec', () => {
+  it('retries that hook once each time it changes to true', () => {
     const state = newWorkloadState();
-    const [before, after] = ['preDeleteUpdateStrategy', 'postInplaceUpdateStrategy'];
-    const moments = [[], [before], [before], [before, after], [after], [], [before]].map((retried, at) => {
-      look(state, retried, at, retried.length > 0);
-      const { predelete, postinplace } = state.hookCommands.hooks ?? {};
-      return [predelete?.retriedAtMs, postinplace?.retriedAtMs];
-    });
-    expect(moments).toEqual([[], [1], [1], [1, 3], [1, 3], [1, 3], [6, 3]].map(([a, b]) => [a, b]));
+    const [preDelete, postUpdate] = ['preDeleteUpdateStrategy', 'postInplaceUpdateStrategy'];
+    const timestamps = [[], [preDelete], [preDelete], [preDelete, postUpdate], [postUpdate], [], [preDelete]].map(
+      (retried, at) => {
+        recordSpecRetry(state, { retried }, at);
+        const { predelete, postinplace } = state.hookCommands.hooks ?? {};
+        return [predelete?.retriedAtMs, postinplace?.retriedAtMs];
+      },
+    );
+    expect(timestamps).toEqual([[], [1], [1], [1, 3], [1, 3], [1, 3], [6, 3]].map(([a, b]) => [a, b]));
     expect(state.hookCommands.retriedAtMs).toBeUndefined();
   });
 
-  it('one that is there at the first look is none: the state of before may be lost, and it acts once', () => {
+  it('is ignored at the first observation, because a terminated run may already have applied it', () => {
     const state = newWorkloadState();
-    look(state, ['preDeleteUpdateStrategy'], 1);
+    recordSpecRetry(state, { retried: ['preDeleteUpdateStrategy'] }, 1);
     expect(state.hookCommands).toEqual({});
-    look(state, ['preDeleteUpdateStrategy', 'preInplaceUpdateStrategy'], 2);
+    recordSpecRetry(state, { retried: ['preDeleteUpdateStrategy', 'preInplaceUpdateStrategy'] }, 2);
     expect(state.hookCommands.hooks).toEqual({ preinplace: { retriedAtMs: 2 } });
-  });
-
-  it('observations of an earlier release are read as before', () => {
-    const state = newWorkloadState();
-    look(state, undefined, 1, true);
-    look(state, undefined, 2, true);
-    expect(state.hookCommands.retriedAtMs).toBe(1);
   });
 });

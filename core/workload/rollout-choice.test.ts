@@ -2,81 +2,101 @@ import { describe, expect, it } from 'vitest';
 import { canSkipRollout, isRejectionOutdated, markRevisionStable, needsDryRun } from './rollout-choice.ts';
 import { newWorkloadState, type WorkloadState } from './state.ts';
 
-const seen = (changes: object = {}) => ({ updateRevision: 'r2', stableRevision: 'r1', generation: 4, ...changes });
+const buildObservation = (changes: object = {}) => ({
+  updateRevision: 'r2',
+  stableRevision: 'r1',
+  generation: 4,
+  ...changes,
+});
 const state = (changes: Partial<WorkloadState> = {}) => ({ ...newWorkloadState(), ...changes });
-const proof = { revision: 'r2', generation: 4 };
-const invalid = { revision: 'r2', message: 'The API refuses spec.template' };
+const dryRun = { revision: 'r2', generation: 4 };
+const invalid = { revision: 'r2', message: 'The API server rejected spec.template' };
 
-describe('the API is asked about a template', () => {
-  it.each<[string, WorkloadState, ReturnType<typeof seen>, boolean]>([
-    ['before pods move to it', state(), seen(), true],
-    ['once', state({ dryRun: proof }), seen({ generation: 5 }), false],
-    ['not where pods run it already', state(), seen({ updateRevision: 'r1' }), false],
-    ['again at the next edit, where it was refused', state({ dryRun: proof, invalid }), seen({ generation: 5 }), true],
-    ['not again without one', state({ dryRun: proof, invalid }), seen(), false],
-  ])('%s', (_sentence, given, looked, want) => {
-    expect(needsDryRun(given, looked)).toBe(want);
+describe('needsDryRun', () => {
+  it.each<[string, WorkloadState, ReturnType<typeof buildObservation>, boolean]>([
+    ['is true before pods are updated to a template', state(), buildObservation(), true],
+    ['is false once the template is validated', state({ dryRun }), buildObservation({ generation: 5 }), false],
+    ['is false for the stable template', state(), buildObservation({ updateRevision: 'r1' }), false],
+    [
+      'is true for a rejected template after a spec edit',
+      state({ dryRun, invalid }),
+      buildObservation({ generation: 5 }),
+      true,
+    ],
+    ['is false for a rejected template without a spec edit', state({ dryRun, invalid }), buildObservation(), false],
+  ])('%s', (_title, given, observation, want) => {
+    expect(needsDryRun(given, observation)).toBe(want);
   });
 });
 
-describe('a template that was refused is outdated news', () => {
-  const first = (changes: object = {}) => seen({ stableRevision: 'r2', ...changes });
+describe('isRejectionOutdated', () => {
+  const first = (changes: object = {}) => buildObservation({ stableRevision: 'r2', ...changes });
 
-  it.each<[string, WorkloadState, ReturnType<typeof seen>, boolean]>([
+  it.each<[string, WorkloadState, ReturnType<typeof buildObservation>, boolean]>([
     [
-      'at a first creation, where it is stable at once, after an edit',
-      state({ dryRun: proof, invalid }),
+      'is true after a spec edit if the initial template is already stable',
+      state({ dryRun, invalid }),
       first({ generation: 5 }),
       true,
     ],
-    ['not without one', state({ dryRun: proof, invalid }), first(), false],
-    ['after a resync', state({ dryRun: { ...proof, isOutdated: true }, invalid }), first(), true],
-    ['after a resync in a rollout', state({ dryRun: { ...proof, isOutdated: true }, invalid }), seen(), true],
+    ['is false without a spec edit', state({ dryRun, invalid }), first(), false],
+    ['is true after a resync', state({ dryRun: { ...dryRun, isOutdated: true }, invalid }), first(), true],
     [
-      'not where another one was refused',
-      state({ dryRun: proof, invalid }),
-      seen({ updateRevision: 'r3', generation: 5 }),
+      'is true after a resync during a rollout',
+      state({ dryRun: { ...dryRun, isOutdated: true }, invalid }),
+      buildObservation(),
+      true,
+    ],
+    [
+      'is false if another template was rejected',
+      state({ dryRun, invalid }),
+      buildObservation({ updateRevision: 'r3', generation: 5 }),
       false,
     ],
-    ['not where none was', state({ dryRun: { ...proof, isOutdated: true } }), seen({ generation: 5 }), false],
     [
-      'not before it is recorded',
-      state({ dryRun: proof, invalid }),
+      'is false if no template was rejected',
+      state({ dryRun: { ...dryRun, isOutdated: true } }),
+      buildObservation({ generation: 5 }),
+      false,
+    ],
+    [
+      'is false until the revision is recorded',
+      state({ dryRun, invalid }),
       first({ updateRevision: null, generation: 5 }),
       false,
     ],
-  ])('%s', (_sentence, given, looked, want) => {
-    expect(isRejectionOutdated(given, looked)).toBe(want);
+  ])('%s', (_title, given, observation, want) => {
+    expect(isRejectionOutdated(given, observation)).toBe(want);
   });
 });
 
-describe('a template that is settled at once (decision 12)', () => {
+describe('a template that becomes stable without a rollout', () => {
   it.each<[string, string, { isNew?: true }, true | undefined]>([
-    ['of a new object has yet to serve', 'r2', { isNew: true }, true],
-    ['that is another one has, too', 'r1', {}, true],
-    ['that was stable before has served', 'r2', {}, undefined],
-  ])('%s', (_sentence, stableRevision, more, want) => {
-    const settled = state({ stableRevision });
-    markRevisionStable(settled, { updateRevision: 'r2', ...more });
-    expect([settled.stableRevision, settled.hasNeverServed]).toEqual(['r2', want]);
+    ['sets hasNeverServed for a new object', 'r2', { isNew: true }, true],
+    ['sets hasNeverServed if it replaces another template', 'r1', {}, true],
+    ['does not set hasNeverServed if it was already stable', 'r2', {}, undefined],
+  ])('%s', (_title, stableRevision, more, want) => {
+    const current = state({ stableRevision });
+    markRevisionStable(current, { updateRevision: 'r2', ...more });
+    expect([current.stableRevision, current.hasNeverServed]).toEqual(['r2', want]);
   });
 
   const counts = { perRevision: {} };
   const first = { updateRevision: 'r2', firstCreation: true, counts };
   const rollout = { rolledBack: true, isOpen: true } as WorkloadState['rollout'];
 
-  it('also while pods go to the one before, of which none has served', () => {
+  it('may do so during a rollback only if no pod has ever been ready', () => {
     expect(canSkipRollout(state({ rollout }), first)).toBe(false);
     expect(canSkipRollout(state({ rollout, hasNeverServed: true }), first)).toBe(true);
   });
 
-  const refused = { invalid, stableRevision: 'r1' };
+  const rejected = { invalid, stableRevision: 'r1' };
   it.each<[string, WorkloadState, boolean]>([
-    ['takes the place of none that was accepted, though its last pod is lost', state(refused), false],
-    ['nor though none has served', state({ ...refused, hasNeverServed: true }), false],
-    ['takes that of another refused one', state({ ...refused, rejectedStable: 'r1' }), true],
-    ['stays the stable one', state({ ...refused, stableRevision: 'r2' }), true],
-  ])('one that the API refuses %s', (_sentence, given, want) => {
+    ['does not replace a valid one that has no pods left', state(rejected), false],
+    ['does not replace a valid one that never had a ready pod', state({ ...rejected, hasNeverServed: true }), false],
+    ['replaces another rejected one', state({ ...rejected, rejectedStable: 'r1' }), true],
+    ['stays stable if it already is', state({ ...rejected, stableRevision: 'r2' }), true],
+  ])('a rejected template %s', (_title, given, want) => {
     expect(canSkipRollout(given, first)).toBe(want);
     if (want) markRevisionStable(given, first);
     expect(given.rejectedStable).toBe(want ? 'r2' : undefined);

@@ -20,46 +20,50 @@ const link = (sequence: number, allowance: Partial<Allowance> | null = {}, numbe
 
 const stateWith = (rollout: RolloutLink | null): WorkloadState => ({ ...newWorkloadState(), rollout });
 
-const seen = (changes: object = {}) => ({
+const buildObservation = (changes: object = {}) => ({
   ...{ asOfMs: 1_000, reached: true, partition: 3, counts, blockers: [], moves: [] },
   ...changes,
 });
 
 const waiting = { reason: 'GateWaiting' as const, message: 'Pod lobby-a waits.' };
 
-describe('what was seen is told', () => {
-  it('once per allowance', () => {
+describe('collectRolloutSignals', () => {
+  it('signals reached once per allowance', () => {
     const state = stateWith(link(5));
-    const asked = currentBasis(state);
-    expect(collectRolloutSignals(state, asked, seen()).reached?.partition).toBe(3);
-    expect(isReachedSent(state, asked)).toBe(true);
-    expect(collectRolloutSignals(state, asked, seen())).toEqual({});
+    const basis = currentBasis(state);
+    expect(collectRolloutSignals(state, basis, buildObservation()).reached?.partition).toBe(3);
+    expect(isReachedSent(state, basis)).toBe(true);
+    expect(collectRolloutSignals(state, basis, buildObservation())).toEqual({});
   });
 
-  it('again when replicas gave the partition another number', () => {
+  it('signals reached again if the partition resolves to another number', () => {
     const state = stateWith(link(5, { partition: 'spec' }));
-    collectRolloutSignals(state, currentBasis(state), seen());
-    expect(collectRolloutSignals(state, currentBasis(state), seen({ partition: 2 })).reached?.partition).toBe(2);
+    collectRolloutSignals(state, currentBasis(state), buildObservation());
+    expect(
+      collectRolloutSignals(state, currentBasis(state), buildObservation({ partition: 2 })).reached?.partition,
+    ).toBe(2);
   });
 
-  describe('a partition of the spec that keeps no pod for now (decision 12)', () => {
-    /** What is told of each look: `[resolved partition, the one of the spec, reached]`. */
-    const hear = (...looks: [partition: number, written?: number | string, reached?: boolean][]) => {
+  describe('a spec partition that resolves to 0', () => {
+    /** Returns the partition in the `reached` signal of each observation. */
+    const reachedPartitions = (
+      ...observations: [partition: number, written?: number | string, reached?: boolean][]
+    ) => {
       const state = stateWith(link(5, { partition: 'spec' }));
-      return looks.map(([partition, written, reached = true]) => {
-        const news = collectRolloutSignals(
+      return observations.map(([partition, written, reached = true]) => {
+        const signals = collectRolloutSignals(
           state,
           currentBasis(state),
-          seen({ partition, asked: { partition: written }, reached }),
+          buildObservation({ partition, asked: { partition: written }, reached }),
         );
-        return news.reached && (news.reached.heldBy ?? news.reached.partition);
+        return signals.reached && (signals.reached.heldBy ?? signals.reached.partition);
       });
     };
 
-    it.each<[string, Parameters<typeof hear>, unknown[]]>([
-      ['holds where it is a number', [[0, 3]], [3]],
+    it.each<[string, Parameters<typeof reachedPartitions>, unknown[]]>([
+      ['holds the rollout if it is an integer', [[0, 3]], [3]],
       [
-        'holds where it kept one before',
+        'holds the rollout if it kept pods earlier',
         [
           [2, '50%'],
           [0, '50%'],
@@ -68,143 +72,149 @@ describe('what was seen is told', () => {
         [2, '50%', undefined],
       ],
       [
-        'also where it was not reached then',
+        'holds the rollout if it kept pods earlier without being reached',
         [
           [2, '50%', false],
           [0, '50%'],
         ],
         [undefined, '50%'],
       ],
-      ['ends the rollout where a percentage never kept any', [[0, '10%']], [0]],
+      ['ends the rollout if it is a percentage that never kept a pod', [[0, '10%']], [0]],
       [
-        'ends it where another one did',
+        'ends the rollout if only a different percentage kept pods',
         [
           [2, '50%'],
           [0, '10%'],
         ],
         [2, 0],
       ],
-      ['ends it where that was one of a step', [[2], [0, '10%']], [2, 0]],
-      ['ends it when it is taken away', [[2, '50%'], [0, '50%'], [0]], [2, '50%', 0]],
-    ])('%s', (_sentence, looks, want) => {
-      expect(hear(...looks)).toEqual(want);
+      ['ends the rollout if only a step partition kept pods', [[2], [0, '10%']], [2, 0]],
+      ['ends the rollout when it is removed', [[2, '50%'], [0, '50%'], [0]], [2, '50%', 0]],
+    ])('%s', (_title, observations, want) => {
+      expect(reachedPartitions(...observations)).toEqual(want);
     });
   });
 
-  it('under the allowance of the look, not under one that came since: the next step is not passed unseen', () => {
+  it('attributes reached to the allowance of the observation, not to a newer one', () => {
     const state = stateWith(link(5));
-    const asked = currentBasis(state);
+    const basis = currentBasis(state);
     state.rollout = link(6, { partition: 1 });
-    expect(collectRolloutSignals(state, asked, seen()).reached).toBeDefined();
-    expect(asked).toMatchObject({ number: 7, sequence: 5 });
+    expect(collectRolloutSignals(state, basis, buildObservation()).reached).toBeDefined();
+    expect(basis).toMatchObject({ number: 7, sequence: 5 });
     expect(isReachedSent(state, currentBasis(state))).toBe(false);
-    expect(collectRolloutSignals(state, currentBasis(state), seen({ partition: 1 })).reached?.partition).toBe(1);
+    expect(
+      collectRolloutSignals(state, currentBasis(state), buildObservation({ partition: 1 })).reached?.partition,
+    ).toBe(1);
   });
 
-  it('not to another rollout than the one that asked', () => {
+  it('signals nothing to a rollout that started after the observation', () => {
     const state = stateWith(link(5));
-    const asked = currentBasis(state);
+    const basis = currentBasis(state);
     state.rollout = link(1, {}, 8);
-    expect(collectRolloutSignals(state, asked, seen())).toEqual({});
-    expect(collectRolloutSignals(state, currentBasis(state), seen()).reached).toBeDefined();
+    expect(collectRolloutSignals(state, basis, buildObservation())).toEqual({});
+    expect(collectRolloutSignals(state, currentBasis(state), buildObservation()).reached).toBeDefined();
   });
 
-  it('not in a pause', () => {
+  it('does not signal reached during a pause', () => {
     const state = stateWith(link(5, { paused: true }));
-    expect(collectRolloutSignals(state, currentBasis(state), seen()).reached).toBeUndefined();
+    expect(collectRolloutSignals(state, currentBasis(state), buildObservation()).reached).toBeUndefined();
   });
 
-  it('since when it is blocked is remembered, as long as it is', () => {
+  it('keeps the time a blocker was first observed until it clears', () => {
     const state = stateWith(null);
-    const look = (asOfMs: number, ...blockers: object[]) => {
-      collectRolloutSignals(state, currentBasis(state), seen({ asOfMs, blockers }));
+    const observe = (asOfMs: number, ...blockers: object[]) => {
+      collectRolloutSignals(state, currentBasis(state), buildObservation({ asOfMs, blockers }));
       return state.sent.since;
     };
-    const refused = { reason: 'PodCreateFailed', message: 'No.' };
-    expect(look(1_000, refused)).toEqual({ PodCreateFailed: 1_000 });
-    expect(look(2_000, waiting, refused)).toEqual({ GateWaiting: 2_000, PodCreateFailed: 1_000 });
-    expect(look(3_000)).toEqual({});
+    const rejected = { reason: 'PodCreateFailed', message: 'No.' };
+    expect(observe(1_000, rejected)).toEqual({ PodCreateFailed: 1_000 });
+    expect(observe(2_000, waiting, rejected)).toEqual({ GateWaiting: 2_000, PodCreateFailed: 1_000 });
+    expect(observe(3_000)).toEqual({});
   });
 
-  it('what blocks is told once, and its end too', () => {
+  it('signals a blocker once, and again when it clears', () => {
     const state = stateWith(link(5));
-    const look = (changes: object) =>
-      collectRolloutSignals(state, currentBasis(state), seen({ reached: false, ...changes })).blocked;
-    expect(look({ blockers: [waiting] })).toEqual(waiting);
-    expect(look({ blockers: [waiting] })).toBeUndefined();
-    expect(look({})).toEqual({ reason: '', message: '' });
+    const observe = (changes: object) =>
+      collectRolloutSignals(state, currentBasis(state), buildObservation({ reached: false, ...changes })).blocked;
+    expect(observe({ blockers: [waiting] })).toEqual(waiting);
+    expect(observe({ blockers: [waiting] })).toBeUndefined();
+    expect(observe({})).toEqual({ reason: '', message: '' });
   });
 
-  it('what blocked before the rollout spoke is told when it has spoken', () => {
+  it('defers a blocker until the first allowance arrives', () => {
     const state = stateWith(link(0, null));
-    const blocked = seen({ reached: false, blockers: [waiting] });
+    const blocked = buildObservation({ reached: false, blockers: [waiting] });
     expect(collectRolloutSignals(state, currentBasis(state), blocked)).toEqual({});
     state.rollout = link(1);
     expect(collectRolloutSignals(state, currentBasis(state), blocked).blocked).toEqual(waiting);
   });
 });
 
-describe('what waits for a person', () => {
+describe('while other pods are being updated', () => {
   const failed = { reason: 'GateFailed' as const, message: 'Pod lobby-b failed.' };
   const moves = [{}];
 
-  it('is told while other pods move, also behind what only waits', () => {
+  it('signals a blocker that needs the user, even if it is not listed first', () => {
     const state = stateWith(link(5));
-    const look = seen({ reached: false, moves, blockers: [waiting, failed] });
-    expect(collectRolloutSignals(state, currentBasis(state), look).blocked).toEqual(failed);
+    const observation = buildObservation({ reached: false, moves, blockers: [waiting, failed] });
+    expect(collectRolloutSignals(state, currentBasis(state), observation).blocked).toEqual(failed);
   });
 
-  it('is all that is told then', () => {
+  it('signals no other blocker', () => {
     const state = stateWith(link(5));
     expect(
-      collectRolloutSignals(state, currentBasis(state), seen({ reached: false, moves, blockers: [waiting] })).blocked,
+      collectRolloutSignals(
+        state,
+        currentBasis(state),
+        buildObservation({ reached: false, moves, blockers: [waiting] }),
+      ).blocked,
     ).toBeUndefined();
   });
 });
 
 describe('a wave', () => {
   it.each<[string, Partial<Allowance> | null, Partial<Allowance> | null, boolean]>([
-    ['ends with a pause', {}, { paused: true }, true],
-    ['ends when pods shall be of another revision', {}, { revision: 'r1' }, true],
-    ['ends when fewer pods may move', {}, { partition: 4 }, true],
-    ['ends when nobody can say which partition is larger', {}, { partition: '50%' }, true],
-    ['goes on with the next step', {}, { partition: 1 }, false],
-    ['goes on with a resume', { paused: true }, {}, false],
-    ['goes on where only the view changed', {}, {}, false],
-    ['goes on with the first word of a rollout', null, {}, false],
-    ['ends where that word is a pause', null, { paused: true }, true],
-  ])('%s', (_sentence, then, now, want) => {
-    const state = stateWith(link(5, then));
-    const asked = currentBasis(state);
-    state.rollout = link(6, now);
-    expect(isAllowanceStricter(state, asked)).toBe(want);
+    ['stops on a pause', {}, { paused: true }, true],
+    ['stops when the target revision changes', {}, { revision: 'r1' }, true],
+    ['stops when the partition increases', {}, { partition: 4 }, true],
+    ['stops when the partitions cannot be compared', {}, { partition: '50%' }, true],
+    ['continues at the next step', {}, { partition: 1 }, false],
+    ['continues on resume', { paused: true }, {}, false],
+    ['continues if only the view changed', {}, {}, false],
+    ['continues on the first allowance', null, {}, false],
+    ['stops if the first allowance is paused', null, { paused: true }, true],
+  ])('%s', (_title, planned, current, want) => {
+    const state = stateWith(link(5, planned));
+    const basis = currentBasis(state);
+    state.rollout = link(6, current);
+    expect(isAllowanceStricter(state, basis)).toBe(want);
   });
 });
 
-describe('moves of a look', () => {
+describe('planned moves', () => {
   it.each<[string, RolloutLink | null, boolean]>([
-    ['are made when only the view changed', link(6), true],
-    ['are not made after a pause', link(6, { paused: true }), false],
-    ['are not made after an abort', link(6, { revision: 'r1', partition: 0 }), false],
-    ['are not made when another rollout is being started', link(0, null, 8), false],
-  ])('%s', (_sentence, rollout, want) => {
+    ['are applied if only the view changed', link(6), true],
+    ['are dropped after a pause', link(6, { paused: true }), false],
+    ['are dropped after an abort', link(6, { revision: 'r1', partition: 0 }), false],
+    ['are dropped while another rollout is starting', link(0, null, 8), false],
+  ])('%s', (_title, rollout, want) => {
     const state = stateWith(link(5));
-    const asked = currentBasis(state);
+    const basis = currentBasis(state);
     state.rollout = rollout;
-    expect(isStillAllowed(state, asked)).toBe(want);
+    expect(isStillAllowed(state, basis)).toBe(want);
   });
 });
 
-describe('what the spec says is told', () => {
+describe('collectSpecChange', () => {
   const spec = { steps: [], stepsHash: 'h', pausedByUser: false };
   const edits: [string, object, object][] = [
-    ['other steps', { steps: [{ partition: 1 }], stepsHash: 'other' }, { stepsHash: 'other' }],
+    ['different steps', { steps: [{ partition: 1 }], stepsHash: 'other' }, { stepsHash: 'other' }],
     ['a pause', { pausedByUser: true }, { pausedByUser: true, pauseLifted: false }],
     ['a resume annotation', { resumeToken: 'r2/1' }, { resumeToken: 'r2/1' }],
     ['a deadline', { progressDeadlineSeconds: 60 }, { progressDeadlineSeconds: 60 }],
   ];
 
-  it.each(edits)('once, when it changes: %s', (_sentence, edit, want) => {
+  it.each(edits)('signals %s once', (_title, edit, want) => {
     const state = stateWith(link(5));
     collectSpecChange(state, spec);
     expect(collectSpecChange(state, spec)).toBeUndefined();
@@ -212,13 +222,13 @@ describe('what the spec says is told', () => {
     expect(collectSpecChange(state, { ...spec, ...edit })).toBeUndefined();
   });
 
-  it('a deadline that was taken away', () => {
+  it('signals a removed deadline', () => {
     const state = stateWith(link(5));
     collectSpecChange(state, { ...spec, progressDeadlineSeconds: 60 });
     expect(collectSpecChange(state, spec)).toMatchObject({ progressDeadlineSeconds: null });
   });
 
-  it('that a pause was lifted, where the rollout knew of it', () => {
+  it('signals a lifted pause only if the pause itself was signaled', () => {
     const lifted = (isKnown: boolean) => {
       const state = { ...stateWith(link(5)), pausedByUser: true };
       if (isKnown) collectSpecChange(state, { ...spec, pausedByUser: true });
@@ -227,51 +237,52 @@ describe('what the spec says is told', () => {
     expect([lifted(true), lifted(false)]).toEqual([true, false]);
   });
 
-  it('to nobody where no rollout is open; the next one hears it', () => {
+  it('defers the signal until a rollout is open', () => {
     const state = stateWith({ ...link(5), isOpen: false });
     expect(collectSpecChange(state, spec)).toBeUndefined();
     state.rollout = link(1, {}, 8);
     expect(collectSpecChange(state, spec)).toBeDefined();
   });
 
-  it('not again by a release that tells deadlines, where none is given', () => {
+  it('does not resend a spec without a deadline that matches the stored key', () => {
     const state = stateWith(link(5));
     state.sent.spec = JSON.stringify(['h', false, '']);
     expect(collectSpecChange(state, spec)).toBeUndefined();
   });
 });
 
-describe('a reason that passes by itself', () => {
+describe('a transient blocker', () => {
   const starting = { reason: 'PodsNotReady' as const, message: 'Pod lobby-a is not ready.' };
-  const at = (asOfMs: number, blockers: object[]) => seen({ reached: false, asOfMs, blockers });
-  /** What is told of each look, one after another. */
-  const told = (...looks: ReturnType<typeof at>[]) => {
+  const at = (asOfMs: number, blockers: object[]) => buildObservation({ reached: false, asOfMs, blockers });
+  /** Returns the reason in the `blocked` signal of each observation. */
+  const blockedReasons = (...observations: ReturnType<typeof at>[]) => {
     const state = stateWith(link(5));
-    return looks.map(
-      (look) => collectRolloutSignals(state, currentBasis(state), look, TRANSIENT_BLOCKER_MS).blocked?.reason,
+    return observations.map(
+      (observation) =>
+        collectRolloutSignals(state, currentBasis(state), observation, TRANSIENT_BLOCKER_MS).blocked?.reason,
     );
   };
 
-  it('is told when it has lasted', () => {
-    expect(told(at(0, [starting]), at(9_999, [starting]), at(10_000, [starting]), at(20_000, [starting]))).toEqual([
-      ...[undefined, undefined, 'PodsNotReady', undefined],
-    ]);
+  it('is signaled after 10 s', () => {
+    expect(
+      blockedReasons(at(0, [starting]), at(9_999, [starting]), at(10_000, [starting]), at(20_000, [starting])),
+    ).toEqual([...[undefined, undefined, 'PodsNotReady', undefined]]);
   });
 
-  it('lasts since its pods say so', () => {
-    expect(told(at(60_000, [{ ...starting, sinceMs: 50_000 }]))).toEqual(['PodsNotReady']);
-    expect(told(at(60_000, [{ ...starting, sinceMs: 50_001 }]))).toEqual([undefined]);
+  it('is timed from the timestamp of its pods', () => {
+    expect(blockedReasons(at(60_000, [{ ...starting, sinceMs: 50_000 }]))).toEqual(['PodsNotReady']);
+    expect(blockedReasons(at(60_000, [{ ...starting, sinceMs: 50_001 }]))).toEqual([undefined]);
   });
 
-  it('is told at once where the clock of a node is ahead', () => {
-    expect(told(at(60_000, [{ ...starting, sinceMs: 60_001 }]))).toEqual(['PodsNotReady']);
+  it('is signaled immediately if the node clock is ahead', () => {
+    expect(blockedReasons(at(60_000, [{ ...starting, sinceMs: 60_001 }]))).toEqual(['PodsNotReady']);
   });
 
-  it('does not keep alive what was told before it', () => {
-    expect(told(at(0, [waiting]), at(1_000, [starting]))).toEqual(['GateWaiting', '']);
+  it('clears the previously signaled blocker', () => {
+    expect(blockedReasons(at(0, [waiting]), at(1_000, [starting]))).toEqual(['GateWaiting', '']);
   });
 
-  it('is told at once in a run of earlier rules', () => {
+  it('is signaled immediately if the caller passes no delay', () => {
     const state = stateWith(link(5));
     expect(collectRolloutSignals(state, currentBasis(state), at(0, [starting])).blocked?.reason).toBe('PodsNotReady');
   });

@@ -18,7 +18,7 @@ const deletion: Move = {
 const outcome = (changes: object = {}) => ({ unresolved: [], written: {}, gone: [], quorum: false, ...changes });
 
 describe('the fence of a workload', () => {
-  it('is no more than an observation saw that finds etcd put back to a state of before', () => {
+  it('is replaced by an observation that detects an etcd restore', () => {
     const state = newWorkloadState();
     recordObservation(state, {
       fence: { written: { pods: '90', hookruns: '91' }, gone: [] },
@@ -35,7 +35,7 @@ describe('the fence of a workload', () => {
     expect(state.fence).toEqual({ written: { pods: '9' }, gone: [] });
   });
 
-  it('else rises by what an observation saw, and never falls', () => {
+  it('otherwise only increases', () => {
     const state = newWorkloadState();
     recordObservation(state, {
       fence: { written: { pods: '90' }, gone: [] },
@@ -52,7 +52,7 @@ describe('the fence of a workload', () => {
     expect(state.fence.written).toEqual({ pods: '90', hookruns: '3' });
   });
 
-  it('keeps what must be gone over waves, until an observation has seen it', () => {
+  it('keeps deleted UIDs across waves until an observation confirms the deletion', () => {
     const state = newWorkloadState();
     recordWaveResults(state, [deletion], [outcome({ gone: ['u-a'] })]);
     recordWaveResults(state, [], [outcome({ gone: ['u-b'] })]);
@@ -62,8 +62,8 @@ describe('the fence of a workload', () => {
   });
 });
 
-describe('a rollout that wanted to end, and heard more', () => {
-  const word = (sequence: number, phase: 'Completed' | 'Aborted') => ({
+describe('a rollout that is aborted after it reported Completed', () => {
+  const allowSignal = (sequence: number, phase: 'Completed' | 'Aborted') => ({
     ...{
       uid: 'u',
       number: 1,
@@ -73,20 +73,20 @@ describe('a rollout that wanted to end, and heard more', () => {
     view: { number: 1, phase, stepIndex: 0, stepCount: 0, stepsHash: 'h', message: '' },
   });
 
-  it('is open again, and its workload stands where it stood before', () => {
+  it('is reopened, and the previous stable revision is restored', () => {
     const rollout = {
       ...{ number: 1, fromRevision: 'r1', toRevision: 'r2', rolledBack: false, isOpen: true, sequence: 1 },
       ...{ view: null, allowance: null },
     };
     const state = { ...newWorkloadState(), uid: 'u', stableRevision: 'r1', rollout };
-    recordAllowance(state, word(2, 'Completed'), 0);
+    recordAllowance(state, allowSignal(2, 'Completed'), 0);
     expect([state.rollout.isOpen, state.stableRevision]).toEqual([false, 'r2']);
-    recordAllowance(state, word(3, 'Aborted'), 0);
+    recordAllowance(state, allowSignal(3, 'Aborted'), 0);
     expect([state.rollout.isOpen, state.stableRevision]).toEqual([true, 'r1']);
   });
 });
 
-describe('since when pods move to a target', () => {
+describe('the time at which the target revision was set', () => {
   const VIEW: RolloutView = {
     number: 1,
     phase: 'Progressing',
@@ -96,7 +96,7 @@ describe('since when pods move to a target', () => {
     message: '',
   };
   const link = { number: 1, fromRevision: 'r1', toRevision: 'r2', rolledBack: false, isOpen: true };
-  const taken = (hookCommands: HookCommandState, ...targets: string[]) => {
+  const targetAfter = (hookCommands: HookCommandState, ...targets: string[]) => {
     const state = newWorkloadState();
     Object.assign(state, { hookCommands, rollout: { ...link, sequence: 0, allowance: null, view: null } });
     targets.forEach((revision, index) => {
@@ -106,51 +106,51 @@ describe('since when pods move to a target', () => {
     return state.hookCommands.target;
   };
 
-  it('each change of it counts: an abort, and a new start after that', () => {
-    expect(taken({}, 'r1', 'r2', 'r2')).toEqual({ revision: 'r2', sinceMs: 2_000 });
-    expect(taken({}, 'r1', 'r2', 'r1', 'r2')).toEqual({ revision: 'r2', sinceMs: 4_000 });
+  it('is updated on every change, including an abort and a restart', () => {
+    expect(targetAfter({}, 'r1', 'r2', 'r2')).toEqual({ revision: 'r2', sinceMs: 2_000 });
+    expect(targetAfter({}, 'r1', 'r2', 'r1', 'r2')).toEqual({ revision: 'r2', sinceMs: 4_000 });
   });
 
-  it('is not known after a loss of state', () => {
-    expect(taken({}, 'r2', 'r2')).toEqual({ revision: 'r2', sinceMs: 0 });
+  it('is unknown after the state was lost', () => {
+    expect(targetAfter({}, 'r2', 'r2')).toEqual({ revision: 'r2', sinceMs: 0 });
   });
 
-  it('the rollout knows, also after a loss of state, and when it begins anew', () => {
-    const said = (movesSinceMs: number, at: number, state = newWorkloadState()) => {
+  it('comes from the rollout view if present, after lost state or a restart', () => {
+    const stateAfterView = (movesSinceMs: number, at: number, state = newWorkloadState()) => {
       state.rollout = { ...link, sequence: 0, allowance: null, view: null };
       const allowance = { revision: 'r2', partition: 0, paused: false };
       recordAllowance(state, { uid: '', number: 1, sequence: 1, allowance, view: { ...VIEW, movesSinceMs } }, at);
       return state;
     };
-    const lost = said(500, 9_000);
+    const lost = stateAfterView(500, 9_000);
     expect(lost.hookCommands.target).toEqual({ revision: 'r2', sinceMs: 500 });
-    expect(said(9_500, 10_000, lost).hookCommands.target).toEqual({ revision: 'r2', sinceMs: 9_500 });
+    expect(stateAfterView(9_500, 10_000, lost).hookCommands.target).toEqual({ revision: 'r2', sinceMs: 9_500 });
   });
 
-  it('stays with the words of people', () => {
-    expect(taken({ target: { revision: 'r2', sinceMs: 500 }, skippedAtMs: 7 }, 'r2')?.sinceMs).toBe(500);
+  it('is kept with the hook commands while the target is unchanged', () => {
+    expect(targetAfter({ target: { revision: 'r2', sinceMs: 500 }, skippedAtMs: 7 }, 'r2')?.sinceMs).toBe(500);
   });
 });
 
-/** Nothing is left to do. */
-const calm = () => ({
+/** An observation with nothing left to do. */
+const idleObservation = () => ({
   counts: { unavailable: 0 } as Counts,
   moves: [] as Move[],
   inTransition: false,
 });
 
-describe('trying less often', () => {
-  const refused: UnresolvedWrite = { act: 'create', pod: 'lobby-a', outcome: 'refused', message: 'exceeded quota' };
+describe('backoff', () => {
+  const rejected: UnresolvedWrite = { act: 'create', pod: 'lobby-a', outcome: 'refused', message: 'exceeded quota' };
 
-  it('a refused create waits 10 s, then 20 s', () => {
+  it('delays a rejected create by 10 s, then 20 s', () => {
     const state = newWorkloadState();
-    increaseBackoffs(state, [{ done: 0, unresolved: [refused] }], 0, 1_000);
+    increaseBackoffs(state, [{ done: 0, unresolved: [rejected] }], 0, 1_000);
     expect(state.backOff).toEqual({ count: 1, untilMs: 11_000 });
-    increaseBackoffs(state, [{ done: 0, unresolved: [refused] }], 0, 11_000);
+    increaseBackoffs(state, [{ done: 0, unresolved: [rejected] }], 0, 11_000);
     expect(state.backOff).toEqual({ count: 2, untilMs: 31_000 });
   });
 
-  it('each refused name waits for itself, for as long as it stays refused', () => {
+  it('is tracked per pod name until the create succeeds', () => {
     const state = newWorkloadState();
     const create: Move = { act: 'create', pod: 'lobby-a', revision: 'r1', reason: 'test' };
     const wave = (unresolved: UnresolvedWrite[], nowMs: number, moves = [create]) => {
@@ -158,74 +158,74 @@ describe('trying less often', () => {
       increaseBackoffs(state, [{ done: 0, unresolved }], 0, nowMs);
       return state.unresolved.map(({ pod, backOff }) => [pod, backOff?.count, backOff?.untilMs]);
     };
-    expect(wave([refused], 1_000)).toEqual([['lobby-a', 1, 11_000]]);
-    expect(wave([refused], 11_000)).toEqual([['lobby-a', 2, 31_000]]);
+    expect(wave([rejected], 1_000)).toEqual([['lobby-a', 1, 11_000]]);
+    expect(wave([rejected], 11_000)).toEqual([['lobby-a', 2, 31_000]]);
     const other = { ...create, pod: 'lobby-b' };
-    expect(wave([{ ...refused, pod: 'lobby-b' }], 12_000, [other])).toEqual([
+    expect(wave([{ ...rejected, pod: 'lobby-b' }], 12_000, [other])).toEqual([
       ['lobby-a', 2, 31_000],
       ['lobby-b', 1, 22_000],
     ]);
     expect(wave([], 31_000)).toEqual([['lobby-b', 1, 22_000]]);
   });
 
-  it('waves that create nothing do not put off what waits: a rollout does not starve healing', () => {
+  it('is not increased by waves without creates, so a rollout cannot starve pod replacement', () => {
     const state = newWorkloadState();
-    state.unresolved = [refused];
+    state.unresolved = [rejected];
     increaseBackoffs(state, [{ done: 3, unresolved: [] }], 0, 1_000);
     expect(state.backOff.untilMs).toBe(0);
   });
 
-  it('failed pods that are deleted do not put off creates', () => {
+  it('does not delay creates after Failed pods are deleted', () => {
     const state = newWorkloadState();
     increaseBackoffs(state, [{ done: 1, unresolved: [] }], 1, 1_000);
     expect([state.failures.untilMs, state.backOff.untilMs]).toEqual([11_000, 0]);
-    resetBackoffs(state, calm());
+    resetBackoffs(state, idleObservation());
     expect(state.failures).toEqual({ count: 0, untilMs: 0 });
   });
 
-  describe('where the surge alone funds an update, all replicas are available all the time', () => {
+  describe('during a surge-only update, in which all replicas stay available', () => {
     const create: Move = { act: 'create', pod: 'lobby-a', revision: 'r2', reason: 'test' };
-    const refusedTwice = (open: UnresolvedWrite[]) => {
+    const countAfterReset = (unresolved: UnresolvedWrite[]) => {
       const state = newWorkloadState();
-      Object.assign(state, { backOff: { count: 2, untilMs: 31_000 }, unresolved: open });
-      resetBackoffs(state, calm());
+      Object.assign(state, { backOff: { count: 2, untilMs: 31_000 }, unresolved });
+      resetBackoffs(state, idleObservation());
       return state.backOff.count;
     };
 
     it.each<[string, UnresolvedWrite[], number]>([
-      ['a create that is refused goes on waiting', [refused], 2],
+      ['is kept for a rejected create', [rejected], 2],
       [
-        'also when its last attempt was not answered',
-        [{ ...refused, outcome: 'unknown', backOff: { count: 2, untilMs: 0 } }],
+        'is kept if the last attempt of a rejected create got no response',
+        [{ ...rejected, outcome: 'unknown', backOff: { count: 2, untilMs: 0 } }],
         2,
       ],
-      ['one that was never refused is none', [{ ...refused, outcome: 'unknown' }], 0],
-      ['nor is another write', [{ ...refused, act: 'delete' }], 0],
-      ['one that came about ends it', [], 0],
-    ])('%s', (_, open, want) => {
-      expect(refusedTwice(open)).toBe(want);
+      ['is reset if the create was never rejected', [{ ...rejected, outcome: 'unknown' }], 0],
+      ['is reset if the rejected write is not a create', [{ ...rejected, act: 'delete' }], 0],
+      ['is reset once the create succeeds', [], 0],
+    ])('%s', (_, unresolved, want) => {
+      expect(countAfterReset(unresolved)).toBe(want);
     });
 
-    it.each<[string, Partial<ReturnType<typeof calm>>, number]>([
-      ['a pod that failed is there', { counts: { unavailable: 0, failed: 1 } as Counts }, 2],
-      ['another one is made in its place', { moves: [create] }, 2],
-      ['that one is not in service yet', { inTransition: true }, 2],
-      ['that one is in service', {}, 0],
-    ])('failures: %s', (_, changes, want) => {
+    it.each<[string, Partial<ReturnType<typeof idleObservation>>, number]>([
+      ['is kept while a Failed pod exists', { counts: { unavailable: 0, failed: 1 } as Counts }, 2],
+      ['is kept while the replacement is created', { moves: [create] }, 2],
+      ['is kept until the replacement is available', { inTransition: true }, 2],
+      ['is reset once the replacement is available', {}, 0],
+    ])('for Failed pods %s', (_, changes, want) => {
       const state = newWorkloadState();
       state.failures = { count: 2, untilMs: 31_000 };
-      resetBackoffs(state, { ...calm(), ...changes });
+      resetBackoffs(state, { ...idleObservation(), ...changes });
       expect(state.failures.count).toBe(want);
     });
   });
 
-  it('waves that bring nothing about are followed by longer and longer rests, until one does', () => {
+  it('grows after each wave without progress and is reset by a successful write', () => {
     const state = newWorkloadState();
-    const rests = Array.from({ length: 9 }, () => {
+    const delays = Array.from({ length: 9 }, () => {
       increaseBackoffs(state, [{ done: 0, unresolved: [] }], 0, 0);
       return noProgressDelayMs(state);
     });
-    expect(rests).toEqual([0, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]);
+    expect(delays).toEqual([0, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]);
     increaseBackoffs(
       state,
       [

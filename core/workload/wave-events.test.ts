@@ -16,45 +16,45 @@ const closing: Move = { act: 'close-gate', ...item('a'), revision: 'r2', thenPat
 const creating: Move = { act: 'create', pod: 'a', revision: 'r2', reason: 'test' };
 
 const DONE = { done: 1, unresolved: [] };
-const told = (moves: Move[]) => waveEvents(moves, [DONE]).map(({ reason, message }) => `${reason}: ${message}`);
+const eventsFor = (moves: Move[]) => waveEvents(moves, [DONE]).map(({ reason, message }) => `${reason}: ${message}`);
 
-describe('events of a wave, under the names of the existing operators (game-workloads §4)', () => {
+describe('waveEvents, with the event reasons of the BCS operators', () => {
   it.each<[Move, string[]]>([
     [creating, ['SuccessfulCreate: Created pod a']],
     [
       { ...creating, claims: ['data-a'] } as Move,
-      ['SuccessfulCreate: Made the missing claims of pod a', 'SuccessfulCreate: Created pod a'],
+      ['SuccessfulCreate: Created the missing claims of pod a', 'SuccessfulCreate: Created pod a'],
     ],
     [remove('a'), ['SuccessfulDelete: Deleted pod a']],
     [remove('a', { cause: 'update' }), ['SuccessfulUpdatePodReCreate: Deleted pod a for the update']],
     [remove('a', { cause: 'failed' }), ['RecreatingFailedPod: Deleted pod a, which will not run again']],
-    [remove('a', { force: true }), ['SuccessfulForce Delete: Deleted by force pod a']],
-    [closing, ['UpdatingPodInPlace: Began to update in place pod a']],
+    [remove('a', { force: true }), ['SuccessfulForce Delete: Force-deleted pod a']],
+    [closing, ['UpdatingPodInPlace: Started the in-place update of pod a']],
     [patch(), []],
-    [patch({ isHot: true }), ['SuccessfulUpdatePodHotPatch: Gave new images by hot patch to pod a']],
+    [patch({ isHot: true }), ['SuccessfulUpdatePodHotPatch: Hot-patched the images of pod a']],
     [
       { act: 'patch-metadata', ...item('a'), revision: 'r2' },
       ['SuccessfulUpdatePodInPlace: Changed labels and annotations of pod a'],
     ],
-    [{ act: 'open-gate', ...item('a') }, ['SuccessfulUpdatePodInPlace: Took back into service pod a']],
-    [mark('scale-in'), ['HookAsked: Asked the hook of pod a']],
-    [mark('updated'), ['SuccessfulCreatePostHookRun: Asked the hook after the update of pod a']],
-  ])('%#: $0.act', (move, want) => {
-    expect(told([move])).toEqual(want);
+    [{ act: 'open-gate', ...item('a') }, ['SuccessfulUpdatePodInPlace: Opened the readiness gate of pod a']],
+    [mark('scale-in'), ['HookAsked: Started the lifecycle hook of pod a']],
+    [mark('updated'), ['SuccessfulCreatePostHookRun: Started the post-update hook of pod a']],
+  ])('describes a successful $act move (%#)', (move, want) => {
+    expect(eventsFor([move])).toEqual(want);
   });
 
-  it('one for each kind of move, with the first names and how many more', () => {
+  it('emits one event per type of move and truncates the list of pods', () => {
     const moves = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((pod) => remove(pod, { cause: 'update' }));
-    expect(told([...moves, remove('h')])).toEqual([
+    expect(eventsFor([...moves, remove('h')])).toEqual([
       'SuccessfulDelete: Deleted pod h',
       'SuccessfulUpdatePodReCreate: Deleted 7 pods: a, b, c, d, e and 2 more for the update',
     ]);
   });
 
-  const refused = (move: Move, outcome: UnresolvedWrite['outcome'] = 'refused') => ({
+  const rejected = (move: Move, outcome: UnresolvedWrite['outcome'] = 'refused') => ({
     done: 0,
     unresolved: [{ act: move.act, pod: move.pod, outcome }],
-    refusal: 'it was refused',
+    refusal: 'it was rejected',
   });
 
   it.each<[string, Move]>([
@@ -65,16 +65,16 @@ describe('events of a wave, under the names of the existing operators (game-work
     ['FailedUpdatePodHotPatch', patch({ isHot: true })],
     ['FailedCreatePostHookRun', mark('updated')],
     ['MoveRefused', { act: 'fence', ...item('a') }],
-  ])('what was refused is %s', (reason, move) => {
-    expect(waveEvents([move], [refused(move)])).toEqual([{ type: 'Warning', reason, message: 'it was refused' }]);
+  ])('reports a rejected move as %s', (reason, move) => {
+    expect(waveEvents([move], [rejected(move)])).toEqual([{ type: 'Warning', reason, message: 'it was rejected' }]);
   });
 
-  it('what was refused, or not answered, is not told as done; the first refusal stands for all', () => {
+  it('omits rejected and unresolved moves from success events, and reports only the first rejection', () => {
     const [one, two, three] = [remove('a'), remove('b'), remove('c')];
-    const results = [{ done: 1, unresolved: [] }, refused(one), refused(two), { ...refused(three, 'unknown') }];
+    const results = [{ done: 1, unresolved: [] }, rejected(one), rejected(two), { ...rejected(three, 'unknown') }];
     expect(waveEvents([one, two, three, remove('d')], results).map(({ message }) => message)).toEqual([
       'Deleted pod d',
-      'it was refused',
+      'it was rejected',
     ]);
   });
 });

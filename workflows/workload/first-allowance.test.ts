@@ -1,4 +1,6 @@
-/** Pods that are missing when a rollout begins: they are made as its first word says, not at the revision that it leaves. */
+/**
+ * Pods that are missing when a rollout starts are created according to its first allowance, not at the old revision.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../activities/workload/types.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
@@ -14,45 +16,45 @@ import {
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r1', reason: '1 pod is missing' };
-/** Settled at r1; the template has become r2. */
-const settled = () => carried({ rollout: null, updateRevision: 'r1' });
-const FIRST_WORD_MS = 3_000;
+/** Stable at r1, before the change to r2 is observed. */
+const stableState = () => carried({ rollout: null, updateRevision: 'r1' });
+const FIRST_ALLOWANCE_TIMEOUT_MS = 3_000;
 
-/** What is done until the looks are over, without what it tells. */
-async function playFrom(moves: Move[], more: Partial<Observation> = {}): Promise<string[]> {
+/** Runs the workflow and returns its rollout starts, waits and pod writes in order. */
+async function runWithMoves(moves: Move[], more: Partial<Observation> = {}): Promise<string[]> {
   stage.activities.createPods = () => done;
-  await play([seen({ moves, isQuiet: false, ...more }), seen()], settled());
+  await play([seen({ moves, isQuiet: false, ...more }), seen()], stableState());
   return names().filter((name) => ['startRollout', 'wait', 'createPods', 'updatePodsInPlace'].includes(name));
 }
 
-describe('another template in a first creation of which no pod has been ready', () => {
+describe('a template change before any pod has been ready', () => {
   const counts = { ...seen().counts, replicas: 3, perRevision: { r1: 3 } };
   const state = () => carried({ rollout: null, updateRevision: 'r1', hasNeverServed: true });
 
   it.each([
-    { replicas: 3, story: ['startRollout'], sentence: 'pods go to it with this very look' },
-    { replicas: 0, story: [], sentence: 'those that are to go anyhow do not' },
-  ])('$sentence', async ({ replicas, story }) => {
+    { replicas: 3, expected: ['startRollout'], title: 'starts a rollout for the existing pods in the same pass' },
+    { replicas: 0, expected: [], title: 'starts no rollout when scaling to zero' },
+  ])('$title', async ({ replicas, expected }) => {
     await play([seen({ firstCreation: true, counts, asked: { replicas } })], state());
-    expect(names().filter((name) => name === 'startRollout')).toEqual(story);
+    expect(names().filter((name) => name === 'startRollout')).toEqual(expected);
   });
 });
 
-describe('a pod is missing when a rollout begins', () => {
-  it('its create waits for the word of the rollout, and is planned again', async () => {
+describe('pod creation when a rollout starts', () => {
+  it('waits for the first allowance and is planned again', async () => {
     const view = { phase: 'Progressing', message: '' };
-    const word = { uid: 'u', number: 2, sequence: 1, allowance: allowance({ partition: 0 }), view };
-    stage.activities.wait = () => stage.handlers.get('allow')?.(word);
-    expect((await playFrom([create])).slice(0, 3)).toEqual(['startRollout', 'wait', 'wait']);
+    const signal = { uid: 'u', number: 2, sequence: 1, allowance: allowance({ partition: 0 }), view };
+    stage.activities.wait = () => stage.handlers.get('allow')?.(signal);
+    expect((await runWithMoves([create])).slice(0, 3)).toEqual(['startRollout', 'wait', 'wait']);
     expect(names()).not.toContain('createPods');
-    expect(stage.story.find(([name]) => name === 'wait')).toEqual(['wait', FIRST_WORD_MS]);
+    expect(stage.story.find(([name]) => name === 'wait')).toEqual(['wait', FIRST_ALLOWANCE_TIMEOUT_MS]);
   });
 
-  it('it is made where no word comes: healing needs no rollout', async () => {
-    expect((await playFrom([create])).slice(0, 3)).toEqual(['startRollout', 'wait', 'createPods']);
+  it('proceeds if no allowance arrives in time', async () => {
+    expect((await runWithMoves([create])).slice(0, 3)).toEqual(['startRollout', 'wait', 'createPods']);
   });
 
-  it('nothing waits where none is missing', async () => {
-    expect((await playFrom([close])).slice(0, 2)).toEqual(['startRollout', 'updatePodsInPlace']);
+  it('causes no wait if no pod is missing', async () => {
+    expect((await runWithMoves([close])).slice(0, 2)).toEqual(['startRollout', 'updatePodsInPlace']);
   });
 });

@@ -1,17 +1,16 @@
-/** What a workload's loop leaves out, so that a small rollout costs little (docs/adr/0018). */
+/** Tests the activities and signals that the workload workflow skips to keep its history small (docs/adr/0018). */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Observation } from '../../activities/workload/types.ts';
 import type { Blocker } from '../../core/workload/plan/types.ts';
-import type { WorkloadState } from '../../core/workload/state.ts';
 import {
   ActivityFailure,
   allow,
-  allowance,
   carried,
   close,
-  done as moved,
+  done,
   names,
   play,
+  reportResult,
   ring,
   seen,
   stage,
@@ -20,13 +19,12 @@ import {
 } from '../../test/support/fixtures/workload-workflow.ts';
 import { VERSION_MEMO_KEY, WORKLOAD_VERSION } from './version.ts';
 
-const FIRST_RULES = {};
-const writes = () => names().filter((name) => name === 'report');
+const statusWrites = () => names().filter((name) => name === 'report');
 
 describe('a template without a revision', () => {
   const unrecorded = seen({ updateRevision: null, generation: 2 });
 
-  it('is recorded, and what is seen right after is acted on as a look', async () => {
+  it('is recorded, and the observation returned by recordRevision is used', async () => {
     stage.activities.recordRevision = () => ({
       ...{ updateRevision: 'r2', written: {} },
       seen: seen({ generation: 2, moves: [close] }),
@@ -37,14 +35,14 @@ describe('a template without a revision', () => {
   });
 
   it.each([
-    { what: 'another object', sight: { uid: 'other' } },
-    { what: 'an object that is being deleted', sight: { deleting: true } },
-    { what: 'a template that changed again', sight: { updateRevision: null } },
-  ])('is left to the next look where that shows $what', async ({ sight }) => {
+    { what: 'another object', changes: { uid: 'other' } },
+    { what: 'an object that is being deleted', changes: { deleting: true } },
+    { what: 'a template that changed again', changes: { updateRevision: null } },
+  ])('is observed again if recordRevision finds $what', async ({ changes }) => {
     stage.activities.recordRevision = () => ({
       updateRevision: 'r2',
       written: {},
-      seen: seen({ moves: [close], ...sight }),
+      seen: seen({ moves: [close], ...changes }),
     });
     await play([unrecorded], carried());
     expect(names()).not.toContain('updatePodsInPlace');
@@ -52,101 +50,98 @@ describe('a template without a revision', () => {
 });
 
 describe('a rollout that has just been started', () => {
-  const starts = (isNew: boolean) => {
+  const fakeStartRollout = (isNew: boolean) => {
     stage.activities.startRollout = () => ({ number: 1, restarted: false, isOver: false, isNew });
   };
-  const settled = () => carried({ rollout: null });
+  const stableState = () => carried({ rollout: null });
 
-  it('knows the spec that it was started with', async () => {
-    starts(true);
-    await play([seen(), seen()], settled());
+  it('gets no revise signal for the spec it was started with', async () => {
+    fakeStartRollout(true);
+    await play([seen(), seen()], stableState());
     expect(told('signal revise')).toEqual([]);
   });
 
-  it('is told of the spec where its first word came under a number that was not known yet', async () => {
+  it('gets a revise signal if it has an unexpected number', async () => {
     stage.activities.startRollout = () => ({ number: 7, restarted: false, isOver: false, isNew: true });
-    await play([seen()], settled());
+    await play([seen()], stableState());
     expect(told('signal revise')).toHaveLength(1);
   });
 
-  it('has its first word heard although that comes before the answer', async () => {
+  it('may send its first allowance before startRollout returns', async () => {
     stage.activities.startRollout = () => {
       allow(1)();
       return { number: 1, restarted: false, isOver: false, isNew: true };
     };
-    await play([seen({ moves: [close] }), seen({ moves: [close] })], settled());
+    await play([seen({ moves: [close] }), seen({ moves: [close] })], stableState());
     expect(names()).toContain('updatePodsInPlace');
   });
 
-  it('that says nothing holds up no status', async () => {
-    starts(true);
+  it('does not block the status if it sends no allowance', async () => {
+    fakeStartRollout(true);
     vi.useFakeTimers({ now: 0 });
     const late = () => {
       vi.setSystemTime(2_000);
       return seen({ inTransition: true, isQuiet: false });
     };
-    await play([seen(), late], settled()).finally(() => vi.useRealTimers());
-    expect(writes()).toHaveLength(1);
+    await play([seen(), late], stableState()).finally(() => vi.useRealTimers());
+    expect(statusWrites()).toHaveLength(1);
   });
 
-  it('is told of the spec where it ran already', async () => {
-    starts(false);
-    await play([seen()], settled());
+  it('gets a revise signal if it was already running', async () => {
+    fakeStartRollout(false);
+    await play([seen()], stableState());
     expect(told('signal revise')).toHaveLength(1);
   });
 
-  it('has a first word to say before a status is written', async () => {
-    starts(true);
-    await play([seen()], settled());
-    expect(writes()).toEqual([]);
+  it('defers the status until its first allowance', async () => {
+    fakeStartRollout(true);
+    await play([seen()], stableState());
+    expect(statusWrites()).toEqual([]);
   });
 });
 
-describe('a status that the next moment overtakes', () => {
-  const done = seen({ reached: true });
+describe('a status that is about to be superseded', () => {
+  const reached = seen({ reached: true });
 
-  it('is not written: the rollout answers what was reached', async () => {
+  it('is skipped if the rollout responds to reached', async () => {
     stage.activities['signal reached'] = allow(6, { partition: 0 });
-    await play([done, seen({ partition: 0 })], carried());
-    expect(writes()).toHaveLength(1);
+    await play([reached, seen({ partition: 0 })], carried());
+    expect(statusWrites()).toHaveLength(1);
   });
 
-  it('is written after all where no answer comes, soon', async () => {
-    await play([done, done], carried());
+  it('is written after a short delay if the rollout does not respond', async () => {
+    await play([reached, reached], carried());
     expect(told('wait').some((ms) => Number(ms) > 1_000 && Number(ms) <= 1_500)).toBe(true);
-    expect(writes()).toHaveLength(1);
+    expect(statusWrites()).toHaveLength(1);
   });
 
-  it('is written where the rollout only hears again what it knows', async () => {
+  it('is written if reached only repeats an earlier signal', async () => {
     stage.activities['signal reached'] = allow(6);
-    await play([done, done], carried());
+    await play([reached, reached], carried());
     expect(told('signal reached')).toHaveLength(2);
-    expect(writes()).toHaveLength(1);
+    expect(statusWrites()).toHaveLength(1);
   });
 
-  it('is not written where a bell rang, but bells do not hold it up for ever', async () => {
-    const rung = () => {
+  it('is skipped for pending reconcile requests, but not indefinitely', async () => {
+    const withReconcileRequest = () => {
       ring('pods')();
       return seen();
     };
-    await play([rung, rung, rung, rung], carried());
-    expect(writes().length).toBeGreaterThanOrEqual(1);
-    expect(writes().length).toBeLessThan(4);
+    await play([withReconcileRequest, withReconcileRequest, withReconcileRequest, withReconcileRequest], carried());
+    expect(statusWrites().length).toBeGreaterThanOrEqual(1);
+    expect(statusWrites().length).toBeLessThan(4);
   });
 
-  it('of a wave that has only begun is not written, in runs of before it is', async () => {
+  it('is skipped for a wave that has just started', async () => {
     await play([seen({ moves: [close] })], carried());
-    expect(writes()).toEqual([]);
-    stage.memo = FIRST_RULES;
-    await play([seen({ moves: [close] })], carried());
-    expect(writes()).toHaveLength(1);
+    expect(statusWrites()).toEqual([]);
   });
 });
 
-describe('a status of a wave', () => {
+describe('the status of a wave', () => {
   const broken = { reason: 'ImagePullBackOff', message: 'lobby-a cannot pull its image' } as unknown as Blocker;
-  /** In the second wave: what moves for so short a time as the first is not shown. */
-  const playWaves = async (changes: Partial<Observation>) => {
+  /** Applies `changes` to a second wave, because the status of the first is debounced. */
+  const runWaves = async (changes: Partial<Observation>) => {
     vi.useFakeTimers({ now: 0 });
     const late = () => {
       vi.setSystemTime(60_000);
@@ -154,61 +149,48 @@ describe('a status of a wave', () => {
     };
     await play([seen({ moves: [close] }), late], carried()).finally(() => vi.useRealTimers());
   };
-  const written = () => names().filter((name) => /^(moves made|report|beside report)$/.test(name));
+  const writeOrder = () => names().filter((name) => /^(moves applied|report|local report)$/.test(name));
 
   beforeEach(() => {
-    const note = (what: string) => () => {
-      stage.story.push([what, undefined]);
-    };
+    const note = (name: string) => stage.story.push([name, undefined]);
     stage.activities.updatePodsInPlace = async () => {
       for (let turn = 0; turn < 50; turn += 1) await Promise.resolve();
-      note('moves made')();
-      return moved;
+      note('moves applied');
+      return done;
     };
-    stage.activities['beside report'] = note('beside report');
+    stage.activities['local report'] = () => {
+      note('local report');
+      return reportResult();
+    };
   });
 
-  it('is written after it, beside the workflow', async () => {
-    await playWaves({});
-    expect(written()).toEqual(['moves made', 'moves made', 'report', 'beside report']);
+  it('is written after the wave by a local activity', async () => {
+    await runWaves({});
+    expect(writeOrder()).toEqual(['moves applied', 'moves applied', 'report', 'local report']);
   });
 
-  it('is written at once, by an activity of its own, where a person is needed', async () => {
-    await playWaves({ blockers: [broken] });
-    expect(written()).toEqual(['moves made', 'report', 'moves made']);
-  });
-
-  it('is written during it in runs of before', async () => {
-    stage.memo = { [VERSION_MEMO_KEY]: 2 };
-    await playWaves({});
-    expect(written()).toEqual(['moves made', 'report', 'moves made']);
+  it('is written during the wave by a regular activity if a blocker needs the user', async () => {
+    await runWaves({ blockers: [broken] });
+    expect(writeOrder()).toEqual(['moves applied', 'report', 'moves applied']);
   });
 });
 
-it('a status that was not written, because another spec is there, is due again', async () => {
+it('retries a status write that was skipped because the spec changed', async () => {
   stage.activities.report = () => undefined;
   await play([seen(), seen()], carried());
   expect(told('wait')).toContain(30_000);
 });
 
-it('a run of rules that are not known waits for a worker that knows them', async () => {
+it('fails the workflow task for an unsupported workflow version', async () => {
   stage.memo = { [VERSION_MEMO_KEY]: WORKLOAD_VERSION + 1 };
-  await expect(play([seen()], carried())).rejects.toThrow('not known here');
+  await expect(play([seen()], carried())).rejects.toThrow('does not support workflow version');
 });
 
 it.each([
-  { when: 'when it happens', failure: ActivityFailure },
-  { when: 'when it is replayed', failure: TemporalFailure },
-])('bookkeeping that fails beside the workflow is done by an activity, once, $when', async ({ failure }) => {
-  stage.activities['beside report'] = () => Promise.reject(new failure());
+  { when: 'on first execution', failure: ActivityFailure },
+  { when: 'on replay', failure: TemporalFailure },
+])('a failed local activity falls back to one regular activity $when', async ({ failure }) => {
+  stage.activities['local report'] = () => Promise.reject(new failure());
   await play([seen(), seen()], carried());
-  expect(writes()).toHaveLength(2);
-});
-
-it('a run of before gives none of its work to activities beside it', async () => {
-  stage.memo = FIRST_RULES;
-  stage.activities['beside report'] = () => Promise.reject(new Error('not known then'));
-  const rollout: WorkloadState['rollout'] = { ...carried().rollout!, allowance: allowance({ paused: true }) };
-  await play([seen()], carried({ rollout }));
-  expect(writes()).toHaveLength(1);
+  expect(statusWrites()).toHaveLength(2);
 });

@@ -1,4 +1,4 @@
-/** How a workload begins anew without its state, and how it ends. */
+/** Tests how the workload workflow recovers from lost state and how it ends. */
 import { describe, expect, it } from 'vitest';
 import {
   ActivityFailure,
@@ -18,15 +18,15 @@ import {
 describe('a workload that lost its state', () => {
   const recovered = { stepIndex: 2, paused: true, aborted: false, partial: true };
 
-  it('lets the moves of the run before end, asks about the template, and only then moves pods', async () => {
+  it('waits for writes of the previous run and validates the template before it restarts the rollout', async () => {
     const lost = seen({ recovered, moves: [close] });
     await play([lost, (request) => ({ ...lost, isQuiet: request.quorum }), lost]);
-    const story = names().filter((name) => ['sleep', 'recordRevision', 'startRollout'].includes(name));
-    expect(story).toEqual(['sleep', 'recordRevision', 'startRollout']);
+    const calls = names().filter((name) => ['sleep', 'recordRevision', 'startRollout'].includes(name));
+    expect(calls).toEqual(['sleep', 'recordRevision', 'startRollout']);
     expect(told('startRollout')).toMatchObject([{ number: 1, resumeAt: recovered }]);
   });
 
-  it('a rollout that was never heard to its end is followed by the next number', async () => {
+  it('uses the next rollout number if the previous rollout ended unobserved', async () => {
     stage.activities.startRollout = ({ number }: { number: number }) => {
       return number === 1 ? { number: 4, restarted: false, isOver: true } : { number, restarted: false, isOver: false };
     };
@@ -35,17 +35,17 @@ describe('a workload that lost its state', () => {
   });
 });
 
-describe('a resync that finds the rollout ended while its last word waits for the end of this very task', () => {
-  const lastWord = {
+describe('a resync that finds the rollout ended while its final allowance is still buffered', () => {
+  const finalAllowance = {
     ...{ uid: 'u', number: 1, sequence: 6 },
     allowance: allowance(),
     view: { phase: 'Completed', message: '' },
   };
 
-  it('hears that word first, by the server: nothing is started in its place', async () => {
-    stage.activities['beside startRollout'] = () => Promise.reject(new ActivityFailure());
+  it('falls back to a regular activity, receives the allowance and starts no new rollout', async () => {
+    stage.activities['local startRollout'] = () => Promise.reject(new ActivityFailure());
     stage.activities.startRollout = () => {
-      stage.handlers.get('allow')?.(lastWord);
+      stage.handlers.get('allow')?.(finalAllowance);
       return { number: 1, restarted: false, isOver: true };
     };
     await play([seen()], carried({ isResync: true }));
@@ -53,8 +53,8 @@ describe('a resync that finds the rollout ended while its last word waits for th
   });
 });
 
-describe('the end', () => {
-  it('pods are let go of', async () => {
+describe('when the object is deleted', () => {
+  it('releases its pods', async () => {
     await play([seen({ gone: true })], carried());
     expect(names()).toEqual(['signal supersede', 'releasePods']);
   });
@@ -63,7 +63,7 @@ describe('the end', () => {
     [true, ['releasePods']],
     [false, []],
   ])(
-    'a run that never knew the object lets go of pods where it was started for them: %s',
+    'a run that never observed the object releases pods only if isLeftBehind is set: %s',
     async (isLeftBehind, want) => {
       stage.activities.observe = async () => seen({ gone: true, uid: '' });
       await workload({ key: KEY, ...(isLeftBehind ? { isLeftBehind } : {}) });
@@ -71,13 +71,13 @@ describe('the end', () => {
     },
   );
 
-  it('a bell that rings meanwhile is that of the next object: it is not lost', async () => {
+  it('continues as new if a reconcile request arrives during cleanup', async () => {
     stage.activities.releasePods = ring('added');
     await play([seen({ gone: true })], carried());
     expect(names()).toEqual(['signal supersede', 'releasePods', 'continue as new']);
   });
 
-  it('another object under the name is served after the pods of the one before were let go of', async () => {
+  it('tries to release the old pods before it handles a recreated object', async () => {
     stage.activities.releasePods = () => Promise.reject(new ActivityFailure());
     await play([seen({ uid: 'another' })], carried());
     expect(names()).toEqual(['signal supersede', 'releasePods', 'continue as new']);

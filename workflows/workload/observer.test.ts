@@ -1,4 +1,4 @@
-/** Where a workload looks: beside the workflow for what is to be expected at once, parked for what comes with its pods. */
+/** Tests when the workload workflow observes with a local activity and when it long-polls with a regular one. */
 import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../activities/workload/types.ts';
 import {
@@ -7,153 +7,143 @@ import {
   carried,
   close,
   done,
+  END_OF_RUN,
   names,
   play,
+  reportResult,
   ring,
   seen,
   stage,
   TemporalFailure,
   told,
 } from '../../test/support/fixtures/workload-workflow.ts';
-import { VERSION_MEMO_KEY } from './version.ts';
 
-/** Answers these looks beside the workflow, one after another, and says how often one was asked for. */
-function beside(...answers: (Observation | undefined | (() => Observation | undefined))[]) {
-  const asked: unknown[] = [];
+/** Makes the `lookNow` local activity return these responses in order. Returns the list that collects its requests. */
+function fakeLocalObservations(...responses: (Observation | undefined | (() => Observation | undefined))[]) {
+  const requests: unknown[] = [];
   stage.activities.lookNow = async (request: unknown) => {
-    asked.push(request);
-    const answer = answers.shift();
-    return typeof answer === 'function' ? answer() : answer;
+    requests.push(request);
+    const response = responses.shift();
+    return typeof response === 'function' ? response() : response;
   };
-  return asked;
+  return requests;
 }
 
-/** Counts the parked looks; the second one ends the story. */
-async function parked(looks: Observation[] = [], state = carried()): Promise<number> {
+/** Runs the workflow and counts its long-poll observations. The first one beyond `observations` ends the run. */
+async function countLongPolls(observations: Observation[] = [], state = carried()): Promise<number> {
   let count = 0;
-  const counted = looks.map((look) => () => {
+  const counted = observations.map((observation) => () => {
     count += 1;
-    return look;
+    return observation;
   });
-  const over = () => {
+  const endRun = () => {
     count += 1;
-    throw new Error('over');
+    throw new Error(END_OF_RUN);
   };
-  await play([...counted, over], state);
+  await play([...counted, endRun], state);
   return count;
 }
 
 describe('a workload', () => {
-  it('acts on what it sees beside its workflow, and needs no parked look for it', async () => {
-    beside(seen({ moves: [close] }));
-    expect(await parked()).toBe(1);
+  it('applies the moves of a local observation without a long poll', async () => {
+    fakeLocalObservations(seen({ moves: [close] }));
+    expect(await countLongPolls()).toBe(1);
     expect(names()).toContain('updatePodsInPlace');
   });
 
-  it('waits parked where there is nothing to do yet', async () => {
-    const asked = beside(undefined);
-    expect(await parked()).toBe(1);
-    expect(asked).toHaveLength(1);
+  it('long-polls if there is nothing to do yet', async () => {
+    const requests = fakeLocalObservations(undefined);
+    expect(await countLongPolls()).toBe(1);
+    expect(requests).toHaveLength(1);
   });
 
-  it('waits parked for what its own wave brings', async () => {
-    const asked = beside(seen({ moves: [close] }), seen());
-    expect(await parked()).toBe(1);
-    expect(asked).toHaveLength(1);
+  it('long-polls for the effects of its own wave', async () => {
+    const requests = fakeLocalObservations(seen({ moves: [close] }), seen());
+    expect(await countLongPolls()).toBe(1);
+    expect(requests).toHaveLength(1);
   });
 
-  it('looks beside its workflow again when it was woken from a sleep', async () => {
-    const asked = beside(seen(), seen({ moves: [close] }));
-    stage.activities.report = () => ring('modified')() ?? {};
-    await parked();
-    expect(asked).toHaveLength(2);
+  it('observes locally again after a reconcile request', async () => {
+    const requests = fakeLocalObservations(seen(), seen({ moves: [close] }));
+    stage.activities.report = () => {
+      ring('modified')();
+      return reportResult();
+    };
+    await countLongPolls();
+    expect(requests).toHaveLength(2);
   });
 
-  it('looks beside its workflow again where a wave was ended by a word of its rollout', async () => {
+  it('observes locally again after an allowance stops a wave', async () => {
     stage.activities.updatePodsInPlace = () => {
       allow(6, { paused: true })();
       return done;
     };
-    const asked = beside(seen({ moves: [close] }), undefined);
-    expect(await parked()).toBe(1);
-    expect(asked).toMatchObject([{}, { context: { allowance: { paused: true } } }]);
+    const requests = fakeLocalObservations(seen({ moves: [close] }), undefined);
+    expect(await countLongPolls()).toBe(1);
+    expect(requests).toMatchObject([{}, { context: { allowance: { paused: true } } }]);
   });
 
-  it('does not park with an old request where a word came while it looked', async () => {
-    const asked = beside(() => {
+  it('does not long-poll with a stale request if an allowance arrives during a local observation', async () => {
+    const requests = fakeLocalObservations(() => {
       allow(6, { paused: true })();
       return undefined;
     }, undefined);
-    expect(await parked()).toBe(1);
-    expect(asked).toMatchObject([
+    expect(await countLongPolls()).toBe(1);
+    expect(requests).toMatchObject([
       { context: { allowance: { paused: false } } },
       { context: { allowance: { paused: true } } },
     ]);
   });
 
-  it.each([ActivityFailure, TemporalFailure])('looks parked where a look beside it fails (%o)', async (Failure) => {
-    beside(() => {
+  it.each([ActivityFailure, TemporalFailure])('long-polls if the local activity fails (%o)', async (Failure) => {
+    fakeLocalObservations(() => {
       throw new Failure();
     });
-    expect(await parked()).toBe(1);
+    expect(await countLongPolls()).toBe(1);
   });
 
-  it('still needs facts of the apiserver where a look beside it saw none', async () => {
+  it('still requests a consistent read if the local activity returned no observation', async () => {
     const requests: unknown[] = [];
-    beside(undefined);
-    const take = (request: unknown) => {
+    fakeLocalObservations(undefined);
+    const capture = (request: unknown) => {
       requests.push(request);
-      throw new Error('over');
+      throw new Error(END_OF_RUN);
     };
-    await play([take], carried({ needsConsistentRead: true }));
+    await play([capture], carried({ needsConsistentRead: true }));
     expect(requests).toMatchObject([{ quorum: true }]);
   });
-
-  it('of earlier rules parks for each look', async () => {
-    stage.memo = { [VERSION_MEMO_KEY]: 3 };
-    const asked = beside(seen());
-    expect(await parked()).toBe(1);
-    expect(asked).toEqual([]);
-  });
 });
 
-describe('a rollout is told', () => {
+describe('a signal to the rollout', () => {
   const reached = seen({ reached: true });
-  const via = () => {
-    const ways: string[] = [];
-    stage.activities.tell = () => void ways.push('beside');
-    stage.activities['signal reached'] = () => void ways.push('by the server');
-    return ways;
+  const recordTransports = () => {
+    const transports: string[] = [];
+    stage.activities.tell = () => void transports.push('local');
+    stage.activities['signal reached'] = () => void transports.push('external handle');
+    return transports;
   };
 
-  it('beside the workflow', async () => {
-    const ways = via();
+  it('is sent by a local activity', async () => {
+    const transports = recordTransports();
     await play([reached], carried());
-    expect([ways, told('signal reached')]).toMatchObject([['beside'], [{ number: 1, sequence: 5 }]]);
+    expect([transports, told('signal reached')]).toMatchObject([['local'], [{ number: 1, sequence: 5 }]]);
   });
 
-  it('by the server where that fails', async () => {
-    const ways = via();
+  it('falls back to an external workflow handle if the local activity fails', async () => {
+    const transports = recordTransports();
     stage.activities.tell = () => Promise.reject(new ActivityFailure());
     await play([reached], carried());
-    expect(ways).toEqual(['by the server']);
-  });
-
-  it('by the server in a run of earlier rules', async () => {
-    stage.memo = { [VERSION_MEMO_KEY]: 3 };
-    const ways = via();
-    await play([reached], carried());
-    expect(ways).toEqual(['by the server']);
+    expect(transports).toEqual(['external handle']);
   });
 });
 
-it('a workload remembers that all of its pods were there, whatever a status says', async () => {
+it('a workload keeps createdInFull in its state, independently of the status', async () => {
   stage.activities.lookNow = () => undefined;
   const requests: unknown[] = [];
-  const take = (request: unknown) => {
+  const capture = (request: unknown) => {
     requests.push(request);
     return seen();
   };
-  await play([seen({ createdInFull: true, moves: [close] }), take], carried());
+  await play([seen({ createdInFull: true, moves: [close] }), capture], carried());
   expect(requests).toMatchObject([{ context: { createdInFull: true } }]);
 });

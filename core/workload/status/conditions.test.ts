@@ -32,7 +32,7 @@ describe('computeConditions', () => {
 });
 
 it.each([
-  [0, 'No pods are asked for and no rollout is open.'],
+  [0, 'The workload is scaled to zero and no rollout is open.'],
   [1, 'The pod is available and no rollout is open.'],
   [5, 'All 5 pods are available and no rollout is open.'],
 ])('formats the Ready message for %i available pods', (replicas, want) => {

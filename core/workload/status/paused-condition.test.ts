@@ -69,7 +69,7 @@ describe('the Paused condition', () => {
       { view: paused('PausedByUser') },
     );
     expect(messageOf(input)).toBe(
-      'Updates are paused since 2026-11-30T05:59:00Z by spec.updateStrategy.paused: true; scaling and healing go on until it is set to false.',
+      'Updates are paused since 2026-11-30T05:59:00Z by spec.updateStrategy.paused: true; scaling and pod replacement continue.',
     );
   });
 });
