@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { createMetrics, exposeTemporal } from './registry.ts';
 
-const PAGE = readFileSync(new URL('../../docs/metrics.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8');
 
-/** The page lists both workload kinds in one row, and describes the `_max` and `_min` gauges once for all durations. */
+/** The page lists both workload kinds together, and describes the `_max` and `_min` gauges once for all durations. */
 const toDocumentedName = (name: string): string => {
   const shared = name.replace(/_duration_seconds_(max|min)$/, '_duration_seconds');
   const ofKind = shared.replace(/^bkbcs_(gamedeployment|gamestatefulset)_/, 'bkbcs_<kind>_');

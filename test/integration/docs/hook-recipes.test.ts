@@ -1,4 +1,4 @@
-/** What docs/hooks.md tells people to write: its HookTemplates are sound, its conditions are conditions, its limits are the code's. */
+/** Checks the HookTemplates, expressions and limits in the hook docs against the code. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -10,46 +10,49 @@ import { validateHookTemplate } from '../../../core/hooks/validation.ts';
 import { HOOK_TEMPLATE } from '../../../crds/api.ts';
 import { type HookTemplate, hookTemplateDefinition } from '../../../crds/hook-template.ts';
 
-const PAGE = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'hooks.md'), 'utf8');
+const read = (path: string) => readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', path), 'utf8');
+const HOOK_PAGES = read('reference/hooks.md') + read('guides/draining-players.md');
+const EXPRESSIONS = read('reference/expressions.md');
 
-const blocks = (language: string): string[] =>
-  [...PAGE.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$`, 'gm'))].map(([, text = '']) => text);
+const codeBlocks = (page: string, language: string): string[] =>
+  [...page.matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\`$`, 'gm'))].map(([, text = '']) => text);
 
-const manifests = blocks('yaml').map((text) => parse(text) as HookTemplate);
+const manifests = codeBlocks(HOOK_PAGES, 'yaml').map((text) => parse(text) as HookTemplate);
 const templates = manifests.filter(({ kind }) => kind === HOOK_TEMPLATE.kind);
 
-test('there is a recipe for each of what people ask for', () => {
+test('the docs contain every recipe', () => {
   expect(templates.map(({ metadata }) => metadata.name)).toEqual([
     ...['no-players', 'drain-players', 'match-over', 'error-rate', 'migrate'],
   ]);
 });
 
 describe.each(templates.map((template) => [template.metadata.name, template] as const))('%s', (_name, { spec }) => {
-  test('is accepted, and its run can be carried out', () => {
+  test('passes schema and runtime validation', () => {
     expect(hookTemplateDefinition.spec.safeParse(spec).error?.issues ?? []).toEqual([]);
     expect(validateHookTemplate(spec)).toEqual([]);
   });
 });
 
-test('workloads name templates of the page', () => {
-  const named = blocks('yaml').flatMap((text) => [...text.matchAll(/templateName: (\S+)/g)].map(([, name]) => name));
+test('workload snippets reference documented templates', () => {
+  const referenced = codeBlocks(HOOK_PAGES, 'yaml').flatMap((text) =>
+    [...text.matchAll(/templateName: (\S+)/g)].map(([, name]) => name),
+  );
   const known = templates.map(({ metadata }) => metadata.name);
-  expect(named.length).toBeGreaterThan(1);
-  expect(named.filter((name) => !known.includes(name ?? ''))).toEqual([]);
+  expect(referenced.length).toBeGreaterThan(1);
+  expect(referenced.filter((name) => !known.includes(name ?? ''))).toEqual([]);
 });
 
-test('the conditions that it shows are conditions', () => {
-  const [, section = ''] = /\n## Conditions\n([\s\S]*?)\n## /.exec(PAGE) ?? [];
-  const [, shown = ''] = /```\n([\s\S]*?)```/.exec(section) ?? [];
-  const lines = shown.split('\n').filter((line) => line !== '');
+test('the example expressions parse', () => {
+  const lines = codeBlocks(EXPRESSIONS, 'text').flatMap((block) => block.trim().split('\n'));
   expect(lines.length).toBeGreaterThan(4);
   for (const line of lines) expect(() => parseExpression(line, CONDITION_VARIABLES)).not.toThrow();
 });
 
-test('the bounds that it names are those of the language', () => {
+test('the documented expression limits match the code', () => {
   const { sourceLength, depth, nodes, listLength, steps } = LIMITS;
-  const number = (value: number) => value.toLocaleString('en');
-  expect(PAGE).toContain(
-    `**Bounds**: ${sourceLength} characters, ${depth} levels, ${nodes} parts, ranges of ${number(listLength)} numbers, and as much work as visiting ${number(steps)} items`,
+  const format = (value: number) => value.toLocaleString('en');
+  expect(EXPRESSIONS.replaceAll('\n', ' ')).toContain(
+    `${format(sourceLength)} characters, ${depth} levels of nesting and ${format(nodes)} syntax nodes. ` +
+      `A range can have ${format(listLength)} items. One evaluation can take ${format(steps)} steps.`,
   );
 });

@@ -1,4 +1,4 @@
-/** What docs/operating.md and docs/waiting.md tell whoever operates Holdfast, against the code: names, reasons, ports, commands. */
+/** Checks the metric names, condition reasons, workflow names and commands in the docs against the code. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
@@ -17,41 +17,41 @@ import { SEARCH_ATTRIBUTES } from '../../../workflows/search-attributes.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-const OPERATING = read('docs/operating.md');
-const WAITING = read('docs/waiting.md');
+const OPERATING = read('docs/guides/operating.md');
+const CONDITIONS = read('docs/reference/conditions.md');
 
-interface Rules {
+interface AlertRules {
   groups: { rules: { alert: string; expr: string }[] }[];
 }
-const rules = parse(read('deploy/chart/alerts.yaml')) as Rules;
+const rules = parse(read('deploy/chart/alerts.yaml')) as AlertRules;
 
 /** Every command of `holdfast`, with its options. */
-function commands(): Command[] {
+function buildCommands(): Command[] {
   const program = new Command('holdfast');
   for (const add of [addControllerCommand, addInstallCommand, addGetCommand, addRolloutCommands]) add(program);
   for (const add of [addHistoryCommand, addRollbackCommand]) add(program);
   return [...program.commands];
 }
 
-test('every metric of the alerts is one of docs/metrics.md, every reason one that Ready may have', () => {
+test('alerts use only documented metrics and valid Ready reasons', () => {
   const expressions = rules.groups.flatMap((group) => group.rules).map(({ expr }) => expr);
   expect(expressions.length).toBeGreaterThan(5);
   const metrics = new Set(expressions.flatMap((text) => text.match(/\bholdfast_\w+/g) ?? []));
-  const page = read('docs/metrics.md');
+  const page = read('docs/reference/metrics.md');
   expect([...metrics].filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
   const reasons = expressions.flatMap((text) => /reason=~?"([^"]*)"/.exec(text)?.[1]?.split('|') ?? []);
   expect(reasons.length).toBeGreaterThan(5);
   expect(reasons.filter((reason) => !READY_REASONS.has(reason))).toEqual([]);
 });
 
-test('docs/waiting.md explains each reason of Ready', () => {
-  /** No release sets it yet: images are not pulled before an update. */
+test('the conditions reference lists every Ready reason', () => {
+  /** Never set, because image pre-pulling is not implemented. */
   const UNUSED = ['PausedByPrewarm'];
-  const missing = [...READY_REASONS].filter((reason) => !WAITING.includes(`| \`${reason}\``));
+  const missing = [...READY_REASONS].filter((reason) => !CONDITIONS.includes(`| \`${reason}\``));
   expect(missing).toEqual(UNUSED);
 });
 
-test('the search attributes and the doorbell have the names that it says', () => {
+test('documented search attributes and workflow names match the code', () => {
   for (const { name, type } of SEARCH_ATTRIBUTES) {
     const listed = new RegExp(`\`${name}\`[^()]*\\(${type}\\)`);
     expect(read('docs/installing.md')).toMatch(listed);
@@ -69,22 +69,22 @@ const PAGES = [
   ),
 ];
 
-/** `holdfast <verb> …` as one types it, up to the end of the line or of the backquotes. */
-const typed = (page: string) =>
-  [...page.matchAll(/(?:^|`|npm run -s )holdfast (?:-- )?([a-z]+)\b([^`\n|#]*)/gm)].map(([, verb = '', rest = '']) => ({
-    verb,
+/** Finds each `holdfast <command>` with its flags, up to the end of the line or code span. */
+const findInvocations = (page: string) =>
+  [...page.matchAll(/(?:^|`|npm run -s )holdfast (?:-- )?([a-z]+)\b([^`\n|#]*)/gm)].map(([, name = '', rest = '']) => ({
+    name,
     flags: rest.match(/(?<=\s)--[a-z][a-z-]*/g) ?? [],
   }));
 
-test.each(PAGES)('the commands in %s exist, with their flags', (path) => {
-  const known = new Map(commands().map((command) => [command.name(), command.options.map(({ long }) => long)]));
-  const wrong = typed(read(path)).filter(
-    ({ verb, flags }) =>
-      !known.has(verb) || flags.some((flag) => flag !== '--help' && !known.get(verb)?.includes(flag)),
+test.each(PAGES)('%s uses only existing commands and flags', (path) => {
+  const known = new Map(buildCommands().map((command) => [command.name(), command.options.map(({ long }) => long)]));
+  const invalid = findInvocations(read(path)).filter(
+    ({ name, flags }) =>
+      !known.has(name) || flags.some((flag) => flag !== '--help' && !known.get(name)?.includes(flag)),
   );
-  expect(wrong).toEqual([]);
+  expect(invalid).toEqual([]);
 });
 
-test('the pages show commands at all', () => {
-  expect(PAGES.flatMap((path) => typed(read(path))).length).toBeGreaterThan(50);
+test('the command check finds invocations in the docs', () => {
+  expect(PAGES.flatMap((path) => findInvocations(read(path))).length).toBeGreaterThan(50);
 });
