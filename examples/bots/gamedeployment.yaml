@@ -1,18 +1,18 @@
-# Bots, each with a number of its own in $POD_INDEX. Their owner decides when each of them is renewed.
+# Each bot gets a unique index in $POD_INDEX, and is updated only when you delete its pod.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment
 metadata:
   name: bots
   annotations:
     tkex.bkbcs.tencent.com/gamedeployment-index-on: "true"
-    # From 100 up to, not including, 120: never fewer numbers than replicas.
+    # The end is exclusive. The range must have at least as many indexes as replicas.
     tkex.bkbcs.tencent.com/gamedeployment-index-range: '{"podStartIndex": 100, "podEndIndex": 120}'
 spec:
   replicas: 8
   selector:
     matchLabels: { app: bots }
   scaleStrategy:
-    # These go whatever replicas says, and others come in their place. A name that is no pod's is ignored.
+    # These pods are deleted and replaced. Unknown names are ignored.
     podsToDelete: [bots-x7k2p]
   updateStrategy:
     type: OnDelete
@@ -25,5 +25,5 @@ spec:
         - name: bot
           image: example/bot:1
           env:
-            # POD_INDEX stands first, so that others may use it.
+            # POD_INDEX is inserted first, so other variables can refer to it.
             - { name: BOT_NAME, value: bot-$(POD_INDEX) }

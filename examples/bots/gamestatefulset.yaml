@@ -1,4 +1,4 @@
-# Bosses: bots that keep their names. Each is renewed when its owner deletes it.
+# Bots with stable names. Each is updated only when you delete its pod.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameStatefulSet
 metadata:

@@ -1,4 +1,4 @@
-# Five pods. A change of the image updates two of them in place and waits for a person.
+# An image change updates two of the five pods in place, then pauses until you resume.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment
 metadata:

@@ -1,5 +1,5 @@
-# Twenty pods with players in them. Before a pod's image is changed its players must be gone (hook of the pod); after half of
-# the pods a check of the whole canary decides whether the rest may follow (hook step).
+# There is no pre-update hook, so the pre-delete hook also drains each pod before an in-place update.
+# After half of the pods are updated, a hook step checks the error rate.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment
 metadata:

@@ -1,4 +1,4 @@
-# Asked before a pod is deleted or changed: every second until it has no players.
+# Runs before a pod is deleted or updated. Polls every second until the pod has no players.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:
@@ -16,7 +16,7 @@ spec:
           url: http://lobby-admin.example:8080/players/{{ args.PodName }}
           jsonPath: "{$.players}"
 ---
-# Asked at the hook step: three times, and none may be bad.
+# Runs at the hook step. All three measurements must succeed.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:

@@ -1,4 +1,4 @@
-# Ranked matches: changed in place or not at all, by steps that each say when the next may begin.
+# Ranked match servers: a two-step canary that only updates in place.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment
 metadata:
@@ -12,11 +12,11 @@ spec:
     maxUnavailable: 25%
     inPlaceUpdateStrategy:
       gracePeriodSeconds: 30
-      policy: OrderedUpdated # the game when the sidecar runs its new image
-      fallback: Fail # what cannot be changed in place leaves the pods as they are, and says so
+      policy: OrderedUpdated # update the game after the sidecar runs its new image
+      fallback: Fail # if an in-place update is impossible, keep the pods and report Degraded
     canary:
       steps:
-        # Keys of one step are done in this order: partition, hook, pause.
+        # Within a step, the order is partition, hook, pause.
         - partition: 11
           hook:
             templateName: ranked-healthy
@@ -24,7 +24,7 @@ spec:
               - { name: share, value: "8" }
             activeDeadlineSeconds: 600
             ttlSecondsAfterFinished: 86400
-          onFailure: abort # too many disconnects: back to what ran before, without waiting for a person
+          onFailure: abort # revert the pods automatically if the hook fails
           pause: {}
         - partition: 50%
           pause: { duration: 900 }

@@ -1,4 +1,4 @@
-# Asked before a pod is deleted or changed: every five seconds until its match is over.
+# Runs before a pod is deleted or updated. Polls every five seconds until the match is over.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:
@@ -16,7 +16,7 @@ spec:
           url: http://{{ args.PodIP }}:8080/match?reason={{ args.reason }}
           jsonPath: "{$.state}"
 ---
-# Asked when a pod runs its new images: does the queue send players to it again?
+# Runs after an in-place update. Polls until the queue sends players to the pod again.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:
@@ -34,7 +34,7 @@ spec:
           url: http://queues.example/{{ args.queue }}/{{ args.PodName }}
           jsonPath: "{$.state}"
 ---
-# Asked in the first step: three times, and none may be bad.
+# Runs in the first canary step. All three measurements must succeed.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:

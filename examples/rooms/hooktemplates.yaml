@@ -1,4 +1,4 @@
-# Asked before a room is deleted: every two seconds until nobody is in it, twice in a row.
+# Runs before a pod is deleted. Polls every two seconds until the room is empty twice in a row.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:

@@ -1,11 +1,11 @@
-# Servers of rules, whose images are exchanged under the running process by a kubelet that can do that.
+# Rule servers. A kubelet that supports hot patches updates them without a restart.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment
 metadata:
   name: rules
 spec:
   replicas: 6
-  disableReadinessGate: true # pods get no readiness gate of ours; nothing takes them out of service before the change
+  disableReadinessGate: true # Holdfast adds no readiness gate to these pods
   selector:
     matchLabels: { app: rules }
   updateStrategy:

@@ -1,4 +1,4 @@
-# One server of rules for each region, the highest number first.
+# One rule server per region. The highest ordinal is updated first.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameStatefulSet
 metadata:

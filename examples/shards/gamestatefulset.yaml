@@ -1,4 +1,4 @@
-# Numbered shards that are changed in place: an eighth first, then half after a person's word, then the rest after a check.
+# Shards are updated in place: one first, half after you resume, and the rest after a health check.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameStatefulSet
 metadata:
@@ -7,7 +7,7 @@ spec:
   serviceName: shards
   replicas: 8
   podManagementPolicy: Parallel
-  reserveOrders: [4, 13] # unlucky numbers are never used; the shards are 0 to 3 and 5 to 8
+  reserveOrders: [4, 13] # skip these ordinals; the pods are 0 to 3 and 5 to 8
   disableReadinessGate: false
   selector:
     matchLabels: { app: shards }
@@ -19,9 +19,9 @@ spec:
       maxUnavailable: 25%
       maxSurge: 1
     inPlaceUpdateStrategy:
-      gracePeriodSeconds: 15 # between taking a shard out of service and changing its images
-      policy: OrderedReady # first the proxy, and the shard when the proxy is ready
-      fallback: Recreate # what cannot be changed in place is recreated through the gates
+      gracePeriodSeconds: 15 # delay between taking a pod out of service and patching its images
+      policy: OrderedReady # update the proxy first, then the shard once the proxy is ready
+      fallback: Recreate # if an in-place update is impossible, run the pre-delete hook and recreate the pod
     canary:
       steps:
         - partition: 7
@@ -33,7 +33,7 @@ spec:
               - { name: limit, value: "2" }
             activeDeadlineSeconds: 300
             ttlSecondsAfterFinished: 86400
-          onFailure: pause # also where it is left out: a person decides
+          onFailure: pause # the default: wait for retry, skip or abort
         - pause: { duration: 600 }
   preDeleteUpdateStrategy:
     hook: { templateName: shard-empty }

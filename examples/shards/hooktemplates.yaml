@@ -1,4 +1,4 @@
-# Asked before a shard is changed or deleted: every second until it has no players.
+# Runs before a pod is deleted or updated. Polls every second until the shard has no players.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:
@@ -16,7 +16,7 @@ spec:
           url: http://{{ args.PodIP }}:8080/players/{{ args.path }}
           jsonPath: "{$.players}"
 ---
-# Told when a shard runs its new images.
+# Runs after an in-place update. Registers the shard with the directory service.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:
@@ -34,7 +34,7 @@ spec:
             - { key: X-Pod, value: "{{ args.PodName }}" }
           jsonPath: "{$.answer}"
 ---
-# Asked in the middle of a rollout: five times, and at most one may be bad.
+# Runs at the hook step. At most one of the five measurements may fail.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:

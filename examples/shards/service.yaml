@@ -1,4 +1,4 @@
-# Gives each pod its name in DNS: shards-0.shards, shards-1.shards, …
+# A headless Service that gives each pod a DNS name, such as shards-0.shards.
 apiVersion: v1
 kind: Service
 metadata:

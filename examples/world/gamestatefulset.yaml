@@ -1,4 +1,4 @@
-# The shards of a world: each keeps its name and its disk. One after the other is recreated, the highest first.
+# Each pod keeps its name and volume. An update recreates one pod at a time, highest ordinal first.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameStatefulSet
 metadata:
@@ -17,7 +17,7 @@ spec:
     type: RollingUpdate
     paused: false
     rollingUpdate:
-      partition: 25% # world-0 stays at the old version until this is lowered
+      partition: 25% # world-0 stays at the old revision until you lower this
       maxUnavailable: 1
   preDeleteUpdateStrategy:
     hook:
@@ -31,7 +31,7 @@ spec:
     metadata:
       labels: { app: world }
       annotations:
-        # On a node that is lost the pod is given up without its kubelet's word, and made anew elsewhere.
+        # Allow force deletion if the node is unreachable, so that the pod can be recreated elsewhere.
         pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete: "true"
     spec:
       terminationGracePeriodSeconds: 120

@@ -1,4 +1,4 @@
-# Asked before a shard is deleted, once: has it written everything to its disk? An error is asked again.
+# Runs once before a pod is deleted, to save its state to disk. Request errors are retried.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate
 metadata:

@@ -1,4 +1,4 @@
-# Gives each pod its name in DNS: world-0.world, world-1.world, …
+# A headless Service that gives each pod a DNS name, such as world-0.world.
 apiVersion: v1
 kind: Service
 metadata:

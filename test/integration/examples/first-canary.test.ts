@@ -1,4 +1,4 @@
-/** The commands of examples/first-canary/README.md, run as they stand there. */
+/** Runs the commands in examples/first-canary/README.md verbatim. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -9,16 +9,16 @@ import { shell } from './shell.ts';
 
 const PAGE = readFileSync(join(ROOT, 'examples/first-canary/README.md'), 'utf8');
 
-test('a first canary, as its page tells it', { timeout: 300_000 }, async () => {
+test('the first-canary commands complete a rollout', { timeout: 300_000 }, async () => {
   await withOperator(
     { log: () => {}, userAgent: 'examples', signal: new AbortController().signal },
     async (operator) => {
-      // One right after the other, as they are pasted.
-      const said: string[] = [];
-      for (const command of commandsOf(PAGE)) said.push(await shell(operator, command));
-      const page = said.find((text) => text.startsWith('GameDeployment'));
-      expect(page).toContain('2 updated');
-      expect(page).toMatch(/▶\s+1\s+pause\s+paused/);
+      // No delay between commands, as if the whole block were pasted.
+      const outputs: string[] = [];
+      for (const command of commandsOf(PAGE)) outputs.push(await shell(operator, command));
+      const details = outputs.find((text) => text.startsWith('GameDeployment'));
+      expect(details).toContain('2 updated');
+      expect(details).toMatch(/▶\s+1\s+pause\s+paused/);
       const handle = operator.temporal.workflow.getHandle('gamedeployment/default/arena/rollout');
       const { outcome, steps } = (await handle.result()) as RolloutResult;
       expect(outcome).toBe('Completed');
@@ -27,8 +27,8 @@ test('a first canary, as its page tells it', { timeout: 300_000 }, async () => {
   );
 });
 
-test('the quick start of README.md uses the same commands', () => {
-  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8').replaceAll('\\\n', ' ');
+test('docs/getting-started.md uses the same commands', () => {
+  const guide = readFileSync(join(ROOT, 'docs/getting-started.md'), 'utf8').replaceAll('\\\n', ' ');
   const shared = commandsOf(PAGE).filter((command) => !command.startsWith('npm'));
-  for (const command of shared) expect(readme).toContain(command);
+  for (const command of shared) expect(guide).toContain(command);
 });

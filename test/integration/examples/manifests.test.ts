@@ -1,4 +1,4 @@
-/** The manifests of examples/, judged by a real API server; together they use every field of the two workloads. */
+/** Validates the example manifests on a real API server, and checks that they cover every workload field. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -16,10 +16,10 @@ import { commandsOf, ROOT, readExamples } from './read-examples.ts';
 
 const EXAMPLES = readExamples();
 
-/** Fields that no example has, and why. */
+/** Fields that no example uses, with the reason. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
-  'GameDeployment.status': 'written by Holdfast; test/integration/crds/manifests has all of it',
-  'GameStatefulSet.status': 'written by Holdfast; test/integration/crds/manifests has all of it',
+  'GameDeployment.status': 'written by Holdfast; test/integration/crds/manifests covers it',
+  'GameStatefulSet.status': 'written by Holdfast; test/integration/crds/manifests covers it',
 };
 
 let server: CustomResourceServer;
@@ -28,16 +28,16 @@ beforeAll(async () => {
 });
 afterAll(() => server?.stop());
 
-const create = (object: KubernetesObject) =>
+const dryRunCreate = (object: KubernetesObject) =>
   server.kubectl(['create', '--dry-run=server', '-f', '-'], JSON.stringify(object));
 
-async function specOf({ kind = '', metadata }: KubernetesObject): Promise<unknown> {
+async function getStoredSpec({ kind = '', metadata }: KubernetesObject): Promise<unknown> {
   const { stdout } = await server.kubectl(['get', kind, metadata.name, '-o', 'json']);
   return JSON.parse(stdout).spec;
 }
 
-/** What Holdfast would create first. */
-function firstPod(workload: GameWorkload): KubernetesObject[] {
+/** Builds the first pod and the claims that Holdfast would create. */
+function buildPodAndClaims(workload: GameWorkload): KubernetesObject[] {
   const { name } = workload.metadata;
   const owned = { ...workload, metadata: { ...workload.metadata, uid: 'an-owner' } };
   const pod = newPod(owned, { name: `${name}-1`, number: 1, template: workload.spec.template }, `${name}-0`);
@@ -48,28 +48,28 @@ function firstPod(workload: GameWorkload): KubernetesObject[] {
 }
 
 describe.each(EXAMPLES)('examples/$folder', ({ files, readme, objects, workloads, hookTemplates }) => {
-  test('its page applies all of its manifests, without a warning', async () => {
+  test('the README applies every manifest without warnings', async () => {
     const applied = commandsOf(readme)
       .map((command) => command.split(/\s+/).slice(1))
       .filter(([verb]) => verb === 'apply');
     expect(applied.flat()).toEqual(expect.arrayContaining(files));
     for (const args of applied) expect(await server.kubectl(args)).toMatchObject({ code: 0, stderr: '' });
-    for (const object of objects) expect(await specOf(object)).toMatchObject(object.spec);
+    for (const object of objects) expect(await getStoredSpec(object)).toMatchObject(object.spec);
   });
 
-  test('the pods and claims made of its templates are valid', async () => {
-    for (const object of workloads.flatMap(firstPod))
-      expect(await create(object)).toMatchObject({ code: 0, stderr: '' });
+  test('the pods and claims built from its templates are valid', async () => {
+    for (const object of workloads.flatMap(buildPodAndClaims))
+      expect(await dryRunCreate(object)).toMatchObject({ code: 0, stderr: '' });
   });
 
-  test('its HookTemplates are sound, and every hook has one', () => {
+  test('its HookTemplates are valid, and every referenced one exists', () => {
     const problems = Object.values(hookTemplates).flatMap(({ spec }) => validateHookTemplate(spec));
     expect(problems).toEqual([]);
-    const wanted = [...JSON.stringify(workloads).matchAll(/"templateName":"([^"]+)"/g)].map(([, name]) => name);
-    expect(Object.keys(hookTemplates)).toEqual(expect.arrayContaining(wanted));
+    const referenced = [...JSON.stringify(workloads).matchAll(/"templateName":"([^"]+)"/g)].map(([, name]) => name);
+    expect(Object.keys(hookTemplates)).toEqual(expect.arrayContaining(referenced));
   });
 
-  test('its page says "not implemented" where this version does not carry it out, and only there', () => {
+  test('the README says "not implemented" if and only if it uses an unimplemented feature', () => {
     const missing = workloads.map(
       (workload) => notImplementedField(workload) ?? notImplementedHook(workload, hookTemplates),
     );
@@ -78,7 +78,7 @@ describe.each(EXAMPLES)('examples/$folder', ({ files, readme, objects, workloads
   });
 });
 
-test.each(['game-deployment', 'game-stateful-set'])('the manifest in docs/%s.md is taken', async (page) => {
+test.each(['guides/canary', 'guides/in-place-update'])('the manifest in docs/%s.md is accepted', async (page) => {
   const [, manifest = ''] = /```yaml\n([\s\S]*?)```/.exec(readFileSync(join(ROOT, 'docs', `${page}.md`), 'utf8')) ?? [];
   const applied = await server.kubectl(['apply', '--dry-run=server', '-n', 'kube-system', '-f', '-'], manifest);
   expect(applied).toMatchObject({ code: 0, stderr: '' });
@@ -91,12 +91,12 @@ describe.each(WORKLOAD_KINDS)('$kind', (definition) => {
   const objects = EXAMPLES.flatMap(({ workloads }) => workloads).filter((workload) => workload.kind === kind);
   const schema = toCustomResourceDefinition(definition).spec.versions[0]?.schema.openAPIV3Schema ?? {};
 
-  test('some example uses each field, but for the exceptions', () => {
+  test('the examples use every field not listed in EXCEPTIONS', () => {
     const unused = unusedFields(schema, objects, kind);
     expect(unused).toEqual(Object.keys(EXCEPTIONS).filter((path) => path.startsWith(`${kind}.`)));
   });
 
-  test('some example uses each update type', () => {
+  test('the examples use every update type', () => {
     const types = schema.properties?.spec?.properties?.updateStrategy?.properties?.type?.enum ?? [];
     expect(types.length).toBeGreaterThan(0);
     expect(objects.map(({ spec }) => spec.updateStrategy?.type)).toEqual(expect.arrayContaining(types));

@@ -1,4 +1,4 @@
-/** The folders of examples/ as data: their pages, their manifests and what the manifests refer to. */
+/** Loads the README and manifests of each folder in examples/. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
@@ -7,32 +7,36 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 
-/** The repository; commands of the pages are typed here. */
+/** The repository root, where README commands run. */
 export const ROOT = join(import.meta.dirname, '..', '..', '..');
 
-/** Every kind that stands in an example has one. */
+/** Every kind used in the examples has a spec. */
 type WithSpec = KubernetesObject & { spec: object };
 
 export interface Example {
   folder: string;
-  /** Its manifests, as a command of its page names them. */
+  /** Manifest paths, relative to the repository root. */
   files: string[];
   readme: string;
   objects: WithSpec[];
   workloads: GameWorkload[];
-  /** By name, as a planner sees them. */
+  /** Keyed by name, as the planner expects. */
   hookTemplates: Record<string, HookTemplate>;
 }
 
-/** All of them, in the order of their names. */
+/** Returns the examples sorted by folder name. */
 export function readExamples(): Example[] {
-  return readdirSync(join(ROOT, 'examples')).sort().map(readExample);
+  return readdirSync(join(ROOT, 'examples'), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name)
+    .sort()
+    .map(readExample);
 }
 
 function readExample(folder: string): Example {
   const path = join(ROOT, 'examples', folder);
   const names = readdirSync(path).filter((name) => name.endsWith('.yaml'));
-  const objects = names.flatMap((name) => documentsOf(readFileSync(join(path, name), 'utf8')));
+  const objects = names.flatMap((name) => parseManifests(readFileSync(join(path, name), 'utf8')));
   const templates = objects.filter((object): object is HookTemplate & WithSpec => object.kind === HOOK_TEMPLATE.kind);
   return {
     folder,
@@ -44,12 +48,12 @@ function readExample(folder: string): Example {
   };
 }
 
-const documentsOf = (text: string) => parseAllDocuments(text).map((document) => document.toJS() as WithSpec);
+const parseManifests = (text: string) => parseAllDocuments(text).map((document) => document.toJS() as WithSpec);
 
 const isWorkload = (object: WithSpec): object is GameWorkload =>
   object.kind === GAME_DEPLOYMENT.kind || object.kind === GAME_STATEFUL_SET.kind;
 
-/** Commands of a page's code blocks, continued lines joined. */
+/** Returns the commands in a page's `sh` code blocks, with continuation lines joined. */
 export function commandsOf(page: string): string[] {
   const blocks = [...page.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block = '']) => block);
   return blocks.flatMap((block) => block.replaceAll('\\\n', ' ').trim().split('\n'));

@@ -1,4 +1,4 @@
-/** The examples beside a running operator: each gets its pods, and says so; what is not implemented is said instead. */
+/** Applies every example with the operator running, and checks the Ready condition of each workload. */
 import { expect, test } from 'vitest';
 import { notImplementedField, notImplementedHook } from '../../../core/workload/not-implemented.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -8,11 +8,11 @@ import { eventually } from '../../support/eventually.ts';
 import { commandsOf, type Example, readExamples } from './read-examples.ts';
 import { shell } from './shell.ts';
 
-/** Forty pods come in four batches, each some seconds after the one before. */
-const PATIENCE = { timeoutMs: 180_000, intervalMs: 1_000 };
+/** The slowest example creates 40 pods in four consecutive batches. */
+const WAIT_OPTIONS = { timeoutMs: 180_000, intervalMs: 1_000 };
 const EXAMPLES = readExamples();
 
-/** Nobody provides volumes here: they are made by hand, as many as there are replicas with claims. */
+/** The devstack has no volume provisioner, so create a volume for each replica that has a claim. */
 async function createVolumes({ stack }: Operator): Promise<void> {
   const workloads = EXAMPLES.flatMap((example) => example.workloads);
   const claims = workloads.flatMap(({ spec }) => ('volumeClaimTemplates' in spec ? Array(spec.replicas).fill('') : []));
@@ -24,18 +24,18 @@ async function createVolumes({ stack }: Operator): Promise<void> {
   }
 }
 
-const wantReady = (workload: GameWorkload, { hookTemplates }: Example): string => {
+const getExpectedReady = (workload: GameWorkload, { hookTemplates }: Example): string => {
   const missing = notImplementedField(workload) ?? notImplementedHook(workload, hookTemplates);
   return missing === null ? 'True AllPodsAvailable' : 'False NotImplemented';
 };
 
-async function readyOf(operator: Operator, { kind, metadata: { name } }: GameWorkload): Promise<string> {
+async function getReadyCondition(operator: Operator, { kind, metadata: { name } }: GameWorkload): Promise<string> {
   const { status } = JSON.parse(await shell(operator, `kubectl get ${kind} ${name} -o json`)) as GameWorkload;
   const ready = status?.conditions?.find(({ type }: Condition) => type === 'Ready');
   return `${ready?.status} ${ready?.reason}`;
 }
 
-test('every example gets its pods, or says what is not implemented', { timeout: 600_000 }, async () => {
+test('every example becomes Ready or reports NotImplemented', { timeout: 600_000 }, async () => {
   const options = { log: () => {}, userAgent: 'examples', signal: new AbortController().signal };
   await withOperator(options, async (operator) => {
     await createVolumes(operator);
@@ -45,11 +45,15 @@ test('every example gets its pods, or says what is not implemented', { timeout: 
     for (const command of applied) await shell(operator, command);
     for (const example of EXAMPLES) {
       for (const workload of example.workloads) {
-        const want = wantReady(workload, example);
-        await eventually(`${workload.kind} ${workload.metadata.name} is ${want}`, () => readyOf(operator, workload), {
-          ...PATIENCE,
-          until: (seen) => seen === want,
-        });
+        const want = getExpectedReady(workload, example);
+        await eventually(
+          `${workload.kind} ${workload.metadata.name} is ${want}`,
+          () => getReadyCondition(operator, workload),
+          {
+            ...WAIT_OPTIONS,
+            until: (actual) => actual === want,
+          },
+        );
       }
     }
     const pods = await shell(operator, 'kubectl get pods -l app=bots -o json');
