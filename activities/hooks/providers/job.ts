@@ -22,8 +22,6 @@ import {
   type ProviderResult,
 } from './types.ts';
 
-export type { Job };
-
 const JOBS = jobs as ResourceType<Job>;
 const FIELD = 'provider.job';
 /** Errors that the next poll may resolve, including unknown outcomes and lost races. */

@@ -1,4 +1,4 @@
-/** A real apiserver with our kinds, stores that follow it, and the ports of activities; events are caught, not sent. */
+/** A real API server with the CRDs installed, synced stores and activity ports. Events are collected in memory. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
@@ -32,7 +32,7 @@ const execute = promisify(execFile);
 
 export interface BookkeepingServer {
   ports: ReportPorts;
-  /** What was recorded so far; a test empties it. */
+  /** Events recorded so far. Tests may clear the array. */
   notes: EventNote[];
   kubectl(...args: string[]): Promise<string>;
   stop(): Promise<void>;
@@ -44,7 +44,7 @@ export const makeAttempt = (number = 1): Attempt => ({
   heartbeat: () => undefined,
 });
 
-/** The same client with some of its methods replaced. */
+/** Wraps `client`, overriding the given methods. */
 export const withMethods = (client: KubernetesClient, methods: Partial<KubernetesClient>): KubernetesClient =>
   new Proxy(client, {
     get(target, name) {
@@ -62,7 +62,7 @@ export async function startBookkeepingServer(): Promise<BookkeepingServer> {
   await kubectl('apply', '-f', GENERATED);
   await kubectl('wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
   const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig });
-  const { stores, stop } = await followStores(client);
+  const { stores, stop } = await startStores(client);
   const notes: EventNote[] = [];
   const ports: ReportPorts = {
     client,
@@ -88,26 +88,26 @@ export async function startBookkeepingServer(): Promise<BookkeepingServer> {
   };
 }
 
-/** One store per kind, each followed by a reflector of its own. */
-async function followStores(client: KubernetesClient): Promise<{ stores: Stores; stop: () => Promise<void> }> {
-  const pulse = new ApiServerProber(client);
+/** Starts a store and a reflector for each kind, and waits for them to sync. */
+async function startStores(client: KubernetesClient): Promise<{ stores: Stores; stop: () => Promise<void> }> {
+  const prober = new ApiServerProber(client);
   const reflectors: Reflector[] = [];
-  const follow = <T extends KubernetesObject>(type: ResourceType<T>, indexes: StoreOptions<T>['indexes'] = {}) => {
+  const startStore = <T extends KubernetesObject>(type: ResourceType<T>, indexes: StoreOptions<T>['indexes'] = {}) => {
     const store = new ObjectStore<T>({ indexes });
-    reflectors.push(startReflector({ client, type, store, prober: pulse }));
+    reflectors.push(startReflector({ client, type, store, prober }));
     return store;
   };
   const stores = {
-    gameDeployments: follow(gameDeployments),
-    gameStatefulSets: follow(gameStatefulSets),
-    pods: follow(pods, podIndexes),
-    controllerRevisions: follow(controllerRevisions, controllerIndex),
-    hookRuns: follow(hookRuns, controllerIndex),
-    hookTemplates: follow(hookTemplates, namespaceIndex),
-    persistentVolumeClaims: follow(persistentVolumeClaims, namespaceIndex),
-    nodes: follow(nodes),
+    gameDeployments: startStore(gameDeployments),
+    gameStatefulSets: startStore(gameStatefulSets),
+    pods: startStore(pods, podIndexes),
+    controllerRevisions: startStore(controllerRevisions, controllerIndex),
+    hookRuns: startStore(hookRuns, controllerIndex),
+    hookTemplates: startStore(hookTemplates, namespaceIndex),
+    persistentVolumeClaims: startStore(persistentVolumeClaims, namespaceIndex),
+    nodes: startStore(nodes),
   };
-  await eventually('the stores are filled', () => Object.values(stores).every((store) => store.isSynced));
+  await eventually('the stores are synced', () => Object.values(stores).every((store) => store.isSynced));
   const stop = async () => {
     await Promise.all(reflectors.map((reflector) => reflector.stop()));
   };

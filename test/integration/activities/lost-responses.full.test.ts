@@ -1,4 +1,7 @@
-/** Moves through the fault proxy: what was not answered is found out, or stays open until it cannot land any more. */
+/**
+ * Runs moves through the fault proxy. A write without a response is either confirmed by a read, or stays unresolved
+ * until it can no longer commit.
+ */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { getReadinessGateState, revisionOf } from '../../../core/pods/predicates.ts';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
@@ -11,76 +14,76 @@ import { createWorkload } from './workloads.ts';
 
 let stack: Devstack;
 let proxy: FaultProxy;
-let engine: Engine;
+let controller: Engine;
 
 beforeAll(async () => {
   stack = await startClusterWithNodes();
   proxy = await startFaultProxy({ target: { kubeconfigPath: stack.kubeconfig } });
-  engine = await startEngine(proxy.kubeconfigPath);
+  controller = await startEngine(proxy.kubeconfigPath);
 });
 
 afterEach(() => proxy.reset());
 
 afterAll(async () => {
-  await engine?.stop();
+  await controller?.stop();
   await proxy?.close();
   await stack?.stop();
 });
 
 async function start(name: string, spec: Partial<GameDeploymentSpec>): Promise<Driver> {
-  await createWorkload(engine.client, name, spec);
-  return new Driver(engine, name);
+  await createWorkload(controller.client, name, spec);
+  return new Driver(controller, name);
 }
 
 const image = (name: string) => ({ spec: { containers: [{ name: 'game', image: name }] } });
 const inPlace = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
 
-describe('a dropped answer', () => {
-  it('of a create is found out, and the pod is made once', async () => {
+describe('a dropped response', () => {
+  it('confirms a create and creates the pod only once', async () => {
     const driver = await start('dropped-create', { replicas: 1 });
-    const seen = await driver.look();
+    const observation = await driver.look();
     proxy.reset();
     proxy.dropAnswer(1);
-    expect(await driver.move(seen)).toMatchObject({ done: 1, unresolved: [] });
+    expect(await driver.move(observation)).toMatchObject({ done: 1, unresolved: [] });
     await driver.settle();
     expect(await driver.pods()).toHaveLength(1);
   });
 
   it.each([
-    ['of W1 is found out, and W2 follows', 1],
-    ['of W2 is found out', 2],
-  ])('%s', async (_sentence, write) => {
+    ['confirms the readiness-gate-off patch and then patches the image', 1],
+    ['confirms the image patch', 2],
+  ])('%s', async (_title, write) => {
     const driver = await start(`dropped-w${write}`, { replicas: 1, updateStrategy: inPlace });
     await driver.settle();
     await driver.edit({ template: image('game:2') });
-    const seen = await driver.look();
+    const observation = await driver.look();
     proxy.reset();
     proxy.dropAnswer(write);
-    expect(await driver.move(seen)).toMatchObject({ done: 1, unresolved: [] });
+    expect(await driver.move(observation)).toMatchObject({ done: 1, unresolved: [] });
     const [pod] = await driver.pods();
     expect([getReadinessGateState(pod!), revisionOf(pod!)]).toEqual(['closed', driver.state.updateRevision]);
   });
 
-  it('of a delete is found out', async () => {
+  it('confirms a delete', async () => {
     const driver = await start('dropped-delete', { replicas: 1 });
     await driver.settle();
     await driver.edit({ replicas: 0 });
-    const seen = await driver.look();
+    const observation = await driver.look();
     proxy.reset();
     proxy.dropAnswer(1);
-    expect(await driver.move(seen)).toMatchObject({ done: 1, unresolved: [] });
+    expect(await driver.move(observation)).toMatchObject({ done: 1, unresolved: [] });
   });
 });
 
-describe('a write that is held', () => {
-  it('stays open, is fenced off, and does not land when it comes late', async () => {
+describe('a delayed write', () => {
+  it('stays unresolved until it is fenced off, and then cannot commit', async () => {
     const driver = await start('held', { replicas: 1 });
     await driver.settle();
     await driver.edit({ replicas: 0 });
-    const seen = await driver.look();
+    const observation = await driver.look();
     proxy.reset();
     const held = proxy.holdWrite(1);
-    const result = await driver.move(seen);
+    const result = await driver.move(observation);
     expect(result.unresolved).toMatchObject([{ act: 'delete', outcome: 'unknown' }]);
     expect(result.quorum).toBe(true);
 
@@ -91,22 +94,22 @@ describe('a write that is held', () => {
     expect((await driver.move(fencing)).unresolved).toEqual([]);
 
     held.release();
-    await eventually('the late delete was answered', () => held.write?.status);
+    await eventually('the delayed delete gets a response', () => held.write?.status);
     expect(held.write?.status).toBe(409);
     expect((await driver.settle()).counts.available).toBe(1);
     expect(driver.state.unresolved).toEqual([]);
   });
 });
 
-describe('a pod watch that is silent', () => {
-  it('lets nothing be spent', async () => {
+describe('a disconnected pod watch', () => {
+  it('blocks disruptive moves', async () => {
     const driver = await start('silent', { replicas: 1 });
     await driver.settle();
     await driver.edit({ replicas: 0 });
-    const seen = await driver.look();
+    const observation = await driver.look();
     proxy.stopWatch('pods', 'cut');
-    await eventually('the watch is not fresh', () => !engine.ports.stores.pods.isFresh());
-    expect(await driver.move(seen)).toMatchObject({ done: 0, moved: 1, unresolved: [] });
+    await eventually('the watch is not fresh', () => !controller.ports.stores.pods.isFresh());
+    expect(await driver.move(observation)).toMatchObject({ done: 0, moved: 1, unresolved: [] });
     expect(await driver.pods()).toHaveLength(1);
     proxy.resumeWatch('pods');
     await driver.settle();
@@ -114,13 +117,13 @@ describe('a pod watch that is silent', () => {
   });
 });
 
-describe('an attempt that is repeated', () => {
-  it('does not do twice what the first one did', async () => {
+describe('a retried attempt', () => {
+  it('does not repeat the writes of the first attempt', async () => {
     const driver = await start('repeated', { replicas: 2 });
-    const seen = await driver.look();
-    await driver.move(seen);
-    const again = await driver.move(seen, anAttempt(2));
-    expect(again).toMatchObject({ done: 0, quorum: true, unresolved: [] });
+    const observation = await driver.look();
+    await driver.move(observation);
+    const retried = await driver.move(observation, anAttempt(2));
+    expect(retried).toMatchObject({ done: 0, quorum: true, unresolved: [] });
     driver.state.needsConsistentRead = true;
     await driver.settle();
     expect(await driver.pods()).toHaveLength(2);

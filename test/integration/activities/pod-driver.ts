@@ -1,6 +1,6 @@
 /**
- * Observe and moves against a real apiserver with kwok as kubelet, driven as the workload's workflow drives them but
- * without Temporal: what is read and written here is what is read and written in production.
+ * Calls the observe and move activities the way the workload workflow does, but without Temporal. They make the same
+ * reads and writes as in production, against a real API server with kwok as the kubelet.
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -26,7 +26,7 @@ import { anAttempt } from '../../support/fixtures/pod-activities.ts';
 import { NAMESPACE } from './workloads.ts';
 
 const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
-const MOST_WAVES = 100;
+const MAX_WAVES = 100;
 const execute = promisify(execFile);
 
 export async function startClusterWithNodes(): Promise<Devstack> {
@@ -38,7 +38,7 @@ export async function startClusterWithNodes(): Promise<Devstack> {
   return stack;
 }
 
-/** The ports of one process: a client, and stores that follow the apiserver through it. */
+/** The client, stores and activity ports of one controller process. */
 export interface Engine {
   client: KubernetesClient;
   ports: Ports;
@@ -70,55 +70,60 @@ export async function startEngine(kubeconfigPath: string): Promise<Engine> {
   };
 }
 
-/** One workload as its workflow would carry it along. */
+/** Reconciles one workload and holds the state that its workflow would hold. */
 export class Driver {
   readonly state = newWorkloadState();
-  readonly #engine: Engine;
+  readonly #controller: Engine;
   readonly #name: string;
   allowance: Allowance | null = null;
 
-  constructor(engine: Engine, name: string) {
-    this.#engine = engine;
+  constructor(controller: Engine, name: string) {
+    this.#controller = controller;
     this.#name = name;
   }
 
-  /** Changes the object as a user does; the next look has seen it. */
+  /** Patches the spec and raises the fence, so that the next observation includes the change. */
   async edit(spec: object): Promise<void> {
     const { namespace, name } = this.#key;
-    const edited = await this.#engine.client.patch(gameDeployments, { namespace, name }, mergePatch({}, { spec }));
+    const edited = await this.#controller.client.patch(gameDeployments, { namespace, name }, mergePatch({}, { spec }));
     raiseFence(this.state, { [gameDeployments.plural]: edited.metadata.resourceVersion! });
   }
 
-  /** Observes, records the revision where it is missing, and lets pods follow the template as far as the spec says. */
+  /**
+   * Observes the workload. If the template changed, first records its revision and allows updates up to the spec's
+   * partition.
+   */
   async look(): Promise<Observation> {
     const { state } = this;
     for (;;) {
-      const seen = await observe(this.#engine.ports, this.#observeRequest(), anAttempt());
-      const { uid, unresolved, issued } = seen;
-      if (state.uid !== '' && uid !== state.uid) return seen;
+      const observation = await observe(this.#controller.ports, this.#observeRequest(), anAttempt());
+      const { uid, unresolved, issued } = observation;
+      if (state.uid !== '' && uid !== state.uid) return observation;
       Object.assign(state, { uid, unresolved, issued, needsConsistentRead: false });
-      if (seen.gone || seen.deleting) return seen;
-      if (seen.updateRevision === null) await this.#record();
-      else if (!this.#follow(seen, seen.updateRevision)) return seen;
+      if (observation.gone || observation.deleting) return observation;
+      if (observation.updateRevision === null) await this.#recordRevision();
+      else if (!this.#updateAllowance(observation, observation.updateRevision)) return observation;
     }
   }
 
-  /** Looks and moves until everything that the allowance permits is done. @throws Error after too many waves. */
+  /** Runs waves until the allowance is reached. @throws Error after MAX_WAVES. */
   async settle(): Promise<Observation> {
-    let seen: Observation | undefined;
-    for (let wave = 0; wave < MOST_WAVES; wave += 1) {
-      seen = await this.look();
-      const isDone = seen.reached && seen.moves.length === 0 && !seen.inTransition;
-      if (isDone || seen.gone) return seen;
-      if (seen.moves.length > 0) await this.move(seen);
+    let observation: Observation | undefined;
+    for (let wave = 0; wave < MAX_WAVES; wave += 1) {
+      observation = await this.look();
+      const isDone = observation.reached && observation.moves.length === 0 && !observation.inTransition;
+      if (isDone || observation.gone) return observation;
+      if (observation.moves.length > 0) await this.move(observation);
     }
-    throw new Error(`${this.#name} did not settle in ${MOST_WAVES} waves; last seen: ${JSON.stringify(seen)}`);
+    throw new Error(
+      `${this.#name} did not settle in ${MAX_WAVES} waves; last observation: ${JSON.stringify(observation)}`,
+    );
   }
 
   async move({ moves, asOfMs }: Pick<Observation, 'moves' | 'asOfMs'>, attempt = anAttempt()): Promise<MoveResult> {
     const { state } = this;
     recordIssuedNames(state, moves);
-    const result = await runMoves(this.#engine.ports, this.moveRequest(moves, asOfMs), attempt);
+    const result = await runMoves(this.#controller.ports, this.moveRequest(moves, asOfMs), attempt);
     recordWaveResults(state, moves, [result]);
     return result;
   }
@@ -129,21 +134,21 @@ export class Driver {
   }
 
   async pods(): Promise<Pod[]> {
-    const { items } = await this.#engine.client.list(pods, {
+    const { items } = await this.#controller.client.list(pods, {
       namespace: NAMESPACE,
       labelSelector: `app=${this.#name}`,
     });
     return items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   }
 
-  async #record(): Promise<void> {
+  async #recordRevision(): Promise<void> {
     const request = { key: this.#key, uid: this.state.uid, fence: this.state.fence };
-    const ports = { ...this.#engine.ports, recorder: { record: () => undefined } };
+    const ports = { ...this.#controller.ports, recorder: { record: () => undefined } };
     raiseFence(this.state, (await recordRevision(ports, request, anAttempt())).written);
   }
 
-  /** True where the allowance is a new one, so that the observation was made under an old one. */
-  #follow({ generation, triggers, firstCreation }: Observation, revision: string): boolean {
+  /** Returns true if the allowance changed, which makes the observation stale. */
+  #updateAllowance({ generation, triggers, firstCreation }: Observation, revision: string): boolean {
     const { state } = this;
     Object.assign(state, { handled: { generation, triggers }, updateRevision: revision });
     if (state.stableRevision === '' || firstCreation) state.stableRevision = revision;
@@ -165,7 +170,7 @@ export class Driver {
   #observeRequest() {
     const { uid, fence, needsConsistentRead: quorum, handled } = this.state;
     const known = uid === '' ? {} : { uid };
-    const told = { toldReached: false, toldBlocked: '' };
-    return { key: this.#key, ...known, context: this.#context(), fence, quorum, handled, ...told };
+    const lastSignaled = { toldReached: false, toldBlocked: '' };
+    return { key: this.#key, ...known, context: this.#context(), fence, quorum, handled, ...lastSignaled };
   }
 }

@@ -1,4 +1,7 @@
-/** report against the real apiserver: one whole PUT at the observed version, and nothing when nothing changed. */
+/**
+ * Tests `report` against a real API server. It PUTs the whole status at the observed resourceVersion, and only if it
+ * changed.
+ */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { recordRevision } from '../../../activities/revisions/record.ts';
 import { report } from '../../../activities/workload/report.ts';
@@ -33,7 +36,7 @@ const keyOf = ({ metadata }: GameDeployment) => ({
   name: metadata.name,
 });
 
-/** A request whose fence is the workload's revision, as the workflow's is. */
+/** Records the workload's revision and builds a request fenced on that write, as the workflow does. */
 async function requestFor(workload: GameDeployment, changes: Partial<ReportRequest> = {}): Promise<ReportRequest> {
   const key = keyOf(workload);
   const uid = workload.metadata.uid ?? '';
@@ -61,13 +64,13 @@ const read = ({ metadata }: GameDeployment) => client.get(gameDeployments, metad
 const reasons = () => server.notes.map(({ type, reason }) => `${type} ${reason}`);
 
 describe('the status', () => {
-  test('is written whole; the same again is not written', async () => {
+  test('is written in full, and is not rewritten if unchanged', async () => {
     const workload = await createWorkload(client, 'whole');
     const request = await requestFor(workload);
     const written = await createPod(client, workload, 'whole-aaaaa', request.updateRevision);
     request.fence.written.pods = written.metadata.resourceVersion ?? '';
-    const answer = await report(server.ports, request, makeAttempt());
-    expect(JSON.parse(answer?.shown ?? '')).toMatchObject([
+    const result = await report(server.ports, request, makeAttempt());
+    expect(JSON.parse(result?.shown ?? '')).toMatchObject([
       1,
       { replicas: 1, ready: 0, unavailable: 2 },
       [expect.stringContaining('PodsNotReady')],
@@ -96,20 +99,20 @@ describe('the status', () => {
     expect((await read(workload)).metadata.resourceVersion).toBe(metadata.resourceVersion);
   });
 
-  test('feeds the scale subresource: an HPA finds its pods', async () => {
+  test('exposes the selector to HPAs through the scale subresource', async () => {
     const workload = await createWorkload(client, 'scaled');
     await report(server.ports, await requestFor(workload), makeAttempt());
     const scale = JSON.parse(await server.kubectl('get', 'gamedeployment/scaled', '--subresource=scale', '-o', 'json'));
     expect(scale.status).toMatchObject({ replicas: 0, selector: 'app=scaled' });
   });
 
-  test('a conflict is observed again: the newer object is what the status speaks of', async () => {
+  test('is recomputed from the newer object after a conflict', async () => {
     const workload = await createWorkload(client, 'conflict');
     const request = await requestFor(workload);
     let puts = 0;
     const replaceStatus: KubernetesClient['replaceStatus'] = async (type, object, options) => {
       puts += 1;
-      // Somebody scales the workload between the observation and the first PUT.
+      // Scale the workload between the observation and the first PUT.
       if (puts === 1) await client.patch(gameDeployments, object.metadata, mergePatch({}, { spec: { replicas: 7 } }));
       return await client.replaceStatus(type, object, options);
     };
@@ -121,7 +124,7 @@ describe('the status', () => {
     expect(status).toMatchObject({ observedGeneration: 2, unavailableReplicas: 7 });
   });
 
-  test('names no generation that the workflow has yet to act on, and none before the one it named', async () => {
+  test('has an observedGeneration that never decreases or runs ahead of the workflow', async () => {
     const workload = await createWorkload(client, 'ahead');
     const request = await requestFor(workload);
     await client.patch(gameDeployments, workload.metadata, mergePatch({}, { spec: { replicas: 7 } }));
@@ -136,7 +139,7 @@ describe('the status', () => {
 });
 
 describe('no status is written', () => {
-  test('of a spec that the workflow has not seen yet; the events are told', async () => {
+  test('for a spec that the workflow has not observed, but events are still recorded', async () => {
     const workload = await createWorkload(client, 'unseen');
     const events = [{ type: 'Normal' as const, reason: 'SuccessfulCreate', message: 'Created pod unseen-aaaaa.' }];
     const request = await requestFor(workload, { events });
@@ -146,19 +149,19 @@ describe('no status is written', () => {
     expect(reasons()).toEqual(['Normal SuccessfulCreate']);
   });
 
-  test.each(['another uid', 'gone'])('%s: nor an event, and nothing fails', async (how) => {
-    const workload = await createWorkload(client, how.replace(' ', '-'));
+  test.each(['another uid', 'gone'])('%s: succeeds without recording an event', async (scenario) => {
+    const workload = await createWorkload(client, scenario.replace(' ', '-'));
     const request = await requestFor(workload);
-    if (how === 'gone') await client.delete(gameDeployments, workload.metadata);
+    if (scenario === 'gone') await client.delete(gameDeployments, workload.metadata);
     else request.uid = 'other';
     await report(server.ports, request, makeAttempt(2));
     expect(reasons()).toEqual([]);
-    if (how !== 'gone') expect((await read(workload)).status).toEqual(UNOBSERVED_STATUS);
+    if (scenario !== 'gone') expect((await read(workload)).status).toEqual(UNOBSERVED_STATUS);
   });
 });
 
-describe('what is told', () => {
-  test('a pause is a condition with the way out and an event, once', async () => {
+describe('conditions and events', () => {
+  test('reports a pause with one event and a condition that contains the resume command', async () => {
     const workload = await createWorkload(client, 'paused');
     const request = await requestFor(workload, { stableRevision: 'paused-old' });
     const view = {

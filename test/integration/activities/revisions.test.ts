@@ -1,4 +1,4 @@
-/** recordRevision against the real apiserver: what it creates, renumbers, adopts and deletes, and what it refuses. */
+/** Tests how `recordRevision` creates, renumbers, adopts, deletes and validates revisions on a real API server. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { recordRevision } from '../../../activities/revisions/record.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
@@ -28,7 +28,7 @@ function record({ metadata }: GameDeployment, stableRevision?: string, ports = s
 
 const namesOf = async (app: string) => (await revisionsOf(client, app)).map(({ metadata }) => metadata.name);
 
-describe('row 47', () => {
+describe('revision numbers', () => {
   test('the first template gets revision 1; a second call writes nothing', async () => {
     const workload = await createWorkload(client, 'first');
     const first = await record(workload);
@@ -42,7 +42,7 @@ describe('row 47', () => {
     expect(await revisionsOf(client, 'first')).toEqual([revision]);
   });
 
-  test('a new template gets the next number, and an older one asked for again becomes the newest under its name', async () => {
+  test('a new template gets the next number, and a reused template keeps its name and becomes the newest', async () => {
     const workload = await createWorkload(client, 'again');
     const one = await record(workload);
     await setImage(client, workload, 'game:2');
@@ -59,7 +59,7 @@ describe('row 47', () => {
 });
 
 describe('names', () => {
-  test('a name that something else has is not taken: another is found, and how many were tried is told', async () => {
+  test('picks another name after a collision and returns the collision count', async () => {
     const workload = await createWorkload(client, 'taken');
     const { updateRevision } = await record(workload);
     await client.delete(controllerRevisions, { namespace: NAMESPACE, name: updateRevision });
@@ -75,7 +75,7 @@ describe('names', () => {
     expect(second.collisionCount).toBe(1);
   });
 
-  test('decision 5: a long workload name still gives a label value', async () => {
+  test('keeps the name short enough for a label value', async () => {
     const workload = await createWorkload(client, 'l'.repeat(63));
     const { updateRevision } = await record(workload);
     expect(updateRevision.length).toBeLessThanOrEqual(63);
@@ -83,7 +83,7 @@ describe('names', () => {
 });
 
 describe('history', () => {
-  test('rows 49 and 51: live revisions stay whatever the limit; what is live no longer goes', async () => {
+  test('keeps live revisions regardless of the limit and deletes the others', async () => {
     const workload = await createWorkload(client, 'history', { revisionHistoryLimit: 0 });
     const names: string[] = [];
     for (const image of ['game:1', 'game:2', 'game:3']) {
@@ -92,27 +92,27 @@ describe('history', () => {
       names.push(updateRevision);
       if (image === 'game:2') await createPod(client, workload, 'history-aaaaa', updateRevision);
     }
-    // Stable is 1, a pod carries 2, the update is 3: all are live.
+    // All are live: 1 is the stable revision, a pod uses 2, and 3 is the update revision.
     expect(await namesOf('history')).toEqual(names);
-    // Stable becomes 3: nothing needs 1 any more.
+    // Once 3 is the stable revision, 1 is unused.
     await record(workload, names[2]);
     expect(await namesOf('history')).toEqual(names.slice(1));
   });
 
-  const refusals = [
+  const rejections = [
     ['forbidden', 403],
     ['invalid', 422],
     ['unavailable', 500],
   ] as const;
-  test.each(refusals)(
-    'one that may not be deleted stays and is told, the template is recorded: %s',
+  test.each(rejections)(
+    'records the template and a warning if an old revision cannot be deleted: %s',
     async (reason, status) => {
       const app = `kept-${status}`;
       const workload = await createWorkload(client, app, { revisionHistoryLimit: 0 });
       const { updateRevision: first } = await record(workload);
       await setImage(client, workload, 'game:2');
-      const refused = new ApiError('no deletes today', { reason, status, sent: true });
-      const ports = { ...server.ports, client: withMethods(client, { delete: () => Promise.reject(refused) }) };
+      const error = new ApiError('no deletes today', { reason, status, sent: true });
+      const ports = { ...server.ports, client: withMethods(client, { delete: () => Promise.reject(error) }) };
       const { updateRevision } = await record(workload, '', ports);
       expect(await namesOf(app)).toEqual([first, updateRevision]);
       const note = `Revision ${first} cannot be deleted: no deletes today.`;
@@ -121,15 +121,15 @@ describe('history', () => {
   );
 });
 
-describe('taking over', () => {
-  test('a revision as the existing operators write it stands for its template; nothing is written', async () => {
+describe('adoption', () => {
+  test('reuses a revision written by the BCS operators without modifying it', async () => {
     const workload = await createWorkload(client, 'theirs');
     const template = {
       $patch: 'replace',
       metadata: { creationTimestamp: null, labels: { app: 'theirs' } },
       spec: { containers: [{ name: 'game', image: 'game:1', resources: {} }] },
     };
-    const theirs = await client.create(controllerRevisions, {
+    const bcsRevision = await client.create(controllerRevisions, {
       apiVersion: 'apps/v1',
       kind: 'ControllerRevision',
       metadata: {
@@ -142,10 +142,10 @@ describe('taking over', () => {
       data: { spec: { template } },
     });
     expect((await record(workload)).updateRevision).toBe('theirs-7c5d');
-    expect(await revisionsOf(client, 'theirs')).toEqual([theirs]);
+    expect(await revisionsOf(client, 'theirs')).toEqual([bcsRevision]);
   });
 
-  test('revisions of a workload that was deleted with its pods left behind are adopted', async () => {
+  test('adopts the orphaned revisions of a deleted workload', async () => {
     const before = await createWorkload(client, 'orphans');
     const { updateRevision } = await record(before);
     const [revision] = await revisionsOf(client, 'orphans');
@@ -160,24 +160,24 @@ describe('taking over', () => {
   });
 });
 
-describe('the proof', () => {
+describe('dry-run validation', () => {
   test.each([
     [
       'a value that is not allowed',
       { containers: [{ name: 'game', image: 'game:1', imagePullPolicy: 'Sometimes' }] },
-      /^The API refuses spec\.template\.spec\.containers\[0\]\.imagePullPolicy: .*\.$/,
+      /^The API server rejected spec\.template\.spec\.containers\[0\]\.imagePullPolicy: .*\.$/,
     ],
     [
       'two wrong fields',
       { restartPolicy: 'Never ever', containers: [{ name: 'Game', image: 'game:1' }] },
-      /^The API refuses spec\.template\.spec\..*\(and \d+ more\)\.$/,
+      /^The API server rejected spec\.template\.spec\..*\(and \d+ more\)\.$/,
     ],
     [
       'a wrong type',
       { containers: [{ name: 'game', image: 'game:1', ports: [{ containerPort: 'http' }] }] },
-      /^The API refuses spec\.template: .*containerPort.*\.$/,
+      /^The API server rejected spec\.template: .*containerPort.*\.$/,
     ],
-  ])('%s is one sentence with the path, the revision is recorded, and no pod exists', async (name, spec, want) => {
+  ])('reports %s with the field path, records the revision and creates no pod', async (name, spec, want) => {
     const app = name.replaceAll(' ', '-');
     const template = { metadata: { labels: { app } }, spec };
     const workload = await createWorkload(client, app, { template });
@@ -187,14 +187,14 @@ describe('the proof', () => {
     expect((await client.list(pods, { namespace: NAMESPACE, labelSelector: `app=${app}` })).items).toEqual([]);
   });
 
-  test('a good template leaves no pod behind', async () => {
+  test('accepts a valid template and creates no pod', async () => {
     const workload = await createWorkload(client, 'good', { template: makeTemplate('good', 'game:1') });
     expect(await record(workload)).not.toHaveProperty('invalid');
     expect((await client.list(pods, { namespace: NAMESPACE, labelSelector: 'app=good' })).items).toEqual([]);
   });
 });
 
-test('another object of the name, or none: nothing is recorded', async () => {
+test('records nothing if the workload is missing or has a different uid', async () => {
   const workload = await createWorkload(client, 'other');
   const foreign = { ...workload, metadata: { ...workload.metadata, uid: 'another' } };
   expect(await record(foreign)).toEqual({ updateRevision: '', written: {} });

@@ -1,4 +1,4 @@
-/** The HookRun of a canary step, and the closing summary, against the real apiserver. */
+/** Tests canary step HookRuns and the rollout summary against a real API server. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { closeRollout } from '../../../activities/rollout/close.ts';
 import { cancelStepHookRun, createStepHookRun } from '../../../activities/rollout/step-hooks.ts';
@@ -39,7 +39,7 @@ async function createTemplate(name: string, spec: HookTemplateSpec): Promise<voi
   await client.create(hookTemplates, { apiVersion: API_VERSION, kind: 'HookTemplate', metadata, spec });
 }
 
-/** A workload whose second step is the hook. */
+/** Creates a workload whose second canary step is `hook`. */
 async function createCanary(name: string, hook: HookStep): Promise<GameDeployment> {
   return await createWorkload(client, name, { updateStrategy: { canary: { steps: [{ partition: 1 }, { hook }] } } });
 }
@@ -66,12 +66,12 @@ async function setPhase(name: string, phase: HookPhase): Promise<void> {
   await client.replaceStatus(hookRuns, { ...run, status: { phase, message: `It is ${phase}.` } });
 }
 
-describe('a run is created', () => {
-  test('with its arguments, labels and owner; the same request finds it again', async () => {
+describe('creating a HookRun', () => {
+  test('sets arguments, labels and owner, and returns the same HookRun on a retry', async () => {
     const workload = await createCanary('lobby', goodStep);
     const request = requestFor(workload);
-    const answer = await create(request);
-    expect(answer).toEqual({ hookRun: 'canary-lobby-rev-1-good' });
+    const response = await create(request);
+    expect(response).toEqual({ hookRun: 'canary-lobby-rev-1-good' });
     const run = await client.get(hookRuns, { namespace: NAMESPACE, name: 'canary-lobby-rev-1-good' });
     expect(run.metadata).toMatchObject({
       labels: { 'hookrun-type': 'canary-step', 'workload-revision': 'lobby-rev', 'canary-step-index': '1' },
@@ -79,10 +79,10 @@ describe('a run is created', () => {
     });
     expect(run.spec.args).toEqual([{ name: 'map', value: 'sea' }]);
     await setPhase(run.metadata.name, 'Failed');
-    expect(await create(request)).toEqual({ ...answer, phase: 'Failed', message: 'It is Failed.' });
+    expect(await create(request)).toEqual({ ...response, phase: 'Failed', message: 'It is Failed.' });
   });
 
-  test('row 114: beside one that ended for an earlier rollout, under the next name', async () => {
+  test('adds a name suffix if a finished HookRun of an earlier rollout exists', async () => {
     const workload = await createCanary('later', goodStep);
     await create(requestFor(workload));
     await setPhase('canary-later-rev-1-good', 'Successful');
@@ -90,22 +90,22 @@ describe('a run is created', () => {
     expect(await create(requestFor(workload, { number: 2 }))).toEqual({ hookRun: 'canary-later-rev-1-good.1' });
   });
 
-  test('row 114: but one that still runs the very same checks is used', async () => {
+  test('reuses an identical HookRun that is still running', async () => {
     const workload = await createCanary('running', goodStep);
     await create(requestFor(workload));
     expect(await create(requestFor(workload, { number: 2 }))).toEqual({ hookRun: 'canary-running-rev-1-good' });
   });
 
-  test('decision 35: arguments that the template does not declare are left out and named', async () => {
+  test('ignores arguments that the template does not declare, with a warning', async () => {
     const args = [...(goodStep.args ?? []), { name: 'token', value: 'secret' }];
     await create(requestFor(await createCanary('dropped', { ...goodStep, args })));
     expect(server.notes).toMatchObject([
-      { type: 'Warning', note: 'HookTemplate good does not declare token: left out.' },
+      { type: 'Warning', note: 'HookTemplate good does not declare token: ignored.' },
     ]);
   });
 });
 
-describe('a run is not created', () => {
+describe('failing to create a HookRun', () => {
   const path = 'spec\\.updateStrategy\\.canary\\.steps\\[1\\]\\.hook';
 
   test.each<[string, HookTemplateSpec | null, string, RegExp]>([
@@ -133,10 +133,10 @@ describe('a run is not created', () => {
       'NotImplemented',
       new RegExp(`^${path}\\.templateName names HookTemplate provider-later, .*provider\\.exec.*\\.$`),
     ],
-  ])('%s: one sentence with the path', async (name, template, reason, message) => {
+  ])('%s: returns a message with the field path', async (name, template, reason, message) => {
     if (template !== null) await createTemplate(name, template);
-    const answer = await create(requestFor(await createCanary(name, { templateName: name })));
-    expect(answer).toEqual({ blocked: reason, message: expect.stringMatching(message) });
+    const response = await create(requestFor(await createCanary(name, { templateName: name })));
+    expect(response).toEqual({ blocked: reason, message: expect.stringMatching(message) });
     const { items } = await client.list(hookRuns, {
       namespace: NAMESPACE,
       labelSelector: `workload-revision=${name}-rev`,
@@ -144,14 +144,14 @@ describe('a run is not created', () => {
     expect(items).toEqual([]);
   });
 
-  test('steps that were edited: tried again until the rollout has heard of it, then told', async () => {
+  test('retries while the rollout has outdated steps, then returns StepsChanged', async () => {
     const workload = await createCanary('edited', goodStep);
     const request = requestFor(workload, { stepsHash: 'before' });
-    await expect(create(request)).rejects.toThrow('has not heard of it yet');
+    await expect(create(request)).rejects.toThrow('has not received the change yet');
     expect(await create(request, 4)).toMatchObject({ blocked: 'StepsChanged' });
   });
 
-  test('another object of the name', async () => {
+  test('returns WorkloadGone if the workload is missing or has a different uid', async () => {
     const workload = await createCanary('foreign', goodStep);
     expect(await create(requestFor(workload, { uid: 'other' }))).toMatchObject({ blocked: 'WorkloadGone' });
     await client.delete(gameDeployments, workload.metadata);
@@ -159,10 +159,10 @@ describe('a run is not created', () => {
   });
 });
 
-describe('cancelling', () => {
+describe('canceling a HookRun', () => {
   const cancel = (hookRun: string) => cancelStepHookRun(server.ports, { namespace: NAMESPACE, hookRun }, makeAttempt());
 
-  test('terminates a run; one that ended or is gone is left alone', async () => {
+  test('terminates a running HookRun and ignores a finished or missing one', async () => {
     await create(requestFor(await createCanary('cancelled', goodStep)));
     const name = 'canary-cancelled-rev-1-good';
     await cancel(name);
@@ -176,7 +176,7 @@ describe('cancelling', () => {
   });
 });
 
-describe('the closing summary', () => {
+describe('the rollout summary', () => {
   const result = (toRevision: string) => ({
     outcome: 'Completed' as const,
     number: 1,
@@ -187,7 +187,7 @@ describe('the closing summary', () => {
     steps: [{ step: 0, what: 'partition 1', startedAt: '2026-11-30T06:00:00Z', outcome: 'done' as const }],
   });
 
-  test('stands on the revision of its own workload only', async () => {
+  test('is written only to a revision that the workload owns', async () => {
     const workload = await createWorkload(client, 'closed');
     const key = { kind: 'GameDeployment' as const, namespace: NAMESPACE, name: 'closed' };
     for (const [name, ownerReferences] of [

@@ -1,4 +1,4 @@
-/** GameDeployments as the tests of activities create them, and what belongs to them. */
+/** Helpers that create GameDeployments and their dependents for the activity tests. */
 import { API_VERSION } from '../../../crds/api.ts';
 import type { GameDeployment, GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { ControllerRevision, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
@@ -32,7 +32,7 @@ export async function setImage(client: KubernetesClient, workload: GameDeploymen
   await client.patch(gameDeployments, workload.metadata, mergePatch({}, { spec: { template } }));
 }
 
-/** All revisions that the workload's labels find, lowest number first. */
+/** Lists the revisions labeled with `app`, lowest number first. */
 export async function revisionsOf(client: KubernetesClient, app: string): Promise<ControllerRevision[]> {
   const { items } = await client.list(controllerRevisions, { namespace: NAMESPACE, labelSelector: `app=${app}` });
   return items.sort((left, right) => left.revision - right.revision);
@@ -43,7 +43,7 @@ export function ownerOf({ metadata }: GameDeployment) {
   return { apiVersion: API_VERSION, kind: 'GameDeployment', name, uid, controller: true, blockOwnerDeletion: true };
 }
 
-/** A pod of the workload at a revision; nothing runs it. */
+/** Creates a pod of the workload at `revision`. No kubelet runs it. */
 export async function createPod(
   client: KubernetesClient,
   workload: GameDeployment,

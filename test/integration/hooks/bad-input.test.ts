@@ -1,4 +1,7 @@
-/** Whatever a HookRun says or a server does wrong is one sentence and the right phase, tells no Secret, and concerns no other run. */
+/**
+ * An invalid HookRun or a misbehaving server must produce the right phase and a clear message, without leaking Secrets
+ * or affecting other HookRuns.
+ */
 
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -12,69 +15,71 @@ import { type HookRunHandle, HookScene } from './fixture.ts';
 import { textsIn } from './history-text.ts';
 
 const TOKEN = 'hunter2-hunter2';
-/** A question each tenth of a second is late by no more than this, on a machine that has other things to do, too. */
-const LATE_MS = 3_000;
+/** The longest acceptable gap between polls at a 100 ms interval, with slack for a busy machine. */
+const MAX_POLL_GAP_MS = 3_000;
 
-let scene: HookScene;
+let fixture: HookScene;
 let servers: BadServers;
 
 beforeAll(async () => {
-  [scene, servers] = await Promise.all([HookScene.open(), BadServers.open()]);
-  await scene.kubectl('create', 'secret', 'generic', 'game', `--from-literal=token=${TOKEN}`);
+  [fixture, servers] = await Promise.all([HookScene.open(), BadServers.open()]);
+  await fixture.kubectl('create', 'secret', 'generic', 'game', `--from-literal=token=${TOKEN}`);
 });
 
 afterAll(async () => {
   await servers.close();
-  await scene.close();
+  await fixture.close();
 });
 
 const token = { name: 'game', key: 'token' };
-/** Only whom it is about is late: a busy machine may take a second for any other answer. */
-const timeoutFor = ({ clause }: BadWay) => ({ timeoutSeconds: clause === 'no answer within 1 s' ? 1 : 20 });
+/** Only the timeout cases get a short timeout, because any response can take a second on a busy machine. */
+const timeoutFor = ({ clause }: BadWay) => ({ timeoutSeconds: clause === 'no response within 1 s' ? 1 : 20 });
 const tlsFor = ({ name }: BadWay) => (name === 'with an expired certificate' ? { tls: { ca: BAD_AUTHORITY } } : {});
 
-/** Each provider that asks a server, told to ask this one; and how it begins to tell what went wrong. */
-const ASKING: {
+/** The providers that send HTTP requests. */
+const HTTP_PROVIDERS: {
   provider: string;
-  ask: (origin: string, way: BadWay) => MetricProvider;
-  start: (origin: string) => string;
+  build: (origin: string, fault: BadWay) => MetricProvider;
+  errorPrefix: (origin: string) => string;
 }[] = [
   {
     provider: 'web',
-    ask: (url, way) => {
+    build: (url, fault) => {
       const headers = [{ key: 'X-Token', valueFrom: { secretKeyRef: token } }];
-      return { web: { url, headers, jsonPath: '{$.age}', ...timeoutFor(way), ...tlsFor(way) } };
+      return { web: { url, headers, jsonPath: '{$.age}', ...timeoutFor(fault), ...tlsFor(fault) } };
     },
-    start: (origin) => `provider.web.url: GET ${origin}/: `,
+    errorPrefix: (origin) => `provider.web.url: GET ${origin}/: `,
   },
   {
     provider: 'prometheus',
-    ask: (address, way) => {
-      const asked = { query: 'up', bearerTokenSecret: token, ...timeoutFor(way) };
-      return { prometheus: { address, ...asked, ...tlsFor(way) } };
+    build: (address, fault) => {
+      const fields = { query: 'up', bearerTokenSecret: token, ...timeoutFor(fault) };
+      return { prometheus: { address, ...fields, ...tlsFor(fault) } };
     },
-    start: (origin) => `provider.prometheus.address: POST ${origin}/api/v1/query: `,
+    errorPrefix: (origin) => `provider.prometheus.address: POST ${origin}/api/v1/query: `,
   },
 ];
 
-const CASES = ASKING.flatMap((asking) => BAD_WAYS.map((way) => ({ ...asking, way })));
-const runNameOf = ({ provider, way }: (typeof CASES)[number]) =>
-  `${provider}-${way.name.replaceAll(' ', '-').toLowerCase()}`;
+const CASES = HTTP_PROVIDERS.flatMap((provider) => BAD_WAYS.map((fault) => ({ ...provider, fault })));
+const runNameOf = ({ provider, fault }: (typeof CASES)[number]) =>
+  `${provider}-${fault.name.replaceAll(' ', '-').toLowerCase()}`;
 
-/** A run that is asked all the time and is never satisfied; `maxGapMs` is the longest that it was not asked since `restart`. */
-class Beside {
+/**
+ * A HookRun that polls a healthy server forever. `maxGapMs` returns the longest gap between its requests since `start`.
+ */
+class BackgroundPoll {
   readonly #times: number[] = [];
   #startedAt = 0;
 
   constructor() {
-    scene.target.answer('/beside', () => {
+    fixture.target.answer('/background', () => {
       this.#times.push(performance.now());
       return { value: 12 };
     });
   }
 
   async start(): Promise<HookRunHandle> {
-    const provider = { web: { url: `${scene.target.origin}/beside`, jsonPath: '{$.age}' } };
+    const provider = { web: { url: `${fixture.target.origin}/background`, jsonPath: '{$.age}' } };
     const metric = {
       name: 'm',
       interval: '100ms',
@@ -82,8 +87,8 @@ class Beside {
       successCondition: 'asInt(result) == 0',
       provider,
     };
-    const handle = await scene.start('beside', { metrics: [metric] });
-    await eventually('it is asked', () => this.#times.length > 3);
+    const handle = await fixture.start('background', { metrics: [metric] });
+    await eventually('polling has started', () => this.#times.length > 3);
     this.#startedAt = performance.now();
     return handle;
   }
@@ -94,56 +99,59 @@ class Beside {
   }
 }
 
-describe('a server that does wrong', () => {
+describe('a misbehaving server', () => {
   const ended = new Map<string, HookRun>();
-  let told: string[];
-  let beside: { maxGapMs: number; errors: number };
+  let outputs: string[];
+  let background: { maxGapMs: number; errors: number };
 
   beforeAll(async () => {
-    const good = new Beside();
+    const good = new BackgroundPoll();
     const goodHandle = await good.start();
     const handles = await Promise.all(
-      CASES.map((each) => {
-        const provider = each.ask(servers.originOf(each.way), each.way);
-        return scene.start(runNameOf(each), { metrics: [{ name: 'm', provider, consecutiveErrorLimit: 0 }] });
+      CASES.map((testCase) => {
+        const provider = testCase.build(servers.originOf(testCase.fault), testCase.fault);
+        return fixture.start(runNameOf(testCase), { metrics: [{ name: 'm', provider, consecutiveErrorLimit: 0 }] });
       }),
     );
     await Promise.all(handles.map((handle) => handle.result()));
-    const { status } = await scene.read('beside');
-    beside = { maxGapMs: good.maxGapMs(), errors: status?.metricResults?.[0]?.error ?? 0 };
-    for (const each of CASES) ended.set(runNameOf(each), await scene.read(runNameOf(each)));
-    const events = await eventually('all events are there', () => scene.kubectl('get', 'events', '-o', 'yaml'), {
-      until: (text) => CASES.every((each) => text.includes(`name: ${runNameOf(each)}\n`)),
+    const { status } = await fixture.read('background');
+    background = { maxGapMs: good.maxGapMs(), errors: status?.metricResults?.[0]?.error ?? 0 };
+    for (const testCase of CASES) ended.set(runNameOf(testCase), await fixture.read(runNameOf(testCase)));
+    const events = await eventually('all events are recorded', () => fixture.kubectl('get', 'events', '-o', 'yaml'), {
+      until: (text) => CASES.every((testCase) => text.includes(`name: ${runNameOf(testCase)}\n`)),
     });
     const histories = await Promise.all(handles.map(async (handle) => textsIn(await handle.fetchHistory())));
-    told = [JSON.stringify([...ended.values()]), events, ...histories, scene.workerOutput.join('')];
+    outputs = [JSON.stringify([...ended.values()]), events, ...histories, fixture.workerOutput.join('')];
     await goodHandle.terminate();
   });
 
-  test.each(CASES.map((each) => [`${each.provider}: ${each.way.name}`, each] as const))('%s', (_title, each) => {
-    const { phase, message, metricResults } = ended.get(runNameOf(each))?.status ?? {};
-    expect(phase).toBe('Error');
-    const sentence = metricResults?.[0]?.measurements?.[0]?.message ?? '';
-    expect(sentence.startsWith(each.start(servers.originOf(each.way)))).toBe(true);
-    expect(sentence).toContain(each.way.clause);
-    expect(message).toBe(`metric m could not be measured: ${sentence}`);
-  });
+  test.each(CASES.map((testCase) => [`${testCase.provider}: ${testCase.fault.name}`, testCase] as const))(
+    '%s',
+    (_title, testCase) => {
+      const { phase, message, metricResults } = ended.get(runNameOf(testCase))?.status ?? {};
+      expect(phase).toBe('Error');
+      const measurementMessage = metricResults?.[0]?.measurements?.[0]?.message ?? '';
+      expect(measurementMessage.startsWith(testCase.errorPrefix(servers.originOf(testCase.fault)))).toBe(true);
+      expect(measurementMessage).toContain(testCase.fault.clause);
+      expect(message).toBe(`metric m could not be measured: ${measurementMessage}`);
+    },
+  );
 
-  test('tells nobody the token that it was sent', () => {
+  test('cannot leak the token by echoing it', () => {
     expect(servers.received.filter((sent) => sent === TOKEN).length).toBeGreaterThan(10);
-    for (const text of told) for (const form of [TOKEN, btoa(TOKEN)]) expect(text).not.toContain(form);
+    for (const text of outputs) for (const form of [TOKEN, btoa(TOKEN)]) expect(text).not.toContain(form);
   });
 
-  test('keeps no other run from being asked', () => {
-    expect(beside.errors).toBe(0);
-    expect(beside.maxGapMs).toBeLessThan(LATE_MS);
+  test('does not delay other HookRuns', () => {
+    expect(background.errors).toBe(0);
+    expect(background.maxGapMs).toBeLessThan(MAX_POLL_GAP_MS);
   });
 });
 
-describe('nonsense in the spec', () => {
-  const web = (fields: object): MetricProvider => ({ web: { url: `${scene.target.origin}/nonsense`, ...fields } });
+describe('an invalid spec', () => {
+  const web = (fields: object): MetricProvider => ({ web: { url: `${fixture.target.origin}/invalid`, ...fields } });
   const prometheus = (fields: object): MetricProvider => ({
-    prometheus: { address: scene.target.origin, query: 'up', ...fields },
+    prometheus: { address: fixture.target.origin, query: 'up', ...fields },
   });
   const METRIC = 'spec.metrics[0]';
   const PROVIDER = `${METRIC}.provider`;
@@ -157,7 +165,7 @@ describe('nonsense in the spec', () => {
     [
       'a pattern',
       () => ({ metric: { failureCondition: 'result matches "("' } }),
-      `${METRIC}.failureCondition: The pattern: a ( is not closed (column 16).`,
+      `${METRIC}.failureCondition: The pattern: missing closing ) (column 16).`,
     ],
     [
       'a JSONPath',
@@ -179,29 +187,30 @@ describe('nonsense in the spec', () => {
       () => ({ metric: { provider: prometheus({ query: 'up{job="{{ args.job }}"}' }) } }),
       `${PROVIDER}.prometheus.query: The argument job has no value.`,
     ],
-    // Free text at apply: what an older CRD let in as a HookTemplate must become a run that says what is wrong.
+    // The CRD accepts any string here, so that a HookTemplate admitted by an older CRD still yields a HookRun that
+    // reports the error.
     ['a policy', () => ({ policy: 'Random' }), 'spec.policy: The policy must be Parallel or Ordered.'],
-  ])('%s: Error with the path of the field, and nobody is asked', async (title, nonsense, message) => {
-    const name = `nonsense-${title.replaceAll(' ', '-').toLowerCase()}`;
-    const { metric, ...fields } = nonsense();
-    const handle = await scene.start(name, { metrics: [{ name: 'm', provider: web({}), ...metric }], ...fields });
+  ])('%s: ends in Error with the field path and sends no request', async (title, buildSpec, message) => {
+    const name = `invalid-${title.replaceAll(' ', '-').toLowerCase()}`;
+    const { metric, ...fields } = buildSpec();
+    const handle = await fixture.start(name, { metrics: [{ name: 'm', provider: web({}), ...metric }], ...fields });
     expect(await handle.result()).toMatchObject({ phase: 'Error', message });
-    expect((await scene.read(name)).status).toMatchObject({ phase: 'Error', message });
-    expect(scene.target.asked('/nonsense')).toBe(0);
+    expect((await fixture.read(name)).status).toMatchObject({ phase: 'Error', message });
+    expect(fixture.target.asked('/invalid')).toBe(0);
   });
 });
 
-test('what is no text, in an answer, is told as far as it is one', async () => {
+test('replaces a lone surrogate in a response with U+FFFD', async () => {
   const server = createServer((_request, response) => {
     response.writeHead(400).end('{"status":"error","errorType":"bad","error":"half of \\ud83d and no more"}');
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const provider = { prometheus: { address, query: 'up' } };
-  const handle = await scene.start('half-a-sign', { metrics: [{ name: 'm', interval: '1h', provider }] });
+  const handle = await fixture.start('lone-surrogate', { metrics: [{ name: 'm', interval: '1h', provider }] });
   const described = await eventually(
-    'the pending activity says what it waits for',
-    () => scene.temporal('workflow', 'describe', '-w', handle.workflowId),
+    'the pending activity shows the next measurement time',
+    () => fixture.temporal('workflow', 'describe', '-w', handle.workflowId),
     { until: (text) => text.includes('the next is at') },
   );
   expect(described).toContain('bad; half of \ufffd and no more');

@@ -1,4 +1,4 @@
-/** Servers that do everything wrong that a hook may meet, and say back the token that they were sent wherever they can. */
+/** Servers that misbehave in the ways a hook can encounter. They echo the request's token wherever possible. */
 import {
   createServer as createHttpServer,
   type IncomingMessage,
@@ -9,63 +9,63 @@ import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
 import { makeCertificate } from '../../support/certificates.ts';
 
-/** What one server does, and the clause in which a hook tells of it. */
+/** One way for a server to misbehave, and the error text that the hook should report. */
 export interface BadWay {
   name: string;
   clause: string;
-  serve: (answer: RequestListener) => Server;
-  /** It listens no more when it is asked. */
+  serve: (respond: RequestListener) => Server;
+  /** The server stops listening before the first request. */
   isGone?: boolean;
   answer?: (response: ServerResponse, token: string) => void;
 }
 
-const http = (answer: RequestListener): Server => createHttpServer(answer);
+const http = (respond: RequestListener): Server => createHttpServer(respond);
 const authority = makeCertificate({ name: 'bad authority' });
 
-/** By HTTP, in the body or the head of an answer. */
-const answering = (name: string, clause: string, answer: BadWay['answer']): BadWay => ({
+/** Builds a fault in the headers or body of a plain HTTP response. */
+const responseFault = (name: string, errorText: string, respond: BadWay['answer']): BadWay => ({
   name,
-  clause,
+  clause: errorText,
   serve: http,
-  answer,
+  answer: respond,
 });
 
-const ANSWERS: BadWay[] = [
-  answering('slow', 'no answer within 1 s', () => {}),
-  answering('endless', 'no answer within 1 s', (response, token) => {
+const RESPONSE_FAULTS: BadWay[] = [
+  responseFault('slow', 'no response within 1 s', () => {}),
+  responseFault('endless', 'no response within 1 s', (response, token) => {
     const timer = setInterval(() => response.write(`${token} `), 5);
     response.on('close', () => clearInterval(timer));
   }),
-  answering('huge', 'the answer is larger than 1048576 bytes', (response, token) => {
+  responseFault('huge', 'the response is larger than 1048576 bytes', (response, token) => {
     response.end(`{"age":"${token.repeat(200_000)}"}`);
   }),
-  answering('flooding', 'the answer is larger than 1048576 bytes', (response, token) => {
+  responseFault('flooding', 'the response is larger than 1048576 bytes', (response, token) => {
     const chunk = Buffer.alloc(65_536, token);
-    const pour = () => {
+    const flood = () => {
       while (!response.destroyed && response.write(chunk));
-      if (!response.destroyed) response.once('drain', pour);
+      if (!response.destroyed) response.once('drain', flood);
     };
-    pour();
+    flood();
   }),
-  answering('half', 'the connection was closed before the answer was complete', (response, token) => {
+  responseFault('truncated', 'the connection was closed before the response was complete', (response, token) => {
     response.writeHead(200, { 'content-length': 1_000 }).write(token);
     response.socket?.destroy();
   }),
-  answering('unwilling', 'HTTP status 503', (response, token) => response.writeHead(503, token).end(token)),
-  answering('leading away', 'a redirect', (response, token) => {
-    response.writeHead(302, { location: `http://127.0.0.2:1/${token}` }).end();
+  responseFault('unavailable', 'HTTP status 503', (response, token) => response.writeHead(503, token).end(token)),
+  responseFault('redirecting', 'a redirect', (response, token) => {
+    response.writeHead(302, { location: `http://localhost:${response.socket?.localPort}/${token}` }).end();
   }),
-  answering('of another type', '(text/html; charset=***)', (response, token) => {
+  responseFault('with the wrong content type', '(text/html; charset=***)', (response, token) => {
     response.setHeader('content-type', `text/html; charset=${token}`).end(`<html>${token}</html>`);
   }),
-  answering('without a type', '(no content type)', (response, token) => response.end(token)),
+  responseFault('without a content type', '(no content type)', (response, token) => response.end(token)),
 ];
 
-const OTHERS: BadWay[] = [
-  { name: 'that is gone', clause: 'the connection is refused', serve: http, isGone: true },
+const CONNECTION_FAULTS: BadWay[] = [
+  { name: 'not listening', clause: 'the connection is refused', serve: http, isGone: true },
   {
-    name: 'no HTTP',
-    clause: 'the answer is not HTTP',
+    name: 'not HTTP',
+    clause: 'the response is not HTTP',
     serve: () =>
       createTcpServer((socket) =>
         socket
@@ -77,53 +77,53 @@ const OTHERS: BadWay[] = [
   {
     name: 'with an expired certificate',
     clause: 'the certificate has expired',
-    serve: (answer) =>
+    serve: (respond) =>
       createHttpsServer(
         makeCertificate({ name: 'old', issuer: authority, notAfter: new Date(Date.now() - 60_000) }),
-        answer,
+        respond,
       ),
   },
   {
-    name: 'with a certificate of nobody known',
+    name: 'with an untrusted certificate',
     clause: 'the certificate is not trusted',
-    serve: (answer) => createHttpsServer(makeCertificate({ name: 'unknown' }), answer),
+    serve: (respond) => createHttpsServer(makeCertificate({ name: 'unknown' }), respond),
   },
 ];
 
-export const BAD_WAYS: readonly BadWay[] = [...ANSWERS, ...OTHERS];
+export const BAD_WAYS: readonly BadWay[] = [...RESPONSE_FAULTS, ...CONNECTION_FAULTS];
 
-/** For what speaks TLS: of the one that is trusted all but the time is right. */
+/** The CA of the expired certificate. Trusting it makes expiry the only TLS error. */
 export const BAD_AUTHORITY = authority.cert;
 
-/** All of them, listening. */
+/** Runs one server per fault. */
 export class BadServers {
   readonly #servers = new Map<BadWay, Server>();
   readonly #ports = new Map<BadWay, number>();
-  /** What was sent as `x-token` or `authorization`, in the order of arrival. */
+  /** Tokens received in `x-token` or `authorization`, in order of arrival. */
   readonly received: string[] = [];
 
   static async open(): Promise<BadServers> {
     const servers = new BadServers();
-    await Promise.all(BAD_WAYS.map((way) => servers.#start(way)));
+    await Promise.all(BAD_WAYS.map((fault) => servers.#start(fault)));
     return servers;
   }
 
-  async #start(way: BadWay): Promise<void> {
-    const server = way.serve((request, response) => {
-      const token = tokenIn(request);
+  async #start(fault: BadWay): Promise<void> {
+    const server = fault.serve((request, response) => {
+      const token = getToken(request);
       this.received.push(token);
       response.on('error', () => {});
-      way.answer?.(response, token);
+      fault.answer?.(response, token);
     });
     server.on('error', () => {});
-    this.#servers.set(way, server);
+    this.#servers.set(fault, server);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    this.#ports.set(way, (server.address() as AddressInfo).port);
-    if (way.isGone) await new Promise((resolve) => server.close(resolve));
+    this.#ports.set(fault, (server.address() as AddressInfo).port);
+    if (fault.isGone) await new Promise((resolve) => server.close(resolve));
   }
 
-  originOf(way: BadWay): string {
-    return `${way.clause.includes('certificate') ? 'https' : 'http'}://127.0.0.1:${this.#ports.get(way)}`;
+  originOf(fault: BadWay): string {
+    return `${fault.clause.includes('certificate') ? 'https' : 'http'}://127.0.0.1:${this.#ports.get(fault)}`;
   }
 
   async close(): Promise<void> {
@@ -134,5 +134,5 @@ export class BadServers {
   }
 }
 
-const tokenIn = ({ headers }: IncomingMessage): string =>
+const getToken = ({ headers }: IncomingMessage): string =>
   String(headers['x-token'] ?? headers.authorization?.replace('Bearer ', ''));

@@ -1,4 +1,4 @@
-/** Real API server, real Temporal, a real HTTP server to ask, and hook workers that can be killed. */
+/** A real API server, Temporal server and HTTP hook target, with a hook worker that tests can kill. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { resolve } from 'node:path';
@@ -20,10 +20,10 @@ import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
 import { HookTarget } from './hook-target.ts';
-import type { rolloutDouble } from './rollout-double.ts';
+import { rolloutDouble } from './rollout-double.ts';
 
 const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
-const ENTRY = fileURLToPath(new URL('rollout-double.ts', import.meta.url));
+const ENTRY = fileURLToPath(new URL('./rollout-double.ts', import.meta.url));
 const WORKER = fileURLToPath(new URL('hook-worker.ts', import.meta.url));
 const HOOK_RUNS = '/apis/tkex.tencent.com/v1alpha1/namespaces/default/hookruns';
 const execute = promisify(execFile);
@@ -39,7 +39,7 @@ export class HookScene {
   readonly #bundle: WorkflowBundleWithSourceMap;
   readonly #worker: Worker;
   readonly #running: Promise<void>;
-  /** What the hook workers wrote. */
+  /** The stdout and stderr of the hook workers. */
   readonly workerOutput: string[] = [];
   #hookWorker: ChildProcess | undefined;
 
@@ -78,11 +78,11 @@ export class HookScene {
       ...{ workflowBundle: bundle, taskQueue: WORKFLOW_QUEUE },
     });
     const client = new Client({ connection, identity: TEST_IDENTITY });
-    const scene = new HookScene({ stack, target, client, connections: [connection, native], bundle, worker });
-    await scene.kubectl('apply', '-f', GENERATED);
-    await scene.kubectl('wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
-    await scene.startHookWorker();
-    return scene;
+    const fixture = new HookScene({ stack, target, client, connections: [connection, native], bundle, worker });
+    await fixture.kubectl('apply', '-f', GENERATED);
+    await fixture.kubectl('wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
+    await fixture.startHookWorker();
+    return fixture;
   }
 
   async close(): Promise<void> {
@@ -122,7 +122,7 @@ export class HookScene {
     await once(child, 'exit');
   }
 
-  /** Creates the object as the engine would and rings its bell as a watcher would. */
+  /** Creates a HookRun and starts its workflow, as the controller would. */
   async start(
     name: string,
     spec: HookRunSpec,
@@ -144,7 +144,7 @@ export class HookScene {
     if (status !== 201) throw new Error(`HookRun ${name} was not created: ${status} ${JSON.stringify(body)}`);
   }
 
-  /** Signal-with-start, as a watcher does it. */
+  /** Sends a reconcile request with signal-with-start, as a watcher does. */
   async ring(
     name: string,
     reason: string,
@@ -167,17 +167,17 @@ export class HookScene {
     return body as HookRun;
   }
 
-  /** Waits until the object's status is as asked. */
-  seen(name: string, what: string, until: (run: HookRun) => boolean): Promise<HookRun> {
-    return eventually(`HookRun ${name} ${what}`, () => this.read(name), { until, timeoutMs: 60_000 });
+  /** Waits until the HookRun satisfies `until`. */
+  seen(name: string, description: string, until: (run: HookRun) => boolean): Promise<HookRun> {
+    return eventually(`HookRun ${name} ${description}`, () => this.read(name), { until, timeoutMs: 60_000 });
   }
 
   async startRollout(): Promise<WorkflowHandle<typeof rolloutDouble>> {
     const workflowId = rolloutId({ kind: 'GameDeployment', namespace: 'default', name: 'lobby' });
-    return this.client.workflow.start<typeof rolloutDouble>('rolloutDouble', { workflowId, taskQueue: WORKFLOW_QUEUE });
+    return this.client.workflow.start(rolloutDouble, { workflowId, taskQueue: WORKFLOW_QUEUE });
   }
 
-  /** The run and all in which it went on: ids, the first one first. */
+  /** Returns the run ids of the continue-as-new chain, oldest first. */
   async runIdsOf({ workflowId, signaledRunId }: RungHookRun): Promise<string[]> {
     const ids: string[] = [];
     for (let runId: string | undefined = signaledRunId; runId; ) {
@@ -188,7 +188,9 @@ export class HookScene {
     return ids;
   }
 
-  /** Replays a run with the code that made it, keeps its history where asked, and answers how many events it has. */
+  /**
+   * Replays a run against the current code and returns its event count. Saves the history if EXPORT_HISTORIES is set.
+   */
   async replay({ workflowId }: HookRunHandle, runId?: string): Promise<number> {
     const history = await this.client.workflow.getHandle(workflowId, runId).fetchHistory();
     await Worker.runReplayHistory({ workflowBundle: this.#bundle }, history, workflowId);

@@ -1,4 +1,4 @@
-/** All text of a history, payloads decoded: where a Secret must not stand. */
+/** Returns all text in a workflow history, with payloads decoded, to search for leaked Secrets. */
 export function textsIn(value: unknown): string {
   if (typeof value === 'string') return value;
   if (value instanceof Uint8Array) return Buffer.from(value).toString('utf8');

@@ -1,4 +1,4 @@
-/** What hooks ask in the tests: an HTTP server whose answers a test sets per path, and that counts the questions. */
+/** An HTTP server for hooks to call. Tests set the response and count the requests for each path. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
@@ -6,15 +6,15 @@ export type Reply = { value: unknown } | { status: number };
 
 export class HookTarget {
   readonly #server: Server;
-  readonly #replies = new Map<string, (question: number) => Reply>();
-  readonly #questions = new Map<string, number>();
+  readonly #replies = new Map<string, (requestNumber: number) => Reply>();
+  readonly #requestCounts = new Map<string, number>();
 
   private constructor() {
     this.#server = createServer((request, response) => {
       const path = request.url ?? '/';
-      const question = this.asked(path) + 1;
-      this.#questions.set(path, question);
-      const reply = this.#replies.get(path)?.(question) ?? { status: 404 };
+      const requestNumber = this.asked(path) + 1;
+      this.#requestCounts.set(path, requestNumber);
+      const reply = this.#replies.get(path)?.(requestNumber) ?? { status: 404 };
       if ('status' in reply) response.writeHead(reply.status).end();
       else response.setHeader('content-type', 'application/json').end(JSON.stringify({ age: reply.value }));
     });
@@ -30,13 +30,13 @@ export class HookTarget {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** `reply` is given the number of the question, from 1. */
-  answer(path: string, reply: (question: number) => Reply): void {
+  /** Sets the response for `path`. Request numbers start at 1. */
+  answer(path: string, reply: (requestNumber: number) => Reply): void {
     this.#replies.set(path, reply);
   }
 
   asked(path: string): number {
-    return this.#questions.get(path) ?? 0;
+    return this.#requestCounts.get(path) ?? 0;
   }
 
   async close(): Promise<void> {

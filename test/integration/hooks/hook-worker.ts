@@ -1,4 +1,4 @@
-/** A worker for hook activities as a process of its own, so that a test can kill it. Configured by its environment. */
+/** Runs the hook activities in a separate process, so that a test can kill it. Configured by environment variables. */
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import { createHookActivities } from '../../../activities/hooks/activities.ts';
 import { createHookResources } from '../../../activities/hooks/resources.ts';

@@ -1,4 +1,4 @@
-/** Whole HookRuns whose check is a Job: a worker dies, a person terminates, another metric ends the run. */
+/** Tests HookRuns with a Job metric when a worker crashes, a user terminates the run, or another metric fails. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -10,13 +10,13 @@ interface Job {
   metadata: { name: string; uid: string; annotations?: Record<string, string> };
 }
 
-let scene: HookScene;
+let fixture: HookScene;
 
 beforeAll(async () => {
-  scene = await HookScene.open();
+  fixture = await HookScene.open();
 });
 
-afterAll(() => scene.close());
+afterAll(() => fixture.close());
 
 const migrate: Metric = {
   name: 'migrate',
@@ -24,58 +24,58 @@ const migrate: Metric = {
 };
 
 async function jobsOf(run: string): Promise<Job[]> {
-  const { body } = await scene.stack.api('GET', JOBS);
+  const { body } = await fixture.stack.api('GET', JOBS);
   return (body as { items: Job[] }).items.filter(({ metadata }) => metadata.name.startsWith(`${run}-`));
 }
 
-const jobOf = (run: string) =>
-  eventually(`the Job of ${run} is let go`, async () => {
+const waitForJob = (run: string) =>
+  eventually(`the Job of ${run} is unsuspended`, async () => {
     const [job] = await jobsOf(run);
     return job?.metadata.annotations?.['holdfast.dev/held'] === undefined ? job : undefined;
   });
 
-/** Nobody runs pods here: what the Job controller would report. */
+/** Marks the Job complete, because this fixture has no Job controller. */
 async function complete({ metadata }: Job): Promise<void> {
   const time = new Date().toISOString();
   const met = { status: 'True', lastProbeTime: time, lastTransitionTime: time };
   const conditions = ['SuccessCriteriaMet', 'Complete'].map((type) => ({ ...met, type }));
   const status = { succeeded: 1, startTime: time, completionTime: time, conditions };
-  const answer = await scene.stack.api('PATCH', `${JOBS}/${metadata.name}/status`, { status });
-  if (answer.status !== 200) throw new Error(JSON.stringify(answer.body));
+  const response = await fixture.stack.api('PATCH', `${JOBS}/${metadata.name}/status`, { status });
+  if (response.status !== 200) throw new Error(JSON.stringify(response.body));
 }
 
-const isWaited = (run: string) =>
-  scene.seen(
+const waitForJobInStatus = (run: string) =>
+  fixture.seen(
     run,
-    'waits for its Job',
-    ({ status }) => status?.message?.includes('metric migrate waits for Job') === true,
+    'is waiting for its Job',
+    ({ status }) => status?.message?.includes('metric migrate is waiting for Job') === true,
   );
 
-test('a worker is killed while a Job runs: the next one waits for the same Job', async () => {
-  const handle = await scene.start('killed-job', { metrics: [migrate] });
-  const job = await jobOf('killed-job');
-  await isWaited('killed-job');
-  await scene.endHookWorker('SIGKILL');
+test('waits for the same Job after a worker is killed', async () => {
+  const handle = await fixture.start('killed-job', { metrics: [migrate] });
+  const job = await waitForJob('killed-job');
+  await waitForJobInStatus('killed-job');
+  await fixture.endHookWorker('SIGKILL');
   await complete(job);
-  await scene.startHookWorker();
+  await fixture.startHookWorker();
   expect(await handle.result()).toMatchObject({ phase: 'Successful' });
   expect((await jobsOf('killed-job')).map(({ metadata }) => metadata.uid)).toEqual([job.metadata.uid]);
-  const { status } = await scene.read('killed-job');
+  const { status } = await fixture.read('killed-job');
   expect(status?.metricResults?.[0]).toMatchObject({
     phase: 'Successful',
     count: 1,
-    measurements: [{ phase: 'Successful', message: `no pod of Job ${job.metadata.name} is left to ask` }],
+    measurements: [{ phase: 'Successful', message: `Job ${job.metadata.name} has no pods left` }],
   });
 });
 
-test('a worker is killed and somebody deletes the Job meanwhile: it is not made again', async () => {
+test('does not recreate a Job that was deleted while the worker was down', async () => {
   const once = { ...migrate, consecutiveErrorLimit: 0 };
-  const handle = await scene.start('deleted-job', { metrics: [once] });
-  const job = await jobOf('deleted-job');
-  await isWaited('deleted-job');
-  await scene.endHookWorker('SIGKILL');
-  await scene.stack.api('DELETE', `${JOBS}/${job.metadata.name}?propagationPolicy=Background`);
-  await scene.startHookWorker();
+  const handle = await fixture.start('deleted-job', { metrics: [once] });
+  const job = await waitForJob('deleted-job');
+  await waitForJobInStatus('deleted-job');
+  await fixture.endHookWorker('SIGKILL');
+  await fixture.stack.api('DELETE', `${JOBS}/${job.metadata.name}?propagationPolicy=Background`);
+  await fixture.startHookWorker();
   expect(await handle.result()).toMatchObject({
     phase: 'Error',
     message: expect.stringContaining('was deleted before it'),
@@ -83,31 +83,31 @@ test('a worker is killed and somebody deletes the Job meanwhile: it is not made 
   expect(await jobsOf('deleted-job')).toEqual([]);
 });
 
-test('a run that is terminated ends its Job', async () => {
-  const handle = await scene.start('terminated-job', { metrics: [migrate] });
-  await jobOf('terminated-job');
-  await isWaited('terminated-job');
+test('deletes the Job when the HookRun is terminated', async () => {
+  const handle = await fixture.start('terminated-job', { metrics: [migrate] });
+  await waitForJob('terminated-job');
+  await waitForJobInStatus('terminated-job');
   const patch = '{"spec":{"terminate":true}}';
-  await scene.kubectl('patch', 'hookrun', 'terminated-job', '--type', 'merge', '-p', patch);
-  await scene.ring('terminated-job', 'changed');
+  await fixture.kubectl('patch', 'hookrun', 'terminated-job', '--type', 'merge', '-p', patch);
+  await fixture.ring('terminated-job', 'changed');
   expect(await handle.result()).toMatchObject({ phase: 'Terminated' });
   expect(await jobsOf('terminated-job')).toEqual([]);
-  expect((await scene.read('terminated-job')).status?.metricResults?.[0]).toMatchObject({ phase: 'Terminated' });
+  expect((await fixture.read('terminated-job')).status?.metricResults?.[0]).toMatchObject({ phase: 'Terminated' });
 });
 
-test('a poll beside a Job is not held up by it, and ends it when it fails', async () => {
-  scene.target.answer('/beside', (question) => ({ value: question < 4 ? 45 : 12 }));
-  const url = `${scene.target.origin}/beside`;
+test('polls another metric while the Job runs, and deletes the Job when that metric fails', async () => {
+  fixture.target.answer('/parallel', (requestNumber) => ({ value: requestNumber < 4 ? 45 : 12 }));
+  const url = `${fixture.target.origin}/parallel`;
   const poll: Metric = {
     ...{ name: 'players', interval: '500ms', failureLimit: 1, successCondition: 'asInt(result) > 30' },
     provider: { web: { url, jsonPath: '{$.age}' } },
   };
-  const handle = await scene.start('beside-job', { metrics: [migrate, poll] });
-  await jobOf('beside-job');
+  const handle = await fixture.start('parallel-job', { metrics: [migrate, poll] });
+  await waitForJob('parallel-job');
   expect(await handle.result()).toMatchObject({
     phase: 'Failed',
     message: expect.stringContaining('metric players failed'),
   });
-  expect(await jobsOf('beside-job')).toEqual([]);
-  expect(scene.target.asked('/beside')).toBe(5);
+  expect(await jobsOf('parallel-job')).toEqual([]);
+  expect(fixture.target.asked('/parallel')).toBe(5);
 });

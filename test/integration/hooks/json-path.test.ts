@@ -1,4 +1,4 @@
-/** JSONPath as kubectl itself finds it, on the same object. */
+/** Compares the JSONPath implementation with kubectl on the same object. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseJsonPath, readJsonPath } from '../../../core/hooks/json-path.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 afterAll(() => server.stop());
 
-describe('what kubectl finds is what is found', () => {
+describe('returns the same output as kubectl', () => {
   test.each([
     '{.metadata.name}',
     '{$.metadata.name}/{.metadata.namespace}',
@@ -62,7 +62,7 @@ describe('what kubectl finds is what is found', () => {
   });
 });
 
-describe('what kubectl does not take or finds nowhere has no value', () => {
+describe('fails on the same paths as kubectl', () => {
   test.each([
     '{.metadata.nothing}',
     '{.spec.containers[3].name}',

@@ -1,4 +1,4 @@
-/** A node whose kubelet hands out logs: the API server asks it over HTTPS for what a container wrote. */
+/** A fake kubelet that registers a node and serves container logs to the API server over HTTPS. */
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { ApiCall } from '../../../devstack/api.ts';
@@ -6,9 +6,8 @@ import { makeCertificate } from '../../support/certificates.ts';
 
 export class LogServer {
   readonly nodeName = 'logs-1';
-  /** By pod; a pod that is not named has none. */
+  /** Logs by pod name. Requests for other pods fail. */
   readonly logs = new Map<string, string>();
-  /** Paths that were asked for. */
   readonly asked: string[] = [];
   readonly #server: Server;
 

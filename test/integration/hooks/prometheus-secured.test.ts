@@ -1,4 +1,6 @@
-/** The provider prometheus against a real Prometheus behind TLS, basic auth and a bearer token; what it warns of; what takes too long. */
+/**
+ * Tests TLS, basic auth, bearer tokens, warnings and timeouts of the `prometheus` provider against a real Prometheus.
+ */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
 import { makeCertificate } from '../../support/certificates.ts';
@@ -28,88 +30,94 @@ const key = (name: string) => ({ name: 'prometheus', key: name });
 const ca = { caSecret: key('ca.crt') };
 const basicAuth = (password = 'password') => ({ username: key('user'), password: key(password) });
 
-const ask = (fields: Partial<PrometheusProvider>, asking: Asking = {}) =>
-  cluster.measure({ prometheus: { address: prometheus.address, query: 'vector(1)', ...fields } }, asking);
+const measure = (fields: Partial<PrometheusProvider>, options: Asking = {}) =>
+  cluster.measure({ prometheus: { address: prometheus.address, query: 'vector(1)', ...fields } }, options);
 
 const good = { successCondition: 'result[0] == 1' };
 
-describe('is answered', () => {
-  test('with basic auth, over TLS of an authority in a Secret', async () => {
-    expect(await ask({ tls: ca, basicAuth: basicAuth() }, good)).toMatchObject({ phase: 'Successful', value: '[1]' });
+describe('authenticates', () => {
+  test('with basic auth and a CA from a Secret', async () => {
+    expect(await measure({ tls: ca, basicAuth: basicAuth() }, good)).toMatchObject({
+      phase: 'Successful',
+      value: '[1]',
+    });
   });
 
-  test('with a bearer token, over TLS of an authority in the metric', async () => {
+  test('with a bearer token and an inline CA', async () => {
     const fields = { address: prometheus.proxyAddress, bearerTokenSecret: key('token'), tls: { ca: prometheus.ca } };
-    expect(await ask(fields, good)).toMatchObject({ phase: 'Successful', value: '[1]' });
+    expect(await measure(fields, good)).toMatchObject({ phase: 'Successful', value: '[1]' });
   });
 });
 
-describe('is an Error, and tells no Secret', () => {
-  const queryOf = (address: string) => `provider.prometheus.address: POST ${address}/api/v1/query: `;
-  const told = async (fields: Partial<PrometheusProvider>) => {
-    const made = await ask(fields);
-    expect(made.phase).toBe('Error');
-    expect(JSON.stringify(made)).not.toMatch(/p4ssw0rd|t0ken/);
-    return made.message;
+describe('returns Error without leaking Secrets', () => {
+  const errorPrefix = (address: string) => `provider.prometheus.address: POST ${address}/api/v1/query: `;
+  const measureError = async (fields: Partial<PrometheusProvider>) => {
+    const measurement = await measure(fields);
+    expect(measurement.phase).toBe('Error');
+    expect(JSON.stringify(measurement)).not.toMatch(/p4ssw0rd|t0ken/);
+    return measurement.message;
   };
 
-  test('a wrong password, and none', async () => {
-    const want = `${queryOf(prometheus.address)}HTTP status 401`;
-    expect(await told({ tls: ca, basicAuth: basicAuth('other') })).toBe(want);
-    expect(await told({ tls: ca })).toBe(want);
+  test('a wrong or missing password', async () => {
+    const want = `${errorPrefix(prometheus.address)}HTTP status 401`;
+    expect(await measureError({ tls: ca, basicAuth: basicAuth('other') })).toBe(want);
+    expect(await measureError({ tls: ca })).toBe(want);
   });
 
-  test('a wrong token, which the server says back', async () => {
+  test('a wrong token that the server echoes', async () => {
     const address = prometheus.proxyAddress;
-    const message = await told({ address, tls: ca, bearerTokenSecret: key('wrong-token') });
-    expect(message).toBe(`${queryOf(address)}HTTP status 401`);
+    const message = await measureError({ address, tls: ca, bearerTokenSecret: key('wrong-token') });
+    expect(message).toBe(`${errorPrefix(address)}HTTP status 401`);
   });
 
-  test('an authority that is not known', async () => {
-    const message = await told({ basicAuth: basicAuth() });
+  test('an unknown CA', async () => {
+    const message = await measureError({ basicAuth: basicAuth() });
     expect(message).toMatch(/: the certificate is not trusted \(\w+\)$/);
   });
 
-  test('plain HTTP to a server that wants TLS', async () => {
+  test('plain HTTP to a TLS server', async () => {
     const address = prometheus.address.replace('https', 'http');
-    expect(await told({ address, basicAuth: basicAuth() })).toBe(`${queryOf(address)}HTTP status 400`);
+    expect(await measureError({ address, basicAuth: basicAuth() })).toBe(`${errorPrefix(address)}HTTP status 400`);
   });
 
   test('a certificate that has expired', async () => {
-    const later = makeCertificate({ name: 'another authority' });
-    const expired = makeCertificate({ name: 'expired', issuer: later, notAfter: new Date(Date.now() - 60_000) });
+    const issuer = makeCertificate({ name: 'another authority' });
+    const expired = makeCertificate({ name: 'expired', issuer, notAfter: new Date(Date.now() - 60_000) });
     prometheus.useCertificate(expired);
-    const message = await told({ tls: { ca: later.cert }, basicAuth: basicAuth() });
-    expect(message).toBe(`${queryOf(prometheus.address)}the certificate has expired`);
+    const message = await measureError({ tls: { ca: issuer.cert }, basicAuth: basicAuth() });
+    expect(message).toBe(`${errorPrefix(prometheus.address)}the certificate has expired`);
   });
 });
 
-describe('what Prometheus says besides', () => {
-  const ask = (query: string, asking: Asking = {}, fields: Partial<PrometheusProvider> = {}) => {
+describe('warnings and timeouts', () => {
+  const measure = (query: string, options: Asking = {}, fields: Partial<PrometheusProvider> = {}) => {
     const [address, tls] = [prometheus.proxyAddress, { ca: prometheus.ca }];
-    return cluster.measure({ prometheus: { address, tls, bearerTokenSecret: key('token'), query, ...fields } }, asking);
+    return cluster.measure(
+      { prometheus: { address, tls, bearerTokenSecret: key('token'), query, ...fields } },
+      options,
+    );
   };
   const warning = expect.stringMatching(/(remote_read|error sending request).*connection refused/);
 
-  test('a warning stands beside a success', async () => {
-    const made = await ask('sum(up) or vector(1)', { successCondition: 'result[0] == 1' });
-    expect(made).toMatchObject({ phase: 'Successful', value: '[1]', message: warning });
+  test('includes the warning in a Successful measurement', async () => {
+    const measurement = await measure('sum(up) or vector(1)', { successCondition: 'result[0] == 1' });
+    expect(measurement).toMatchObject({ phase: 'Successful', value: '[1]', message: warning });
   });
 
-  test('and beside what is no success', async () => {
-    const failed = await ask('sum(up) or vector(1)', { successCondition: 'result[0] > 1' });
+  test('includes the warning in Failed and Inconclusive measurements', async () => {
+    const failed = await measure('sum(up) or vector(1)', { successCondition: 'result[0] > 1' });
     expect(failed).toMatchObject({ phase: 'Failed', message: warning });
     expect(failed.message).toMatch(/^successCondition does not hold; /);
-    const empty = await ask('up');
+    const empty = await measure('up');
     expect(empty).toMatchObject({ phase: 'Inconclusive', value: '[]', message: warning });
-    expect(empty.message).toMatch(/^the query finds no series; /);
+    expect(empty.message).toMatch(/^the query returned no series; /);
   });
 
-  test('M22: a query that takes too long is an Error within its time', async () => {
-    const begun = performance.now();
-    const made = await ask('sum(sum_over_time(vector(1)[30h:1ms]))', {}, { timeoutSeconds: 1 });
-    expect(made).toMatchObject({ phase: 'Error' });
-    expect(made.message).toMatch(/no answer within 1 s$|Prometheus refuses the query: /);
-    expect(performance.now() - begun).toBeLessThan(20_000);
+  test('ends a slow query with Error at its timeout', async () => {
+    const startedAt = performance.now();
+    const measurement = await measure('sum(sum_over_time(vector(1)[30h:1ms]))', {}, { timeoutSeconds: 1 });
+    expect(measurement).toMatchObject({ phase: 'Error' });
+    expect(measurement.message).toMatch(/no response within 1 s$|Prometheus rejected the query: /);
+    expect(performance.now() - startedAt).toBeLessThan(20_000);
   });
 });

@@ -1,4 +1,4 @@
-/** Real servers for the providers that need a cluster, and one measurement as the activity makes it. */
+/** Starts real servers for the providers that need a cluster, and takes single measurements as the activity does. */
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { stringify } from 'yaml';
@@ -24,9 +24,9 @@ export type Asking = Partial<MeasurementInput> &
 
 export class ProviderCluster {
   readonly stack: Devstack;
-  /** May do everything. */
+  /** A cluster admin client. */
   readonly client: KubernetesClient;
-  /** Has the rights that `holdfast install` gives and no more: what is measured is measured with it. */
+  /** The client used for measurements. It has only the RBAC permissions that `holdfast install` grants. */
   readonly #controller: KubernetesClient;
   readonly #resources: ReturnType<typeof createHookResources>;
 
@@ -60,7 +60,7 @@ export class ProviderCluster {
     return runKubectl(this.stack, ...args);
   }
 
-  /** A HookRun that is there, to own what is made for it. */
+  /** Creates a HookRun to own the objects that its measurements create. */
   async run(name: string): Promise<MeasurementInput['run']> {
     const metrics = [{ name: 'm', provider: { web: { url: 'http://nobody' } } }];
     const object = {
@@ -68,26 +68,26 @@ export class ProviderCluster {
       kind: 'HookRun',
       metadata: { name, namespace: 'default' },
     };
-    const made = await this.client.create(
+    const created = await this.client.create(
       hookRuns as ResourceType,
       { ...object, spec: { metrics } } as KubernetesObject,
     );
-    return { namespace: 'default', name, uid: made.metadata.uid ?? '', podUid: undefined };
+    return { namespace: 'default', name, uid: created.metadata.uid ?? '', podUid: undefined };
   }
 
   endJobs(run: MeasurementInput['run']): Promise<void> {
     return deleteActiveJobs(this.#controller, run);
   }
 
-  async measure(provider: MetricProvider, asking: Asking = {}): Promise<FinishedMeasurement | RunningMeasurement> {
-    const { arguments: given = {}, run, args, number = 1, begunAt, ...metric } = asking;
-    const order = {
+  async measure(provider: MetricProvider, options: Asking = {}): Promise<FinishedMeasurement | RunningMeasurement> {
+    const { arguments: argumentValues = {}, run, args, number = 1, begunAt, ...metric } = options;
+    const input = {
       run: run ?? { namespace: 'default', name: 'run', uid: 'u', podUid: undefined },
-      args: args ?? new Map(Object.entries(given)),
+      args: args ?? new Map(Object.entries(argumentValues)),
       ...{ number, begunAt },
     };
     const log = { warn: (fields: object, message: string) => console.warn(message, fields) };
     const ports = { client: this.#controller, nowMs: Date.now, log, ...this.#resources };
-    return makeMeasurement({ name: 'm', provider, ...metric }, order, ports, new AbortController().signal);
+    return makeMeasurement({ name: 'm', provider, ...metric }, input, ports, new AbortController().signal);
   }
 }

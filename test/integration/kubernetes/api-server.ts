@@ -1,4 +1,4 @@
-/** A real API server for the tests of one file, and kubeconfigs that lead to it another way or as somebody else. */
+/** A real API server for one test file, and kubeconfigs that use a different address or user. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -7,7 +7,7 @@ import { createKubernetesClient, type KubernetesClient } from '../../../kubernet
 
 export interface ApiServer {
   stack: Devstack;
-  /** May do everything. */
+  /** A cluster admin client. */
   client: KubernetesClient;
   stop(): Promise<void>;
 }
@@ -32,7 +32,7 @@ interface Kubeconfig {
   users: [{ user: Access['user'] }];
 }
 
-/** Writes a changed copy of the stack's kubeconfig and returns its path; it goes when the stack is stopped. */
+/** Writes a modified copy of the stack's kubeconfig and returns its path. The file is removed when the stack stops. */
 export function copyKubeconfig(stack: Devstack, name: string, change: (access: Access) => Partial<Access>): string {
   const config = parse(readFileSync(stack.kubeconfig, 'utf8')) as Kubeconfig;
   const [{ cluster }] = config.clusters;

@@ -1,6 +1,6 @@
 /**
- * An admission webhook that lets nothing pass until it is told to: a request it holds keeps its seat in the apiserver.
- * It serves with the apiserver's own certificate, which is valid for the same address.
+ * An admission webhook that blocks requests until released. A blocked request keeps its API Priority and Fairness seat.
+ * The webhook reuses the API server's certificate, which is valid for the same address.
  */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -11,14 +11,14 @@ import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 export interface AdmissionHold {
   /** The ValidatingWebhookConfiguration to create. */
   configuration: KubernetesObject;
-  /** How many requests wait now. */
+  /** The number of requests currently blocked. */
   readonly held: number;
-  /** Lets those that wait pass. */
+  /** Admits all blocked requests. */
   release(): void;
   close(): Promise<void>;
 }
 
-/** Holds the creation of config maps in one namespace. */
+/** Blocks the creation of ConfigMaps in `namespace`. */
 export async function startAdmissionHold(certDir: string, namespace: string): Promise<AdmissionHold> {
   const certificate = readFileSync(join(certDir, 'apiserver.crt'));
   let waiting: (() => void)[] = [];
@@ -35,7 +35,7 @@ export async function startAdmissionHold(certDir: string, namespace: string): Pr
     waiting = [];
   };
   return {
-    configuration: describeWebhook(`https://127.0.0.1:${address.port}/`, certificate.toString('base64'), namespace),
+    configuration: buildConfiguration(`https://127.0.0.1:${address.port}/`, certificate.toString('base64'), namespace),
     get held() {
       return waiting.length;
     },
@@ -60,7 +60,7 @@ function allow(response: ServerResponse, uid: string): void {
   response.end(JSON.stringify(review));
 }
 
-function describeWebhook(url: string, caBundle: string, namespace: string): KubernetesObject {
+function buildConfiguration(url: string, caBundle: string, namespace: string): KubernetesObject {
   const configuration = {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',

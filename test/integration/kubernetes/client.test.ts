@@ -1,4 +1,7 @@
-/** The client against the real apiserver: the facts that protocol.md rests on, and how calls end. */
+/**
+ * Tests the client's errors against a real API server, and the server behavior that docs/architecture.md#write-protocol
+ * relies on.
+ */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,16 +23,16 @@ let client: KubernetesClient;
 beforeAll(async () => {
   server = await startApiServer();
   ({ client } = server);
-  await createNamespace(client, 'facts');
+  await createNamespace(client, 'client');
 });
 
 afterAll(() => server?.stop());
 
 let created = 0;
 
-function createPod(by = client): Promise<Pod> {
+function createPod(caller = client): Promise<Pod> {
   created += 1;
-  return by.create(pods, makePod(`pod-${created}`, 'facts'));
+  return caller.create(pods, makePod(`pod-${created}`, 'client'));
 }
 
 describe('compare and swap', () => {
@@ -76,31 +79,31 @@ describe('deletion', () => {
   test.each([
     ['uid', { uid: 'other' }],
     ['resourceVersion', { resourceVersion: '1' }],
-  ])('with a wrong %s is a conflict', async (_what, precondition) => {
+  ])('with a wrong %s is a conflict', async (_field, precondition) => {
     const pod = await createPod();
     expect(await failureOf(client.delete(pods, pod.metadata, precondition))).toMatchObject({ reason: 'conflict' });
   });
 
   test('repeated with its own preconditions is a conflict while the pod terminates', async () => {
     const pod = await createPod();
-    const seen = { uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion };
-    const deleted = await client.delete(pods, pod.metadata, seen);
+    const preconditions = { uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion };
+    const deleted = await client.delete(pods, pod.metadata, preconditions);
     expect(deleted?.metadata.deletionTimestamp).toBeDefined();
-    expect(await failureOf(client.delete(pods, pod.metadata, seen))).toMatchObject({ reason: 'conflict' });
+    expect(await failureOf(client.delete(pods, pod.metadata, preconditions))).toMatchObject({ reason: 'conflict' });
   });
 
-  test('a POST over a terminating pod already exists', async () => {
+  test('a POST with the name of a terminating pod fails with alreadyExists', async () => {
     const pod = await createPod();
     await client.delete(pods, pod.metadata, { uid: pod.metadata.uid });
-    const failure = await failureOf(client.create(pods, makePod(pod.metadata.name, 'facts')));
+    const failure = await failureOf(client.create(pods, makePod(pod.metadata.name, 'client')));
     expect(failure).toMatchObject({ reason: 'alreadyExists', status: 409 });
   });
 
-  test('answers with the resourceVersion of the DELETED event', async () => {
+  test('returns the resourceVersion of the DELETED event', async () => {
     const pod = await createPod();
     const stop = new AbortController();
     const watch = client.watch(pods, {
-      namespace: 'facts',
+      namespace: 'client',
       resourceVersion: pod.metadata.resourceVersion,
       timeoutSeconds: 60,
       signal: stop.signal,
@@ -117,29 +120,33 @@ describe('deletion', () => {
 describe('reading', () => {
   test("a list's resourceVersion runs ahead of every object in it", async () => {
     await createPod();
-    await client.create(secrets, { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'ahead', namespace: 'facts' } });
-    const list = await client.list(pods, { namespace: 'facts' });
+    await client.create(secrets, {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'ahead', namespace: 'client' },
+    });
+    const list = await client.list(pods, { namespace: 'client' });
     for (const pod of list.items) {
       expect(compareResourceVersions(list.resourceVersion, pod.metadata.resourceVersion!)).toBeGreaterThan(0);
     }
     expect(list.items[0]).toMatchObject({ apiVersion: 'v1', kind: 'Pod' });
   });
 
-  test('what does not exist is not found', async () => {
-    const failure = await failureOf(client.get(pods, { namespace: 'facts', name: 'nobody' }));
+  test('a missing object fails with notFound', async () => {
+    const failure = await failureOf(client.get(pods, { namespace: 'client', name: 'nobody' }));
     expect(failure).toMatchObject({ reason: 'notFound', status: 404, message: 'pods "nobody" not found' });
   });
 });
 
-describe('refusals', () => {
-  test('a dry run proves a template and keeps nothing', async () => {
-    const pod = await client.create(pods, makePod('proof', 'facts'), { dryRun: true });
+describe('validation', () => {
+  test('a dry run validates a pod without persisting it', async () => {
+    const pod = await client.create(pods, makePod('dry-run', 'client'), { dryRun: true });
     expect(pod.metadata.uid).toBeDefined();
     expect(await failureOf(client.get(pods, pod.metadata))).toMatchObject({ reason: 'notFound' });
   });
 
-  test("an invalid object names the fields and keeps the fields' values to itself", async () => {
-    const pod = makePod('invalid', 'facts');
+  test('the error for an invalid object includes field paths but no values', async () => {
+    const pod = makePod('invalid', 'client');
     const env = [{ name: 'TOKEN=s3cret', value: 's3cret' }];
     pod.spec.containers = [{ name: 'main', image: 'x', env, imagePullPolicy: 's3cret' }];
     const failure = await failureOf(client.create(pods, pod, { dryRun: true }));
@@ -149,8 +156,8 @@ describe('refusals', () => {
     expect(message + JSON.stringify(details)).not.toContain('s3cret');
   });
 
-  test('a change of an unchangeable field does not tell the pod', async () => {
-    const pod = makePod('unchangeable', 'facts');
+  test('the error for an immutable field does not include the pod spec', async () => {
+    const pod = makePod('unchangeable', 'client');
     pod.spec.containers[0]!.env = [{ name: 'TOKEN', value: 's3cret' }];
     const created = await client.create(pods, pod);
     const patch = mergePatch(created.metadata, { spec: { hostNetwork: true } });
@@ -162,44 +169,44 @@ describe('refusals', () => {
 });
 
 describe('connections', () => {
-  const list = (of: KubernetesClient) => of.list(pods, { namespace: 'facts' });
-  const removePod = async (of: KubernetesClient) => {
-    const { metadata } = await createPod(of);
-    await of.delete(pods, metadata, { uid: metadata.uid, gracePeriodSeconds: 0 });
+  const list = (caller: KubernetesClient) => caller.list(pods, { namespace: 'client' });
+  const removePod = async (caller: KubernetesClient) => {
+    const { metadata } = await createPod(caller);
+    await caller.delete(pods, metadata, { uid: metadata.uid, gracePeriodSeconds: 0 });
   };
 
   test.each([
     { calls: '200 reads', count: 200, call: list },
     { calls: '40 deletes, which have a body', count: 40, call: removePod },
   ])('$calls at once share a few connections', async ({ count, call }) => {
-    const frugal = createKubernetesClient({ kubeconfigPath: server.stack.kubeconfig, connections: 4 });
+    const pooled = createKubernetesClient({ kubeconfigPath: server.stack.kubeconfig, connections: 4 });
     let connected = 0;
     const countOne = () => {
       connected += 1;
     };
     subscribe('undici:client:connected', countOne);
-    await Promise.all(Array.from({ length: count }, () => call(frugal)));
+    await Promise.all(Array.from({ length: count }, () => call(pooled)));
     unsubscribe('undici:client:connected', countOne);
-    await frugal.close();
+    await pooled.close();
     expect(connected).toBeLessThanOrEqual(4);
   });
 
   test('many watches do not starve calls', async () => {
     const stop = new AbortController();
     const watches = Array.from({ length: 40 }, async () => {
-      const options = { namespace: 'facts', timeoutSeconds: 60, sendInitialEvents: true, signal: stop.signal };
+      const options = { namespace: 'client', timeoutSeconds: 60, sendInitialEvents: true, signal: stop.signal };
       for await (const event of client.watch(pods, options)) {
         if (event.type === 'BOOKMARK') return;
       }
     });
-    await expect(client.list(pods, { namespace: 'facts' })).resolves.toBeDefined();
+    await expect(client.list(pods, { namespace: 'client' })).resolves.toBeDefined();
     await Promise.all(watches);
     stop.abort();
   });
 
-  test('a server that answers nothing ends the call as a transport error', async () => {
+  test('a call to an unresponsive server fails with a transport error', async () => {
     const pod = await createPod();
-    await client.list(pods, { namespace: 'facts' });
+    await client.list(pods, { namespace: 'client' });
     const apiserver = server.stack.process('kube-apiserver');
     apiserver.freeze();
     try {
@@ -218,19 +225,19 @@ describe('connections', () => {
     }
   });
 
-  test('nothing is sent after the time fence, and the outcome is known', async () => {
+  test('nothing is sent after notAfter, and the outcome is known', async () => {
     const options = { notAfter: performance.now() - 1 };
-    const failure = await failureOf(client.create(pods, makePod('too-late', 'facts'), options));
+    const failure = await failureOf(client.create(pods, makePod('too-late', 'client'), options));
     expect(failure).toMatchObject({ reason: 'aborted', sent: false });
     expect(isOutcomeUnknown(failure)).toBe(false);
-    expect(await failureOf(client.get(pods, { namespace: 'facts', name: 'too-late' }))).toMatchObject({
+    expect(await failureOf(client.get(pods, { namespace: 'client', name: 'too-late' }))).toMatchObject({
       reason: 'notFound',
     });
   });
 });
 
 describe('credentials', () => {
-  test('a refused token is read again at once', async () => {
+  test('a rejected token is reloaded immediately', async () => {
     const { stack } = server;
     const tokenFile = join(stack.dir, 'rotating-token');
     let token: unknown;
@@ -249,9 +256,9 @@ describe('credentials', () => {
     }
   });
 
-  test('a missing kubeconfig is one clear sentence and nothing was sent', async () => {
-    const lost = createKubernetesClient({ kubeconfigPath: join(tmpdir(), 'no-such-kubeconfig') });
-    const failure = await failureOf(lost.list(pods));
+  test('a missing kubeconfig fails with a clear message before anything is sent', async () => {
+    const unconfigured = createKubernetesClient({ kubeconfigPath: join(tmpdir(), 'no-such-kubeconfig') });
+    const failure = await failureOf(unconfigured.list(pods));
     expect(failure).toMatchObject({ reason: 'other', sent: false });
     expect((failure as Error).message).toMatch(/^no access to the cluster: .*no-such-kubeconfig/);
   });

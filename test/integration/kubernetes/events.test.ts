@@ -1,4 +1,4 @@
-/** The event recorder against the real apiserver, which is strict about times and series. */
+/** Tests the event recorder against a real API server, which strictly validates timestamps and series. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { type EventNote, type KubernetesEvent, referenceTo } from '../../../kubernetes/event-format.ts';
@@ -10,38 +10,38 @@ import { createNamespace, makePod } from './objects.ts';
 let server: ApiServer;
 let client: KubernetesClient;
 let recorder: EventRecorder;
-let problems: unknown[];
+let errors: unknown[];
 let note: EventNote;
 
 beforeAll(async () => {
   server = await startApiServer();
   ({ client } = server);
-  await createNamespace(client, 'told');
+  await createNamespace(client, 'events');
 });
 
 afterAll(() => server?.stop());
 
 beforeEach(async () => {
-  problems = [];
-  const onProblem = (problem: unknown) => problems.push(problem);
+  errors = [];
+  const onWriteError = (error: unknown) => errors.push(error);
   recorder = createEventRecorder({
     client,
     controller: 'holdfast.dev/controller',
     instance: 'test',
-    onWriteError: onProblem,
+    onWriteError,
   });
-  const pod = await client.create(pods, makePod(`pod-${Date.now()}`, 'told'));
+  const pod = await client.create(pods, makePod(`pod-${Date.now()}`, 'events'));
   const regarding = referenceTo({ ...pod, apiVersion: 'v1', kind: 'Pod' });
   note = { regarding, type: 'Normal', reason: 'Paused', action: 'Pause', note: 'paused at step 1' };
 });
 
-async function eventsOf(told: EventNote): Promise<KubernetesEvent[]> {
-  const fieldSelector = `involvedObject.name=${told.regarding.name}`;
-  const list = await client.list(events, { namespace: told.regarding.namespace ?? 'default', fieldSelector });
+async function eventsOf(recorded: EventNote): Promise<KubernetesEvent[]> {
+  const fieldSelector = `involvedObject.name=${recorded.regarding.name}`;
+  const list = await client.list(events, { namespace: recorded.regarding.namespace ?? 'default', fieldSelector });
   return list.items as KubernetesEvent[];
 }
 
-test('an event is written once, with six digits of a second', async () => {
+test('writes an event once, with microsecond precision', async () => {
   recorder.record(note);
   expect(await recorder.flush()).toBe(true);
   const found = await eventsOf(note);
@@ -52,7 +52,7 @@ test('an event is written once, with six digits of a second', async () => {
   expect(found[0]?.series).toBeUndefined();
 });
 
-test('the same thing again raises the count of the same event', async () => {
+test('increments the series count for a repeated event', async () => {
   recorder.record(note);
   await recorder.flush();
   for (let i = 0; i < 4; i += 1) recorder.record(note);
@@ -65,27 +65,32 @@ test('the same thing again raises the count of the same event', async () => {
   ]);
 });
 
-test('the last time is that of the last repetition, which kubectl describe sorts by', async () => {
+test('updates lastTimestamp, which kubectl describe sorts by, for a repeated event', async () => {
   const early = new Date('2026-01-02T03:04:05.678Z');
   let at = early;
   const clock = { wall: () => at, monotonic: () => performance.now() };
-  const told = createEventRecorder({ client, controller: 'holdfast.dev/controller', instance: 'test', clock });
-  told.record(note);
-  await told.flush();
+  const clockedRecorder = createEventRecorder({
+    client,
+    controller: 'holdfast.dev/controller',
+    instance: 'test',
+    clock,
+  });
+  clockedRecorder.record(note);
+  await clockedRecorder.flush();
   at = new Date(early.getTime() + 60_000);
-  told.record(note);
-  await told.flush();
+  clockedRecorder.record(note);
+  await clockedRecorder.flush();
   const [event] = await eventsOf(note);
   expect(event).toMatchObject({ firstTimestamp: '2026-01-02T03:04:05Z', lastTimestamp: '2026-01-02T03:05:05Z' });
 });
 
-test('what happened several times before it was written comes with its count', async () => {
+test('counts repetitions that occur before the first write', async () => {
   for (let i = 0; i < 3; i += 1) recorder.record(note);
   expect(await recorder.flush()).toBe(true);
   expect((await eventsOf(note)).map((event) => event.series?.count)).toEqual([3]);
 });
 
-test('an event that is gone from the cluster is told anew', async () => {
+test('recreates an event that was deleted', async () => {
   recorder.record(note);
   await recorder.flush();
   const [first] = await eventsOf(note);
@@ -95,27 +100,27 @@ test('an event that is gone from the cluster is told anew', async () => {
   expect(await eventsOf(note)).toHaveLength(1);
 });
 
-test('a note of many kilobytes is cut, not refused', async () => {
+test('truncates a long note so that it is accepted', async () => {
   recorder.record({ ...note, note: 'ü'.repeat(5_000) });
   expect(await recorder.flush()).toBe(true);
-  expect(problems).toEqual([]);
+  expect(errors).toEqual([]);
   expect(await eventsOf(note)).toHaveLength(1);
 });
 
-test('an event about a cluster-wide object stands in the default namespace', async () => {
-  const namespace = await client.get(namespaces, { name: 'told' });
+test('writes an event for a cluster-scoped object to the default namespace', async () => {
+  const namespace = await client.get(namespaces, { name: 'events' });
   const regarding = referenceTo({ ...namespace, apiVersion: 'v1', kind: 'Namespace' });
   await client
     .create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } })
     .catch(() => undefined);
   recorder.record({ ...note, regarding });
   expect(await recorder.flush()).toBe(true);
-  expect(problems).toEqual([]);
+  expect(errors).toEqual([]);
   expect(await eventsOf({ ...note, regarding })).toHaveLength(1);
 });
 
-test('an event that the API refuses is reported and forgotten', async () => {
+test('reports and drops an event that the API server rejects', async () => {
   recorder.record({ ...note, reason: '' });
   expect(await recorder.flush()).toBe(true);
-  expect(problems).toMatchObject([{ reason: 'invalid' }]);
+  expect(errors).toMatchObject([{ reason: 'invalid' }]);
 });

@@ -1,4 +1,4 @@
-/** 5,000 pods with the real apiserver: paging, what the store costs, and that following them stays cheap. */
+/** Tests pagination, store memory and watch throughput with 5,000 pods on a real API server. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -15,8 +15,8 @@ import { createNamespace, makePod } from './objects.ts';
 
 const PODS = 5_000;
 const MEBIBYTE = 1024 * 1024;
-/** Stated limit of what a store of 5,000 pods keeps; measured 15 MiB. */
-const KEPT_MIB = 25;
+/** The heap limit for a store of 5,000 pods. Measured: 15 MiB. */
+const MAX_RETAINED_MIB = 25;
 
 let server: ApiServer;
 let client: KubernetesClient;
@@ -30,32 +30,32 @@ beforeAll(async () => {
 
 afterAll(() => server?.stop());
 
-test('a list of 5,000 pods comes in pages and is complete', async () => {
+test('a paginated list returns all 5,000 pods', async () => {
   const list = await client.list(pods, { namespace: 'many' });
   expect(new Set(list.items.map((pod) => pod.metadata.uid)).size).toBe(PODS);
 });
 
-test(`a store of 5,000 pods keeps less than ${KEPT_MIB} MiB`, async () => {
+test(`a store of 5,000 pods retains less than ${MAX_RETAINED_MIB} MiB`, async () => {
   const collectGarbage = garbageCollector();
   collectGarbage();
   const before = process.memoryUsage().heapUsed;
   const store = new ObjectStore<Pod>({ indexes: { app: (pod) => [pod.metadata.labels?.app ?? ''] } });
-  const pulse = new ApiServerProber(client);
-  const reflector = startReflector({ client, type: pods, store, prober: pulse });
+  const prober = new ApiServerProber(client);
+  const reflector = startReflector({ client, type: pods, store, prober });
   try {
     await eventually('the store is fresh', () => store.isFresh(), { timeoutMs: 60_000 });
     expect(store.size).toBe(PODS);
     collectGarbage();
-    const keptMib = (process.memoryUsage().heapUsed - before) / MEBIBYTE;
-    console.info(`a store of 5,000 pods keeps ${keptMib.toFixed(1)} MiB`);
-    expect(keptMib).toBeLessThan(KEPT_MIB);
+    const retainedMib = (process.memoryUsage().heapUsed - before) / MEBIBYTE;
+    console.info(`a store of 5,000 pods retains ${retainedMib.toFixed(1)} MiB`);
+    expect(retainedMib).toBeLessThan(MAX_RETAINED_MIB);
     expect(store.byIndex('app', 'game')).toHaveLength(PODS);
   } finally {
     await reflector.stop();
   }
 });
 
-test('every change of 500 pods arrives, and the fence of the last one is reached', async () => {
+test('the store receives updates to 500 pods and reaches the last resourceVersion', async () => {
   const store = new ObjectStore<Pod>();
   const reflector = startReflector({ client, type: pods, store, prober: new ApiServerProber(client) });
   try {
@@ -74,7 +74,7 @@ test('every change of 500 pods arrives, and the fence of the last one is reached
   }
 });
 
-/** About as much as a real game server's pod carries. */
+/** Builds a pod about the size of a real game server's. */
 function gamePod(i: number): Pod {
   const pod = makePod(`game-${i}`, 'many');
   const env = Array.from({ length: 10 }, (_, n) => ({ name: `SETTING_${n}`, value: `value ${n} of a game server` }));

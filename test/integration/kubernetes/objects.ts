@@ -19,12 +19,12 @@ export async function createNamespace(client: KubernetesClient, name: string): P
   return name;
 }
 
-/** The ApiError or other failure of a call that must fail. @throws Error when it succeeds. */
+/** Returns the error of a call that is expected to fail. @throws Error if the call succeeds. */
 export async function failureOf(call: Promise<unknown>): Promise<unknown> {
   const outcome = await call.then(
     () => ({ ok: true as const }),
     (error: unknown) => ({ ok: false as const, error }),
   );
-  if (outcome.ok) throw new Error('the call succeeded although it must fail');
+  if (outcome.ok) throw new Error('expected the call to fail, but it succeeded');
   return outcome.error;
 }

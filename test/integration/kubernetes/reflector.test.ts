@@ -1,4 +1,4 @@
-/** The reflector against the real apiserver, whole and broken: what a store shows, and when it may be believed. */
+/** Tests the contents and freshness of a reflector's store against a real API server, with and without faults. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
@@ -18,115 +18,115 @@ import { startTcpGate, type TcpGate } from './tcp-relay.ts';
 
 let server: ApiServer;
 let stack: Devstack;
-let gate: TcpGate;
-let throughGate: string;
-/** Beside the gate: what other people do. */
-let others: KubernetesClient;
+let relay: TcpGate;
+let relayKubeconfig: string;
+/** Bypasses the relay, so it works during network faults. */
+let directClient: KubernetesClient;
 let client: KubernetesClient;
 let store: ObjectStore<Pod>;
 let changes: StoreChange<Pod>[];
-let problems: ApiError[];
-let running: Reflector;
+let errors: ApiError[];
+let reflector: Reflector;
 let namespace: string;
 let count = 0;
 
 beforeAll(async () => {
   server = await startApiServer();
-  ({ stack, client: others } = server);
-  gate = await startTcpGate(stack.ports.apiserver);
-  throughGate = copyKubeconfig(stack, 'gate', ({ cluster }) => ({
-    cluster: { ...cluster, server: `https://127.0.0.1:${gate.port}` },
+  ({ stack, client: directClient } = server);
+  relay = await startTcpGate(stack.ports.apiserver);
+  relayKubeconfig = copyKubeconfig(stack, 'relay', ({ cluster }) => ({
+    cluster: { ...cluster, server: `https://127.0.0.1:${relay.port}` },
   }));
 });
 
 afterAll(async () => {
-  await gate?.close();
+  await relay?.close();
   await server?.stop();
 });
 
 beforeEach(async () => {
   count += 1;
-  namespace = await createNamespace(others, `reflected-${count}`);
-  client = createKubernetesClient({ kubeconfigPath: throughGate });
+  namespace = await createNamespace(directClient, `reflected-${count}`);
+  client = createKubernetesClient({ kubeconfigPath: relayKubeconfig });
 });
 
 afterEach(async () => {
-  await running?.stop();
+  await reflector?.stop();
   await client.close();
 });
 
 function start(options: { start?: 'watch-list' | 'list'; streamSeconds?: number } = {}): void {
   store = new ObjectStore<Pod>({ indexes: { app: (pod) => [pod.metadata.labels?.app ?? ''] } });
   changes = [];
-  problems = [];
+  errors = [];
   store.onChange((change) => changes.push(change));
-  const pulse = new ApiServerProber(client);
-  const onProblem = (problem: ApiError) => problems.push(problem);
-  running = startReflector({
+  const prober = new ApiServerProber(client);
+  const onWatchError = (error: ApiError) => errors.push(error);
+  reflector = startReflector({
     client,
     type: pods,
     namespace,
     store,
-    prober: pulse,
-    onWatchError: onProblem,
+    prober,
+    onWatchError,
     ...options,
   });
 }
 
-const createPod = (name: string) => others.create(pods, makePod(name, namespace));
-const isSynced = () => eventually('the store is synced', () => store.isSynced);
-const isFresh = (timeoutMs = 30_000) => eventually('the store is fresh', () => store.isFresh(), { timeoutMs });
-const story = () => changes.map((change) => `${change.kind} ${change.object.metadata.name}`);
+const createPod = (name: string) => directClient.create(pods, makePod(name, namespace));
+const waitUntilSynced = () => eventually('the store is synced', () => store.isSynced);
+const waitUntilFresh = (timeoutMs = 30_000) => eventually('the store is fresh', () => store.isFresh(), { timeoutMs });
+const describeChanges = () => changes.map((change) => `${change.kind} ${change.object.metadata.name}`);
 const caughtUp = (pod: Pod | undefined, timeoutMs = 10_000) =>
   store.whenReached(pod!.metadata.resourceVersion!, { timeoutMs });
 
 describe.each([{ start: 'watch-list' }, { start: 'list' }] as const)('filled by a $start', (options) => {
-  test('the store holds what exists and follows what happens', async () => {
+  test('the store loads existing objects and applies later changes', async () => {
     const first = await createPod('first');
     start(options);
-    await isSynced();
+    await waitUntilSynced();
     expect(store.getByUid(first.metadata.uid!)?.metadata.name).toBe('first');
     expect(store.highestResourceVersion).toBe(BigInt(first.metadata.resourceVersion!));
-    await isFresh();
+    await waitUntilFresh();
 
     const second = await createPod('second');
     const patch = mergePatch(second.metadata, { metadata: { labels: { app: 'other' } } });
-    await others.patch(pods, second.metadata, patch);
-    const deleted = await others.delete(pods, first.metadata, { gracePeriodSeconds: 0 });
+    await directClient.patch(pods, second.metadata, patch);
+    const deleted = await directClient.delete(pods, first.metadata, { gracePeriodSeconds: 0 });
     expect(await caughtUp(deleted)).toBe(true);
-    // A deletion without grace is two events: the timestamp is set, then the object goes.
+    // A deletion without a grace period produces two events: deletionTimestamp is set, then the object is removed.
     const expected = ['added first', 'added second', 'modified second', 'modified first', 'deleted first'];
-    expect(story()).toEqual(expected);
+    expect(describeChanges()).toEqual(expected);
     expect(store.byIndex('app', 'other').map((pod) => pod.metadata.name)).toEqual(['second']);
     expect(store.byIndex('app', 'second')).toEqual([]);
     expect(store.isGone(first.metadata.uid!)).toBe(true);
     expect(store.isGone(second.metadata.uid!)).toBe(false);
-    expect(problems).toEqual([]);
+    expect(errors).toEqual([]);
   });
 });
 
 test('managed fields and the last-applied annotation are not kept', async () => {
   const pod = makePod('applied', namespace);
   pod.metadata.annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{}', kept: 'yes' };
-  await others.create(pods, pod);
+  await directClient.create(pods, pod);
   start();
-  await isSynced();
+  await waitUntilSynced();
   const kept = store.get({ namespace, name: 'applied' });
   expect(kept?.metadata.annotations).toEqual({ kept: 'yes' });
   expect(kept?.metadata).not.toHaveProperty('managedFields');
 });
 
-test('a quiet watch stays fresh over the ends of its streams, and its bookmarks never become a fence', async () => {
+test('an idle watch stays fresh across stream timeouts, and bookmarks do not raise highestResourceVersion', async () => {
   const pod = await createPod('quiet');
   // The server sends a bookmark each minute, and one shortly before it ends a stream.
   start({ streamSeconds: 8 });
-  await isFresh();
+  await waitUntilFresh();
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'noise', namespace } };
-  const noise = await others.create(secrets, secret);
-  // A quorum read makes the server's cache of pods learn how far history has come.
-  await others.list(pods, { namespace });
+  const noise = await directClient.create(secrets, secret);
+  // A consistent read advances the server's pod watch cache to the current resourceVersion.
+  await directClient.list(pods, { namespace });
   const isCovered = () => store.hasReached(noise.metadata.resourceVersion!);
-  await eventually('a bookmark has come', isCovered, { timeoutMs: 60_000 });
+  await eventually('a bookmark arrives', isCovered, { timeoutMs: 60_000 });
   expect(store.highestResourceVersion).toBe(BigInt(pod.metadata.resourceVersion!));
   let wasEnded = false;
   const isResumed = () => {
@@ -135,114 +135,114 @@ test('a quiet watch stays fresh over the ends of its streams, and its bookmarks 
   };
   await eventually('the stream was ended and resumed', isResumed, { intervalMs: 1 });
   expect(await caughtUp(await createPod('next'))).toBe(true);
-  expect(story()).toEqual(['added quiet', 'added next']);
-  expect(problems).toEqual([]);
+  expect(describeChanges()).toEqual(['added quiet', 'added next']);
+  expect(errors).toEqual([]);
 });
 
-test('history compacted while the network was away: everything is read again and unseen deletions are told', async () => {
+test('relists and reports missed deletions if etcd was compacted during a network outage', async () => {
   const lost = await createPod('lost');
   const kept = await createPod('kept');
   start();
-  await isFresh();
-  gate.shut();
-  await eventually('the store noticed', () => !store.isFresh());
-  await others.delete(pods, lost.metadata, { gracePeriodSeconds: 0 });
+  await waitUntilFresh();
+  relay.shut();
+  await eventually('the store is stale', () => !store.isFresh());
+  await directClient.delete(pods, lost.metadata, { gracePeriodSeconds: 0 });
   const late = await createPod('late');
   await compact(late.metadata.resourceVersion!);
-  // A restart empties the server's own memory of past events, which would outlive a compaction.
+  // Restart to clear the server's watch cache, which would survive the compaction.
   await stack.process('kube-apiserver').restart('SIGKILL');
-  gate.open();
-  await isFresh();
-  expect(problems.map((problem) => problem.reason)).toContain('expired');
-  expect(story().sort()).toEqual(['added kept', 'added late', 'added lost', 'deleted lost']);
+  relay.open();
+  await waitUntilFresh();
+  expect(errors.map((error) => error.reason)).toContain('expired');
+  expect(describeChanges().sort()).toEqual(['added kept', 'added late', 'added lost', 'deleted lost']);
   expect(store.isGone(lost.metadata.uid!)).toBe(true);
   expect(store.getByUid(kept.metadata.uid!)).toBeDefined();
 });
 
-test('a watch from a compacted version is told that history is gone', async () => {
+test('a watch from a compacted resourceVersion fails with 410 Gone', async () => {
   const pod = await createPod('old');
   const newer = await createPod('newer');
   await compact(newer.metadata.resourceVersion!);
   await stack.process('kube-apiserver').restart('SIGKILL');
   const { resourceVersion } = pod.metadata;
   const signal = new AbortController().signal;
-  const watch = others.watch(pods, { namespace, resourceVersion, timeoutSeconds: 60, signal });
+  const watch = directClient.watch(pods, { namespace, resourceVersion, timeoutSeconds: 60, signal });
   expect(await failureOf(watch.next())).toMatchObject({ reason: 'expired', status: 410 });
 });
 
-test('an apiserver that restarts: not fresh meanwhile, nothing lost afterwards', async () => {
+test('the store is stale while the API server restarts and misses nothing afterwards', async () => {
   const pod = await createPod('steady');
   start();
-  await isFresh();
+  await waitUntilFresh();
   await stack.process('kube-apiserver').kill();
-  // Before the 5 s of silence are over that a server which is only frozen takes.
-  await eventually('the store noticed', () => !store.isFresh(), { timeoutMs: 4_000 });
+  // The timeout is below the 5 s that it takes to detect a frozen server.
+  await eventually('the store is stale', () => !store.isFresh(), { timeoutMs: 4_000 });
   expect(store.size).toBe(1);
   await stack.process('kube-apiserver').start();
   const next = await createPod('after');
   expect(await caughtUp(next, 20_000)).toBe(true);
-  await isFresh();
+  await waitUntilFresh();
   expect(store.getByUid(pod.metadata.uid!)).toBeDefined();
-  expect(story()).toEqual(['added steady', 'added after']);
+  expect(describeChanges()).toEqual(['added steady', 'added after']);
 });
 
-test('a frozen apiserver is found out within 6 s, and its return too', async () => {
+test('detects a frozen API server within 6 s and recovers when it resumes', async () => {
   start();
-  await isFresh();
-  await assertFreezeIsFoundOut();
+  await waitUntilFresh();
+  await assertFreezeIsDetected();
   const next = await createPod('after');
   expect(await caughtUp(next, 20_000)).toBe(true);
-  await isFresh();
+  await waitUntilFresh();
 });
 
-test('a frozen apiserver is found out over HTTP/1.1 too, where there is no ping', async () => {
+test('detects a frozen API server over HTTP/1.1, which has no ping', async () => {
   const proxy = await startFaultProxy({ target: { kubeconfigPath: stack.kubeconfig } });
   await client.close();
   client = createKubernetesClient({ kubeconfigPath: proxy.kubeconfigPath });
   start();
-  await isFresh();
-  await assertFreezeIsFoundOut();
-  await isFresh();
-  await running.stop();
+  await waitUntilFresh();
+  await assertFreezeIsDetected();
+  await waitUntilFresh();
+  await reflector.stop();
   await proxy.close();
 });
 
-test('a connection that silently died is replaced although the server is well', async () => {
+test('replaces a silently dropped connection to a healthy server', async () => {
   start();
-  await isFresh();
-  gate.strandOpenConnections();
-  const strandedAt = performance.now();
+  await waitUntilFresh();
+  relay.strandOpenConnections();
+  const blackholedAt = performance.now();
   const missed = await createPod('missed');
   await eventually('the missed pod arrived', () => store.getByUid(missed.metadata.uid!), { intervalMs: 20 });
-  expect(performance.now() - strandedAt).toBeLessThan(8_000);
-  await isFresh();
+  expect(performance.now() - blackholedAt).toBeLessThan(8_000);
+  await waitUntilFresh();
 });
 
-test('stopping ends everything and leaves a store that is not fresh', async () => {
+test('stopping the reflector keeps the contents of the store and marks it stale', async () => {
   await createPod('last');
   start();
-  await isFresh();
-  await running.stop();
+  await waitUntilFresh();
+  await reflector.stop();
   expect(store.isFresh()).toBe(false);
   expect(store.size).toBe(1);
-  expect(problems).toEqual([]);
+  expect(errors).toEqual([]);
 });
 
-/** Freezes the apiserver until the store is not fresh any more, which must take less than 6 s. */
-async function assertFreezeIsFoundOut(): Promise<void> {
+/** Freezes the API server and asserts that the store becomes stale within 6 s. */
+async function assertFreezeIsDetected(): Promise<void> {
   stack.process('kube-apiserver').freeze();
   const frozenAt = performance.now();
   try {
-    await eventually('the store noticed', () => !store.isFresh(), { timeoutMs: 10_000, intervalMs: 20 });
+    await eventually('the store is stale', () => !store.isFresh(), { timeoutMs: 10_000, intervalMs: 20 });
     expect(performance.now() - frozenAt).toBeLessThan(6_000);
   } finally {
     stack.process('kube-apiserver').resume();
   }
 }
 
-/** Makes etcd forget what was before this revision. */
+/** Compacts etcd up to `revision`. */
 async function compact(revision: string): Promise<void> {
   const url = `http://127.0.0.1:${stack.ports.etcd}/v3/kv/compaction`;
   const response = await fetch(url, { method: 'POST', body: JSON.stringify({ revision, physical: true }) });
-  if (!response.ok) throw new Error(`etcd refused to compact: ${response.status} ${await response.text()}`);
+  if (!response.ok) throw new Error(`etcd compaction failed: ${response.status} ${await response.text()}`);
 }

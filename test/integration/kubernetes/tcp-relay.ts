@@ -1,61 +1,60 @@
 /**
- * A TCP relay in front of a server that can lose what a real network loses: it cuts connections, refuses new ones, or
- * stops carrying bytes of those that are open, without telling either end.
+ * A TCP relay that simulates network faults. It can close connections, reject new ones, or silently stop forwarding.
  */
 import { connect, createServer, type Socket } from 'node:net';
 
 export interface TcpGate {
   port: number;
-  /** Ends every connection and refuses new ones until `open`. */
+  /** Closes all connections and rejects new ones until `unblock`. */
   shut(): void;
   open(): void;
-  /** Connections open now carry nothing any more and stay open; later ones work. */
+  /** Stops forwarding on existing connections without closing them. New connections work. */
   strandOpenConnections(): void;
   close(): Promise<void>;
 }
 
-interface Relay {
+interface SocketPair {
   client: Socket;
   server: Socket;
 }
 
 export async function startTcpGate(targetPort: number): Promise<TcpGate> {
-  const relays = new Set<Relay>();
-  let isShut = false;
+  const pairs = new Set<SocketPair>();
+  let isBlocked = false;
   const listener = createServer((client) => {
-    if (isShut) client.destroy();
-    else relays.add(relay(client, targetPort, (ended) => relays.delete(ended)));
+    if (isBlocked) client.destroy();
+    else pairs.add(relay(client, targetPort, (ended) => pairs.delete(ended)));
   });
   await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
   const address = listener.address();
-  if (address === null || typeof address === 'string') throw new Error('the gate has no port');
-  const shut = () => {
-    isShut = true;
-    for (const { client, server } of relays) {
+  if (address === null || typeof address === 'string') throw new Error('the relay has no port');
+  const block = () => {
+    isBlocked = true;
+    for (const { client, server } of pairs) {
       client.destroy();
       server.destroy();
     }
   };
   return {
     port: address.port,
-    shut,
+    shut: block,
     open: () => {
-      isShut = false;
+      isBlocked = false;
     },
     strandOpenConnections: () => {
-      for (const { client, server } of relays) {
+      for (const { client, server } of pairs) {
         client.unpipe(server).pause();
         server.unpipe(client).pause();
       }
     },
     close: () => {
-      shut();
+      block();
       return new Promise((resolve) => listener.close(() => resolve()));
     },
   };
 }
 
-function relay(client: Socket, targetPort: number, onEnd: (ended: Relay) => void): Relay {
+function relay(client: Socket, targetPort: number, onEnd: (ended: SocketPair) => void): SocketPair {
   const server = connect(targetPort, '127.0.0.1');
   const pair = { client, server };
   const end = () => {

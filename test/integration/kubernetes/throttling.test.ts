@@ -1,6 +1,6 @@
 /**
- * 429 with Retry-After from the real apiserver: one user's requests have a priority level with a single seat, and a
- * request that is held in an admission webhook sits on it.
+ * Tests 429 with Retry-After from a real API server. One user gets a priority level with a single seat, which is
+ * occupied by a request blocked in an admission webhook.
  */
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
@@ -27,9 +27,9 @@ let server: ApiServer;
 let admin: KubernetesClient;
 /** Impersonates a user who is not exempt from priority and fairness. */
 let limited: KubernetesClient;
-let hold: AdmissionHold;
+let webhook: AdmissionHold;
 let throttled: number[] = [];
-let sitting: Promise<unknown>;
+let blockedRequest: Promise<unknown>;
 let count = 0;
 
 beforeAll(async () => {
@@ -38,18 +38,18 @@ beforeAll(async () => {
   const kubeconfigPath = copyKubeconfig(server.stack, 'limited', ({ user }) => ({ user: { ...user, as: 'limited' } }));
   const onThrottle = (event: { waitedMs: number }) => throttled.push(event.waitedMs);
   limited = createKubernetesClient({ kubeconfigPath, onThrottle });
-  hold = await startAdmissionHold(join(server.stack.dir, 'certs'), 'crowded');
+  webhook = await startAdmissionHold(join(server.stack.dir, 'certs'), 'crowded');
   await createNamespace(admin, 'crowded');
   await admin.create(roleBindings, roleBinding());
   await admin.create(priorityLevels, priorityLevel());
   await admin.create(flowSchemas, flowSchema());
-  await admin.create(webhooks, hold.configuration);
+  await admin.create(webhooks, webhook.configuration);
   await eventually('the user may read', () => limited.list(pods, { namespace: 'crowded' }));
 });
 
 afterAll(async () => {
   await limited?.close();
-  await hold?.close();
+  await webhook?.close();
   await server?.stop();
 });
 
@@ -59,21 +59,21 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  hold.release();
-  await sitting;
+  webhook.release();
+  await blockedRequest;
 });
 
-test('a refused write waits as it was told and is carried out once the server has room', async () => {
+test('a throttled write honors Retry-After and succeeds once a seat is free', async () => {
   const creating = limited.create(pods, makePod('patient', 'crowded'));
-  await eventually('the write was refused', () => throttled.length > 0);
-  hold.release();
+  await eventually('the write is throttled', () => throttled.length > 0);
+  webhook.release();
   expect((await creating).metadata.name).toBe('patient');
-  // Retry-After of priority and fairness is whole seconds, at least one.
+  // API Priority and Fairness sets Retry-After in whole seconds, at least 1.
   for (const waitedMs of throttled) expect(waitedMs).toBeGreaterThanOrEqual(1_000);
 });
 
-test('patience ends at the time fence, and the write is known not to have happened', async () => {
-  // Less than the second that it is told to wait, and long enough for the refusal to come.
+test('retries stop at notAfter, and the write is known not to have been applied', async () => {
+  // Shorter than the 1 s Retry-After, but long enough for the 429 to arrive.
   const options = { notAfter: performance.now() + 950 };
   const failure = await failureOf(limited.create(pods, makePod('fenced', 'crowded'), options));
   expect(failure).toMatchObject({ reason: 'tooManyRequests', status: 429 });
@@ -82,33 +82,33 @@ test('patience ends at the time fence, and the write is known not to have happen
   expect(await found).toMatchObject({ reason: 'notFound' });
 });
 
-test('patience ends with the signal', async () => {
+test('retries stop when the signal aborts', async () => {
   const stop = new AbortController();
   const failing = failureOf(limited.create(pods, makePod('cancelled', 'crowded'), { signal: stop.signal }));
-  await eventually('the write was refused', () => throttled.length > 0);
+  await eventually('the write is throttled', () => throttled.length > 0);
   stop.abort();
   expect(await failing).toMatchObject({ reason: 'tooManyRequests' });
 });
 
-test('a read waits in the same way', async () => {
+test('a throttled read is also retried', async () => {
   const reading = limited.list(pods, { namespace: 'crowded' });
-  await eventually('the read was refused', () => throttled.length > 0);
-  hold.release();
+  await eventually('the read is throttled', () => throttled.length > 0);
+  webhook.release();
   expect((await reading).resourceVersion).toMatch(/^\d+$/);
 });
 
-/** A request of the limited user that stays inside the apiserver until the hold is released; false when it passed. */
+/** Occupies the limited user's seat until the webhook is released. Returns false if the request was not blocked. */
 async function takeSeat(): Promise<boolean> {
   count += 1;
   const metadata = { name: `sitting-${count}`, namespace: 'crowded' };
   let hasPassed = false;
-  sitting = limited.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata }, { timeoutMs: 25_000 });
-  void sitting.then(() => {
+  blockedRequest = limited.create(configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata }, { timeoutMs: 25_000 });
+  void blockedRequest.then(() => {
     hasPassed = true;
   });
-  // A webhook becomes active a moment after it is created: until then the request is not held.
-  await eventually('the request is held or has passed', () => hasPassed || hold.held > 0);
-  return hold.held > 0;
+  // A new webhook takes effect after a short delay. Until then, requests are not blocked.
+  await eventually('the request is blocked or admitted', () => hasPassed || webhook.held > 0);
+  return webhook.held > 0;
 }
 
 function clusterWide(group: string, plural: string, kind: string): ResourceType {

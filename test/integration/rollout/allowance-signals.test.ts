@@ -1,44 +1,45 @@
-/** What a rollout tells its workload, and by which way, against a real Temporal server. */
+/** Tests how a rollout signals its workload, against a real Temporal server. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { blocked, commandSignal } from '../../../workflows/messages.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type RolloutPlay, RolloutScene } from './fixture.ts';
 import { signalsSent } from './rollout-history.ts';
 
-let scene: RolloutScene;
+let fixture: RolloutScene;
 
 beforeAll(async () => {
-  scene = await RolloutScene.open();
+  fixture = await RolloutScene.open();
 });
 
-afterAll(() => scene.close());
+afterAll(() => fixture.close());
 
-const allowsHeard = async (play: RolloutPlay): Promise<number> => (await play.heard()).allows.length;
-/** Words that the server carries from one run to the other: they leave with the workflow task that decided on them. */
-const carried = async (play: RolloutPlay): Promise<string[]> => signalsSent(await play.handle.fetchHistory());
+const countAllowances = async (rollout: RolloutPlay): Promise<number> => (await rollout.heard()).allows.length;
+/** Signals sent as workflow commands, which commit together with their workflow task. */
+const externalSignals = async (rollout: RolloutPlay): Promise<string[]> =>
+  signalsSent(await rollout.handle.fetchHistory());
 
-test('an allowance goes beside the workflow; one that follows from an update goes out with its answer', async () => {
-  const play = await scene.start('ways', [{ partition: 3 }, { pause: {} }, { partition: 1 }, { pause: {} }]);
-  await play.isAt(1);
-  await play.handle.signal(commandSignal('resume'), { by: 'ana' });
-  await play.isAt(3);
-  expect(await carried(play)).toEqual([]);
-  const before = await allowsHeard(play);
-  await play.ask('abort', { by: 'bob' });
-  await eventually('the workload hears of the abort', async () => (await allowsHeard(play)) > before);
-  expect(await carried(play)).toContain('allow');
-  await scene.replay(play);
+test('sends an allowance from a local activity, or together with the response if an update caused it', async () => {
+  const rollout = await fixture.start('transports', [{ partition: 3 }, { pause: {} }, { partition: 1 }, { pause: {} }]);
+  await rollout.isAt(1);
+  await rollout.handle.signal(commandSignal('resume'), { by: 'ana' });
+  await rollout.isAt(3);
+  expect(await externalSignals(rollout)).toEqual([]);
+  const before = await countAllowances(rollout);
+  await rollout.ask('abort', { by: 'bob' });
+  await eventually('the workload receives the abort allowance', async () => (await countAllowances(rollout)) > before);
+  expect(await externalSignals(rollout)).toContain('allow');
+  await fixture.replay(rollout);
 });
 
-test('a word about one pod stays one about that pod', async () => {
-  const play = await scene.start('one-pod', [{ partition: 3 }, { pause: {} }]);
-  const { number, allowance } = await play.isAt(1).then(async () => (await play.heard()).allows.at(-1)!);
+test('forwards a command for one pod with the pod name', async () => {
+  const rollout = await fixture.start('one-pod', [{ partition: 3 }, { pause: {} }]);
+  const { number, allowance } = await rollout.isAt(1).then(async () => (await rollout.heard()).allows.at(-1)!);
   expect(allowance.partition).toBe(3);
-  const why = { reason: 'GateFailed', message: 'The hook of pod lobby-a failed.' };
-  await play.handle.signal(blocked, { number, sequence: 0, observedGeneration: 1, ...why });
-  await play.handle.signal(commandSignal('skip'), { pod: 'lobby-a', by: 'ana', reason: 'seen' });
-  const { words } = await eventually('the word is passed on', () => play.heard(), {
-    until: (heard) => heard.words.length > 0,
+  const blocker = { reason: 'GateFailed', message: 'The hook of pod lobby-a failed.' };
+  await rollout.handle.signal(blocked, { number, sequence: 0, observedGeneration: 1, ...blocker });
+  await rollout.handle.signal(commandSignal('skip'), { pod: 'lobby-a', by: 'ana', reason: 'seen' });
+  const { commands } = await eventually('the command is forwarded', () => rollout.heard(), {
+    until: (received) => received.commands.length > 0,
   });
-  expect(words).toEqual([{ verb: 'skip', pod: 'lobby-a', by: 'ana', reason: 'seen' }]);
+  expect(commands).toEqual([{ command: 'skip', pod: 'lobby-a', by: 'ana', reason: 'seen' }]);
 });

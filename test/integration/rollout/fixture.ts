@@ -1,4 +1,4 @@
-/** One server, its workers with mocked activities, and rollouts to play with: what the tests of the workflow share. */
+/** A Temporal server and workers with mocked activities, shared by the rollout workflow tests. */
 import { fileURLToPath } from 'node:url';
 import type { WorkflowHandle } from '@temporalio/client';
 import { DefaultLogger, Runtime, Worker, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
@@ -20,11 +20,19 @@ import { rolloutArgs, rolloutSummary } from '../../../workflows/rollout/start.ts
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startTemporal, TEST_IDENTITY, type TemporalServer } from '../../support/temporal.ts';
-import { type DoubleArgs, heardQuery, leaveSignal, type workloadDouble } from './workload-double.ts';
+import { type DoubleArgs, heardQuery, leaveSignal, workloadDouble } from './workload-double.ts';
 
-/** Runs whose histories every later release has to replay; written anew with EXPORT_HISTORIES=1. */
-const KEPT: ReadonlySet<string> = new Set(['story', 'paused', 'cancel', 'revise', 'twice', 'alone', 'full']);
-const ENTRY = fileURLToPath(new URL('workload-double.ts', import.meta.url));
+/** Runs whose histories every later release must replay. Regenerate them with EXPORT_HISTORIES=1. */
+const SAVED_HISTORIES: ReadonlySet<string> = new Set([
+  'canary',
+  'paused',
+  'cancel',
+  'revise',
+  'twice',
+  'alone',
+  'full',
+]);
+const ENTRY = fileURLToPath(new URL('./workload-double.ts', import.meta.url));
 
 type RolloutHandle = WorkflowHandle<typeof rollout>;
 
@@ -32,7 +40,7 @@ export class RolloutScene {
   readonly created: StepHookRequest[] = [];
   readonly terminated: string[] = [];
   readonly closed: CloseRolloutRequest[] = [];
-  /** What creating a HookRun answers. */
+  /** The mock implementation of `createStepHookRun`. Tests may replace it. */
   hookAnswer: RolloutActivities['createStepHookRun'] = async ({ stepIndex, attempt }) => ({
     hookRun: `run-${stepIndex}-${attempt}`,
   });
@@ -48,16 +56,16 @@ export class RolloutScene {
   static async open(): Promise<RolloutScene> {
     Runtime.install({ logger: new DefaultLogger('ERROR') });
     const [server, bundle] = await Promise.all([startTemporal(), bundleWorkflows(ENTRY, new DefaultLogger('ERROR'))]);
-    const scene = new RolloutScene(server, bundle);
-    await scene.startWorkers();
-    return scene;
+    const fixture = new RolloutScene(server, bundle);
+    await fixture.startWorkers();
+    return fixture;
   }
 
   get client() {
     return this.#server.client;
   }
 
-  /** The real `temporal`, as a user types it. */
+  /** Runs the `temporal` CLI. */
   cli(...args: string[]): Promise<string> {
     return this.#server.cli(...args);
   }
@@ -73,8 +81,8 @@ export class RolloutScene {
       closeRollout: async (request) => void this.closed.push(request),
     };
     const { tell } = createSignalActivities({ messenger: createSignalSender(this.client) });
-    const beside = { closeRollout: activities.closeRollout, tell };
-    const bundle = { workflowBundle: this.#bundle, activities: beside };
+    const localActivities = { closeRollout: activities.closeRollout, tell };
+    const bundle = { workflowBundle: this.#bundle, activities: localActivities };
     const workflows = { ...shared, ...bundle, taskQueue: WORKFLOW_QUEUE };
     for (const options of [workflows, { ...shared, activities, taskQueue: MOVE_QUEUE }]) {
       const worker = await Worker.create(options);
@@ -82,7 +90,7 @@ export class RolloutScene {
     }
   }
 
-  /** Whatever runs stands still until workers come again; they know nothing but the history then. */
+  /** Workflows make no progress until `startWorkers`. The new workers rebuild their state from history. */
   async stopWorkers(): Promise<void> {
     for (const { worker } of this.#workers) worker.shutdown();
     await Promise.all(this.#workers.map(({ ended }) => ended));
@@ -91,7 +99,7 @@ export class RolloutScene {
 
   async restartServer(): Promise<void> {
     await this.#server.stack.process('temporal').restart('SIGKILL');
-    await eventually('the server answers again', () => this.#server.cli('operator', 'cluster', 'health'), {
+    await eventually('the server is healthy', () => this.#server.cli('operator', 'cluster', 'health'), {
       until: (text) => text.includes('SERVING'),
     });
   }
@@ -101,7 +109,7 @@ export class RolloutScene {
     await this.#server.stop();
   }
 
-  /** Starts a rollout with its workload. */
+  /** Starts a rollout and, unless `alone` is set, its fake workload. */
   async start(
     name: string,
     steps: Step[],
@@ -121,36 +129,40 @@ export class RolloutScene {
       spec: { steps, stepsHash: JSON.stringify(steps), pausedByUser: false, retryGates: false },
       ...request,
     });
-    const play = new RolloutPlay(this, this.client.workflow.getHandle<typeof rollout>(rolloutId(key)), workloadId(key));
-    if (!alone) await play.startWorkload();
+    const testRollout = new RolloutPlay(
+      this,
+      this.client.workflow.getHandle<typeof rollout>(rolloutId(key)),
+      workloadId(key),
+    );
+    if (!alone) await testRollout.startWorkload();
     await this.client.workflow.start<typeof rollout>('rollout', {
       ...{ workflowId: rolloutId(key), taskQueue: WORKFLOW_QUEUE, args: [args], memo: { number: 1 } },
       ...{ workflowIdConflictPolicy: 'FAIL', staticSummary: rolloutSummary(args) },
     });
-    return play;
+    return testRollout;
   }
 
-  /** Replays the run with the code that made it, and keeps its history where the environment asks for that. */
-  async replay(play: RolloutPlay, name = play.name): Promise<void> {
-    const history = await play.handle.fetchHistory();
-    await Worker.runReplayHistory({ workflowBundle: this.#bundle }, history, play.id);
-    if (process.env.EXPORT_HISTORIES === undefined || !KEPT.has(name)) return;
-    const json = await this.cli('workflow', 'show', '--workflow-id', play.id, '--output', 'json');
+  /** Replays the run against the current code. Saves the history if EXPORT_HISTORIES is set. */
+  async replay(testRollout: RolloutPlay, name = testRollout.name): Promise<void> {
+    const history = await testRollout.handle.fetchHistory();
+    await Worker.runReplayHistory({ workflowBundle: this.#bundle }, history, testRollout.id);
+    if (process.env.EXPORT_HISTORIES === undefined || !SAVED_HISTORIES.has(name)) return;
+    const json = await this.cli('workflow', 'show', '--workflow-id', testRollout.id, '--output', 'json');
     saveHistory(`rollout-${name}`, json);
   }
 }
 
-/** One rollout in the scene, with its double of a workload. */
+/** A rollout workflow and its fake workload. */
 export class RolloutPlay {
   readonly handle: RolloutHandle;
   readonly name: string;
-  readonly #scene: RolloutScene;
+  readonly #fixture: RolloutScene;
   readonly #workload: string;
 
-  constructor(scene: RolloutScene, handle: RolloutHandle, workload: string) {
+  constructor(fixture: RolloutScene, handle: RolloutHandle, workload: string) {
     this.handle = handle;
     this.name = workload.split('/').at(-1)!;
-    this.#scene = scene;
+    this.#fixture = fixture;
     this.#workload = workload;
   }
 
@@ -159,12 +171,12 @@ export class RolloutPlay {
   }
 
   get workload(): WorkflowHandle<typeof workloadDouble> {
-    return this.#scene.client.workflow.getHandle<typeof workloadDouble>(this.#workload);
+    return this.#fixture.client.workflow.getHandle<typeof workloadDouble>(this.#workload);
   }
 
   async startWorkload(specPartition = 0): Promise<void> {
     const args: DoubleArgs = { rolloutId: this.id, specPartition };
-    await this.#scene.client.workflow.start<typeof workloadDouble>('workloadDouble', {
+    await this.#fixture.client.workflow.start(workloadDouble, {
       ...{ workflowId: this.#workload, taskQueue: WORKFLOW_QUEUE, args: [args] },
     });
   }
@@ -173,19 +185,19 @@ export class RolloutPlay {
     return this.handle.query(rolloutState);
   }
 
-  /** Sends an update and answers its answer. @throws WorkflowUpdateFailedError with the refusal. */
-  ask(verb: RolloutCommand, message: CommandInput = {}): Promise<string> {
-    return this.handle.executeUpdate<string, [CommandInput]>(verb, { args: [message] });
+  /** Executes an update and returns its result. @throws WorkflowUpdateFailedError if it is rejected. */
+  ask(command: RolloutCommand, message: CommandInput = {}): Promise<string> {
+    return this.handle.executeUpdate<string, [CommandInput]>(command, { args: [message] });
   }
 
-  /** Waits until the rollout stands at a step in a phase. */
+  /** Waits until the rollout is at `stepIndex` in `phase`. */
   async isAt(stepIndex: number, phase = 'Paused'): Promise<RolloutReport> {
     return await eventually(`${this.name} is ${phase} at step ${stepIndex}`, () => this.report(), {
       until: ({ view }) => view.stepIndex === stepIndex && view.phase === phase,
     });
   }
 
-  /** What the workload was told. */
+  /** Returns the signals that the workload has received. */
   async heard() {
     return await this.workload.query(heardQuery);
   }

@@ -1,4 +1,4 @@
-/** Reads a run's history as people read it in the UI. */
+/** Extracts the parts of a workflow history that users see in the Temporal UI. */
 import type { WorkflowHandle } from '@temporalio/client';
 
 type History = Awaited<ReturnType<WorkflowHandle['fetchHistory']>>;
@@ -13,13 +13,13 @@ export function timersOf({ events }: History): string[] {
   );
 }
 
-/** Names of the updates that left a trace; a refused one leaves none. */
+/** Names of the accepted updates. Rejected updates are not recorded in history. */
 export function acceptedUpdates({ events }: History): string[] {
   const accepted = (events ?? []).flatMap((event) => event.workflowExecutionUpdateAcceptedEventAttributes ?? []);
   return accepted.map(({ acceptedRequest }) => acceptedRequest?.input?.name ?? '');
 }
 
-/** Names of the signals that the server was asked to carry to other workflows. */
+/** Names of the signals sent to other workflows as workflow commands. */
 export function signalsSent({ events }: History): string[] {
   const sent = (events ?? []).flatMap((event) => event.signalExternalWorkflowExecutionInitiatedEventAttributes ?? []);
   return sent.map(({ signalName }) => signalName ?? '');

@@ -1,4 +1,4 @@
-/** The rollout workflow against a real Temporal server: people with the stock CLI, restarts, and what the UI shows. */
+/** Tests the rollout workflow against a real Temporal server: CLI commands, restarts and UI metadata. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Step } from '../../../core/rollout/types.ts';
 import { blocked, commandSignal, finished, revise, supersede } from '../../../workflows/messages.ts';
@@ -10,41 +10,41 @@ import { editSignal } from './workload-double.ts';
 const hook = { templateName: 'check' };
 const CANARY: Step[] = [{ partition: 3 }, { pause: {} }, { partition: 1 }, { pause: { durationSeconds: 1 } }, { hook }];
 
-let scene: RolloutScene;
-let plays: RolloutPlay[] = [];
+let fixture: RolloutScene;
+let rollouts: RolloutPlay[] = [];
 
 beforeAll(async () => {
-  scene = await RolloutScene.open();
+  fixture = await RolloutScene.open();
 });
 
 afterEach(async () => {
-  for (const play of plays) await scene.replay(play);
-  plays = [];
+  for (const rollout of rollouts) await fixture.replay(rollout);
+  rollouts = [];
 });
 
-afterAll(() => scene.close());
+afterAll(() => fixture.close());
 
 const start = async (...args: Parameters<RolloutScene['start']>): Promise<RolloutPlay> => {
-  const play = await scene.start(...args);
-  plays.push(play);
-  return play;
+  const rollout = await fixture.start(...args);
+  rollouts.push(rollout);
+  return rollout;
 };
 
 describe('a canary', () => {
-  test('is resumed from the stock CLI, retries its hook and completes', async () => {
-    const play = await start('story', CANARY);
-    const { view } = await play.isAt(1);
-    expect(view.message).toContain(`temporal workflow signal -w ${play.id} --name resume --input '{"step":1}'`);
-    const signal = ['workflow', 'signal', '-w', play.id, '--name', 'resume'];
-    await scene.cli(...signal, '--input', '{"step":1}', '--identity', 'ana');
-    const running = await eventually('the hook runs', async () => (await play.isAt(4, 'Progressing')).view.hookRun);
-    await play.handle.signal(finished, { hookRun: running, phase: 'Failed', message: 'error rate 7 %' });
-    expect((await play.isAt(4)).view.message).toContain('run-4-1 is Failed: error rate 7 %');
-    const answer = await play.ask('retry', { by: 'ana', step: 4 });
-    expect(answer).toContain('The hook check of step 4 runs again, attempt 2');
-    await eventually('the second run is known', async () => (await play.report()).view.hookRun === 'run-4-2');
-    await play.handle.signal(finished, { hookRun: 'run-4-2', phase: 'Successful' });
-    const result = await play.handle.result();
+  test('is resumed from the temporal CLI, retries its hook and completes', async () => {
+    const rollout = await start('canary', CANARY);
+    const { view } = await rollout.isAt(1);
+    expect(view.message).toContain(`temporal workflow signal -w ${rollout.id} --name resume --input '{"step":1}'`);
+    const signal = ['workflow', 'signal', '-w', rollout.id, '--name', 'resume'];
+    await fixture.cli(...signal, '--input', '{"step":1}', '--identity', 'ana');
+    const running = await eventually('the hook runs', async () => (await rollout.isAt(4, 'Progressing')).view.hookRun);
+    await rollout.handle.signal(finished, { hookRun: running, phase: 'Failed', message: 'error rate 7 %' });
+    expect((await rollout.isAt(4)).view.message).toContain('run-4-1 is Failed: error rate 7 %');
+    const response = await rollout.ask('retry', { by: 'ana', step: 4 });
+    expect(response).toContain('Retrying hook check of step 4, attempt 2');
+    await eventually('the second HookRun is reported', async () => (await rollout.report()).view.hookRun === 'run-4-2');
+    await rollout.handle.signal(finished, { hookRun: 'run-4-2', phase: 'Successful' });
+    const result = await rollout.handle.result();
     expect(result.outcome).toBe('Completed');
     expect(result.steps.map(({ step, what, outcome }) => `${step} ${what}: ${outcome}`)).toEqual([
       '0 partition 3: done',
@@ -56,20 +56,20 @@ describe('a canary', () => {
       '4 hook check, attempt 2: done',
       '5 all pods: done',
     ]);
-    // A last workflow task that a late answer comes upon is done again.
-    expect(scene.closed.findLast(({ uid }) => uid === 'uid-story')?.result).toEqual(result);
-    expect((await play.heard()).allows.at(-1)?.view.phase).toBe('Completed');
+    // Use the last call, because a late signal makes the final workflow task run again.
+    expect(fixture.closed.findLast(({ uid }) => uid === 'uid-canary')?.result).toEqual(result);
+    expect((await rollout.heard()).allows.at(-1)?.view.phase).toBe('Completed');
   });
 });
 
 describe('the Temporal UI', () => {
-  test('shows a history that reads as a story and stays small', async () => {
-    const play = await start('timeline', CANARY.slice(0, 4));
-    await play.isAt(1);
-    await play.handle.signal(commandSignal('resume'));
-    await play.handle.result();
-    const history = await play.handle.fetchHistory();
-    // Each step is one bar, however the messages fall.
+  test('shows a short history with one timer per step', async () => {
+    const rollout = await start('timeline', CANARY.slice(0, 4));
+    await rollout.isAt(1);
+    await rollout.handle.signal(commandSignal('resume'));
+    await rollout.handle.result();
+    const history = await rollout.handle.fetchHistory();
+    // Each step is one bar in the timeline, regardless of signal timing.
     expect(timersOf(history)).toEqual([
       'step 0: partition 3',
       'step 1: paused until resumed',
@@ -80,209 +80,219 @@ describe('the Temporal UI', () => {
     expect(eventsOf(history)).toBeLessThan(110);
   });
 
-  test('finds it by its search attributes', async () => {
-    const play = await start('search', [{ partition: 3 }, { pause: {} }]);
-    await play.isAt(1);
+  test('finds a rollout by its search attributes', async () => {
+    const rollout = await start('search', [{ partition: 3 }, { pause: {} }]);
+    await rollout.isAt(1);
     const phase = "HoldfastPhase='Paused' and HoldfastPaused=true and HoldfastStep=1";
     const query = `${phase} and HoldfastWorkload='gamedeployment/default/search'`;
-    await eventually('the list has it', async () => {
-      const listed = await scene.cli('workflow', 'list', '-q', query);
-      return listed.includes(play.id);
+    await eventually('the rollout is listed', async () => {
+      const listed = await fixture.cli('workflow', 'list', '-q', query);
+      return listed.includes(rollout.id);
     });
-    await play.handle.signal(commandSignal('promote'));
-    await play.handle.result();
+    await rollout.handle.signal(commandSignal('promote'));
+    await rollout.handle.result();
   });
 });
 
-describe('people', () => {
-  test('are told why an update is refused, and it leaves no trace', async () => {
-    const play = await start('refusal', [{ partition: 3 }, { pause: {} }]);
-    await play.isAt(1);
-    const update = ['workflow', 'update', 'execute', '-w', play.id, '--name', 'resume'];
-    expect(await scene.cli(...update, '--input', '{"step":0}')).toContain('The rollout is at step 1, not at step 0');
-    expect(await scene.cli(...update, '--input', '"now"')).toContain('The message must be an object');
-    expect(await scene.cli('workflow', 'update', 'execute', '-w', play.id, '--name', 'go')).toContain(
+describe('user commands', () => {
+  test('a rejected update returns the reason and is not recorded in history', async () => {
+    const rollout = await start('rejection', [{ partition: 3 }, { pause: {} }]);
+    await rollout.isAt(1);
+    const update = ['workflow', 'update', 'execute', '-w', rollout.id, '--name', 'resume'];
+    expect(await fixture.cli(...update, '--input', '{"step":0}')).toContain('The rollout is at step 1, not at step 0');
+    expect(await fixture.cli(...update, '--input', '"now"')).toContain('The message must be an object');
+    expect(await fixture.cli('workflow', 'update', 'execute', '-w', rollout.id, '--name', 'go')).toContain(
       'unknown update go',
     );
-    expect(acceptedUpdates(await play.handle.fetchHistory())).toEqual(['go']);
-    expect(await scene.cli(...update, '--input', '{"step":1,"by":"ana"}')).toContain('Resumed step 1');
-    await play.handle.result();
+    expect(acceptedUpdates(await rollout.handle.fetchHistory())).toEqual(['go']);
+    expect(await fixture.cli(...update, '--input', '{"step":1,"by":"ana"}')).toContain('Resumed step 1');
+    await rollout.handle.result();
   });
 
-  test('see ignored signals, the steps and the exact command in the current details', async () => {
-    const play = await start('details', [{ partition: 3 }, { pause: {} }]);
-    await play.isAt(1);
-    await scene.cli('workflow', 'signal', '-w', play.id, '--name', 'rezume');
-    await play.handle.signal(commandSignal('retry'));
-    await play.handle.signal('reached', 'nonsense');
-    await play.handle.signal('revise', { pausedByUser: false, steps: [null], stepsHash: 'x' });
-    const page = await eventually('the details tell of all', () => scene.cli('workflow', 'metadata', '-w', play.id), {
-      until: (text) => text.includes('malformed message revise'),
-    });
+  test('the current details show ignored signals and the exact resume command', async () => {
+    const rollout = await start('details', [{ partition: 3 }, { pause: {} }]);
+    await rollout.isAt(1);
+    await fixture.cli('workflow', 'signal', '-w', rollout.id, '--name', 'rezume');
+    await rollout.handle.signal(commandSignal('retry'));
+    await rollout.handle.signal('reached', 'nonsense');
+    await rollout.handle.signal('revise', { pausedByUser: false, steps: [null], stepsHash: 'x' });
+    const page = await eventually(
+      'the details list all signals',
+      () => fixture.cli('workflow', 'metadata', '-w', rollout.id),
+      {
+        until: (text) => text.includes('malformed message revise'),
+      },
+    );
     for (const part of [
       'unknown signal rezume: this workflow takes pause, resume, skip',
-      'signal retry was refused: Nothing to retry',
+      'signal retry was rejected: Nothing to retry',
       'a malformed message reached was ignored',
-      `temporal workflow signal -w ${play.id} --name resume`,
+      `temporal workflow signal -w ${rollout.id} --name resume`,
     ]) {
       expect(page).toContain(part);
     }
-    await play.handle.signal(commandSignal('promote'));
-    await play.handle.result();
+    await rollout.handle.signal(commandSignal('promote'));
+    await rollout.handle.result();
   });
 });
 
-describe('at the same moment', () => {
-  test('two resumes open one pause', async () => {
-    const play = await start('twice', [{ pause: {} }, { pause: {} }]);
-    await play.isAt(0);
-    await scene.stopWorkers();
-    await play.handle.signal(commandSignal('resume'), { by: 'ana' });
-    await play.handle.signal(commandSignal('resume'), { by: 'bob' });
-    await scene.startWorkers();
-    const { log, notices } = await play.isAt(1);
+describe('concurrent commands', () => {
+  test('two resumes end only one pause', async () => {
+    const rollout = await start('twice', [{ pause: {} }, { pause: {} }]);
+    await rollout.isAt(0);
+    await fixture.stopWorkers();
+    await rollout.handle.signal(commandSignal('resume'), { by: 'ana' });
+    await rollout.handle.signal(commandSignal('resume'), { by: 'bob' });
+    await fixture.startWorkers();
+    const { log, notices } = await rollout.isAt(1);
     expect(log.map(({ by, outcome }) => [by, outcome])).toEqual([
       ['ana', 'resumed'],
       [undefined, undefined],
     ]);
-    expect(notices.at(-1)?.text).toContain('signal resume was refused');
-    await play.ask('resume', { step: 1 });
-    await play.handle.result();
+    expect(notices.at(-1)?.text).toContain('signal resume was rejected');
+    await rollout.ask('resume', { step: 1 });
+    await rollout.handle.result();
   });
 });
 
 describe('temporal workflow cancel', () => {
   test('aborts the rollout; retry starts it again', async () => {
-    const play = await start('cancel', [{ partition: 3 }, { pause: {} }]);
-    await play.isAt(1);
-    await scene.cli('workflow', 'cancel', '-w', play.id);
-    await play.isAt(1, 'Aborted');
-    const { allows } = await eventually('the workload takes its pods back', () => play.heard(), {
-      until: (heard) => heard.allows.at(-1)?.allowance.revision === 'cancel-old',
+    const rollout = await start('cancel', [{ partition: 3 }, { pause: {} }]);
+    await rollout.isAt(1);
+    await fixture.cli('workflow', 'cancel', '-w', rollout.id);
+    await rollout.isAt(1, 'Aborted');
+    const { allows } = await eventually('the allowance returns to the old revision', () => rollout.heard(), {
+      until: (received) => received.allows.at(-1)?.allowance.revision === 'cancel-old',
     });
     expect(allows.at(-1)?.allowance).toEqual({ revision: 'cancel-old', partition: 0, paused: false });
-    await expect(play.ask('resume')).rejects.toMatchObject({
+    await expect(rollout.ask('resume')).rejects.toMatchObject({
       cause: { message: expect.stringContaining('send retry to start it again') },
     });
-    await play.ask('retry');
-    await play.isAt(1);
-    await play.ask('promote');
-    expect((await play.handle.result()).outcome).toBe('Completed');
+    await rollout.ask('retry');
+    await rollout.isAt(1);
+    await rollout.ask('promote');
+    expect((await rollout.handle.result()).outcome).toBe('Completed');
   });
 });
 
 describe('other workflows', () => {
   test('a new template ends the rollout and terminates its hook', async () => {
-    const play = await start('supersede', [{ hook }]);
-    await eventually('the hook runs', async () => (await play.report()).view.hookRun);
-    await play.handle.signal(supersede, { number: 2, revision: 'supersede-old', rolledBack: true });
-    expect((await play.handle.result()).outcome).toBe('RolledBack');
-    expect(scene.terminated).toContain('run-0-1');
+    const rollout = await start('supersede', [{ hook }]);
+    await eventually('the hook runs', async () => (await rollout.report()).view.hookRun);
+    await rollout.handle.signal(supersede, { number: 2, revision: 'supersede-old', rolledBack: true });
+    expect((await rollout.handle.result()).outcome).toBe('RolledBack');
+    expect(fixture.terminated).toContain('run-0-1');
   });
 
-  test('without steps the partition of the spec holds it until that is 0', async () => {
-    const play = await start('held', [], { alone: true });
-    await play.startWorkload(3);
-    await eventually('it is held', () => play.report(), {
+  test('a rollout without steps waits until the spec partition is 0', async () => {
+    const rollout = await start('held', [], { alone: true });
+    await rollout.startWorkload(3);
+    await eventually('the rollout is held', () => rollout.report(), {
       until: ({ view }) => view.message === 'Held by spec partition 3',
     });
-    await play.workload.signal(editSignal, 0);
-    expect((await play.handle.result()).outcome).toBe('Completed');
+    await rollout.workload.signal(editSignal, 0);
+    expect((await rollout.handle.result()).outcome).toBe('Completed');
   });
 
-  test('edited steps and a resume annotation reach it', async () => {
-    const play = await start('revise', CANARY);
-    await play.isAt(1);
+  test('applies edited steps and a resume annotation', async () => {
+    const rollout = await start('revise', CANARY);
+    await rollout.isAt(1);
     const steps: Step[] = [...CANARY.slice(0, 2), { pause: {} }];
-    await play.handle.signal(revise, { steps, stepsHash: 'edited', pausedByUser: false, resumeToken: 'revise-new/1' });
-    const { view } = await play.isAt(2);
+    await rollout.handle.signal(revise, {
+      steps,
+      stepsHash: 'edited',
+      pausedByUser: false,
+      resumeToken: 'revise-new/1',
+    });
+    const { view } = await rollout.isAt(2);
     expect(view).toMatchObject({ stepCount: 3, stepsHash: 'edited', consumedResume: ['revise-new/1'] });
-    await play.handle.signal(revise, { pausedByUser: false, pauseLifted: true });
-    await play.handle.result();
+    await rollout.handle.signal(revise, { pausedByUser: false, pauseLifted: true });
+    await rollout.handle.result();
   });
 
-  test('a deadline that is given later reaches it, and its timer rings', async () => {
-    const play = await start('deadline', [{ partition: 3 }, { pause: {} }], { alone: true });
-    await play.handle.signal(revise, { pausedByUser: false, progressDeadlineSeconds: 1 });
-    await eventually('it is exceeded', () => play.report(), {
+  test('enforces a progress deadline that is added during the rollout', async () => {
+    const rollout = await start('deadline', [{ partition: 3 }, { pause: {} }], { alone: true });
+    await rollout.handle.signal(revise, { pausedByUser: false, progressDeadlineSeconds: 1 });
+    await eventually('the deadline is exceeded', () => rollout.report(), {
       until: ({ view }) => view.blocked?.reason === 'ProgressDeadlineExceeded',
     });
-    await play.handle.signal(revise, { pausedByUser: false, progressDeadlineSeconds: null });
-    await eventually('nothing blocks it', () => play.report(), { until: ({ view }) => view.blocked === undefined });
-    await play.startWorkload();
-    await play.ask('promote');
-    await play.handle.result();
+    await rollout.handle.signal(revise, { pausedByUser: false, progressDeadlineSeconds: null });
+    await eventually('the rollout is unblocked', () => rollout.report(), {
+      until: ({ view }) => view.blocked === undefined,
+    });
+    await rollout.startWorkload();
+    await rollout.ask('promote');
+    await rollout.handle.result();
   });
 
-  test('a workload that is not there yet is told as soon as it is', async () => {
-    const play = await start('alone', [{ partition: 3 }, { pause: {} }], { alone: true });
-    await eventually('it was told in vain', async () =>
-      (await timersOfOpen(play)).some((summary) => summary.includes('tells it again')),
+  test('retries the allowance signal until the workload workflow is running', async () => {
+    const rollout = await start('alone', [{ partition: 3 }, { pause: {} }], { alone: true });
+    await eventually('the signal is being retried', async () =>
+      (await fetchTimerSummaries(rollout)).some((summary) => summary.includes('retry the signal')),
     );
-    await play.startWorkload();
-    await play.isAt(1);
-    await play.handle.signal(commandSignal('promote'));
-    await play.handle.result();
+    await rollout.startWorkload();
+    await rollout.isAt(1);
+    await rollout.handle.signal(commandSignal('promote'));
+    await rollout.handle.result();
   });
 
-  test('a HookRun that cannot be created pauses with the reason; skip passes it', async () => {
-    scene.hookAnswer = async () => ({ blocked: 'HookTemplateMissing', message: 'HookTemplate check does not exist' });
-    const play = await start('missing', [{ hook }]);
-    expect((await play.isAt(0)).view.message).toContain('HookTemplate check does not exist');
-    await play.ask('skip', { by: 'ana' });
-    await play.handle.result();
+  test('pauses with the reason if a HookRun cannot be created, and continues on skip', async () => {
+    fixture.hookAnswer = async () => ({ blocked: 'HookTemplateMissing', message: 'HookTemplate check does not exist' });
+    const rollout = await start('missing', [{ hook }]);
+    expect((await rollout.isAt(0)).view.message).toContain('HookTemplate check does not exist');
+    await rollout.ask('skip', { by: 'ana' });
+    await rollout.handle.result();
   });
 });
 
-describe('breaks', () => {
-  test('people are heard while a HookRun cannot be created; it is terminated when it appears after all', async () => {
-    let appear = (_: { hookRun: string }) => {};
-    scene.hookAnswer = () =>
+describe('interruptions', () => {
+  test('handles commands while HookRun creation hangs, and terminates the HookRun if it is created later', async () => {
+    let finishCreation = (_: { hookRun: string }) => {};
+    fixture.hookAnswer = () =>
       new Promise((resolve) => {
-        appear = resolve;
+        finishCreation = resolve;
       });
-    const play = await start('api-down', [{ hook }]);
-    await eventually('the creation is on its way', () => scene.created.some(({ uid }) => uid === 'uid-api-down'));
-    await play.ask('abort', { by: 'ana' });
-    await eventually('the workload takes its pods back', () => play.heard(), {
+    const rollout = await start('api-down', [{ hook }]);
+    await eventually('the creation has started', () => fixture.created.some(({ uid }) => uid === 'uid-api-down'));
+    await rollout.ask('abort', { by: 'ana' });
+    await eventually('the allowance returns to the old revision', () => rollout.heard(), {
       until: ({ allows }) => allows.at(-1)?.allowance.revision === 'api-down-old',
     });
-    appear({ hookRun: 'run-late' });
-    await eventually('the late run is terminated', () => scene.terminated.includes('run-late'));
-    await play.handle.signal(supersede, { number: 2, revision: 'other', rolledBack: false });
-    expect((await play.handle.result()).outcome).toBe('Aborted');
+    finishCreation({ hookRun: 'run-late' });
+    await eventually('the late run is terminated', () => fixture.terminated.includes('run-late'));
+    await rollout.handle.signal(supersede, { number: 2, revision: 'other', rolledBack: false });
+    expect((await rollout.handle.result()).outcome).toBe('Aborted');
   });
 
-  test('a pause outlives the worker and the server', async () => {
-    const play = await start('outage', [{ partition: 3 }, { pause: {} }, { partition: 1 }]);
-    await play.isAt(1);
-    await scene.replay(play, 'paused');
-    await scene.stopWorkers();
-    await scene.restartServer();
-    await scene.startWorkers();
-    await play.isAt(1);
-    await play.ask('resume', { step: 1 });
-    expect((await play.handle.result()).outcome).toBe('Completed');
+  test('a pause survives worker and server restarts', async () => {
+    const rollout = await start('outage', [{ partition: 3 }, { pause: {} }, { partition: 1 }]);
+    await rollout.isAt(1);
+    await fixture.replay(rollout, 'paused');
+    await fixture.stopWorkers();
+    await fixture.restartServer();
+    await fixture.startWorkers();
+    await rollout.isAt(1);
+    await rollout.ask('resume', { step: 1 });
+    expect((await rollout.handle.result()).outcome).toBe('Completed');
   });
 
-  test('a run full of messages continues as new with all it knew', async () => {
-    const play = await start('full', [{ partition: 3 }, { pause: {} }]);
-    const before = await play.isAt(1);
-    const first = (await play.handle.describe()).runId;
+  test('continues as new after many signals and keeps its state', async () => {
+    const rollout = await start('full', [{ partition: 3 }, { pause: {} }]);
+    const before = await rollout.isAt(1);
+    const first = (await rollout.handle.describe()).runId;
     const message = { number: 1, sequence: 1, observedGeneration: 1, reason: 'PodsNotReady', message: 'lobby-1' };
     for (let sent = 0; sent < 1_010; sent += 101) {
-      await Promise.all(Array.from({ length: 101 }, () => play.handle.signal(blocked, message)));
+      await Promise.all(Array.from({ length: 101 }, () => rollout.handle.signal(blocked, message)));
     }
-    const described = await eventually('another run', () => play.handle.describe(), {
+    const described = await eventually('a new run has started', () => rollout.handle.describe(), {
       until: ({ runId }) => runId !== first,
     });
     expect(described.memo).toEqual({ number: 1 });
-    const after = await play.isAt(1);
+    const after = await rollout.isAt(1);
     expect(after.view.pause).toEqual(before.view.pause);
-    await play.ask('resume', { step: 1 });
-    expect((await play.handle.result()).steps).toHaveLength(3);
+    await rollout.ask('resume', { step: 1 });
+    expect((await rollout.handle.result()).steps).toHaveLength(3);
   });
 });
 
-/** Summaries of the timers so far. */
-const timersOfOpen = async (play: RolloutPlay) => timersOf(await play.handle.fetchHistory());
+const fetchTimerSummaries = async (rollout: RolloutPlay) => timersOf(await rollout.handle.fetchHistory());

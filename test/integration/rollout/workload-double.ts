@@ -1,4 +1,6 @@
-/** A workload that obeys at once and moves no pod: the other side of a rollout in tests. Bundled beside the real rollout. */
+/**
+ * A fake workload that immediately reports every allowance as reached. It is bundled with the real rollout workflow.
+ */
 import { condition, defineQuery, defineSignal, getExternalWorkflowHandle, setHandler } from '@temporalio/workflow';
 import type { CommandInput, RolloutCommand } from '../../../core/rollout/types.ts';
 import type { Allow } from '../../../workflows/messages.ts';
@@ -8,45 +10,49 @@ export { rollout } from '../../../workflows/rollout/rollout.ts';
 
 export interface DoubleArgs {
   rolloutId: string;
-  /** What `partition: 'spec'` and percentages resolve to. */
+  /** The value that `partition: 'spec'` and percentages resolve to. */
   specPartition: number;
 }
 
-/** A person's word that the rollout passed on. */
-type Word = CommandInput & { verb: RolloutCommand };
+/** A user command that the rollout forwarded. */
+type ForwardedCommand = CommandInput & { command: RolloutCommand };
 
-export const heardQuery = defineQuery<{ allows: Allow[]; words: Word[] }>('heard');
+export const heardQuery = defineQuery<{ allows: Allow[]; commands: ForwardedCommand[] }>('received');
 /** Sets the partition of the spec, as an edit would. */
 export const editSignal = defineSignal<[number]>('edit');
-export const leaveSignal = defineSignal('leave');
+export const leaveSignal = defineSignal('stop');
 
 export async function workloadDouble({ rolloutId, specPartition }: DoubleArgs): Promise<void> {
   const allows: Allow[] = [];
-  const words: Word[] = [];
+  const commands: ForwardedCommand[] = [];
   let partition = specPartition;
-  let answered = '';
-  let isOver = false;
-  const question = () => `${allows.at(-1)?.sequence ?? ''}/${partition}`;
+  let reportedKey = '';
+  let isStopped = false;
+  const currentKey = () => `${allows.at(-1)?.sequence ?? ''}/${partition}`;
   setHandler(allow, (message) => void allows.push(message));
-  for (const verb of ['retry', 'skip'] as const)
-    setHandler(commandSignal(verb), (message) => void words.push({ verb, ...message }));
+  for (const command of ['retry', 'skip'] as const)
+    setHandler(commandSignal(command), (message) => void commands.push({ command, ...message }));
   setHandler(editSignal, (value) => {
     partition = value;
   });
   setHandler(leaveSignal, () => {
-    isOver = true;
+    isStopped = true;
   });
-  setHandler(heardQuery, () => ({ allows, words }));
+  setHandler(heardQuery, () => ({ allows, commands }));
   for (;;) {
-    await condition(() => isOver || (allows.length > 0 && question() !== answered));
-    if (isOver) return;
-    answered = question();
-    await answer(rolloutId, allows.at(-1)!, partition);
+    await condition(() => isStopped || (allows.length > 0 && currentKey() !== reportedKey));
+    if (isStopped) return;
+    reportedKey = currentKey();
+    await signalReached(rolloutId, allows.at(-1)!, partition);
   }
 }
 
-/** A rollout that has closed meanwhile needs no answer. */
-async function answer(rolloutId: string, { number, sequence, allowance }: Allow, specPartition: number): Promise<void> {
+/** Ignores errors, because the rollout may already have closed. */
+async function signalReached(
+  rolloutId: string,
+  { number, sequence, allowance }: Allow,
+  specPartition: number,
+): Promise<void> {
   const partition = typeof allowance.partition === 'number' ? allowance.partition : specPartition;
   const counts = {
     ...{ replicas: 5, ready: 5, available: 5, updated: 0, updatedReady: 0, updatedAvailable: 0 },
