@@ -1,6 +1,6 @@
 /**
- * Decision 2: Holdfast starts in a cluster as the existing operators leave it. It writes to no pod, and goes on where they
- * stood. Judged by the API server's audit log.
+ * Starts Holdfast in a cluster that the BCS operators managed. It must continue each workload from its current state,
+ * and the takeover itself must not write to pods. Writes are checked in the API server's audit log.
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -21,250 +21,263 @@ import { type Left, leave, leaveHookRun, leaveInGrace, revisionsIn } from './bcs
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
-const WRITES = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
+const WRITE_VERBS = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 
-let scene: GameScene;
-const spaces: Record<
-  'arena' | 'byMessage' | 'lobby' | 'archive' | 'shard' | 'match' | 'harbor' | 'queue',
+let fixture: GameScene;
+const namespaces: Record<
+  'arena' | 'bySignal' | 'lobby' | 'archive' | 'shard' | 'match' | 'harbor' | 'queue',
   GameNamespace
 > = {} as never;
-const left: Record<keyof typeof spaces, Left> = {} as never;
+const initial: Record<keyof typeof namespaces, Left> = {} as never;
 
 beforeAll(async () => {
-  scene = await GameScene.install();
+  fixture = await GameScene.install();
   const all = {
-    ...{ arena: pausedInMidCanary(), byMessage: pausedInMidCanary() },
+    ...{ arena: pausedInMidCanary(), bySignal: pausedInMidCanary() },
     ...{ lobby: settled, archive: settled, shard: heldByPartition, match: inGrace },
     ...{ harbor: heldByFailedHook(), queue: scalingIn },
   };
   for (const name of Object.keys(all) as (keyof typeof all)[]) {
-    spaces[name] = await scene.namespace(name.toLowerCase());
-    left[name] = await leave(spaces[name], all[name]);
+    namespaces[name] = await fixture.namespace(name.toLowerCase());
+    initial[name] = await leave(namespaces[name], all[name]);
   }
-  await loseRevision(spaces.archive, left.archive.revisions['game:2']!);
-  await leaveInGrace(spaces.match, 'match-5fgtq', left.match.revisions['game:2']!, 'game:2');
-  left.match.pods = await spaces.match.pods();
-  await Promise.all([leaveHook('harbor', 'Failed', CANARY_RUN), leaveHook('queue', 'Running', GATE_RUN)]);
-  await scene.startController();
+  await deleteRevision(namespaces.archive, initial.archive.revisions['game:2']!);
+  await leaveInGrace(namespaces.match, 'match-5fgtq', initial.match.revisions['game:2']!, 'game:2');
+  initial.match.pods = await namespaces.match.pods();
+  await Promise.all([createHook('harbor', 'Failed', CANARY_RUN), createHook('queue', 'Running', PRE_DELETE_RUN)]);
+  await fixture.startController();
 });
-afterAll(() => scene?.close());
+afterAll(() => fixture?.close());
 
 const CANARY_RUN = {
   name: 'canary-harbor-f4d8b7c59-1-drained',
   labels: { 'hookrun-type': 'canary-step', 'canary-step-index': '1', 'workload-revision': 'harbor-f4d8b7c59' },
 };
-const GATE_RUN = {
+const PRE_DELETE_RUN = {
   name: 'predelete-queue-f4d8b7c59-g7vqd-drained',
   labels: { 'hookrun-type': 'pre-delete-step', 'instance-id': 'g7vqd', 'workload-revision': 'queue-f4d8b7c59' },
 };
 
-/** Somebody deletes it, and somebody edits the spec, while nobody looks: the status tells of this name no more. */
-async function loseRevision(space: GameNamespace, revision: string): Promise<void> {
-  await space.kubectl('delete', 'controllerrevision', revision);
-  await space.patch('lobby', { spec: { updateStrategy: { maxUnavailable: 1 } } });
+/**
+ * Deletes a revision and edits the spec while no controller runs. The status is then outdated, so it no longer
+ * identifies the revision of the spec.
+ */
+async function deleteRevision(ns: GameNamespace, revision: string): Promise<void> {
+  await ns.kubectl('delete', 'controllerrevision', revision);
+  await ns.patch('lobby', { spec: { updateStrategy: { maxUnavailable: 1 } } });
 }
 
-/** A hook that asks until it hears yes, and a run of it; nobody says yes yet. */
-async function leaveHook(name: 'harbor' | 'queue', phase: string, metadata: typeof CANARY_RUN | typeof GATE_RUN) {
-  const path = `/${spaces[name].name}`;
-  scene.target.answer(path, () => ({ value: 99 }));
-  const template = hookTemplate('drained', scene.target.origin + path, { interval: '1s', successfulLimit: 1 });
-  await spaces[name].apply(template);
-  await leaveHookRun(spaces[name], left[name].workload, metadata, template.spec, phase);
+/** Creates a HookTemplate that polls until it succeeds, and a BCS HookRun of it. Measurements fail until `passHook`. */
+async function createHook(
+  name: 'harbor' | 'queue',
+  phase: string,
+  metadata: typeof CANARY_RUN | typeof PRE_DELETE_RUN,
+) {
+  const path = `/${namespaces[name].name}`;
+  fixture.target.answer(path, () => ({ value: 99 }));
+  const template = hookTemplate('drained', fixture.target.origin + path, { interval: '1s', successfulLimit: 1 });
+  await namespaces[name].apply(template);
+  await leaveHookRun(namespaces[name], initial[name].workload, metadata, template.spec, phase);
 }
 
-const sayYes = (name: 'harbor' | 'queue') => scene.target.answer(`/${spaces[name].name}`, () => ({ value: 10 }));
+const passHook = (name: 'harbor' | 'queue') =>
+  fixture.target.answer(`/${namespaces[name].name}`, () => ({ value: 10 }));
 
-/** Writes that we tried in this namespace, in words. Dry runs are none. */
-async function ourWrites({ name }: GameNamespace, resource: string): Promise<string[]> {
-  const events = (await readAuditLog(scene.stack.auditLogPath)).filter(
-    (event) => isHoldfast(event) && WRITES.has(event.verb) && !event.requestURI.includes('dryRun='),
+/** Lists the writes that Holdfast attempted in the namespace as `<verb> <name>`, excluding dry runs. */
+async function listHoldfastWrites({ name }: GameNamespace, resource: string): Promise<string[]> {
+  const events = (await readAuditLog(fixture.stack.auditLogPath)).filter(
+    (event) => isHoldfast(event) && WRITE_VERBS.has(event.verb) && !event.requestURI.includes('dryRun='),
   );
-  const here = events.filter(({ objectRef }) => objectRef?.namespace === name && objectRef.resource === resource);
-  return here.map(({ verb, objectRef }) => `${verb} ${objectRef?.name}${objectRef?.subresource ?? ''}`);
+  const matching = events.filter(({ objectRef }) => objectRef?.namespace === name && objectRef.resource === resource);
+  return matching.map(({ verb, objectRef }) => `${verb} ${objectRef?.name}${objectRef?.subresource ?? ''}`);
 }
 
-/** What a person wrote and what an operator wrote on pods; status is the kubelet's, but for the gate. */
-const marksOf = ({ metadata, spec, status }: Pod) => ({
+/** Picks the pod fields that users and operators write. The kubelet owns the status, except for the readiness gate. */
+const pickManagedFields = ({ metadata, spec, status }: Pod) => ({
   ...{ uid: metadata.uid, labels: metadata.labels, annotations: metadata.annotations, spec },
   gate: status?.conditions?.find(({ type }) => type === 'InPlaceUpdateReady'),
 });
 
-async function expectUntouched(name: keyof typeof spaces): Promise<void> {
-  const space = spaces[name];
-  expect(await ourWrites(space, 'pods')).toEqual([]);
-  expect(await ourWrites(space, 'controllerrevisions')).toEqual([]);
-  expect((await space.pods()).map(marksOf)).toEqual(left[name].pods.map(marksOf));
-  expect(await revisionsIn(space)).toEqual(left[name].recorded);
+async function expectUntouched(name: keyof typeof namespaces): Promise<void> {
+  const ns = namespaces[name];
+  expect(await listHoldfastWrites(ns, 'pods')).toEqual([]);
+  expect(await listHoldfastWrites(ns, 'controllerrevisions')).toEqual([]);
+  expect((await ns.pods()).map(pickManagedFields)).toEqual(initial[name].pods.map(pickManagedFields));
+  expect(await revisionsIn(ns)).toEqual(initial[name].recorded);
 }
 
-test('a canary in the middle shows step 3, paused, and no pod was written to', async () => {
-  for (const name of ['arena', 'byMessage'] as const) {
-    const message = await spaces[name].untilReason('arena', 'Paused', 'PausedByCanaryPauseStep');
+test('reports a canary in progress as paused at step 3 without writing to pods', async () => {
+  for (const name of ['arena', 'bySignal'] as const) {
+    const message = await namespaces[name].untilReason('arena', 'Paused', 'PausedByCanaryPauseStep');
     expect(message).toContain('spec.updateStrategy.paused: false');
-    const { status, spec } = await spaces[name].workload('arena');
+    const { status, spec } = await namespaces[name].workload('arena');
     expect(status).toMatchObject({
       ...{ currentStepIndex: 3, pauseConditions: [{ reason: 'PausedByCanaryPauseStep' }] },
-      ...{ canary: { revision: left[name].revisions['game:1'] }, updateRevision: left[name].revisions['game:2'] },
+      ...{ canary: { revision: initial[name].revisions['game:1'] }, updateRevision: initial[name].revisions['game:2'] },
       ...{ replicas: 4, availableReplicas: 4, updatedReplicas: 2, updatedReadyReplicas: 2 },
     });
-    expect(spec).toEqual(left[name].workload.spec);
+    expect(spec).toEqual(initial[name].workload.spec);
     await expectUntouched(name);
   }
 });
 
-test('that canary is resumed as its users do it, and finishes in place', async () => {
-  const { arena: space } = spaces;
-  await space.patch('arena', { spec: { updateStrategy: { paused: false } } });
-  const pods = await space.untilPods({ 'game:2': 4 });
-  expect(uidsOf(pods)).toEqual(uidsOf(left.arena.pods));
+test('resumes that canary on paused: false and completes it in place', async () => {
+  const { arena: ns } = namespaces;
+  await ns.patch('arena', { spec: { updateStrategy: { paused: false } } });
+  const pods = await ns.untilPods({ 'game:2': 4 });
+  expect(uidsOf(pods)).toEqual(uidsOf(initial.arena.pods));
   expect(pods.map(restartsOf)).toEqual([1, 0, 1, 0]);
-  const { status } = await space.untilReady('arena');
-  expect(status?.canary?.revision).toBe(left.arena.revisions['game:2']);
-  const { outcome, steps } = await space.result('arena');
+  const { status } = await ns.untilReady('arena');
+  expect(status?.canary?.revision).toBe(initial.arena.revisions['game:2']);
+  const { outcome, steps } = await ns.result('arena');
   expect(outcome).toBe('Completed');
   const resumed = { step: 3, outcome: 'resumed', by: 'spec.updateStrategy.paused' };
   expect(steps).toContainEqual(expect.objectContaining(resumed));
   expect(steps.map(({ step }) => step)).not.toContain(0);
 });
 
-test('resumed by message, it says that the paused: true of before holds it still, and goes on without', async () => {
-  const { byMessage: space } = spaces;
-  await expectUntouched('byMessage');
-  await space.signal(space.rolloutId('arena'), 'resume', { step: 3 });
-  await space.untilReason('arena', 'Paused', 'PausedByUser');
-  await expectUntouched('byMessage');
-  await space.patch('arena', { spec: { updateStrategy: { paused: false } } });
-  await space.untilPods({ 'game:2': 4 });
-  expect(await space.result('arena')).toMatchObject({ outcome: 'Completed' });
+test('stays paused after a resume signal until the paused: true set by the BCS operator is cleared', async () => {
+  const { bySignal: ns } = namespaces;
+  await expectUntouched('bySignal');
+  await ns.signal(ns.rolloutId('arena'), 'resume', { step: 3 });
+  await ns.untilReason('arena', 'Paused', 'PausedByUser');
+  await expectUntouched('bySignal');
+  await ns.patch('arena', { spec: { updateStrategy: { paused: false } } });
+  await ns.untilPods({ 'game:2': 4 });
+  expect(await ns.result('arena')).toMatchObject({ outcome: 'Completed' });
 });
 
-test('a settled GameDeployment stays settled: no revision, no rollout, no write to a pod', async () => {
-  const { lobby: space } = spaces;
-  const { status } = await space.untilReady('lobby');
-  expect(status).toMatchObject({ updateRevision: left.lobby.revisions['game:2'], updatedReplicas: 3, replicas: 3 });
+test('creates no revision, starts no rollout and writes to no pod of an up-to-date GameDeployment', async () => {
+  const { lobby: ns } = namespaces;
+  const { status } = await ns.untilReady('lobby');
+  expect(status).toMatchObject({ updateRevision: initial.lobby.revisions['game:2'], updatedReplicas: 3, replicas: 3 });
   await expectUntouched('lobby');
-  await expect(space.isOpen(space.rolloutId('lobby'))).rejects.toThrow(/not found/i);
+  await expect(ns.isOpen(ns.rolloutId('lobby'))).rejects.toThrow(/not found/i);
 });
 
-test('a revision that was lost is recorded again under the name that its pods carry: none of them is written to', async () => {
-  const { archive: space } = spaces;
-  const { 'game:2': name } = left.archive.revisions;
-  const { status } = await space.untilReady('lobby');
+test("recreates a deleted revision under the name in its pods' labels without writing to them", async () => {
+  const { archive: ns } = namespaces;
+  const { 'game:2': name } = initial.archive.revisions;
+  const { status } = await ns.untilReady('lobby');
   expect(status).toMatchObject({ updateRevision: name, currentRevision: name, updatedReplicas: 3 });
-  expect(await ourWrites(space, 'controllerrevisions')).toEqual([`create ${name}`]);
-  expect(await ourWrites(space, 'pods')).toEqual([]);
-  expect((await space.pods()).map(marksOf)).toEqual(left.archive.pods.map(marksOf));
-  await expect(space.isOpen(space.rolloutId('lobby'))).rejects.toThrow(/not found/i);
+  expect(await listHoldfastWrites(ns, 'controllerrevisions')).toEqual([`create ${name}`]);
+  expect(await listHoldfastWrites(ns, 'pods')).toEqual([]);
+  expect((await ns.pods()).map(pickManagedFields)).toEqual(initial.archive.pods.map(pickManagedFields));
+  await expect(ns.isOpen(ns.rolloutId('lobby'))).rejects.toThrow(/not found/i);
 });
 
-test('a new image then rolls out as always, and back to the revision that they recorded', async () => {
-  const { lobby: space } = spaces;
-  await space.setImage('lobby', 'game:3');
-  await space.untilPods({ 'game:3': 3 });
-  await space.untilReady('lobby');
-  const { outcome, steps } = await space.result('lobby');
+test('rolls out a new image, and rolls back to a revision that the BCS operator created', async () => {
+  const { lobby: ns } = namespaces;
+  await ns.setImage('lobby', 'game:3');
+  await ns.untilPods({ 'game:3': 3 });
+  await ns.untilReady('lobby');
+  const { outcome, steps } = await ns.result('lobby');
   expect([outcome, steps.length]).toEqual(['Completed', 1]);
-  const recorded = await revisionsIn(space);
+  const recorded = await revisionsIn(ns);
   expect(recorded.map(({ revision }) => revision)).toEqual([1, 2, 3]);
-  const { 'game:2': theirs } = left.lobby.revisions;
-  const said = await space.scene.holdfast(['rollback', 'gd/lobby', '-n', space.name]);
-  expect([said.code, said.stdout]).toEqual([0, expect.stringContaining(`rolls back to revision 2 (${theirs})`)]);
-  const pods = await space.untilPods({ 'game:2': 3 });
-  expect(new Set(pods.map(({ metadata }) => metadata.labels?.['controller-revision-hash']))).toEqual(new Set([theirs]));
+  const { 'game:2': bcsRevision } = initial.lobby.revisions;
+  const result = await ns.scene.holdfast(['rollback', 'gd/lobby', '-n', ns.name]);
+  expect([result.code, result.stdout]).toEqual([
+    0,
+    expect.stringContaining(`rolls back to revision 2 (${bcsRevision})`),
+  ]);
+  const pods = await ns.untilPods({ 'game:2': 3 });
+  expect(new Set(pods.map(({ metadata }) => metadata.labels?.['controller-revision-hash']))).toEqual(
+    new Set([bcsRevision]),
+  );
 });
 
-test('a GameStatefulSet in the middle of its update is held by its partition, and goes on below it', async () => {
-  const { sets: space } = spaces.shard;
-  await space.untilReason('shard', 'Ready', 'PartitionReached');
-  const { status } = await space.workload('shard');
-  const { 'game:1': currentRevision, 'game:2': updateRevision } = left.shard.revisions;
+test('holds a partly updated GameStatefulSet at its partition and continues when it is lowered', async () => {
+  const { sets: ns } = namespaces.shard;
+  await ns.untilReason('shard', 'Ready', 'PartitionReached');
+  const { status } = await ns.workload('shard');
+  const { 'game:1': currentRevision, 'game:2': updateRevision } = initial.shard.revisions;
   expect(status).toMatchObject({ currentRevision, updateRevision, currentReplicas: 3, updatedReplicas: 2 });
   await expectUntouched('shard');
-  await space.patch('shard', { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
-  const pods = await space.untilPods({ 'game:2': 5 });
-  expect(uidsOf(pods)).toEqual(uidsOf(left.shard.pods));
+  await ns.patch('shard', { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
+  const pods = await ns.untilPods({ 'game:2': 5 });
+  expect(uidsOf(pods)).toEqual(uidsOf(initial.shard.pods));
   expect(pods.map(restartsOf)).toEqual([1, 1, 1, 0, 0]);
-  expect(await space.result('shard')).toMatchObject({ outcome: 'Completed' });
-  await space.untilReady('shard');
+  expect(await ns.result('shard')).toMatchObject({ outcome: 'Completed' });
+  await ns.untilReady('shard');
 });
 
-test('a pod in its grace is left until the grace is over, and then finished first', async () => {
-  const { match: space } = spaces;
-  const isOpen = () => space.isOpen(space.rolloutId('match')).catch(() => false);
-  await space.eventually('its rollout runs', isOpen);
-  const said = await space.until('it says what it waits for', 'match', (workload) =>
+test("waits for a pod's grace period to end, then updates that pod first", async () => {
+  const { match: ns } = namespaces;
+  const isOpen = () => ns.isOpen(ns.rolloutId('match')).catch(() => false);
+  await ns.eventually('the rollout is running', isOpen);
+  const observed = await ns.until('Progressing mentions the grace period', 'match', (workload) =>
     (conditionOf(workload, 'Progressing')?.message ?? '').includes('grace'),
   );
-  expect(said.status).toMatchObject({ replicas: 3, readyReplicas: 2 });
+  expect(observed.status).toMatchObject({ replicas: 3, readyReplicas: 2 });
   await expectUntouched('match');
   const inPlaceUpdateStrategy = { gracePeriodSeconds: 0 };
-  await space.patch('match', { spec: { updateStrategy: { inPlaceUpdateStrategy } } });
-  const pods = await space.untilPods({ 'game:2': 3 });
-  expect(uidsOf(pods)).toEqual(uidsOf(left.match.pods));
+  await ns.patch('match', { spec: { updateStrategy: { inPlaceUpdateStrategy } } });
+  const pods = await ns.untilPods({ 'game:2': 3 });
+  expect(uidsOf(pods)).toEqual(uidsOf(initial.match.pods));
   expect(pods.map(restartsOf)).toEqual([1, 1, 1]);
-  expect((await ourWrites(space, 'pods'))[0]).toBe('patch match-5fgtq');
+  expect((await listHoldfastWrites(ns, 'pods'))[0]).toBe('patch match-5fgtq');
   expect(pods.filter(({ metadata }) => metadata.annotations?.['inplace-update-grace'] !== undefined)).toEqual([]);
-  await space.untilReady('match');
+  await ns.untilReady('match');
 });
 
-test('a canary at a hook that failed says which one and how to go on; retry asks the hook again', async () => {
-  const { harbor: space } = spaces;
-  await space.eventually('its rollout is open', () => space.isOpen(space.rolloutId('harbor')).catch(() => false));
-  const said = await space.until('it says what failed', 'harbor', (workload) =>
+test('reports a failed canary hook with the retry command, and reruns it on retry', async () => {
+  const { harbor: ns } = namespaces;
+  await ns.eventually('the rollout is running', () => ns.isOpen(ns.rolloutId('harbor')).catch(() => false));
+  const observed = await ns.until('Paused names the failed HookRun', 'harbor', (workload) =>
     (conditionOf(workload, 'Paused')?.message ?? '').includes(CANARY_RUN.name),
   );
-  expect(conditionOf(said, 'Paused')).toMatchObject({ status: 'True', reason: 'PausedByStepBasedHook' });
-  expect(conditionOf(said, 'Paused')?.message).toContain('--name retry');
-  expect((await space.workload('harbor')).status).toMatchObject({ currentStepIndex: 1, updatedReplicas: 1 });
+  expect(conditionOf(observed, 'Paused')).toMatchObject({ status: 'True', reason: 'PausedByStepBasedHook' });
+  expect(conditionOf(observed, 'Paused')?.message).toContain('--name retry');
+  expect((await ns.workload('harbor')).status).toMatchObject({ currentStepIndex: 1, updatedReplicas: 1 });
   await expectUntouched('harbor');
-  sayYes('harbor');
-  await space.signal(space.rolloutId('harbor'), 'retry', { step: 1 });
-  // The pause that their operator wrote is the user's to end.
-  await space.untilReason('harbor', 'Paused', 'PausedByUser');
-  await space.patch('harbor', { spec: { updateStrategy: { paused: false } } });
-  await space.untilPods({ 'game:2': 3 });
-  expect(await space.result('harbor')).toMatchObject({ outcome: 'Completed' });
-  const phases = (await space.hookRuns()).map(({ metadata, status }) => [metadata.name, status?.phase]);
+  passHook('harbor');
+  await ns.signal(ns.rolloutId('harbor'), 'retry', { step: 1 });
+  // The BCS operator set `paused: true`, and only the user may clear it.
+  await ns.untilReason('harbor', 'Paused', 'PausedByUser');
+  await ns.patch('harbor', { spec: { updateStrategy: { paused: false } } });
+  await ns.untilPods({ 'game:2': 3 });
+  expect(await ns.result('harbor')).toMatchObject({ outcome: 'Completed' });
+  const phases = (await ns.hookRuns()).map(({ metadata, status }) => [metadata.name, status?.phase]);
   expect(phases.sort()).toEqual([
     [CANARY_RUN.name, 'Failed'],
     [`${CANARY_RUN.name}-2`, 'Successful'],
   ]);
 });
 
-test('a pod that was chosen to go stays the one that goes, and its hook is asked anew', async () => {
-  const { queue: space } = spaces;
-  await space.untilReason('queue', 'Ready', 'GateWaiting');
-  expect(new Set(await ourWrites(space, 'pods'))).toEqual(new Set(['patch queue-g7vqd']));
-  const [run] = await space.eventually('one run is left', async () => {
-    const runs = await space.hookRuns();
+test('deletes the pod that the BCS operator chose for scale-in, after rerunning its hook', async () => {
+  const { queue: ns } = namespaces;
+  await ns.untilReason('queue', 'Ready', 'GateWaiting');
+  expect(new Set(await listHoldfastWrites(ns, 'pods'))).toEqual(new Set(['patch queue-g7vqd']));
+  const [run] = await ns.eventually('one HookRun is left', async () => {
+    const runs = await ns.hookRuns();
     return runs.length === 1 && runs;
   });
-  expect(run?.metadata.labels?.['holdfast.dev/pod-uid']).toBe(left.queue.pods[1]?.metadata.uid);
-  sayYes('queue');
-  const pods = await space.untilPods({ 'game:2': 2 });
-  const staying = left.queue.pods.filter(({ metadata }) => metadata.name !== 'queue-g7vqd');
-  expect(pods.map(marksOf)).toEqual(staying.map(marksOf));
-  await space.untilReady('queue');
+  expect(run?.metadata.labels?.['holdfast.dev/pod-uid']).toBe(initial.queue.pods[1]?.metadata.uid);
+  passHook('queue');
+  const pods = await ns.untilPods({ 'game:2': 2 });
+  const staying = initial.queue.pods.filter(({ metadata }) => metadata.name !== 'queue-g7vqd');
+  expect(pods.map(pickManagedFields)).toEqual(staying.map(pickManagedFields));
+  await ns.untilReady('queue');
 });
 
-test('no write of ours broke a promise', async () => {
-  const { violations } = await checkAuditLog(scene.stack.auditLogPath, { commands: scene.words });
+test('the audit log shows no invariant violations', async () => {
+  const { violations } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.words });
   expect(violations.map(({ message }) => message)).toEqual([]);
 });
 
-/** Their operators are not here to be run: what they would read is looked at as their page describes it. */
-test('the way back: what Holdfast leaves is what their operators read', async () => {
-  await scene.stopController();
-  for (const [space, name] of [
-    [spaces.arena, 'arena'],
-    [spaces.match, 'match'],
+/** The BCS operators do not run here, so this only checks the format of the fields that they read. */
+test('leaves objects that the BCS operators can take over again', async () => {
+  await fixture.stopController();
+  for (const [ns, name] of [
+    [namespaces.arena, 'arena'],
+    [namespaces.match, 'match'],
   ] as const) {
-    const { status } = await space.workload(name);
-    const revisions = await revisionsIn(space);
-    expect(revisions.map(({ data }) => data)).toEqual(left[name].recorded.map(({ data }) => data));
+    const { status } = await ns.workload(name);
+    const revisions = await revisionsIn(ns);
+    expect(revisions.map(({ data }) => data)).toEqual(initial[name].recorded.map(({ data }) => data));
     expect(status?.updateRevision).toBe(revisions.at(-1)?.metadata.name);
-    for (const { metadata, status: seen } of await space.pods()) {
+    for (const { metadata, status: podStatus } of await ns.pods()) {
       const { annotations: written = {}, labels } = metadata;
       expect(labels?.['controller-revision-hash']).toBe(status?.updateRevision);
       expect(Object.keys(written).filter((key) => key.startsWith('holdfast.dev/'))).toEqual([]);
@@ -272,11 +285,11 @@ test('the way back: what Holdfast leaves is what their operators read', async ()
         revision: status?.updateRevision,
         lastContainerStatuses: { game: { imageID: expect.any(String) } },
       });
-      expect(seen?.conditions?.find(({ type }) => type === 'InPlaceUpdateReady')?.status).toBe('True');
+      expect(podStatus?.conditions?.find(({ type }) => type === 'InPlaceUpdateReady')?.status).toBe('True');
     }
   }
-  const ours = (await revisionsIn(spaces.lobby)).find(
-    ({ metadata }) => !left.lobby.recorded.some((their) => their.metadata.name === metadata.name),
+  const holdfastRevision = (await revisionsIn(namespaces.lobby)).find(
+    ({ metadata }) => !initial.lobby.recorded.some((bcsRevision) => bcsRevision.metadata.name === metadata.name),
   );
-  expect(ours?.data).toMatchObject({ spec: { template: { $patch: 'replace' } } });
+  expect(holdfastRevision?.data).toMatchObject({ spec: { template: { $patch: 'replace' } } });
 });

@@ -1,4 +1,4 @@
-/** The story of the issue: the manifest of existing users, a canary, a person with the stock CLI. */
+/** Runs a canary from a BCS-style manifest and resumes it with the stock Temporal CLI. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -14,7 +14,7 @@ function readInput<T>(file: string): T {
   return parse(readFileSync(join(import.meta.dirname, 'inputs', file), 'utf8')) as T;
 }
 
-/** Waits of minutes become seconds; nothing else is changed. */
+/** Reads the manifest, sets its name and image, and shortens its waits from minutes to seconds. */
 function readWorkload(): GameDeployment {
   const workload = readInput<GameDeployment>('gamedeployment.yaml');
   const strategy = workload.spec.updateStrategy ?? {};
@@ -34,27 +34,27 @@ function readTemplate(url: string): HookTemplate {
   return template;
 }
 
-const paused = (index: number) => (workload: GameDeployment) =>
+const isPausedAt = (index: number) => (workload: GameDeployment) =>
   workload.status?.currentStepIndex === index && (workload.status.pauseConditions?.length ?? 0) === 1;
 
 export const story: Stories = {
-  'an image change walks through its steps, resumed by temporal workflow signal': async (scene) => {
-    const space = new GameNamespace(scene, 'default');
-    scene.target.answer('/story', () => ({ value: 10 }));
-    const resume = (by: string) => space.signal(space.rolloutId(NAME), 'resume', { by, reason: 'looks good' });
-    await space.apply(readTemplate(`${scene.target.origin}/story`), readWorkload());
-    const first = await space.untilPods({ 'python:3.5': 5 });
-    await space.untilReady(NAME);
+  'runs all steps after an image change, resumed with temporal workflow signal': async (fixture) => {
+    const ns = new GameNamespace(fixture, 'default');
+    fixture.target.answer('/canary', () => ({ value: 10 }));
+    const resume = (by: string) => ns.signal(ns.rolloutId(NAME), 'resume', { by, reason: 'looks good' });
+    await ns.apply(readTemplate(`${fixture.target.origin}/canary`), readWorkload());
+    const first = await ns.untilPods({ 'python:3.5': 5 });
+    await ns.untilReady(NAME);
 
-    await space.setImage(NAME, 'python:3.6');
-    await space.until('it is paused at step 1', NAME, paused(1));
-    const second = await space.untilPods({ 'python:3.5': 3, 'python:3.6': 2 });
+    await ns.setImage(NAME, 'python:3.6');
+    await ns.until('it is paused at step 1', NAME, isPausedAt(1));
+    const second = await ns.untilPods({ 'python:3.5': 3, 'python:3.6': 2 });
     expect(uidsOf(second)).toEqual(uidsOf(first));
     expect(second.map((pod) => `${imageOf(pod)} ${restartsOf(pod)}`).sort()).toEqual([
       ...['python:3.5 0', 'python:3.5 0', 'python:3.5 0'],
       ...['python:3.6 1', 'python:3.6 1'],
     ]);
-    const table = await space.kubectl('get', 'gamedeployment', NAME);
+    const table = await ns.kubectl('get', 'gamedeployment', NAME);
     expect(table.split('\n')[0]?.split(/\s+/).slice(0, 6)).toEqual([
       'NAME',
       'DESIRED',
@@ -66,15 +66,15 @@ export const story: Stories = {
     expect(table.split('\n')[1]?.split(/\s+/).slice(0, 6)).toEqual([NAME, '5', '2', '2', '5', '5']);
 
     await resume('ana');
-    await space.untilPods({ 'python:3.5': 1, 'python:3.6': 4 });
-    await space.until('it is paused at step 5', NAME, paused(5));
-    await space.untilPods({ 'python:3.5': 1, 'python:3.6': 4 });
+    await ns.untilPods({ 'python:3.5': 1, 'python:3.6': 4 });
+    await ns.until('it is paused at step 5', NAME, isPausedAt(5));
+    await ns.untilPods({ 'python:3.5': 1, 'python:3.6': 4 });
 
     await resume('bob');
-    const last = await space.untilPods({ 'python:3.6': 5 });
+    const last = await ns.untilPods({ 'python:3.6': 5 });
     expect(uidsOf(last)).toEqual(uidsOf(first));
-    const { status } = await space.untilReady(NAME);
-    const result = await space.result(NAME);
+    const { status } = await ns.untilReady(NAME);
+    const result = await ns.result(NAME);
     expect(result).toMatchObject({ outcome: 'Completed', toRevision: status?.updateRevision });
     expect(result.steps.map(({ step, outcome, by }) => [step, outcome, by])).toEqual([
       [0, 'done', undefined],
@@ -86,18 +86,18 @@ export const story: Stories = {
       [6, 'done', undefined],
     ]);
     for (const { startedAt, endedAt = '' } of result.steps) expect(startedAt <= endedAt).toBe(true);
-    const run = (await space.hookRuns()).find(({ metadata }) => metadata.labels?.['hookrun-type'] === 'canary-step');
+    const run = (await ns.hookRuns()).find(({ metadata }) => metadata.labels?.['hookrun-type'] === 'canary-step');
     expect(run?.status).toMatchObject({ phase: 'Successful' });
     const measured = run?.status?.metricResults?.[0]?.measurements?.at(-1)?.finishedAt ?? '';
     expect(Date.parse(result.steps[4]?.endedAt ?? '')).toBeGreaterThanOrEqual(Date.parse(measured));
-    expect(await space.kubectl('get', 'hookrun', run?.metadata.name ?? '')).toMatch(
+    expect(await ns.kubectl('get', 'hookrun', run?.metadata.name ?? '')).toMatch(
       /NAME\s+PHASE\s+METRIC\s+VALUE\s+NEXT\s+AGE\n\S+\s+Successful\s+\S+\s+10\s+\d+/,
     );
-    const { metadata } = await space.revision(status?.updateRevision ?? '');
+    const { metadata } = await ns.revision(status?.updateRevision ?? '');
     expect(JSON.parse(metadata.annotations?.['holdfast.dev/rollout'] ?? '{}')).toMatchObject({
       outcome: 'Completed',
     });
-    expect(await space.historyLength(space.workloadId(NAME))).toBeLessThan(700);
-    expect(await space.historyLength(space.rolloutId(NAME))).toBeLessThan(200);
+    expect(await ns.historyLength(ns.workloadId(NAME))).toBeLessThan(700);
+    expect(await ns.historyLength(ns.rolloutId(NAME))).toBeLessThan(200);
   },
 };

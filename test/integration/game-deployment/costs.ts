@@ -1,52 +1,56 @@
-/** What workloads cost: nothing while idle, a bounded history while they move. */
+/** Workflow history usage: no events while a workload is idle, and a bounded number during a rollout. */
 import { expect } from 'vitest';
 import type { Stories } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
 import { pausedCanary } from './pauses.ts';
 
-/** Of a creation and a canary of three pods: some ten waves and looks at 12 events, and the bells between them. */
-const WORKLOAD_EVENTS = 320;
-const ROLLOUT_EVENTS = 100;
+/**
+ * Covers the creation and a canary of three pods: about ten waves with their observations at 12 events each, plus the
+ * reconcile requests in between.
+ */
+const MAX_WORKLOAD_EVENTS = 320;
+const MAX_ROLLOUT_EVENTS = 100;
 const TOUCHES = 8;
-const REST_MS = 4_000;
+const IDLE_MS = 4_000;
 
-/** The history's length once it has not grown for a while. */
-async function untilAtRest(space: GameNamespace, length: () => Promise<number>): Promise<number> {
-  let seen = { length: 0, sinceMs: 0 };
-  await space.eventually('the workload has come to rest', async () => {
+/** Returns the history length once it has not changed for `IDLE_MS`. */
+async function untilIdle(ns: GameNamespace, length: () => Promise<number>): Promise<number> {
+  let last = { length: 0, sinceMs: 0 };
+  await ns.eventually('the workload is idle', async () => {
     const now = await length();
-    if (now !== seen.length) seen = { length: now, sinceMs: Date.now() };
-    return Date.now() - seen.sinceMs > REST_MS;
+    if (now !== last.length) last = { length: now, sinceMs: Date.now() };
+    return Date.now() - last.sinceMs > IDLE_MS;
   });
-  return seen.length;
+  return last.length;
 }
 
 export const costs: Stories = {
-  'an idle workload writes no history, however often its pods are touched': async (scene) => {
-    const space = await scene.namespace('idle');
-    await space.apply(gameDeployment('lobby', { replicas: 3, ...canary([{ pause: {} }]) }));
-    await space.untilReady('lobby');
-    const length = () => space.historyLength(space.workloadId('lobby'));
-    await space.apply(gameDeployment('settled', { replicas: 1 }));
-    await space.untilReady('settled');
-    const before = await untilAtRest(space, length);
+  'an idle workload adds no history events when its pods are annotated': async (fixture) => {
+    const ns = await fixture.namespace('idle');
+    await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary([{ pause: {} }]) }));
+    await ns.untilReady('lobby');
+    const length = () => ns.historyLength(ns.workloadId('lobby'));
+    await ns.apply(gameDeployment('settled', { replicas: 1 }));
+    await ns.untilReady('settled');
+    const before = await untilIdle(ns, length);
     for (let touch = 1; touch <= TOUCHES; touch += 1) {
-      await space.kubectl('annotate', 'pods', '-l', 'app=lobby', '--overwrite', `example.com/touched=${touch}`);
+      await ns.kubectl('annotate', 'pods', '-l', 'app=lobby', '--overwrite', `example.com/touched=${touch}`);
     }
-    // Bells are rung in the order in which the stores change: when this one has had its effect, the others were rung.
-    await space.kubectl('scale', 'gamedeployment/settled', '--replicas=2');
-    await space.until('the other one is scaled', 'settled', ({ status }) => status?.readyReplicas === 2);
+    // Reconcile requests are sent in the order of cache changes. Once this one takes effect, any that the annotations
+    // caused have been sent too.
+    await ns.kubectl('scale', 'gamedeployment/settled', '--replicas=2');
+    await ns.until('the other workload is scaled', 'settled', ({ status }) => status?.readyReplicas === 2);
     expect(await length()).toBe(before);
   },
 
-  'a canary costs a bounded history': async (scene) => {
-    const space = await scene.namespace('bounded');
-    await pausedCanary(space);
-    await space.signal(space.rolloutId('lobby'), 'resume');
-    await space.untilPods({ 'game:2': 3 });
-    await space.untilReady('lobby');
-    expect(await space.historyLength(space.workloadId('lobby'))).toBeLessThan(WORKLOAD_EVENTS);
-    expect(await space.historyLength(space.rolloutId('lobby'))).toBeLessThan(ROLLOUT_EVENTS);
+  'a canary adds a bounded number of history events': async (fixture) => {
+    const ns = await fixture.namespace('bounded');
+    await pausedCanary(ns);
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    await ns.untilPods({ 'game:2': 3 });
+    await ns.untilReady('lobby');
+    expect(await ns.historyLength(ns.workloadId('lobby'))).toBeLessThan(MAX_WORKLOAD_EVENTS);
+    expect(await ns.historyLength(ns.rolloutId('lobby'))).toBeLessThan(MAX_ROLLOUT_EVENTS);
   },
 };

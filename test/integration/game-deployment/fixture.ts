@@ -1,6 +1,6 @@
 /**
- * The whole product on real servers, once per file: devstack, one controller as a child process, a hook target. Each test
- * gets a namespace of its own, so that many stories run side by side.
+ * Runs the whole product on real servers, once per test file: devstack, one controller process and a hook target. Each
+ * test gets its own namespace, so tests can run concurrently.
  */
 import { execFile, spawn } from 'node:child_process';
 import { createServer } from 'node:net';
@@ -16,28 +16,27 @@ import { GameNamespace } from './game-namespace.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 
-/** Only pods that name it are on it: a story may silence it, and no other story beside it loses a pod by that. */
+/** Runs only pods that set it as `nodeName`, so a test can stop this node without affecting concurrent tests. */
 export const LONELY_NODE = 'node-4';
 
-/** What a command said and how it ended. */
 export interface Said {
   stdout: string;
   stderr: string;
   code: number;
 }
 
-/** Tests of one theme by their sentences. */
-export type Stories = Record<string, (scene: GameScene) => Promise<void>>;
+/** Test functions by title. */
+export type Stories = Record<string, (fixture: GameScene) => Promise<void>>;
 
 export class GameScene {
   readonly stack: Devstack;
   readonly target: HookTarget;
   readonly temporalClient: Client;
-  /** What people said to workflows: the judge of the audit log is told of it. */
+  /** Commands sent to workflows, for the audit log checker. */
   readonly words: SentCommand[] = [];
   #controller: ControllerProcess | undefined;
   #replacing: Promise<void> | undefined;
-  #namespaces = 0;
+  #namespaceCount = 0;
 
   private constructor(stack: Devstack, target: HookTarget, temporalClient: Client) {
     this.stack = stack;
@@ -46,24 +45,24 @@ export class GameScene {
   }
 
   static async open(): Promise<GameScene> {
-    const scene = await GameScene.install();
+    const fixture = await GameScene.install();
     try {
-      await scene.startController();
-      return scene;
+      await fixture.startController();
+      return fixture;
     } catch (error) {
-      await scene.close();
+      await fixture.close();
       throw error;
     }
   }
 
-  /** All but the controller: its cluster may be made to look like somebody else's before it starts. */
+  /** Starts everything except the controller, so a test can prepare the cluster first. */
   static async install(): Promise<GameScene> {
     const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
     const [stack, target] = await Promise.all([startDevstack({ components, nodes: 4 }), HookTarget.open()]);
     try {
       const address = stack.env.TEMPORAL_ADDRESS ?? '';
-      await execute(process.execPath, ['cli/main.ts', 'install', '--temporal-address', address], envOf(stack));
-      await execute(stack.binaries.kubectl, ['cordon', LONELY_NODE], envOf(stack));
+      await runOrThrow(process.execPath, ['cli/main.ts', 'install', '--temporal-address', address], envOf(stack));
+      await runOrThrow(stack.binaries.kubectl, ['cordon', LONELY_NODE], envOf(stack));
       const client = new Client({ connection: await Connection.connect({ address }) });
       return new GameScene(stack, target, client);
     } catch (error) {
@@ -72,12 +71,12 @@ export class GameScene {
     }
   }
 
-  /** By another kubeconfig it has other rights than all of them. */
+  /** Pass a `kubeconfig` to run the controller with restricted RBAC permissions. */
   async startController(kubeconfig = this.stack.kubeconfig): Promise<void> {
     this.#controller = await startController(await controllerOptions(this.stack, kubeconfig));
   }
 
-  /** kill -9, and another one takes over; who asks while that goes on waits for the same one. */
+  /** Kills the controller with SIGKILL and starts a new one. Concurrent calls share one replacement. */
   replaceController(): Promise<void> {
     this.#replacing ??= this.#replace().finally(() => {
       this.#replacing = undefined;
@@ -102,20 +101,19 @@ export class GameScene {
     await this.stack.stop();
   }
 
-  /** A namespace that pods can be created in. */
-  async namespace(theme: string): Promise<GameNamespace> {
-    this.#namespaces += 1;
-    const namespace = new GameNamespace(this, `${theme}-${this.#namespaces}`);
+  /** Creates a uniquely named namespace that is ready for pods. */
+  async namespace(prefix: string): Promise<GameNamespace> {
+    this.#namespaceCount += 1;
+    const namespace = new GameNamespace(this, `${prefix}-${this.#namespaceCount}`);
     await namespace.create();
     return namespace;
   }
 
-  /** kubectl as a person types it. */
   kubectl(args: readonly string[], input?: string): Promise<Said> {
     return run(this.stack.binaries.kubectl, args, envOf(this.stack), input);
   }
 
-  /** kubectl that goes on printing until `end`. */
+  /** Runs kubectl and collects its output until `end` is called. */
   follow(args: readonly string[]): { lines: string[]; end: () => void } {
     const child = spawn(this.stack.binaries.kubectl, args, {
       env: envOf(this.stack),
@@ -126,16 +124,16 @@ export class GameScene {
     return { lines, end: () => child.kill() };
   }
 
-  /** Somebody says a word to the workflow of the workload `<namespace>/<name>`. */
-  async say<T>(word: Pick<SentCommand, 'workload' | 'verb' | 'pod'>, say: () => Promise<T>): Promise<T> {
-    const spoken = { ...word, fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY };
-    this.words.push(spoken);
-    const answer = await say();
-    spoken.toMs = Date.now();
-    return answer;
+  /** Calls `send` and records the command with its start and end times. `workload` is `<namespace>/<name>`. */
+  async say<T>(command: Pick<SentCommand, 'workload' | 'verb' | 'pod'>, send: () => Promise<T>): Promise<T> {
+    const sent = { ...command, fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY };
+    this.words.push(sent);
+    const response = await send();
+    sent.toMs = Date.now();
+    return response;
   }
 
-  /** Our own command. Each that names a workload is noted, what it only looks at as well. */
+  /** Runs the holdfast CLI. Every call is recorded in `sentCommands`, including read-only ones. */
   holdfast(args: readonly string[]): Promise<Said> {
     const [verb = '', object = ''] = args;
     const option = (name: string) => args[args.indexOf(name) + 1];
@@ -144,7 +142,7 @@ export class GameScene {
     return this.say({ workload, verb, pod }, () => run(process.execPath, ['cli/main.ts', ...args], envOf(this.stack)));
   }
 
-  /** The stock Temporal CLI. */
+  /** Runs the stock Temporal CLI. */
   temporal(args: readonly string[]): Promise<Said> {
     return run(this.stack.binaries.temporal, args, envOf(this.stack));
   }
@@ -174,11 +172,11 @@ function freePort(): Promise<number> {
   return promise;
 }
 
-const LONGEST_COMMAND_MS = 120_000;
+const COMMAND_TIMEOUT_MS = 120_000;
 
 function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, input?: string): Promise<Said> {
   const { promise, resolve } = Promise.withResolvers<Said>();
-  const options = { env, cwd: ROOT, timeout: LONGEST_COMMAND_MS, maxBuffer: 1 << 26 };
+  const options = { env, cwd: ROOT, timeout: COMMAND_TIMEOUT_MS, maxBuffer: 1 << 26 };
   const child = execFile(command, [...args], options, (error, stdout, stderr) => {
     const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 1;
     resolve({ stdout, stderr, code });
@@ -187,8 +185,8 @@ function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, i
   return promise;
 }
 
-/** @throws Error with what the command said. */
-async function execute(command: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
+/** @throws Error with the command's output if it fails. */
+async function runOrThrow(command: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
   const { code, stdout, stderr } = await run(command, args, env);
-  if (code !== 0) throw new Error(`${args.join(' ')} ended with ${code}: ${stdout}${stderr}`);
+  if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
 }

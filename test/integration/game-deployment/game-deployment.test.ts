@@ -1,4 +1,4 @@
-/** What a person sees of GameDeployments, on real servers: one controller, all stories side by side. */
+/** User-visible GameDeployment behavior on real servers. All scenarios run concurrently against one controller. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkAuditLog } from '../../support/audit/checker.ts';
 import { story } from './bcs-canary.ts';
@@ -27,25 +27,43 @@ import { writePaused } from './write-paused.ts';
 
 vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
 
-let scene: GameScene;
+let fixture: GameScene;
 beforeAll(async () => {
-  scene = await GameScene.open();
+  fixture = await GameScene.open();
 });
-afterAll(() => scene?.close());
+afterAll(() => fixture?.close());
 
-/** What takes longest goes first. */
-const THEMES = {
-  ...{ hungWebhook, story, gates, inPlaceHooks, healing, updates, scaling, pauses, verbs, rollouts },
-  ...{ byHand, creation, writePaused, rollbacks, providers, inPlaceCompletion },
-  ...{ brokenInput, refusedFirst, notImplemented, lifetimes, whatPeopleSee, costs },
+/** The slowest suites come first. */
+const SUITES = {
+  ...{
+    hungWebhook,
+    bcsCanary: story,
+    preDeleteHooks: gates,
+    inPlaceHooks,
+    podReplacement: healing,
+    updates,
+    scaling,
+    pauses,
+    commands: verbs,
+    rollouts,
+  },
+  ...{ manualUpdates: byHand, creation, writePaused, rollbacks, providers, inPlaceCompletion },
+  ...{
+    invalidInput: brokenInput,
+    rejectedFirstTemplate: refusedFirst,
+    notImplemented,
+    lifecycle: lifetimes,
+    kubectlOutput: whatPeopleSee,
+    costs,
+  },
 };
 
-describe.concurrent.each(Object.entries(THEMES))('%s', (_theme, stories) => {
-  it.each(Object.entries(stories))('%s', (_name, tell) => tell(scene));
+describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
+  it.each(Object.entries(scenarios))('%s', (_name, run) => run(fixture));
 });
 
-it('no write of ours in any of these stories broke a promise', async () => {
-  const { violations, checked } = await checkAuditLog(scene.stack.auditLogPath, { commands: scene.words });
+it('the audit log shows no invariant violations in any scenario', async () => {
+  const { violations, checked } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.words });
   expect(violations.map(({ message }) => message)).toEqual([]);
   expect(checked.disruptions).toBeGreaterThan(50);
   expect(checked.hookRuns).toBeGreaterThan(30);

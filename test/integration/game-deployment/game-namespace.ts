@@ -1,4 +1,4 @@
-/** One namespace and what people do and see in it: kubectl and the temporal CLI as they are typed, objects as they are read. */
+/** Test helpers scoped to one namespace: run kubectl and the Temporal CLI, read objects and wait for states. */
 import type { RolloutResult } from '../../../core/rollout/types.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
@@ -10,9 +10,9 @@ import { eventually } from '../../support/eventually.ts';
 import type { GameScene, Said } from './fixture.ts';
 
 const GROUP = '/apis/tkex.tencent.com/v1alpha1';
-/** Many stories share two processors. */
-const PATIENCE_MS = 120_000;
-const LOOK_EVERY_MS = 200;
+/** Long because many concurrent tests may share two CPU cores. */
+const WAIT_TIMEOUT_MS = 120_000;
+const POLL_INTERVAL_MS = 200;
 
 export interface SeenEvent {
   reason: string;
@@ -22,58 +22,58 @@ export interface SeenEvent {
   count: number;
 }
 
-/** `W` is the kind of workload that is meant where only a name is given. */
+/** Methods that take a workload name operate on workloads of kind `W`. */
 export class GameNamespace<W extends GameWorkload = GameDeployment> {
   readonly name: string;
   readonly scene: GameScene;
-  /** As kubectl and workflow ids spell it. */
+  /** Lowercase, as in kubectl arguments and workflow ids. */
   readonly #kind: string;
 
-  constructor(scene: GameScene, name: string, kind: W['kind'] = 'GameDeployment') {
-    this.scene = scene;
+  constructor(fixture: GameScene, name: string, kind: W['kind'] = 'GameDeployment') {
+    this.scene = fixture;
     this.name = name;
     this.#kind = kind.toLowerCase();
   }
 
-  /** The same namespace, where names mean GameStatefulSets. */
+  /** The same namespace, with methods that operate on GameStatefulSets. */
   get sets(): GameNamespace<GameStatefulSet> {
     return new GameNamespace(this.scene, this.name, 'GameStatefulSet');
   }
 
-  /** Returns when its service account exists: without it the apiserver refuses pods. */
+  /** Waits for the default service account, because the API server rejects pods until it exists. */
   async create(): Promise<void> {
     await this.scene.stack.api('POST', '/api/v1/namespaces', { metadata: { name: this.name } });
     const path = `/api/v1/namespaces/${this.name}/serviceaccounts/default`;
     await this.eventually('it has a service account', async () => (await this.#get(path)).status === 200);
   }
 
-  /** @throws Error with what kubectl said. */
+  /** @throws Error with kubectl's output if it fails. */
   async kubectl(...args: string[]): Promise<string> {
-    return accepted('kubectl', args, await this.scene.kubectl(['-n', this.name, ...args]));
+    return stdoutOrThrow('kubectl', args, await this.scene.kubectl(['-n', this.name, ...args]));
   }
 
-  /** What kubectl says of something that must not be done. */
+  /** Runs a kubectl command that must fail, and returns its stderr. */
   async refusedKubectl(...args: string[]): Promise<string> {
-    const said = await this.scene.kubectl(['-n', this.name, ...args]);
-    if (said.code === 0) throw new Error(`kubectl ${args.join(' ')} was not refused: ${said.stdout}`);
-    return said.stderr;
+    const result = await this.scene.kubectl(['-n', this.name, ...args]);
+    if (result.code === 0) throw new Error(`kubectl ${args.join(' ')} unexpectedly succeeded: ${result.stdout}`);
+    return result.stderr;
   }
 
   async apply(...manifests: object[]): Promise<void> {
     const list = { apiVersion: 'v1', kind: 'List', items: manifests };
-    accepted(
+    stdoutOrThrow(
       'kubectl',
       ['apply'],
       await this.scene.kubectl(['-n', this.name, 'apply', '-f', '-'], JSON.stringify(list)),
     );
   }
 
-  /** kubectl patch of a workload by a merge patch. */
+  /** Applies a merge patch to a workload. */
   async patch(name: string, patch: object): Promise<void> {
     await this.kubectl('patch', this.#kind, name, '--type=merge', '-p', JSON.stringify(patch));
   }
 
-  /** kubectl as people change the image of a workload whose kind has no `kubectl set image`. */
+  /** Uses `kubectl patch`, because `kubectl set image` does not support custom resources. */
   async setImage(name: string, image: string): Promise<void> {
     const [container] = (await this.workload(name)).spec.template.spec.containers;
     const containers = [{ ...container, image }];
@@ -88,30 +88,30 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
     return `${this.workloadId(name)}/rollout`;
   }
 
-  /** `temporal workflow signal`, as the Paused condition prints it. */
+  /** Runs `temporal workflow signal` in the form that the Paused condition suggests. */
   async signal(id: string, verb: string, message?: object): Promise<void> {
     const input = message === undefined ? [] : ['--input', JSON.stringify(message)];
     const args = ['workflow', 'signal', '-w', id, '--name', verb, ...input];
-    accepted('temporal', args, await this.#say(id, verb, args, message));
+    stdoutOrThrow('temporal', args, await this.#sendCommand(id, verb, args, message));
   }
 
-  /** `temporal workflow update execute`: its answer, or the refusal that the CLI shows. */
+  /** Runs `temporal workflow update execute`. The output has the response or the rejection. */
   async update(id: string, verb: string, message?: object): Promise<Said> {
     const input = message === undefined ? [] : ['--input', JSON.stringify(message)];
-    return this.#say(id, verb, ['workflow', 'update', 'execute', '-w', id, '--name', verb, ...input], message);
+    return this.#sendCommand(id, verb, ['workflow', 'update', 'execute', '-w', id, '--name', verb, ...input], message);
   }
 
-  #say(id: string, verb: string, args: readonly string[], message: { pod?: string } = {}): Promise<Said> {
+  #sendCommand(id: string, verb: string, args: readonly string[], message: { pod?: string } = {}): Promise<Said> {
     const [, namespace, name] = id.split('/');
-    const word = { workload: `${namespace}/${name}`, verb, pod: message.pod };
-    return this.scene.say(word, () => this.scene.temporal(args));
+    const command = { workload: `${namespace}/${name}`, verb, pod: message.pod };
+    return this.scene.say(command, () => this.scene.temporal(args));
   }
 
-  /** The result of the newest rollout, once it is over. */
+  /** Waits for the latest rollout to finish and returns its result. */
   async result(name: string): Promise<RolloutResult> {
     const handle = this.scene.temporalClient.workflow.getHandle(this.rolloutId(name));
-    return eventually(`the rollout of ${name} is over`, () => handle.result() as Promise<RolloutResult>, {
-      timeoutMs: PATIENCE_MS,
+    return eventually(`the rollout of ${name} has finished`, () => handle.result() as Promise<RolloutResult>, {
+      timeoutMs: WAIT_TIMEOUT_MS,
     });
   }
 
@@ -135,82 +135,88 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
     return this.#read(`/apis/apps/v1/namespaces/${this.name}/controllerrevisions/${name}`);
   }
 
-  /** Pods that are not on their way out, by name. */
+  /** Lists the pods that are not terminating, sorted by name. */
   async pods(): Promise<Pod[]> {
     const { items } = await this.#read<{ items: Pod[] }>(`/api/v1/namespaces/${this.name}/pods`);
-    const staying = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-    return staying.sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
+    const active = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+    return active.sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
   }
 
-  /** Events of the namespace, those of one reason where one is asked for. */
+  /** Lists the namespace's events, optionally filtered by reason. */
   async events(reason?: string): Promise<SeenEvent[]> {
     const { items } = await this.#read<{ items: RawEvent[] }>(`/apis/events.k8s.io/v1/namespaces/${this.name}/events`);
-    return items.map(readEvent).filter((event) => reason === undefined || event.reason === reason);
+    return items.map(summarizeEvent).filter((event) => reason === undefined || event.reason === reason);
   }
 
-  /** Waits for the event of this reason, which is written a moment after what it tells of. @throws Error when it is told twice. */
+  /**
+   * Waits for an event with this reason. Events are written shortly after the change that they report.
+   * @throws Error if the event was recorded more than once.
+   */
   async untilEvent(reason: string): Promise<SeenEvent> {
-    const [event, ...others] = await this.eventually(`there is an event ${reason}`, async () => {
+    const [event, ...others] = await this.eventually(`a ${reason} event exists`, async () => {
       const events = await this.events(reason);
       return events.length > 0 && events;
     });
     if (event === undefined || others.length > 0 || event.count > 1)
-      throw new Error(`${reason} is told more than once`);
+      throw new Error(`${reason} was recorded more than once`);
     return event;
   }
 
-  /** Waits until the workload looks as it should. */
-  async until(what: string, name: string, holds: (workload: W) => boolean): Promise<W> {
-    const seen = await eventually<W | Glimpse>(
-      `${this.name}/${name}: ${what}`,
+  /** Waits until the workload satisfies `predicate`. */
+  async until(description: string, name: string, predicate: (workload: W) => boolean): Promise<W> {
+    const result = await eventually<W | StatusSummary>(
+      `${this.name}/${name}: ${description}`,
       async () => {
         const workload = await this.workload(name);
-        return holds(workload) ? workload : glimpse(workload);
+        return predicate(workload) ? workload : summarizeStatus(workload);
       },
-      { timeoutMs: PATIENCE_MS, intervalMs: LOOK_EVERY_MS, until: (value) => 'spec' in value },
+      { timeoutMs: WAIT_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, until: (value) => 'spec' in value },
     );
-    return seen as W;
+    return result as W;
   }
 
-  /** Waits until the condition has this reason, and answers its message. */
+  /** Waits until the condition has this reason, and returns its message. */
   async untilReason(name: string, type: string, reason: string): Promise<string> {
-    const isThere = (workload: W) => isCurrent(workload) && conditionOf(workload, type)?.reason === reason;
-    return conditionOf(await this.until(`${type} is ${reason}`, name, isThere), type)?.message ?? '';
+    const hasReason = (workload: W) => isCurrent(workload) && conditionOf(workload, type)?.reason === reason;
+    return conditionOf(await this.until(`${type} is ${reason}`, name, hasReason), type)?.message ?? '';
   }
 
-  /** Ready, at the spec of now. */
+  /** Waits until the workload is Ready at its current generation. */
   async untilReady(name: string): Promise<W> {
     return this.until('it is Ready', name, (workload) => isCurrent(workload) && isTrue(workload, 'Ready'));
   }
 
-  /** Waits until so many ready pods run the image, and so many run another one. */
+  /** Waits until the namespace has exactly the given number of pods per image, all of them ready. */
   async untilPods(images: Record<string, number>): Promise<Pod[]> {
-    const seen = await eventually(
+    const result = await eventually(
       `${this.name}: ready pods are ${JSON.stringify(images)}`,
       async () => {
         const pods = await this.pods();
         const ready = countBy(pods.filter(isServing).map(imageOf));
-        const isSo = sameCounts(ready, images) && pods.length === Object.values(images).reduce((a, b) => a + b, 0);
-        return isSo ? pods : { ready, all: countBy(pods.map(imageOf)) };
+        const matches = sameCounts(ready, images) && pods.length === Object.values(images).reduce((a, b) => a + b, 0);
+        return matches ? pods : { ready, all: countBy(pods.map(imageOf)) };
       },
-      { timeoutMs: PATIENCE_MS, intervalMs: LOOK_EVERY_MS, until: Array.isArray },
+      { timeoutMs: WAIT_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, until: Array.isArray },
     );
-    return seen as Pod[];
+    return result as Pod[];
   }
 
-  /** Waits until the object that has the name now controls so many ready pods, and answers them. */
+  /** Waits until the current workload with this name controls `count` ready pods, and returns them. */
   async untilOwned(name: string, count: number): Promise<Pod[]> {
     const { uid } = (await this.workload(name)).metadata;
-    const isOwn = ({ metadata }: Pod) =>
+    const isOwned = ({ metadata }: Pod) =>
       metadata.ownerReferences?.some((owner) => owner.controller && owner.uid === uid);
     return (await this.eventually(`${count} ready pods are controlled by ${name}`, async () => {
-      const own = (await this.pods()).filter(isOwn);
-      return own.length === count && own.every(isServing) && own;
+      const owned = (await this.pods()).filter(isOwned);
+      return owned.length === count && owned.every(isServing) && owned;
     })) as Pod[];
   }
 
-  async eventually<T>(what: string, probe: () => T | Promise<T>) {
-    return eventually(`${this.name}: ${what}`, probe, { timeoutMs: PATIENCE_MS, intervalMs: LOOK_EVERY_MS });
+  async eventually<T>(description: string, probe: () => T | Promise<T>) {
+    return eventually(`${this.name}: ${description}`, probe, {
+      timeoutMs: WAIT_TIMEOUT_MS,
+      intervalMs: POLL_INTERVAL_MS,
+    });
   }
 
   #get(path: string) {
@@ -229,7 +235,7 @@ export const conditionOf = ({ status }: GameWorkload, type: string): Condition |
 
 export const isTrue = (workload: GameWorkload, type: string): boolean => conditionOf(workload, type)?.status === 'True';
 
-/** The status speaks of the spec of now. */
+/** True if the status reflects the current generation. */
 export const isCurrent = ({ metadata, status }: GameWorkload): boolean =>
   status?.observedGeneration === metadata.generation;
 
@@ -239,31 +245,34 @@ export const uidsOf = (pods: Pod[]): string[] => pods.map(({ metadata }) => meta
 
 export const restartsOf = ({ status }: Pod): number => status?.containerStatuses?.[0]?.restartCount ?? 0;
 
-/** Two lists of lives are equal where no pod was replaced and none restarted. */
+/** Two results are equal if no pod was replaced or restarted in between. */
 export const livesOf = (pods: Pod[]): string[] => pods.map((pod) => `${pod.metadata.uid} ${restartsOf(pod)}`).sort();
 
 const isPodReady = ({ status }: Pod): boolean =>
   status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
 
-/** Ready with the images that it has now: a kubelet that has yet to hear of new ones still says ready of the old ones. */
-const isServing = (pod: Pod): boolean => isPodReady(pod) && pod.spec.containers.every((each) => runs(pod, each));
+/**
+ * True if the pod is ready and runs the images in its spec. After an image patch, Ready still refers to the old
+ * containers until the kubelet observes the change.
+ */
+const isServing = (pod: Pod): boolean => isPodReady(pod) && pod.spec.containers.every((each) => runsImage(pod, each));
 
-const runs = ({ status }: Pod, { name, image }: Pod['spec']['containers'][number]): boolean =>
+const runsImage = ({ status }: Pod, { name, image }: Pod['spec']['containers'][number]): boolean =>
   isStartedFrom(
     status?.containerStatuses?.find((container) => container.name === name),
     image,
   );
 
-/** What a test that gives up shows. */
-interface Glimpse {
+/** Printed when a wait times out. */
+interface StatusSummary {
   status: unknown;
 }
 
-const glimpse = ({ status = {}, metadata }: GameWorkload): Glimpse => ({
-  status: { ...status, generation: metadata.generation, conditions: status.conditions?.map(shortCondition) },
+const summarizeStatus = ({ status = {}, metadata }: GameWorkload): StatusSummary => ({
+  status: { ...status, generation: metadata.generation, conditions: status.conditions?.map(formatCondition) },
 });
 
-const shortCondition = ({ type, status, reason, message = '' }: Condition): string =>
+const formatCondition = ({ type, status, reason, message = '' }: Condition): string =>
   `${type}=${status}/${reason}: ${message.slice(0, 160)}`;
 
 interface RawEvent {
@@ -274,7 +283,7 @@ interface RawEvent {
   series?: { count: number };
 }
 
-const readEvent = ({ reason, type, note = '', regarding, series }: RawEvent): SeenEvent => ({
+const summarizeEvent = ({ reason, type, note = '', regarding, series }: RawEvent): SeenEvent => ({
   ...{ reason, type, note, count: series?.count ?? 1 },
   regarding: `${regarding?.kind}/${regarding?.name}`,
 });
@@ -288,7 +297,7 @@ function countBy(values: string[]): Record<string, number> {
 const sameCounts = (left: Record<string, number>, right: Record<string, number>): boolean =>
   [...new Set([...Object.keys(left), ...Object.keys(right)])].every((key) => (left[key] ?? 0) === (right[key] ?? 0));
 
-function accepted(program: string, args: readonly string[], { code, stdout, stderr }: Said): string {
-  if (code !== 0) throw new Error(`${program} ${args.join(' ')} ended with ${code}: ${stdout}${stderr}`);
+function stdoutOrThrow(program: string, args: readonly string[], { code, stdout, stderr }: Said): string {
+  if (code !== 0) throw new Error(`${program} ${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
   return stdout;
 }

@@ -1,4 +1,4 @@
-/** An admission webhook of one namespace that never answers, and the workloads of others. */
+/** An admission webhook that hangs in one namespace must not block workloads in other namespaces. */
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
@@ -9,23 +9,26 @@ import { gameDeployment } from './manifests.ts';
 
 const WEBHOOKS = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
 const REPLICAS = 6;
-/** More writes at once than a controller has connections (24), none of which has to prove its template first. */
+/**
+ * Together these workloads need more concurrent writes than the controller has connections (24). None of the writes
+ * waits for dry-run validation.
+ */
 const UPDATED = ['updated-1', 'updated-2', 'updated-3'];
-const GROWN = ['grown-1', 'grown-2'];
-const SHRUNK = 'shrunk';
+const SCALED_OUT = ['grown-1', 'grown-2'];
+const SCALED_IN = 'shrunk';
 const HEALTHY = ['red', 'green'];
-const FEW = 3;
+const HEALTHY_REPLICAS = 3;
 
-/** Updated in place, up to all at once. */
-const lobby = (name: string, image: string, replicas = REPLICAS, partition = 0) =>
+/** Builds a GameDeployment that can update all its pods in place at once. */
+const buildWorkload = (name: string, image: string, replicas = REPLICAS, partition = 0) =>
   gameDeployment(name, {
     image,
     replicas,
     updateStrategy: { type: 'InplaceUpdate', maxUnavailable: REPLICAS, partition },
   });
 
-/** Every write to pods themselves; the statuses that kubelets write pass. */
-function ofPods({ configuration }: AdmissionHold, name: string): KubernetesObject {
+/** Matches all pod writes except those to subresources, so kubelets can still update the status. */
+function buildPodWebhook({ configuration }: AdmissionHold, name: string): KubernetesObject {
   const { webhooks, ...rest } = configuration as KubernetesObject & { webhooks: object[] };
   const rules = [
     { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE', 'UPDATE', 'DELETE'], resources: ['pods'] },
@@ -34,69 +37,75 @@ function ofPods({ configuration }: AdmissionHold, name: string): KubernetesObjec
   return { ...rest, metadata: { name }, webhooks: held } as KubernetesObject;
 }
 
-/** Holds the writes to all pods of the namespace while `meanwhile` goes on. */
-async function holding(scene: GameScene, space: GameNamespace, meanwhile: (hold: AdmissionHold) => Promise<void>) {
-  const hold = await startAdmissionHold(join(scene.stack.dir, 'certs'), space.name);
+/** Blocks pod writes in the namespace while `run` executes. */
+async function withBlockedPodWrites(
+  fixture: GameScene,
+  ns: GameNamespace,
+  run: (hold: AdmissionHold) => Promise<void>,
+) {
+  const hold = await startAdmissionHold(join(fixture.stack.dir, 'certs'), ns.name);
   try {
-    await scene.stack.api('POST', WEBHOOKS, ofPods(hold, space.name));
-    await meanwhile(hold);
+    await fixture.stack.api('POST', WEBHOOKS, buildPodWebhook(hold, ns.name));
+    await run(hold);
   } finally {
-    await scene.stack.api('DELETE', `${WEBHOOKS}/${space.name}`);
+    await fixture.stack.api('DELETE', `${WEBHOOKS}/${ns.name}`);
     await hold.close();
   }
 }
 
-/** One pod of each update is through, and the rest waits for a word. */
-async function prepare(space: GameNamespace): Promise<Pod[]> {
-  const others = [...GROWN.map((name) => lobby(name, 'game:1', 1)), lobby(SHRUNK, 'game:1')];
-  await space.apply(...UPDATED.map((name) => lobby(name, 'game:1')), ...others);
-  await space.untilPods({ 'game:1': (UPDATED.length + 1) * REPLICAS + GROWN.length });
-  await space.apply(...UPDATED.map((name) => lobby(name, 'game:2', REPLICAS, REPLICAS - 1)));
-  return space.untilPods({
-    'game:1': UPDATED.length * (REPLICAS - 1) + GROWN.length + REPLICAS,
+/** Creates the workloads and updates one pod of each in `UPDATED`. The partition holds back the other pods. */
+async function prepare(ns: GameNamespace): Promise<Pod[]> {
+  const others = [...SCALED_OUT.map((name) => buildWorkload(name, 'game:1', 1)), buildWorkload(SCALED_IN, 'game:1')];
+  await ns.apply(...UPDATED.map((name) => buildWorkload(name, 'game:1')), ...others);
+  await ns.untilPods({ 'game:1': (UPDATED.length + 1) * REPLICAS + SCALED_OUT.length });
+  await ns.apply(...UPDATED.map((name) => buildWorkload(name, 'game:2', REPLICAS, REPLICAS - 1)));
+  return ns.untilPods({
+    'game:1': UPDATED.length * (REPLICAS - 1) + SCALED_OUT.length + REPLICAS,
     'game:2': UPDATED.length,
   });
 }
 
-/** All that is to be patched, created and deleted is wanted at once. */
-async function disturb(space: GameNamespace): Promise<void> {
-  const updated = UPDATED.map((name) => lobby(name, 'game:2'));
-  await space.apply(
+/** Triggers all patches, creates and deletes at once. */
+async function triggerWrites(ns: GameNamespace): Promise<void> {
+  const updated = UPDATED.map((name) => buildWorkload(name, 'game:2'));
+  await ns.apply(
     ...updated,
-    ...GROWN.map((name) => lobby(name, 'game:1', 1 + REPLICAS)),
-    lobby(SHRUNK, 'game:1', 1),
+    ...SCALED_OUT.map((name) => buildWorkload(name, 'game:1', 1 + REPLICAS)),
+    buildWorkload(SCALED_IN, 'game:1', 1),
   );
 }
 
-async function untilDone(space: GameNamespace): Promise<void> {
-  await space.untilPods({ 'game:1': GROWN.length * (1 + REPLICAS) + 1, 'game:2': UPDATED.length * REPLICAS });
-  for (const name of [...UPDATED, ...GROWN, SHRUNK]) await space.untilReady(name);
+async function untilDone(ns: GameNamespace): Promise<void> {
+  await ns.untilPods({ 'game:1': SCALED_OUT.length * (1 + REPLICAS) + 1, 'game:2': UPDATED.length * REPLICAS });
+  for (const name of [...UPDATED, ...SCALED_OUT, SCALED_IN]) await ns.untilReady(name);
 }
 
 /** Creates workloads and updates them in place. */
-async function thrive(space: GameNamespace): Promise<void> {
-  await space.apply(...HEALTHY.map((name) => lobby(name, 'game:1', FEW)));
-  const before = await space.untilPods({ 'game:1': HEALTHY.length * FEW });
-  await space.apply(...HEALTHY.map((name) => lobby(name, 'game:2', FEW)));
-  const after = await space.untilPods({ 'game:2': HEALTHY.length * FEW });
+async function createAndUpdate(ns: GameNamespace): Promise<void> {
+  await ns.apply(...HEALTHY.map((name) => buildWorkload(name, 'game:1', HEALTHY_REPLICAS)));
+  const before = await ns.untilPods({ 'game:1': HEALTHY.length * HEALTHY_REPLICAS });
+  await ns.apply(...HEALTHY.map((name) => buildWorkload(name, 'game:2', HEALTHY_REPLICAS)));
+  const after = await ns.untilPods({ 'game:2': HEALTHY.length * HEALTHY_REPLICAS });
   expect(uidsOf(after)).toEqual(uidsOf(before));
-  for (const name of HEALTHY) await space.untilReady(name);
+  for (const name of HEALTHY) await ns.untilReady(name);
 }
 
 export const hungWebhook: Stories = {
-  'a webhook of one namespace that never answers holds up its own workloads and no others': async (scene) => {
-    const [sick, healthy] = await Promise.all([scene.namespace('sick'), scene.namespace('healthy')]);
-    const before = await prepare(sick);
-    await holding(scene, sick, async (hold) => {
-      await disturb(sick);
-      await sick.eventually('its writes hang', () => hold.held >= REPLICAS);
-      await thrive(healthy);
-      // Else others waited for these to fail, and to be sent again.
-      expect(hold.held).toBeLessThanOrEqual(UPDATED.length * (REPLICAS - 1) + GROWN.length * REPLICAS + REPLICAS - 1);
-      const during = await sick.pods();
+  'a hung webhook blocks only the workloads in its namespace': async (fixture) => {
+    const [blocked, healthy] = await Promise.all([fixture.namespace('blocked'), fixture.namespace('healthy')]);
+    const before = await prepare(blocked);
+    await withBlockedPodWrites(fixture, blocked, async (hold) => {
+      await triggerWrites(blocked);
+      await blocked.eventually('its writes hang', () => hold.held >= REPLICAS);
+      await createAndUpdate(healthy);
+      // A higher count means that the healthy namespace had to wait until blocked writes timed out and were retried.
+      expect(hold.held).toBeLessThanOrEqual(
+        UPDATED.length * (REPLICAS - 1) + SCALED_OUT.length * REPLICAS + REPLICAS - 1,
+      );
+      const during = await blocked.pods();
       expect(during.map(imageOf)).toEqual(before.map(imageOf));
       expect(uidsOf(during)).toEqual(uidsOf(before));
     });
-    await untilDone(sick);
+    await untilDone(blocked);
   },
 };

@@ -14,47 +14,47 @@ const WITHOUT_OBSERVED_GENERATION = { 'holdfast.dev/kwok-observed-generation': '
 /** Longer than the test timeout, so a test fails if its update waits for the completion deadline. */
 const GRACE_SECONDS = 3_600;
 
-async function createLobby(space: GameNamespace, changes: Changes = {}): Promise<Pod[]> {
+async function createLobby(ns: GameNamespace, changes: Changes = {}): Promise<Pod[]> {
   const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
   const manifest = gameDeployment('lobby', { replicas: 2, updateStrategy, ...changes });
   const { template } = manifest.spec as { template: { spec: object } };
   Object.assign(template.spec, { terminationGracePeriodSeconds: GRACE_SECONDS });
-  await space.apply(manifest);
-  await space.untilReady('lobby');
-  return space.pods();
+  await ns.apply(manifest);
+  await ns.untilReady('lobby');
+  return ns.pods();
 }
 
-async function rollOut(space: GameNamespace, image: string, stored = image): Promise<Pod[]> {
-  await space.setImage('lobby', image);
-  const { status } = await space.untilReady('lobby');
-  const pods = await space.untilPods({ [stored]: 2 });
+async function rollOut(ns: GameNamespace, image: string, stored = image): Promise<Pod[]> {
+  await ns.setImage('lobby', image);
+  const { status } = await ns.untilReady('lobby');
+  const pods = await ns.untilPods({ [stored]: 2 });
   expect(pods.map(revisionOf)).toEqual([status?.updateRevision, status?.updateRevision]);
   return pods;
 }
 
 /** Makes admission resolve every image in the namespace to one digest. */
-async function pinImages(space: GameNamespace): Promise<void> {
-  const common = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: space.name } };
+async function pinImages(ns: GameNamespace): Promise<void> {
+  const common = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: ns.name } };
   const expression = `[JSONPatch{op: "replace", path: "/spec/containers/0/image", value: "${PINNED}"}]`;
   const spec = {
     reinvocationPolicy: 'Never',
     matchConstraints: {
-      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': space.name } },
+      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': ns.name } },
       resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE', 'UPDATE'], resources: ['pods'] }],
     },
     mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression } }],
   };
-  await space.apply(
+  await ns.apply(
     { ...common, kind: 'MutatingAdmissionPolicy', spec },
-    { ...common, kind: 'MutatingAdmissionPolicyBinding', spec: { policyName: space.name } },
+    { ...common, kind: 'MutatingAdmissionPolicyBinding', spec: { policyName: ns.name } },
   );
-  await space.eventually('the admission policy is active', async () =>
-    (await space.kubectl('run', 'probe', '--image=game:1', '--dry-run=server', '-o', 'json')).includes(PINNED),
+  await ns.eventually('the admission policy is active', async () =>
+    (await ns.kubectl('run', 'probe', '--image=game:1', '--dry-run=server', '-o', 'json')).includes(PINNED),
   );
 }
 
 /** Leaves the pod as an earlier release did after a patch that admission undid. */
-async function leaveStuck(space: GameNamespace, pod: Pod, deadlineMs: number): Promise<void> {
+async function leaveStuck(ns: GameNamespace, pod: Pod, deadlineMs: number): Promise<void> {
   const { imageID, containerID, restartCount } = pod.status!.containerStatuses![0]!;
   const state = {
     revision: revisionOf(pod),
@@ -68,51 +68,51 @@ async function leaveStuck(space: GameNamespace, pod: Pod, deadlineMs: number): P
     metadata: { annotations: { [IN_PLACE_STATE_ANNOTATION]: JSON.stringify(state) } },
     status: { conditions: [gate], containerStatuses: [{ ...pod.status!.containerStatuses![0], state: { running } }] },
   };
-  await space.kubectl('patch', 'pod', pod.metadata.name, '--subresource=status', '-p', JSON.stringify(patch));
+  await ns.kubectl('patch', 'pod', pod.metadata.name, '--subresource=status', '-p', JSON.stringify(patch));
 }
 
 export const inPlaceCompletion: Stories = {
-  'an update and its rollback complete without a restart when admission pins the digest': async (scene) => {
-    const space = await scene.namespace('pinned');
-    await pinImages(space);
-    const before = livesOf(await createLobby(space));
-    expect(livesOf(await rollOut(space, 'game:2', PINNED))).toEqual(before);
-    expect(livesOf(await rollOut(space, 'game:1', PINNED))).toEqual(before);
+  'an update and its rollback complete without a restart when admission pins the digest': async (fixture) => {
+    const ns = await fixture.namespace('pinned');
+    await pinImages(ns);
+    const before = livesOf(await createLobby(ns));
+    expect(livesOf(await rollOut(ns, 'game:2', PINNED))).toEqual(before);
+    expect(livesOf(await rollOut(ns, 'game:1', PINNED))).toEqual(before);
   },
 
-  'a new tag of the same digest completes without observedGeneration': async (scene) => {
-    const space = await scene.namespace('same-digest');
-    const before = await createLobby(space, { podAnnotations: WITHOUT_OBSERVED_GENERATION });
+  'a new tag of the same digest completes without observedGeneration': async (fixture) => {
+    const ns = await fixture.namespace('same-digest');
+    const before = await createLobby(ns, { podAnnotations: WITHOUT_OBSERVED_GENERATION });
     const { image, imageID } = before[0]!.status!.containerStatuses![0]!;
-    for (const { status } of await rollOut(space, 'game:1-alias')) {
+    for (const { status } of await rollOut(ns, 'game:1-alias')) {
       expect(status?.observedGeneration).toBeUndefined();
       expect(status?.containerStatuses).toMatchObject([{ image, imageID, restartCount: 1 }]);
     }
   },
 
-  'a rollback to a digest completes without observedGeneration': async (scene) => {
-    const space = await scene.namespace('digest-rollback');
-    const before = await createLobby(space, { image: PINNED, podAnnotations: WITHOUT_OBSERVED_GENERATION });
-    await space.setImage('lobby', 'game:404');
-    await space.eventually('a pull fails', async () =>
-      (await space.pods()).some((pod) => describeContainerFailure(pod)?.includes('Pull')),
+  'a rollback to a digest completes without observedGeneration': async (fixture) => {
+    const ns = await fixture.namespace('digest-rollback');
+    const before = await createLobby(ns, { image: PINNED, podAnnotations: WITHOUT_OBSERVED_GENERATION });
+    await ns.setImage('lobby', 'game:404');
+    await ns.eventually('a pull fails', async () =>
+      (await ns.pods()).some((pod) => describeContainerFailure(pod)?.includes('Pull')),
     );
-    const after = await rollOut(space, PINNED);
+    const after = await rollOut(ns, PINNED);
     expect(uidsOf(after)).toEqual(uidsOf(before));
     expect(after.map(restartsOf).sort((a, b) => a - b)).toEqual([0, 1]);
   },
 
-  'a pod left stuck by an earlier release returns to service at its completion deadline': async (scene) => {
-    const space = await scene.namespace('left-stuck');
-    const before = await createLobby(space, { image: PINNED });
+  'a pod left stuck by an earlier release returns to service at its completion deadline': async (fixture) => {
+    const ns = await fixture.namespace('left-stuck');
+    const before = await createLobby(ns, { image: PINNED });
     const distantMs = Date.now() + 1_800_000;
-    await leaveStuck(space, before[0]!, distantMs);
-    await space.until('it reports the deadline', 'lobby', (workload) =>
+    await leaveStuck(ns, before[0]!, distantMs);
+    await ns.until('it reports the deadline', 'lobby', (workload) =>
       (conditionOf(workload, 'Ready')?.message ?? '').includes(`waiting until ${iso(distantMs)}`),
     );
     const soonMs = Date.parse(iso(Date.now() + 4_000));
-    await leaveStuck(space, before[0]!, soonMs);
-    expect(livesOf(await space.untilPods({ [PINNED]: 2 }))).toEqual(livesOf(before));
+    await leaveStuck(ns, before[0]!, soonMs);
+    expect(livesOf(await ns.untilPods({ [PINNED]: 2 }))).toEqual(livesOf(before));
     expect(Date.now()).toBeGreaterThanOrEqual(soonMs);
   },
 };

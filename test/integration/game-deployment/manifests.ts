@@ -1,4 +1,4 @@
-/** Manifests as people write them, changed where a story cares. */
+/** Builders for GameDeployment and HookTemplate manifests. */
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 
 const API_VERSION = 'tkex.tencent.com/v1alpha1';
@@ -7,15 +7,15 @@ type Spec = Omit<Partial<GameDeploymentSpec>, 'template'>;
 
 export interface Changes extends Spec {
   image?: string;
-  /** Of the workload itself. */
+  /** Annotations of the workload. */
   annotations?: Record<string, string>;
   podAnnotations?: Record<string, string>;
   container?: Record<string, unknown>;
 }
 
-/** Five pods of `game:1`, updated by recreation, two at once. */
-export function gameDeployment(name: string, changes: Changes = {}): Record<string, unknown> {
-  const { image = 'game:1', annotations, podAnnotations, container, ...spec } = changes;
+/** Defaults to five pods of `game:1`, updated by recreating two at a time. */
+export function gameDeployment(name: string, overrides: Changes = {}): Record<string, unknown> {
+  const { image = 'game:1', annotations, podAnnotations, container, ...spec } = overrides;
   const labels = { app: name };
   const metadata = podAnnotations === undefined ? { labels } : { labels, annotations: podAnnotations };
   return {
@@ -32,22 +32,22 @@ export function gameDeployment(name: string, changes: Changes = {}): Record<stri
   };
 }
 
-/** The manifest with these containers instead of its one. */
+/** Returns a copy of the manifest with its containers replaced. */
 export function withContainers(manifest: Record<string, unknown>, containers: object[]): Record<string, unknown> {
   const { template, ...spec } = manifest.spec as { template: { spec: object } };
   return { ...manifest, spec: { ...spec, template: { ...template, spec: { ...template.spec, containers } } } };
 }
 
-/** Updated in place by these steps, without grace. */
+/** An in-place update strategy with these canary steps and no grace period. */
 export const canary = (
   steps: NonNullable<NonNullable<GameDeploymentSpec['updateStrategy']>['canary']>['steps'],
 ): Pick<Changes, 'updateStrategy'> => ({
   updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 2, canary: { steps } },
 });
 
-/** Asks `url` and wants an age below 30; every second, and the first success counts. */
-export function hookTemplate(name: string, url: string, changes: Record<string, unknown> = {}) {
-  const { args = [{ name: 'PodName' }], ...metric } = changes;
+/** A web hook template that calls `url` and succeeds if `age` in the response is below 30. */
+export function hookTemplate(name: string, url: string, overrides: Record<string, unknown> = {}) {
+  const { args = [{ name: 'PodName' }], ...metric } = overrides;
   return {
     apiVersion: API_VERSION,
     kind: 'HookTemplate',

@@ -1,118 +1,121 @@
-/** The ways out of a pause, each as its user types it (decisions 7 and 8). */
+/** The ways a user can resume a paused canary. */
 import { expect } from 'vitest';
 import type { Stories } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
 
-/** Three pods, one of them updated, paused at step 1 of 2; answers the message of the Paused condition. */
-export async function pausedCanary(space: GameNamespace, steps: Parameters<typeof canary>[0] = STEPS): Promise<string> {
-  await space.apply(gameDeployment('lobby', { replicas: 3, ...canary(steps) }));
-  await space.untilPods({ 'game:1': 3 });
-  await space.untilReady('lobby');
-  await space.setImage('lobby', 'game:2');
-  const message = await space.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-  await space.untilPods({ 'game:1': 2, 'game:2': 1 });
+/**
+ * Starts a canary of three pods and waits until it pauses at step 1 with one pod updated. Returns the message of the
+ * Paused condition.
+ */
+export async function pausedCanary(ns: GameNamespace, steps: Parameters<typeof canary>[0] = STEPS): Promise<string> {
+  await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary(steps) }));
+  await ns.untilPods({ 'game:1': 3 });
+  await ns.untilReady('lobby');
+  await ns.setImage('lobby', 'game:2');
+  const message = await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+  await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
   return message;
 }
 
 const STEPS = [{ partition: 2 }, { pause: {} }];
 
-const isDone = async (space: GameNamespace) => {
-  await space.untilPods({ 'game:2': 3 });
-  await space.untilReady('lobby');
-  return space.result('lobby');
+const untilCompleted = async (ns: GameNamespace) => {
+  await ns.untilPods({ 'game:2': 3 });
+  await ns.untilReady('lobby');
+  return ns.result('lobby');
 };
 
 export const pauses: Stories = {
-  'the command that the Paused condition prints resumes, as it stands': async (scene) => {
-    const space = await scene.namespace('pause-command');
-    const message = await pausedCanary(space);
+  'the command in the Paused condition resumes the rollout when run verbatim': async (fixture) => {
+    const ns = await fixture.namespace('pause-command');
+    const message = await pausedCanary(ns);
     const command = /`temporal (workflow signal [^`]+)`/.exec(message)?.[1] ?? '';
     expect(command).toContain(`--name resume --input '{"step":1}'`);
-    const words = command.match(/'[^']*'|\S+/g)?.map((word) => word.replaceAll("'", '')) ?? [];
-    expect((await scene.temporal(words)).code).toBe(0);
-    expect((await isDone(space)).steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed' }));
+    const args = command.match(/'[^']*'|\S+/g)?.map((arg) => arg.replaceAll("'", '')) ?? [];
+    expect((await fixture.temporal(args)).code).toBe(0);
+    expect((await untilCompleted(ns)).steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed' }));
   },
 
-  'the annotation whose value is printed resumes once; another value is ignored': async (scene) => {
-    const space = await scene.namespace('pause-annotation');
-    const message = await pausedCanary(space);
+  'the resume annotation accepts the value in the Paused condition and ignores others': async (fixture) => {
+    const ns = await fixture.namespace('pause-annotation');
+    const message = await pausedCanary(ns);
     const token = /annotation holdfast\.dev\/resume: (\S+?)\.?$/.exec(message)?.[1] ?? '';
     expect(token).toMatch(/^lobby-[^/]+\/1$/);
     const annotate = (value: string) =>
-      space.kubectl('annotate', 'gamedeployment', 'lobby', '--overwrite', `holdfast.dev/resume=${value}`);
+      ns.kubectl('annotate', 'gamedeployment', 'lobby', '--overwrite', `holdfast.dev/resume=${value}`);
     await annotate(token.replace(/1$/, '7'));
-    await space.eventually('the rollout says why it ignores the value', async () => {
-      const { stdout } = await scene.temporal(['workflow', 'metadata', '-w', space.rolloutId('lobby')]);
+    await ns.eventually('the rollout reports that the value is ignored', async () => {
+      const { stdout } = await fixture.temporal(['workflow', 'metadata', '-w', ns.rolloutId('lobby')]);
       return stdout.includes('/7 is ignored');
     });
     await annotate(token);
-    const { steps } = await isDone(space);
+    const { steps } = await untilCompleted(ns);
     expect(steps).toContainEqual(
       expect.objectContaining({ step: 1, outcome: 'resumed', by: expect.stringContaining('annotation') }),
     );
   },
 
-  'paused changing from true to false resumes, as existing users do it': async (scene) => {
-    const space = await scene.namespace('pause-spec');
-    await pausedCanary(space);
-    await space.patch('lobby', { spec: { updateStrategy: { paused: true } } });
+  'changing paused from true to false resumes, as with the BCS operators': async (fixture) => {
+    const ns = await fixture.namespace('pause-spec');
+    await pausedCanary(ns);
+    await ns.patch('lobby', { spec: { updateStrategy: { paused: true } } });
     const isOffered = async () =>
-      (await space.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep')).includes('paused: false');
-    await space.eventually('the condition names paused: false', isOffered);
-    await space.patch('lobby', { spec: { updateStrategy: { paused: false } } });
-    const { steps } = await isDone(space);
+      (await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep')).includes('paused: false');
+    await ns.eventually('the condition suggests paused: false', isOffered);
+    await ns.patch('lobby', { spec: { updateStrategy: { paused: false } } });
+    const { steps } = await untilCompleted(ns);
     expect(steps).toContainEqual(
       expect.objectContaining({ step: 1, outcome: 'resumed', by: 'spec.updateStrategy.paused' }),
     );
   },
 
-  'paused: false that was false all along resumes nothing': async (scene) => {
-    const space = await scene.namespace('pause-false');
-    await pausedCanary(space);
-    await space.patch('lobby', { spec: { updateStrategy: { paused: false }, minReadySeconds: 1 } });
-    await space.until(
-      'the edit was seen',
+  'setting paused: false does not resume if it was never true': async (fixture) => {
+    const ns = await fixture.namespace('pause-false');
+    await pausedCanary(ns);
+    await ns.patch('lobby', { spec: { updateStrategy: { paused: false }, minReadySeconds: 1 } });
+    await ns.until(
+      'the edit is observed',
       'lobby',
       ({ metadata, status }) => status?.observedGeneration === metadata.generation,
     );
-    await space.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    await space.untilPods({ 'game:1': 2, 'game:2': 1 });
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
   },
 
-  'an update with a wrong step is refused in the CLI with the reason; the right one is answered': async (scene) => {
-    const space = await scene.namespace('pause-update');
-    await pausedCanary(space);
-    const wrong = await space.update(space.rolloutId('lobby'), 'resume', { step: 4 });
+  'a resume update is rejected with a reason unless it names the current step': async (fixture) => {
+    const ns = await fixture.namespace('pause-update');
+    await pausedCanary(ns);
+    const wrong = await ns.update(ns.rolloutId('lobby'), 'resume', { step: 4 });
     expect(wrong.code).not.toBe(0);
     expect(wrong.stdout + wrong.stderr).toContain('The rollout is at step 1, not at step 4');
-    const right = await space.update(space.rolloutId('lobby'), 'resume', {
+    const right = await ns.update(ns.rolloutId('lobby'), 'resume', {
       step: 1,
       by: 'ana',
       reason: 'looks good',
     });
     expect(right).toMatchObject({ code: 0, stdout: expect.stringContaining('Resumed step 1') });
-    const { steps } = await isDone(space);
+    const { steps } = await untilCompleted(ns);
     expect(steps).toContainEqual(expect.objectContaining({ step: 1, by: 'ana', reason: 'looks good' }));
-    const late = await space.update(space.rolloutId('lobby'), 'resume');
+    const late = await ns.update(ns.rolloutId('lobby'), 'resume');
     expect(late.code).not.toBe(0);
   },
 
-  'a timed pause says until when, and can be ended early': async (scene) => {
-    const space = await scene.namespace('pause-timed');
-    const message = await pausedCanary(space, [{ partition: 2 }, { pause: { duration: 3_600 } }]);
+  'a timed pause reports its end time and can be resumed early': async (fixture) => {
+    const ns = await fixture.namespace('pause-timed');
+    const message = await pausedCanary(ns, [{ partition: 2 }, { pause: { duration: 3_600 } }]);
     expect(message).toMatch(/until 20\d\d-.*; end it now with/);
-    await space.signal(space.rolloutId('lobby'), 'resume');
-    expect((await isDone(space)).outcome).toBe('Completed');
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    expect((await untilCompleted(ns)).outcome).toBe('Completed');
   },
 
-  'pause by message holds what moves; resume lets it go on': async (scene) => {
-    const space = await scene.namespace('pause-message');
-    await pausedCanary(space, [{ partition: 2 }, { pause: {} }, { partition: 1 }]);
-    await space.patch('lobby', { spec: { template: { metadata: { annotations: {} } } } });
-    const before = await space.update(space.rolloutId('lobby'), 'pause');
+  'pause is rejected at a pause step, and resume still completes the rollout': async (fixture) => {
+    const ns = await fixture.namespace('pause-message');
+    await pausedCanary(ns, [{ partition: 2 }, { pause: {} }, { partition: 1 }]);
+    await ns.patch('lobby', { spec: { template: { metadata: { annotations: {} } } } });
+    const before = await ns.update(ns.rolloutId('lobby'), 'pause');
     expect(before.stdout + before.stderr).toContain('Already paused');
-    await space.signal(space.rolloutId('lobby'), 'resume', { step: 1 });
-    expect((await isDone(space)).outcome).toBe('Completed');
+    await ns.signal(ns.rolloutId('lobby'), 'resume', { step: 1 });
+    expect((await untilCompleted(ns)).outcome).toBe('Completed');
   },
 };

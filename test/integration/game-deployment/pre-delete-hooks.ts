@@ -1,4 +1,4 @@
-/** The preDelete gate on every path that deletes or changes a pod. */
+/** The pre-delete hook on every path that deletes or updates a pod. */
 import { expect } from 'vitest';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -7,147 +7,152 @@ import type { GameNamespace } from './game-namespace.ts';
 import { uidsOf } from './game-namespace.ts';
 import { type Changes, gameDeployment, hookTemplate } from './manifests.ts';
 
-const GATE = { preDeleteUpdateStrategy: { hook: { templateName: 'drained' } } };
+const PRE_DELETE_HOOK = { preDeleteUpdateStrategy: { hook: { templateName: 'drained' } } };
 
-const MARKS = ['holdfast.dev/move', 'io.tencent.bcs.dev/game-pod-deleting'];
+const MARK_ANNOTATIONS = ['holdfast.dev/move', 'io.tencent.bcs.dev/game-pod-deleting'];
 
-const isUnmarked = ({ metadata: { annotations = {} } }: Pod): boolean => MARKS.every((mark) => !(mark in annotations));
+const isUnmarked = ({ metadata: { annotations = {} } }: Pod): boolean =>
+  MARK_ANNOTATIONS.every((mark) => !(mark in annotations));
 
 const phasesOf = (runs: HookRun[]): string[] => runs.map(({ status }) => status?.phase ?? 'Pending').sort();
 
-/** Three gated pods; `answer` sets what the hook's server says, `asks` counts the questions. */
-async function gatedLobby(space: GameNamespace, changes: Changes = {}, metric: Record<string, unknown> = {}) {
-  const { target } = space.scene;
-  const path = `/${space.name}`;
-  const answer = (age: number) => target.answer(path, () => ({ value: age }));
-  answer(99);
-  await space.apply(hookTemplate('drained', target.origin + path, metric));
-  await space.apply(gameDeployment('lobby', { replicas: 3, ...GATE, ...changes }));
-  await space.untilPods({ 'game:1': 3 });
-  await space.untilReady('lobby');
-  return { answer, asked: () => target.asked(path) };
+/** Creates three pods with a pre-delete hook, which fails until `setResponse` sets a value below 30. */
+async function createLobby(ns: GameNamespace, overrides: Changes = {}, metric: Record<string, unknown> = {}) {
+  const { target } = ns.scene;
+  const path = `/${ns.name}`;
+  const setResponse = (age: number) => target.answer(path, () => ({ value: age }));
+  setResponse(99);
+  await ns.apply(hookTemplate('drained', target.origin + path, metric));
+  await ns.apply(gameDeployment('lobby', { replicas: 3, ...PRE_DELETE_HOOK, ...overrides }));
+  await ns.untilPods({ 'game:1': 3 });
+  await ns.untilReady('lobby');
+  return { setResponse, requestCount: () => target.asked(path) };
 }
 
 export const gates: Stories = {
-  'scale-in waits for a failing hook, says so, and goes on after a retry': async (scene) => {
-    const space = await scene.namespace('gate-scale-in');
-    const { answer } = await gatedLobby(space);
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    const message = await space.untilReason('lobby', 'Degraded', 'GateFailed');
+  'a failed hook is reported and blocks scale-in until retry': async (fixture) => {
+    const ns = await fixture.namespace('hook-scale-in');
+    const { setResponse } = await createLobby(ns);
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    const message = await ns.untilReason('lobby', 'Degraded', 'GateFailed');
     expect(message).toMatch(/HookRun predelete-\S+ of pod lobby-\S+ ended Failed.*send retry or skip/);
-    await space.untilReason('lobby', 'Ready', 'GateFailed');
-    expect(await space.pods()).toHaveLength(3);
-    const { status } = await space.workload('lobby');
+    await ns.untilReason('lobby', 'Ready', 'GateFailed');
+    expect(await ns.pods()).toHaveLength(3);
+    const { status } = await ns.workload('lobby');
     expect(status?.preDeleteHookCondition).toEqual([expect.objectContaining({ phase: 'Failed' })]);
     const chosen = status?.preDeleteHookCondition?.[0]?.podName;
-    answer(10);
-    await space.signal(space.workloadId('lobby'), 'retry', { by: 'ana' });
-    const left = await space.untilPods({ 'game:1': 2 });
-    expect(left.map(({ metadata }) => metadata.name)).not.toContain(chosen);
-    await space.untilReady('lobby');
-    await space.untilEvent('GateFailed');
+    setResponse(10);
+    await ns.signal(ns.workloadId('lobby'), 'retry', { by: 'ana' });
+    const remaining = await ns.untilPods({ 'game:1': 2 });
+    expect(remaining.map(({ metadata }) => metadata.name)).not.toContain(chosen);
+    await ns.untilReady('lobby');
+    await ns.untilEvent('GateFailed');
   },
 
-  'skip lets a pod pass whose hook failed': async (scene) => {
-    const space = await scene.namespace('gate-skip');
-    await gatedLobby(space);
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await space.untilReason('lobby', 'Degraded', 'GateFailed');
-    await space.signal(space.workloadId('lobby'), 'skip', { by: 'ana' });
-    await space.untilPods({ 'game:1': 2 });
-    await space.untilReady('lobby');
+  'skip allows deleting a pod whose hook failed': async (fixture) => {
+    const ns = await fixture.namespace('hook-skip');
+    await createLobby(ns);
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    await ns.untilReason('lobby', 'Degraded', 'GateFailed');
+    await ns.signal(ns.workloadId('lobby'), 'skip', { by: 'ana' });
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
   },
 
-  'retry: true in the spec runs failed gates once more (decision 10)': async (scene) => {
-    const space = await scene.namespace('gate-spec-retry');
-    const { answer } = await gatedLobby(space);
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await space.untilReason('lobby', 'Degraded', 'GateFailed');
-    answer(10);
-    await space.patch('lobby', { spec: { preDeleteUpdateStrategy: { retry: true } } });
-    await space.untilPods({ 'game:1': 2 });
-    expect((await space.workload('lobby')).spec.preDeleteUpdateStrategy?.retry).toBe(true);
+  'retry: true in the spec reruns failed hooks once': async (fixture) => {
+    const ns = await fixture.namespace('hook-spec-retry');
+    const { setResponse } = await createLobby(ns);
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    await ns.untilReason('lobby', 'Degraded', 'GateFailed');
+    setResponse(10);
+    await ns.patch('lobby', { spec: { preDeleteUpdateStrategy: { retry: true } } });
+    await ns.untilPods({ 'game:1': 2 });
+    expect((await ns.workload('lobby')).spec.preDeleteUpdateStrategy?.retry).toBe(true);
   },
 
-  'an update in place passes the gate of each pod before it is touched': async (scene) => {
-    const space = await scene.namespace('gate-in-place');
+  'runs the hook of each pod before updating it in place': async (fixture) => {
+    const ns = await fixture.namespace('hook-in-place');
     const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
-    const { answer, asked } = await gatedLobby(space, { updateStrategy });
-    const uids = uidsOf(await space.pods());
-    await space.setImage('lobby', 'game:2');
-    await space.untilReason('lobby', 'Degraded', 'GateFailed');
-    await space.untilPods({ 'game:1': 3 });
-    expect(asked()).toBe(1);
-    answer(10);
-    await space.signal(space.rolloutId('lobby'), 'retry', { by: 'ana' });
-    expect(uidsOf(await space.untilPods({ 'game:2': 3 }))).toEqual(uids);
-    await space.untilReady('lobby');
-    const marks = (await space.pods()).map(({ metadata }) => metadata.annotations?.['holdfast.dev/move']);
+    const { setResponse, requestCount } = await createLobby(ns, { updateStrategy });
+    const uids = uidsOf(await ns.pods());
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilReason('lobby', 'Degraded', 'GateFailed');
+    await ns.untilPods({ 'game:1': 3 });
+    expect(requestCount()).toBe(1);
+    setResponse(10);
+    await ns.signal(ns.rolloutId('lobby'), 'retry', { by: 'ana' });
+    expect(uidsOf(await ns.untilPods({ 'game:2': 3 }))).toEqual(uids);
+    await ns.untilReady('lobby');
+    const marks = (await ns.pods()).map(({ metadata }) => metadata.annotations?.['holdfast.dev/move']);
     expect(marks).toEqual([undefined, undefined, undefined]);
     expect(
-      (await space.pods()).map(({ metadata }) => metadata.annotations?.['io.tencent.bcs.dev/game-pod-deleting']),
+      (await ns.pods()).map(({ metadata }) => metadata.annotations?.['io.tencent.bcs.dev/game-pod-deleting']),
     ).toEqual([undefined, undefined, undefined]);
-    // Runs whose success was used are gone; the one that failed is kept for people.
-    expect(phasesOf(await space.hookRuns())).toEqual(['Failed']);
-    expect(asked()).toBeGreaterThanOrEqual(4);
+    // Successful HookRuns are deleted after use. The failed one is kept for debugging.
+    expect(phasesOf(await ns.hookRuns())).toEqual(['Failed']);
+    expect(requestCount()).toBeGreaterThanOrEqual(4);
   },
 
-  'recreation passes the gate as well': async (scene) => {
-    const space = await scene.namespace('gate-rolling');
-    const { answer, asked } = await gatedLobby(space);
-    answer(10);
-    const before = uidsOf(await space.pods());
-    await space.setImage('lobby', 'game:2');
-    const after = uidsOf(await space.untilPods({ 'game:2': 3 }));
+  'runs the hook of each pod before recreating it': async (fixture) => {
+    const ns = await fixture.namespace('hook-rolling');
+    const { setResponse, requestCount } = await createLobby(ns);
+    setResponse(10);
+    const before = uidsOf(await ns.pods());
+    await ns.setImage('lobby', 'game:2');
+    const after = uidsOf(await ns.untilPods({ 'game:2': 3 }));
     expect(after.filter((uid) => before.includes(uid))).toEqual([]);
-    await space.untilReady('lobby');
-    expect(await space.hookRuns()).toEqual([]);
-    expect(asked()).toBeGreaterThanOrEqual(3);
-    await space.eventually('it is told in events', async () => {
-      const reasons = (await space.events()).map(({ reason }) => reason);
+    await ns.untilReady('lobby');
+    expect(await ns.hookRuns()).toEqual([]);
+    expect(requestCount()).toBeGreaterThanOrEqual(3);
+    await ns.eventually('the events are recorded', async () => {
+      const reasons = (await ns.events()).map(({ reason }) => reason);
       return reasons.includes('HookAsked') && reasons.includes('SuccessfulUpdatePodReCreate');
     });
   },
 
-  'scale-out takes the mark off a pod that waits for its gate, and ends its HookRun': async (scene) => {
-    const space = await scene.namespace('gate-cancel');
-    await gatedLobby(space, {}, { interval: '1s', failureLimit: 1_000, successfulLimit: 1 });
-    const uids = uidsOf(await space.pods());
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await space.until('one pod waits for its gate', 'lobby', ({ status }) => status?.waitingReplicas === 1);
-    await space.eventually('the HookRun runs', async () => phasesOf(await space.hookRuns())[0] === 'Running');
-    const marked = (await space.pods()).filter(
+  'scale-out unmarks a pod that waits for its hook and stops its HookRun': async (fixture) => {
+    const ns = await fixture.namespace('hook-cancel');
+    await createLobby(ns, {}, { interval: '1s', failureLimit: 1_000, successfulLimit: 1 });
+    const uids = uidsOf(await ns.pods());
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    await ns.until('one pod waits for its pre-delete hook', 'lobby', ({ status }) => status?.waitingReplicas === 1);
+    await ns.eventually('the HookRun runs', async () => phasesOf(await ns.hookRuns())[0] === 'Running');
+    const marked = (await ns.pods()).filter(
       ({ metadata }) => metadata.annotations?.['io.tencent.bcs.dev/game-pod-deleting'] === 'true',
     );
     expect(marked).toHaveLength(1);
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-    await space.untilReady('lobby');
-    // A pod that waits for its gate is in service: the workload may be Ready before the mark is taken off.
-    await space.eventually('no pod is marked', async () => (await space.pods()).every(isUnmarked));
-    expect(uidsOf(await space.pods())).toEqual(uids);
-    await space.eventually('no HookRun runs', async () => !phasesOf(await space.hookRuns()).includes('Running'));
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+    await ns.untilReady('lobby');
+    // A pod that waits for its hook is still available, so the workload can be Ready before the mark is removed.
+    await ns.eventually('no pod is marked', async () => (await ns.pods()).every(isUnmarked));
+    expect(uidsOf(await ns.pods())).toEqual(uids);
+    await ns.eventually('no HookRun runs', async () => !phasesOf(await ns.hookRuns()).includes('Running'));
   },
 
-  'a hook that lets a pod go while the workload is suspended is asked again afterwards': async (scene) => {
-    const space = await scene.namespace('gate-suspend');
-    const { answer, asked } = await gatedLobby(space, {}, { interval: '1s', failureLimit: 1_000, successfulLimit: 1 });
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await space.until('one pod waits for its gate', 'lobby', ({ status }) => status?.waitingReplicas === 1);
-    await space.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend=true');
-    await space.untilReason('lobby', 'Ready', 'Suspended');
-    answer(10);
-    await space.eventually('the mark is taken off, the run with it', async () => {
-      const marks = (await space.pods()).map(({ metadata }) => metadata.annotations?.['holdfast.dev/move']);
-      return marks.every((mark) => mark === undefined) && (await space.hookRuns()).length === 0;
+  'reruns a hook that succeeded while the workload was suspended': async (fixture) => {
+    const ns = await fixture.namespace('hook-suspend');
+    const { setResponse, requestCount } = await createLobby(
+      ns,
+      {},
+      { interval: '1s', failureLimit: 1_000, successfulLimit: 1 },
+    );
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    await ns.until('one pod waits for its pre-delete hook', 'lobby', ({ status }) => status?.waitingReplicas === 1);
+    await ns.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend=true');
+    await ns.untilReason('lobby', 'Ready', 'Suspended');
+    setResponse(10);
+    await ns.eventually('the mark and the HookRun are removed', async () => {
+      const marks = (await ns.pods()).map(({ metadata }) => metadata.annotations?.['holdfast.dev/move']);
+      return marks.every((mark) => mark === undefined) && (await ns.hookRuns()).length === 0;
     });
-    expect(await space.pods()).toHaveLength(3);
-    answer(99);
-    const before = asked();
-    await space.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend-');
-    await space.eventually('its players are back, and it is asked again', () => asked() > before);
-    expect(await space.pods()).toHaveLength(3);
-    answer(10);
-    await space.untilPods({ 'game:1': 2 });
-    await space.untilReady('lobby');
+    expect(await ns.pods()).toHaveLength(3);
+    setResponse(99);
+    const before = requestCount();
+    await ns.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend-');
+    await ns.eventually('the hook runs again', () => requestCount() > before);
+    expect(await ns.pods()).toHaveLength(3);
+    setResponse(10);
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
   },
 };

@@ -1,39 +1,39 @@
-/** Gates and steps whose hooks ask something else than a web server. */
+/** Lifecycle hooks and step hooks with providers other than `web`. */
 import { expect } from 'vitest';
 import type { Stories } from './fixture.ts';
 import { canary, gameDeployment, hookTemplate } from './manifests.ts';
 
 const fields = [{ path: 'metadata.annotations.game.example/drained', value: 'yes' }];
-const GATE = { preDeleteUpdateStrategy: { hook: { templateName: 'drained' } } };
+const PRE_DELETE_HOOK = { preDeleteUpdateStrategy: { hook: { templateName: 'drained' } } };
 
 export const providers: Stories = {
-  'a gate that asks the pod itself opens when the game has written its annotation': async (scene) => {
-    const space = await scene.namespace('provider-kubernetes');
+  'a pre-delete hook with the kubernetes provider succeeds once the pod is annotated': async (fixture) => {
+    const ns = await fixture.namespace('provider-kubernetes');
     const polled = { interval: '1s', successfulLimit: 1, successCondition: undefined };
     const provider = { kubernetes: { function: 'get', fields } };
-    await space.apply(hookTemplate('drained', '', { ...polled, provider }));
-    await space.apply(gameDeployment('lobby', { replicas: 2, ...GATE }));
-    await space.untilPods({ 'game:1': 2 });
-    await space.untilReady('lobby');
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=1');
-    const asking = await space.until('its gate is asked', 'lobby', ({ status }) =>
+    await ns.apply(hookTemplate('drained', '', { ...polled, provider }));
+    await ns.apply(gameDeployment('lobby', { replicas: 2, ...PRE_DELETE_HOOK }));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=1');
+    const waiting = await ns.until('the pre-delete hook is running', 'lobby', ({ status }) =>
       (status?.preDeleteHookCondition ?? []).some(({ phase }) => phase === 'Running'),
     );
-    const chosen = asking.status?.preDeleteHookCondition?.[0]?.podName ?? '';
-    await space.eventually('its annotation is missed', async () =>
-      (await space.hookRuns()).some(({ status }) => (status?.metricResults?.[0]?.error ?? 0) >= 2),
+    const chosen = waiting.status?.preDeleteHookCondition?.[0]?.podName ?? '';
+    await ns.eventually('two measurements have found no annotation', async () =>
+      (await ns.hookRuns()).some(({ status }) => (status?.metricResults?.[0]?.error ?? 0) >= 2),
     );
-    expect(await space.pods()).toHaveLength(2);
-    await space.kubectl('annotate', 'pod', chosen, 'game.example/drained=yes');
-    const [left] = await space.untilPods({ 'game:1': 1 });
-    expect(left?.metadata.name).not.toBe(chosen);
-    await space.untilReady('lobby');
+    expect(await ns.pods()).toHaveLength(2);
+    await ns.kubectl('annotate', 'pod', chosen, 'game.example/drained=yes');
+    const [remaining] = await ns.untilPods({ 'game:1': 1 });
+    expect(remaining?.metadata.name).not.toBe(chosen);
+    await ns.untilReady('lobby');
   },
 
-  'a canary step whose Job cannot be made pauses and says why': async (scene) => {
-    const space = await scene.namespace('provider-job');
+  'a canary step whose Job is rejected pauses and reports the reason': async (fixture) => {
+    const ns = await fixture.namespace('provider-job');
     const job = { spec: { parallelism: -1, template: { spec: { containers: [{ name: 'm', image: 'm:1' }] } } } };
-    await space.apply(
+    await ns.apply(
       hookTemplate('migrated', '', {
         args: [],
         provider: { job },
@@ -42,12 +42,12 @@ export const providers: Stories = {
       }),
     );
     const steps = [{ partition: 1 }, { hook: { templateName: 'migrated' } }];
-    await space.apply(gameDeployment('lobby', { replicas: 2, ...canary(steps) }));
-    await space.untilPods({ 'game:1': 2 });
-    await space.untilReady('lobby');
-    await space.setImage('lobby', 'game:2');
-    const message = await space.untilReason('lobby', 'Paused', 'PausedByStepBasedHook');
-    expect(message).toContain('provider.job: the Job is refused: spec.parallelism: ');
-    await space.untilPods({ 'game:1': 1, 'game:2': 1 });
+    await ns.apply(gameDeployment('lobby', { replicas: 2, ...canary(steps) }));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:2');
+    const message = await ns.untilReason('lobby', 'Paused', 'PausedByStepBasedHook');
+    expect(message).toContain('provider.job: the Job was rejected: spec.parallelism: ');
+    await ns.untilPods({ 'game:1': 1, 'game:2': 1 });
   },
 };

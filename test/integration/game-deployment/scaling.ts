@@ -1,4 +1,4 @@
-/** Replicas up and down, by kubectl scale. */
+/** Scaling out and in with `kubectl scale`. */
 import { expect } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Stories } from './fixture.ts';
@@ -9,8 +9,8 @@ const NODE_COST = 'io.tencent.bcs.dev/node-deletion-cost';
 const POD_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const COST_SORT = 'io.tencent.bcs.dev/pod-deletion-cost-sort-method';
 
-/** Over the nodes, as far as they take pods. */
-function spread(workload: object): object {
+/** Spreads the workload's pods over the schedulable nodes. */
+function withTopologySpread(workload: object): object {
   const labelSelector = { matchLabels: { app: 'lobby' } };
   const evenly = { maxSkew: 1, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'ScheduleAnyway' };
   const { spec } = (workload as { spec: { template: { spec: object } } }).spec.template;
@@ -18,77 +18,77 @@ function spread(workload: object): object {
   return workload;
 }
 
-const isOn =
+const isOnNode =
   (node: string) =>
   ({ spec }: Pod): boolean =>
     spec.nodeName === node;
 
 export const scaling: Stories = {
-  'kubectl scale moves replicas both ways and keeps the pods that may stay (peers 6)': async (scene) => {
-    const space = await scene.namespace('scale');
-    await space.apply(gameDeployment('lobby', { replicas: 2 }));
-    const two = uidsOf(await space.untilPods({ 'game:1': 2 }));
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=5');
-    const five = uidsOf(await space.untilPods({ 'game:1': 5 }));
+  'kubectl scale adds and removes pods without replacing the others': async (fixture) => {
+    const ns = await fixture.namespace('scale');
+    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+    const two = uidsOf(await ns.untilPods({ 'game:1': 2 }));
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=5');
+    const five = uidsOf(await ns.untilPods({ 'game:1': 5 }));
     expect(five).toEqual(expect.arrayContaining(two));
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-    const three = uidsOf(await space.untilPods({ 'game:1': 3 }));
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+    const three = uidsOf(await ns.untilPods({ 'game:1': 3 }));
     expect(five).toEqual(expect.arrayContaining(three));
-    const { status } = await space.untilReady('lobby');
+    const { status } = await ns.untilReady('lobby');
     expect(status).toMatchObject({ replicas: 3, readyReplicas: 3, labelSelector: 'app=lobby' });
   },
 
-  'scales to zero and back; what is created at zero has no steps to walk': async (scene) => {
-    const space = await scene.namespace('zero');
-    await space.apply(gameDeployment('lobby', { replicas: 2 }));
-    await space.untilPods({ 'game:1': 2 });
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=0');
-    await space.untilPods({});
-    await space.untilReady('lobby');
-    await space.apply(gameDeployment('lobby', { replicas: 0, image: 'game:2', ...canary([{ pause: {} }]) }));
-    await space.untilReady('lobby');
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await space.untilPods({ 'game:2': 2 });
-    await space.untilReady('lobby');
+  'scales to zero and back, skipping the steps of a template change made at zero': async (fixture) => {
+    const ns = await fixture.namespace('zero');
+    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=0');
+    await ns.untilPods({});
+    await ns.untilReady('lobby');
+    await ns.apply(gameDeployment('lobby', { replicas: 0, image: 'game:2', ...canary([{ pause: {} }]) }));
+    await ns.untilReady('lobby');
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    await ns.untilPods({ 'game:2': 2 });
+    await ns.untilReady('lobby');
   },
 
-  'costs: pods of the cheapest node go first, then the cheapest pod, or the dearest where that is asked for': async (
-    scene,
-  ) => {
-    const space = await scene.namespace('deletion-costs');
-    await space.apply(spread(gameDeployment('lobby', { replicas: 6, updateStrategy: { maxUnavailable: '100%' } })));
-    const pods = await space.untilPods({ 'game:1': 6 });
+  'scales in by node deletion cost, then by pod deletion cost in the configured order': async (fixture) => {
+    const ns = await fixture.namespace('deletion-costs');
+    await ns.apply(
+      withTopologySpread(gameDeployment('lobby', { replicas: 6, updateStrategy: { maxUnavailable: '100%' } })),
+    );
+    const pods = await ns.untilPods({ 'game:1': 6 });
     const node = pods[0]?.spec.nodeName ?? '';
-    const [cheap, others] = [pods.filter(isOn(node)), pods.filter((pod) => !isOn(node)(pod))];
+    const [cheap, others] = [pods.filter(isOnNode(node)), pods.filter((pod) => !isOnNode(node)(pod))];
     expect(others.length).toBeGreaterThan(2);
-    await space.kubectl('annotate', 'node', node, `${NODE_COST}=-5`);
+    await ns.kubectl('annotate', 'node', node, `${NODE_COST}=-5`);
     for (const [index, { metadata }] of others.entries())
-      await space.kubectl('annotate', 'pod', metadata.name, `${POD_COST}=${[3, 1, 2][index] ?? 0}`);
-    const left = async (count: number) => {
-      await space.kubectl('scale', 'gamedeployment/lobby', `--replicas=${count}`);
-      return uidsOf(await space.untilPods({ 'game:1': count })).sort();
+      await ns.kubectl('annotate', 'pod', metadata.name, `${POD_COST}=${[3, 1, 2][index] ?? 0}`);
+    const scaleTo = async (count: number) => {
+      await ns.kubectl('scale', 'gamedeployment/lobby', `--replicas=${count}`);
+      return uidsOf(await ns.untilPods({ 'game:1': count })).sort();
     };
-    const [dear, cheapest, middle, ...free] = others.map(({ metadata }) => metadata.uid ?? '');
-    expect(await left(others.length)).toEqual(uidsOf(others).sort());
-    await space.kubectl('annotate', 'node', node, `${NODE_COST}-`);
-    expect(await left(3)).toEqual([dear, cheapest, middle].sort());
-    expect([cheap.length + free.length, await left(2)]).toEqual([3, [dear, middle].sort()]);
-    await space.kubectl('annotate', 'gamedeployment', 'lobby', `${COST_SORT}=descend`);
-    expect(await left(1)).toEqual([middle]);
+    const [costliest, cheapest, middle, ...free] = others.map(({ metadata }) => metadata.uid ?? '');
+    expect(await scaleTo(others.length)).toEqual(uidsOf(others).sort());
+    await ns.kubectl('annotate', 'node', node, `${NODE_COST}-`);
+    expect(await scaleTo(3)).toEqual([costliest, cheapest, middle].sort());
+    expect([cheap.length + free.length, await scaleTo(2)]).toEqual([3, [costliest, middle].sort()]);
+    await ns.kubectl('annotate', 'gamedeployment', 'lobby', `${COST_SORT}=descend`);
+    expect(await scaleTo(1)).toEqual([middle]);
   },
 
-  'scale-out in a pause creates at the stable revision and scale-in keeps a canary (decision 11)': async (scene) => {
-    const space = await scene.namespace('scale-paused');
-    await space.apply(gameDeployment('lobby', { replicas: 3, ...canary([{ partition: 2 }, { pause: {} }]) }));
-    await space.untilPods({ 'game:1': 3 });
-    await space.setImage('lobby', 'game:2');
-    await space.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=5');
-    await space.untilPods({ 'game:1': 4, 'game:2': 1 });
-    await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    const pods = await space.untilPods({ 'game:1': 1, 'game:2': 1 });
+  'during a pause, scale-out uses the stable revision and scale-in keeps a canary pod': async (fixture) => {
+    const ns = await fixture.namespace('scale-paused');
+    await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary([{ partition: 2 }, { pause: {} }]) }));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=5');
+    await ns.untilPods({ 'game:1': 4, 'game:2': 1 });
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    const pods = await ns.untilPods({ 'game:1': 1, 'game:2': 1 });
     expect(pods.map(imageOf)).toContain('game:2');
-    await space.signal(space.rolloutId('lobby'), 'resume');
-    await space.untilPods({ 'game:2': 2 });
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    await ns.untilPods({ 'game:2': 2 });
   },
 };

@@ -1,6 +1,6 @@
 /**
- * Objects that a laxer CRD let in: what is wrong with them stops their update, says so with the path of the field, and stops
- * nothing else. The CRDs here are ours without their rules.
+ * Invalid objects that were stored under a less strict CRD. The error is reported with its field path and blocks only
+ * the update. These tests use Holdfast's CRDs without their CEL validation rules.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
@@ -14,18 +14,18 @@ vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const GROUP = 'tkex.tencent.com';
 
-let scene: GameScene;
+let fixture: GameScene;
 beforeAll(async () => {
-  scene = await GameScene.install();
-  for (const plural of ['gamedeployments', 'gamestatefulsets']) await loosen(`${plural}.${GROUP}`);
-  await eventually('the rules are gone', async () => (await tryNonsense()).status === 201);
-  await scene.startController();
+  fixture = await GameScene.install();
+  for (const plural of ['gamedeployments', 'gamestatefulsets']) await removeValidationRules(`${plural}.${GROUP}`);
+  await eventually('the validation rules are removed', async () => (await dryRunInvalidWorkload()).status === 201);
+  await fixture.startController();
 });
-afterAll(() => scene?.close());
+afterAll(() => fixture?.close());
 
-async function loosen(name: string): Promise<void> {
-  const { body } = await scene.stack.api('GET', `${CRDS}/${name}`);
-  expect(await scene.kubectl(['replace', '-f', '-'], JSON.stringify(withoutRules(body)))).toMatchObject({ code: 0 });
+async function removeValidationRules(name: string): Promise<void> {
+  const { body } = await fixture.stack.api('GET', `${CRDS}/${name}`);
+  expect(await fixture.kubectl(['replace', '-f', '-'], JSON.stringify(withoutRules(body)))).toMatchObject({ code: 0 });
 }
 
 function withoutRules(value: unknown): unknown {
@@ -35,95 +35,98 @@ function withoutRules(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, child]) => [key, withoutRules(child)]));
 }
 
-const tryNonsense = () =>
-  scene.stack.api(
+const dryRunInvalidWorkload = () =>
+  fixture.stack.api(
     'POST',
     `/apis/${GROUP}/v1alpha1/namespaces/default/gamestatefulsets?dryRun=All`,
-    changed(gameStatefulSet('nonsense'), { serviceName: 'No Name', selector: { matchLabels: { app: 'a b' } } }),
+    withSpec(gameStatefulSet('nonsense'), { serviceName: 'No Name', selector: { matchLabels: { app: 'a b' } } }),
   );
 
 type Spec = Record<string, unknown> & { template: { metadata: { labels: Record<string, string> } } };
 
-function changed(manifest: Record<string, unknown>, spec: object): Record<string, unknown> {
+function withSpec(manifest: Record<string, unknown>, spec: object): Record<string, unknown> {
   return { ...manifest, spec: { ...(manifest.spec as Spec), ...spec } };
 }
 
-/** The manifest, whose pods have these labels as well. */
-function labelled(manifest: Record<string, unknown>, more: Record<string, string>): Record<string, unknown> {
+/** Returns a copy of the manifest with additional pod labels. */
+function withPodLabels(
+  manifest: Record<string, unknown>,
+  extraLabels: Record<string, string>,
+): Record<string, unknown> {
   const { template } = manifest.spec as Spec;
-  const labels = { ...template.metadata.labels, ...more };
-  return changed(manifest, { template: { ...template, metadata: { ...template.metadata, labels } } });
+  const labels = { ...template.metadata.labels, ...extraLabels };
+  return withSpec(manifest, { template: { ...template, metadata: { ...template.metadata, labels } } });
 }
 
-async function untilRefused(space: GameNamespace, name = 'lobby'): Promise<string> {
-  await space.untilReason(name, 'Ready', 'InvalidTemplate');
-  return space.untilReason(name, 'Progressing', 'InvalidTemplate');
+async function untilRejected(ns: GameNamespace, name = 'lobby'): Promise<string> {
+  await ns.untilReason(name, 'Ready', 'InvalidTemplate');
+  return ns.untilReason(name, 'Progressing', 'InvalidTemplate');
 }
 
-/** One more pod is asked for and one is lost: there are three of the old image again, one of them from before. */
-async function scaleAndHeal(space: GameNamespace): Promise<void> {
-  const before = await space.untilPods({ 'game:1': 2 });
-  await space.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-  await space.untilPods({ 'game:1': 3 });
-  const [lost] = before;
-  await space.kubectl('delete', 'pod', lost?.metadata.name ?? '', '--wait=false');
-  await space.eventually('it is gone', async () => !uidsOf(await space.pods()).includes(lost?.metadata.uid ?? ''));
-  const healed = uidsOf(await space.untilPods({ 'game:1': 3 }));
-  expect(uidsOf(before).filter((uid) => healed.includes(uid))).toHaveLength(1);
+/** Scales from two pods to three and deletes an original one. Both new pods must run the old image. */
+async function expectScalingAndReplacement(ns: GameNamespace): Promise<void> {
+  const before = await ns.untilPods({ 'game:1': 2 });
+  await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+  await ns.untilPods({ 'game:1': 3 });
+  const [deleted] = before;
+  await ns.kubectl('delete', 'pod', deleted?.metadata.name ?? '', '--wait=false');
+  await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(deleted?.metadata.uid ?? ''));
+  const after = uidsOf(await ns.untilPods({ 'game:1': 3 }));
+  expect(uidsOf(before).filter((uid) => after.includes(uid))).toHaveLength(1);
 }
 
 describe.concurrent('a template', () => {
-  it('with a label that the API does not take: scaling and healing go on, a good one recovers', async () => {
-    const space = await scene.namespace('bad-label');
-    await space.apply(gameDeployment('lobby', { replicas: 2 }));
-    await space.untilPods({ 'game:1': 2 });
-    await space.untilReady('lobby');
+  it('with an invalid label blocks updates until fixed, but not scaling or pod replacement', async () => {
+    const ns = await fixture.namespace('bad-label');
+    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
     const next = gameDeployment('lobby', { replicas: 2, image: 'game:2' });
-    await space.apply(labelled(next, { version: 'v1+build' }));
-    expect(await untilRefused(space)).toContain('The API refuses spec.template.metadata.labels: ');
-    await space.untilEvent('InvalidTemplate');
-    await scaleAndHeal(space);
-    await space.apply(labelled(gameDeployment('lobby', { replicas: 3, image: 'game:3' }), { version: 'v1-build' }));
-    await space.untilPods({ 'game:3': 3 });
-    await space.untilReady('lobby');
+    await ns.apply(withPodLabels(next, { version: 'v1+build' }));
+    expect(await untilRejected(ns)).toContain('The API server rejected spec.template.metadata.labels: ');
+    await ns.untilEvent('InvalidTemplate');
+    await expectScalingAndReplacement(ns);
+    await ns.apply(withPodLabels(gameDeployment('lobby', { replicas: 3, image: 'game:3' }), { version: 'v1-build' }));
+    await ns.untilPods({ 'game:3': 3 });
+    await ns.untilReady('lobby');
   });
 
-  it('that drops a label the selector wants: the same, and its revisions go on counting', async () => {
-    const space = await scene.namespace('left-selector');
+  it('that does not match the selector blocks only updates, and revision numbers keep increasing', async () => {
+    const ns = await fixture.namespace('left-selector');
     const selector = {
       matchLabels: { app: 'lobby' },
       matchExpressions: [{ key: 'tier', operator: 'Exists' as const }],
     };
     const version = (image: string, replicas: number) => gameDeployment('lobby', { replicas, image, selector });
-    await space.apply(labelled(version('game:1', 2), { tier: 'gold' }));
-    await space.untilPods({ 'game:1': 2 });
-    await space.untilReady('lobby');
-    await space.apply(version('game:2', 2));
-    expect(await untilRefused(space)).toContain(
-      'spec.template.metadata.labels: the selector would not match a pod, it wants a label tier',
+    await ns.apply(withPodLabels(version('game:1', 2), { tier: 'gold' }));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+    await ns.apply(version('game:2', 2));
+    expect(await untilRejected(ns)).toContain(
+      'spec.template.metadata.labels: the selector would not match a pod, it requires a label tier',
     );
-    await space.untilEvent('InvalidTemplate');
-    await scaleAndHeal(space);
-    await space.apply(version('game:3', 3));
-    await space.until(
-      'the third template is seen',
+    await ns.untilEvent('InvalidTemplate');
+    await expectScalingAndReplacement(ns);
+    await ns.apply(version('game:3', 3));
+    await ns.until(
+      'the third template is observed',
       'lobby',
       ({ metadata, status }) => status?.observedGeneration === metadata.generation,
     );
-    await untilRefused(space);
-    expect(await revisionNumbers(space)).toEqual([1, 2, 3]);
-    await space.apply(labelled(version('game:4', 3), { tier: 'gold' }));
-    await space.untilPods({ 'game:4': 3 });
-    await space.untilReady('lobby');
-    expect(await revisionNumbers(space)).toEqual([1, 2, 3, 4]);
+    await untilRejected(ns);
+    expect(await revisionNumbers(ns)).toEqual([1, 2, 3]);
+    await ns.apply(withPodLabels(version('game:4', 3), { tier: 'gold' }));
+    await ns.untilPods({ 'game:4': 3 });
+    await ns.untilReady('lobby');
+    expect(await revisionNumbers(ns)).toEqual([1, 2, 3, 4]);
   });
 
-  it('whose selector asks for what no label can be creates nothing, and says so', async () => {
-    const space = await scene.namespace('bad-selector');
+  it('with an invalid selector is reported and creates no pods', async () => {
+    const ns = await fixture.namespace('bad-selector');
     const selector = { matchLabels: { app: 'lobby', version: 'v1+build' } };
-    await space.apply(labelled(gameDeployment('lobby', { replicas: 2, selector }), { version: 'v1+build' }));
-    expect(await untilRefused(space)).toContain('spec.selector.matchLabels: version=v1+build is no label');
-    expect(await space.pods()).toEqual([]);
+    await ns.apply(withPodLabels(gameDeployment('lobby', { replicas: 2, selector }), { version: 'v1+build' }));
+    expect(await untilRejected(ns)).toContain('spec.selector.matchLabels: version=v1+build is not a valid label');
+    expect(await ns.pods()).toEqual([]);
   });
 });
 
@@ -133,24 +136,27 @@ describe.concurrent('a GameStatefulSet', () => {
   it.each([
     ['a service name', 'bad-service', { serviceName: 'World.eu' }, 'spec.serviceName: '],
     [
-      'the name of a claim template',
+      'a claim template name',
       'bad-claim',
       { volumeClaimTemplates: claims('saves', 'Logs') },
       'spec.volumeClaimTemplates[1].metadata.name: ',
     ],
-  ])('%s that no pod can have is told by its field, and may be put right', async (_what, theme, spec, want) => {
-    const space = await scene.namespace(theme);
-    await space.apply(changed(gameStatefulSet('lobby', { replicas: 1 }), spec));
-    await space.sets.untilReason('lobby', 'Ready', 'InvalidTemplate');
-    expect(await space.sets.untilReason('lobby', 'Progressing', 'InvalidTemplate')).toContain(want);
-    await space.apply(gameStatefulSet('lobby', { replicas: 1 }));
-    await space.untilPods({ 'game:1': 1 });
-    await space.sets.untilReady('lobby');
-  });
+  ])(
+    'reports %s that is invalid by its field path, and recovers once it is fixed',
+    async (_name, prefix, spec, want) => {
+      const ns = await fixture.namespace(prefix);
+      await ns.apply(withSpec(gameStatefulSet('lobby', { replicas: 1 }), spec));
+      await ns.sets.untilReason('lobby', 'Ready', 'InvalidTemplate');
+      expect(await ns.sets.untilReason('lobby', 'Progressing', 'InvalidTemplate')).toContain(want);
+      await ns.apply(gameStatefulSet('lobby', { replicas: 1 }));
+      await ns.untilPods({ 'game:1': 1 });
+      await ns.sets.untilReady('lobby');
+    },
+  );
 });
 
-async function revisionNumbers(space: GameNamespace): Promise<number[]> {
-  const path = `/apis/apps/v1/namespaces/${space.name}/controllerrevisions`;
-  const { body } = await scene.stack.api('GET', path);
+async function revisionNumbers(ns: GameNamespace): Promise<number[]> {
+  const path = `/apis/apps/v1/namespaces/${ns.name}/controllerrevisions`;
+  const { body } = await fixture.stack.api('GET', path);
   return (body as { items: { revision: number }[] }).items.map(({ revision }) => revision).sort((a, b) => a - b);
 }

@@ -1,4 +1,4 @@
-/** What a person sees of GameStatefulSets, on real servers: one controller, all stories side by side. */
+/** User-visible GameStatefulSet behavior on real servers. All scenarios run concurrently against one controller. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkAuditLog } from '../../support/audit/checker.ts';
 import { GameScene } from '../game-deployment/fixture.ts';
@@ -12,20 +12,28 @@ import { updates } from './updates.ts';
 
 vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
 
-let scene: GameScene;
+let fixture: GameScene;
 beforeAll(async () => {
-  scene = await GameScene.open();
+  fixture = await GameScene.open();
 });
-afterAll(() => scene?.close());
+afterAll(() => fixture?.close());
 
-const THEMES = { acts, ordinals, updates, inPlaceHooks, namesakes, lifetimes, refusedFirst };
+const SUITES = {
+  rolloutActions: acts,
+  ordinals,
+  updates,
+  inPlaceHooks,
+  sameName: namesakes,
+  lifecycle: lifetimes,
+  rejectedFirstTemplate: refusedFirst,
+};
 
-describe.concurrent.each(Object.entries(THEMES))('%s', (_theme, stories) => {
-  it.each(Object.entries(stories))('%s', (_name, tell) => tell(scene));
+describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
+  it.each(Object.entries(scenarios))('%s', (_name, run) => run(fixture));
 });
 
-it('no write of ours in any of these stories broke a promise', async () => {
-  const { violations, checked } = await checkAuditLog(scene.stack.auditLogPath, { commands: scene.words });
+it('the audit log shows no invariant violations in any scenario', async () => {
+  const { violations, checked } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.words });
   expect(violations.map(({ message }) => message)).toEqual([]);
   expect(checked.disruptions).toBeGreaterThan(15);
 });

@@ -1,4 +1,4 @@
-/** Hooks around updates in place of pods that have their order: the stories of the other kind, and what only this one has. */
+/** In-place update hooks of a GameStatefulSet: the scenarios shared with GameDeployment, plus ordering. */
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Stories } from '../game-deployment/fixture.ts';
@@ -7,10 +7,11 @@ import { type HookedKind, hook, hookedLobby, inPlaceHooksOf } from '../game-depl
 import { gameStatefulSet } from './manifests.ts';
 import { placesOf } from './ordinals.ts';
 
-const SETS: HookedKind = {
+const STATEFUL_SET_KIND: HookedKind = {
   lower: 'gamestatefulset',
   short: 'gsts',
-  open: async (scene, theme) => (await scene.namespace(`set-${theme}`)).sets as unknown as GameNamespace<GameWorkload>,
+  open: async (fixture, prefix) =>
+    (await fixture.namespace(`set-${prefix}`)).sets as unknown as GameNamespace<GameWorkload>,
   manifest: (hooks, steps) => {
     const rollingUpdate = { maxUnavailable: 1 };
     return gameStatefulSet('lobby', {
@@ -21,41 +22,41 @@ const SETS: HookedKind = {
 };
 
 export const inPlaceHooks: Stories = {
-  ...inPlaceHooksOf(SETS),
+  ...inPlaceHooksOf(STATEFUL_SET_KIND),
 
-  'OrderedReady: the highest ordinal is asked first, alone, before its update and after it': async (scene) => {
-    const space = await SETS.open(scene, 'in-place-order');
-    const { answer, asked } = await hookedLobby(space, SETS, {
+  'OrderedReady runs the pre-update hook of the highest ordinal first, on its own': async (fixture) => {
+    const ns = await STATEFUL_SET_KIND.open(fixture, 'in-place-order');
+    const { setResponse, requestCount } = await hookedLobby(ns, STATEFUL_SET_KIND, {
       preInplaceUpdateStrategy: hook('leave'),
       postInplaceUpdateStrategy: hook('join'),
       poll: ['leave', 'join'],
     });
-    const uids = uidsOf(await space.pods());
-    answer('leave', 99);
-    answer('join', 99);
-    await space.setImage('lobby', 'game:2');
-    const waits = await space.until(
+    const uids = uidsOf(await ns.pods());
+    setResponse('leave', 99);
+    setResponse('join', 99);
+    await ns.setImage('lobby', 'game:2');
+    const beforeUpdate = await ns.until(
       'a pod waits for its hook',
       'lobby',
       ({ status }) => status?.preInplaceHookCondition?.some(({ phase }) => phase === 'Running') === true,
     );
-    expect(waits.status?.preInplaceHookCondition?.map(({ podName }) => podName)).toEqual(['lobby-2']);
-    expect([asked('join'), waits.status?.waitingReplicas]).toEqual([0, 1]);
-    answer('leave', 10);
-    // The hooks after updates hold up nobody while they run.
-    expect(placesOf(await space.untilPods({ 'game:2': 3 }))).toEqual([
+    expect(beforeUpdate.status?.preInplaceHookCondition?.map(({ podName }) => podName)).toEqual(['lobby-2']);
+    expect([requestCount('join'), beforeUpdate.status?.waitingReplicas]).toEqual([0, 1]);
+    setResponse('leave', 10);
+    // Running post-update hooks do not block the updates of other pods.
+    expect(placesOf(await ns.untilPods({ 'game:2': 3 }))).toEqual([
       ...['lobby-0 game:2', 'lobby-1 game:2', 'lobby-2 game:2'],
     ]);
-    const waiting = await space.until(
-      'each of them waits for its hook',
+    const afterUpdate = await ns.until(
+      'every pod waits for its post-update hook',
       'lobby',
       ({ status }) => status?.postInplaceHookCondition?.length === 3,
     );
-    expect(waiting.status?.currentRevision).not.toBe(waiting.status?.updateRevision);
-    answer('join', 10);
-    const { status } = await space.untilReady('lobby');
+    expect(afterUpdate.status?.currentRevision).not.toBe(afterUpdate.status?.updateRevision);
+    setResponse('join', 10);
+    const { status } = await ns.untilReady('lobby');
     expect(status?.currentRevision).toBe(status?.updateRevision);
-    const pods = await space.pods();
+    const pods = await ns.pods();
     expect([uidsOf(pods), pods.map(restartsOf)]).toEqual([uids, [1, 1, 1]]);
   },
 };

@@ -1,16 +1,16 @@
-/** GameStatefulSets as people write them, and the volumes that their claims are bound to. */
+/** Builders for GameStatefulSet manifests and their PersistentVolumes. */
 import type { GameStatefulSetSpec } from '../../../crds/game-stateful-set.ts';
 import type { GameNamespace } from '../game-deployment/game-namespace.ts';
 import { type Changes, gameDeployment } from '../game-deployment/manifests.ts';
 
-type SetOnly = 'updateStrategy' | 'podManagementPolicy' | 'volumeClaimTemplates' | 'reserveOrders';
-type Shared = 'annotations' | 'image' | 'replicas' | 'container' | 'podAnnotations' | Hooks;
-type Hooks = 'preDeleteUpdateStrategy' | 'preInplaceUpdateStrategy' | 'postInplaceUpdateStrategy';
-type SetChanges = Pick<Changes, Shared> & Partial<Pick<GameStatefulSetSpec, SetOnly>>;
+type StatefulSetField = 'updateStrategy' | 'podManagementPolicy' | 'volumeClaimTemplates' | 'reserveOrders';
+type SharedField = 'annotations' | 'image' | 'replicas' | 'container' | 'podAnnotations' | HookField;
+type HookField = 'preDeleteUpdateStrategy' | 'preInplaceUpdateStrategy' | 'postInplaceUpdateStrategy';
+type StatefulSetOverrides = Pick<Changes, SharedField> & Partial<Pick<GameStatefulSetSpec, StatefulSetField>>;
 
-/** Three pods of `game:1`, one after the other, updated by recreation. */
-export function gameStatefulSet(name: string, changes: SetChanges = {}): Record<string, unknown> {
-  const { updateStrategy, podManagementPolicy, volumeClaimTemplates, reserveOrders, ...shared } = changes;
+/** Defaults to three pods of `game:1`, created in order and updated by recreation. */
+export function gameStatefulSet(name: string, overrides: StatefulSetOverrides = {}): Record<string, unknown> {
+  const { updateStrategy, podManagementPolicy, volumeClaimTemplates, reserveOrders, ...shared } = overrides;
   const { spec, ...rest } = gameDeployment(name, { replicas: 3, ...shared });
   return {
     ...rest,
@@ -24,31 +24,31 @@ export function gameStatefulSet(name: string, changes: SetChanges = {}): Record<
   };
 }
 
-/** Each pod has a volume `data` of the namespace's own class. */
-export const withData = (space: GameNamespace): Pick<SetChanges, 'volumeClaimTemplates' | 'container'> => ({
+/** Gives each pod a `data` volume whose storage class is named after the namespace. */
+export const withData = (ns: GameNamespace): Pick<StatefulSetOverrides, 'volumeClaimTemplates' | 'container'> => ({
   container: { volumeMounts: [{ name: 'data', mountPath: '/data' }] },
   volumeClaimTemplates: [
     {
       metadata: { name: 'data' },
       spec: {
         accessModes: ['ReadWriteOnce'],
-        storageClassName: space.name,
+        storageClassName: ns.name,
         resources: { requests: { storage: '1Gi' } },
       },
     },
   ],
 });
 
-/** As many volumes as claims may ask for, made by hand. */
-export const volumes = (space: GameNamespace, count: number): object[] =>
-  Array.from({ length: count }, (_, at) => ({
+/** Builds statically provisioned volumes for the claims of `withDataVolume`. */
+export const volumes = (ns: GameNamespace, count: number): object[] =>
+  Array.from({ length: count }, (_, index) => ({
     apiVersion: 'v1',
     kind: 'PersistentVolume',
-    metadata: { name: `${space.name}-${at}` },
+    metadata: { name: `${ns.name}-${index}` },
     spec: {
       accessModes: ['ReadWriteOnce'],
-      storageClassName: space.name,
+      storageClassName: ns.name,
       capacity: { storage: '1Gi' },
-      hostPath: { path: `/tmp/${space.name}-${at}` },
+      hostPath: { path: `/tmp/${ns.name}-${index}` },
     },
   }));

@@ -1,4 +1,4 @@
-/** What people and their scripts do to the rollout of a GameStatefulSet: rolling back, and lifting pauses in the spec. */
+/** Rolling back a GameStatefulSet, and resuming its canary through the spec. */
 import { expect } from 'vitest';
 import type { Stories } from '../game-deployment/fixture.ts';
 import { livesOf, uidsOf } from '../game-deployment/game-namespace.ts';
@@ -8,43 +8,43 @@ import { gameStatefulSet } from './manifests.ts';
 const inPlace = (steps: object[]) => ({ type: 'InplaceUpdate', canary: { steps } }) as const;
 
 export const acts: Stories = {
-  'a script that sets paused: false at every pause walks through the whole canary': async (scene) => {
-    const space = (await scene.namespace('set-script')).sets;
+  'a script that sets paused: false at every pause completes the canary': async (fixture) => {
+    const ns = (await fixture.namespace('set-script')).sets;
     const updateStrategy = inPlace([{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }]);
-    await space.apply(gameStatefulSet('lobby', { updateStrategy, annotations: asksForIt }));
-    await space.untilReady('lobby');
-    await space.setImage('lobby', 'game:2');
-    await answerPauses(space, 'gamestatefulset', 2);
-    await space.untilPods({ 'game:2': 3 });
-    const { steps } = await space.result('lobby');
-    const lifted = steps.filter(({ by }) => by === 'spec.updateStrategy.paused');
-    expect(lifted.map(({ step, outcome }) => [step, outcome])).toEqual([
+    await ns.apply(gameStatefulSet('lobby', { updateStrategy, annotations: asksForIt }));
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:2');
+    await answerPauses(ns, 'gamestatefulset', 2);
+    await ns.untilPods({ 'game:2': 3 });
+    const { steps } = await ns.result('lobby');
+    const resumed = steps.filter(({ by }) => by === 'spec.updateStrategy.paused');
+    expect(resumed.map(({ step, outcome }) => [step, outcome])).toEqual([
       [1, 'resumed'],
       [3, 'resumed'],
     ]);
-    const { metadata } = await space.until('its spec is as the script left it', 'lobby', (workload) => {
+    const { metadata } = await ns.until('paused is false and its annotation is removed', 'lobby', (workload) => {
       const [paused, isMarked] = pauseInSpec(workload);
       return paused === false && !isMarked;
     });
     expect(metadata.generation).toBe(6);
   },
 
-  'holdfast rollback in the middle of a canary: pods go back in place, without steps': async (scene) => {
-    const space = (await scene.namespace('set-rollback')).sets;
-    await space.apply(gameStatefulSet('lobby', { updateStrategy: inPlace([{ partition: 2 }, { pause: {} }]) }));
-    await space.untilReady('lobby');
-    const uids = uidsOf(await space.pods());
-    await space.setImage('lobby', 'game:2');
-    await space.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    const lives = livesOf(await space.pods());
-    const { code, stdout } = await scene.holdfast(['rollback', 'gsts/lobby', '-n', space.name]);
+  'holdfast rollback during a canary rolls pods back in place without steps': async (fixture) => {
+    const ns = (await fixture.namespace('set-rollback')).sets;
+    await ns.apply(gameStatefulSet('lobby', { updateStrategy: inPlace([{ partition: 2 }, { pause: {} }]) }));
+    await ns.untilReady('lobby');
+    const uids = uidsOf(await ns.pods());
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    const before = livesOf(await ns.pods());
+    const { code, stdout } = await fixture.holdfast(['rollback', 'gsts/lobby', '-n', ns.name]);
     expect([code, stdout]).toEqual([0, expect.stringMatching(/^gamestatefulset\/lobby rolls back to revision 1 /)]);
-    const pods = await space.untilPods({ 'game:1': 3 });
-    await space.untilReady('lobby');
+    const pods = await ns.untilPods({ 'game:1': 3 });
+    await ns.untilReady('lobby');
     expect(uidsOf(pods)).toEqual(uids);
-    expect(livesOf(pods).filter((life) => !lives.includes(life))).toHaveLength(1);
-    await space.eventually('the history tells how it ended', async () => {
-      const { stdout } = await scene.holdfast(['history', 'gsts', 'lobby', '-n', space.name]);
+    expect(livesOf(pods).filter((entry) => !before.includes(entry))).toHaveLength(1);
+    await ns.eventually('the history shows RolledBack', async () => {
+      const { stdout } = await fixture.holdfast(['history', 'gsts', 'lobby', '-n', ns.name]);
       return /^2 +lobby-\S+ +\S+ +0 +0 +RolledBack/m.test(stdout);
     });
   },

@@ -1,4 +1,4 @@
-/** Updates by place: from the highest ordinal down, in place, by steps, and out of a dead end. */
+/** GameStatefulSet updates: ordering, in-place updates, canary steps and recovery from a broken template. */
 import { expect } from 'vitest';
 import type { Stories } from '../game-deployment/fixture.ts';
 import { conditionOf, restartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
@@ -10,174 +10,170 @@ const createdAtMs = (pod: { metadata: { creationTimestamp?: string } } | undefin
   Date.parse(pod?.metadata.creationTimestamp ?? '');
 
 export const updates: Stories = {
-  'RollingUpdate begins at the highest ordinal and stops at the partition; a lower one lets it end': async (scene) => {
-    const space = await scene.namespace('set-partition');
+  'RollingUpdate starts at the highest ordinal and waits at the partition until it is lowered': async (fixture) => {
+    const ns = await fixture.namespace('set-partition');
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2, maxUnavailable: 1 } } as const;
-    await space.apply(gameStatefulSet('lobby', { updateStrategy }));
-    await space.untilPods({ 'game:1': 3 });
-    await space.sets.untilReady('lobby');
-    await space.sets.setImage('lobby', 'game:2');
-    const message = await space.sets.untilReason('lobby', 'Ready', 'PartitionReached');
+    await ns.apply(gameStatefulSet('lobby', { updateStrategy }));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.sets.untilReady('lobby');
+    await ns.sets.setImage('lobby', 'game:2');
+    const message = await ns.sets.untilReason('lobby', 'Ready', 'PartitionReached');
     expect(message).toContain('spec.updateStrategy.rollingUpdate.partition');
-    expect(placesOf(await space.untilPods({ 'game:1': 2, 'game:2': 1 }))).toEqual([
+    expect(placesOf(await ns.untilPods({ 'game:1': 2, 'game:2': 1 }))).toEqual([
       ...['lobby-0 game:1', 'lobby-1 game:1', 'lobby-2 game:2'],
     ]);
-    expect((await space.sets.workload('lobby')).status).toMatchObject({
+    expect((await ns.sets.workload('lobby')).status).toMatchObject({
       ...{ replicas: 3, readyReplicas: 3, currentReplicas: 2, updatedReplicas: 1 },
     });
-    await space.sets.patch('lobby', { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
-    const [first, second] = await space.untilPods({ 'game:2': 3 });
+    await ns.sets.patch('lobby', { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
+    const [first, second] = await ns.untilPods({ 'game:2': 3 });
     expect(createdAtMs(first)).toBeGreaterThanOrEqual(createdAtMs(second));
-    expect(await space.sets.result('lobby')).toMatchObject({ outcome: 'Completed' });
-    const { status } = await space.sets.untilReady('lobby');
+    expect(await ns.sets.result('lobby')).toMatchObject({ outcome: 'Completed' });
+    const { status } = await ns.sets.untilReady('lobby');
     expect(status).toMatchObject({ currentReplicas: 3, updatedReplicas: 3 });
   },
 
-  'InplaceUpdate keeps pods and claims': async (scene) => {
-    const space = await scene.namespace('set-in-place');
+  'InplaceUpdate keeps pods and claims': async (fixture) => {
+    const ns = await fixture.namespace('set-in-place');
     const updateStrategy = { type: 'InplaceUpdate' } as const;
-    await space.apply(...volumes(space, 3), gameStatefulSet('lobby', { updateStrategy, ...withData(space) }));
-    const before = await space.untilPods({ 'game:1': 3 });
-    const claims = await claimsIn(space);
-    await space.sets.untilReady('lobby');
-    await space.sets.setImage('lobby', 'game:2');
-    await space.untilPods({ 'game:2': 3 });
-    // A pod that has its new image may be shown ready until its kubelet sees it.
-    await space.sets.untilReady('lobby');
-    const after = await space.pods();
+    await ns.apply(...volumes(ns, 3), gameStatefulSet('lobby', { updateStrategy, ...withData(ns) }));
+    const before = await ns.untilPods({ 'game:1': 3 });
+    const claims = await claimsIn(ns);
+    await ns.sets.untilReady('lobby');
+    await ns.sets.setImage('lobby', 'game:2');
+    await ns.untilPods({ 'game:2': 3 });
+    // A patched pod can still be reported as ready until the kubelet observes the new image.
+    await ns.sets.untilReady('lobby');
+    const after = await ns.pods();
     expect(uidsOf(after)).toEqual(uidsOf(before));
     expect(after.map(restartsOf)).toEqual([1, 1, 1]);
-    expect(await claimsIn(space)).toEqual(claims);
+    expect(await claimsIn(ns)).toEqual(claims);
   },
 
-  'canary steps: a pause that the CLI shows and ends': async (scene) => {
-    const space = await scene.namespace('set-canary');
+  'the CLI shows and resumes a canary pause': async (fixture) => {
+    const ns = await fixture.namespace('set-canary');
     const steps = [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: { duration: 1 } }];
     const updateStrategy = { type: 'InplaceUpdate' as const, canary: { steps } };
-    await space.apply(gameStatefulSet('lobby', { updateStrategy, podManagementPolicy: 'Parallel' }));
-    await space.untilPods({ 'game:1': 3 });
-    await space.sets.untilReady('lobby');
-    await space.sets.setImage('lobby', 'game:2');
-    const message = await space.sets.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    expect(message).toContain(`holdfast resume gamestatefulset/lobby -n ${space.name}`);
-    expect(placesOf(await space.untilPods({ 'game:1': 2, 'game:2': 1 })).at(-1)).toBe('lobby-2 game:2');
-    const page = await scene.holdfast(['get', 'gsts/lobby', '-n', space.name]);
+    await ns.apply(gameStatefulSet('lobby', { updateStrategy, podManagementPolicy: 'Parallel' }));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.sets.untilReady('lobby');
+    await ns.sets.setImage('lobby', 'game:2');
+    const message = await ns.sets.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    expect(message).toContain(`holdfast resume gamestatefulset/lobby -n ${ns.name}`);
+    expect(placesOf(await ns.untilPods({ 'game:1': 2, 'game:2': 1 })).at(-1)).toBe('lobby-2 game:2');
+    const page = await fixture.holdfast(['get', 'gsts/lobby', '-n', ns.name]);
     expect(page.stdout).toMatch(/^GameStatefulSet \S+\/lobby: 3 of 3 ready, 1 updated/);
     expect(page.stdout).toMatch(/▶\s+1\s+.*paused/);
-    const table = await scene.holdfast(['get', 'gamestatefulsets', '-n', space.name]);
+    const table = await fixture.holdfast(['get', 'gamestatefulsets', '-n', ns.name]);
     expect(table.stdout).toMatch(/lobby\s+3\s+1\s+3\s+3\s+Paused at step 1 of 4/);
-    const wrongKind = await scene.holdfast(['resume', 'gamedeployment/lobby', '-n', space.name]);
+    const wrongKind = await fixture.holdfast(['resume', 'gamedeployment/lobby', '-n', ns.name]);
     expect(wrongKind).toMatchObject({ code: 1, stderr: expect.stringContaining('No rollout of gamedeployment/lobby') });
-    const resumed = await scene.holdfast(['resume', 'gsts/lobby', '-n', space.name, '--step', '1', '--by', 'ana']);
+    const resumed = await fixture.holdfast(['resume', 'gsts/lobby', '-n', ns.name, '--step', '1', '--by', 'ana']);
     expect(resumed).toMatchObject({ code: 0, stdout: expect.stringContaining('Resumed step 1') });
-    await space.untilPods({ 'game:2': 3 });
-    const result = await space.sets.result('lobby');
+    await ns.untilPods({ 'game:2': 3 });
+    const result = await ns.sets.result('lobby');
     expect(result.steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed', by: 'ana' }));
     expect(result.outcome).toBe('Completed');
   },
 
-  'a broken image stops at the first pod, and the next good template goes on by itself (kubernetes 67250)': async (
-    scene,
-  ) => {
-    const space = await scene.namespace('set-stuck');
-    await space.apply(gameStatefulSet('lobby'));
-    await space.untilPods({ 'game:1': 3 });
-    await space.sets.untilReady('lobby');
-    await space.sets.setImage('lobby', 'game:404');
-    await space.eventually('the reason is in the Ready condition', async () =>
+  'a broken image stops at the first pod, and a fixed template recovers automatically': async (fixture) => {
+    const ns = await fixture.namespace('set-stuck');
+    await ns.apply(gameStatefulSet('lobby'));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.sets.untilReady('lobby');
+    await ns.sets.setImage('lobby', 'game:404');
+    await ns.eventually('the reason is in the Ready condition', async () =>
       /lobby-2.*(ImagePullBackOff|ErrImagePull)/.test(
-        conditionOf(await space.sets.workload('lobby'), 'Ready')?.message ?? '',
+        conditionOf(await ns.sets.workload('lobby'), 'Ready')?.message ?? '',
       ),
     );
-    expect(placesOf(await space.pods())).toEqual(['lobby-0 game:1', 'lobby-1 game:1', 'lobby-2 game:404']);
-    await space.sets.setImage('lobby', 'game:2');
-    expect(placesOf(await space.untilPods({ 'game:2': 3 }))).toEqual([
+    expect(placesOf(await ns.pods())).toEqual(['lobby-0 game:1', 'lobby-1 game:1', 'lobby-2 game:404']);
+    await ns.sets.setImage('lobby', 'game:2');
+    expect(placesOf(await ns.untilPods({ 'game:2': 3 }))).toEqual([
       ...['lobby-0 game:2', 'lobby-1 game:2', 'lobby-2 game:2'],
     ]);
-    await space.sets.untilReady('lobby');
+    await ns.sets.untilReady('lobby');
   },
 
-  'paused holds an update, not scaling; then a surge pays for it, whose ordinals go again': async (scene) => {
-    const space = await scene.namespace('paused-surge');
+  'paused stops updates but not scaling, and surge ordinals are removed after the update': async (fixture) => {
+    const ns = await fixture.namespace('paused-surge');
     const rollingUpdate = { maxSurge: 2, maxUnavailable: 0 };
     const updateStrategy = { type: 'RollingUpdate', paused: true, rollingUpdate } as const;
-    await space.apply(gameStatefulSet('lobby', { podManagementPolicy: 'Parallel', updateStrategy }));
-    await space.untilPods({ 'game:1': 3 });
-    await space.sets.until('its pods are seen', 'lobby', ({ status }) => status?.readyReplicas === 3);
-    await space.sets.setImage('lobby', 'game:2');
-    await space.sets.untilReason('lobby', 'Paused', 'PausedByUser');
-    await space.kubectl('scale', 'gamestatefulset/lobby', '--replicas=4');
-    expect(placesOf(await space.untilPods({ 'game:1': 4 }))).toEqual([0, 1, 2, 3].map((at) => `lobby-${at} game:1`));
-    const names = ['--no-headers', '-o', 'custom-columns=NAME:.metadata.name'];
-    const watching = scene.follow(['-n', space.name, 'get', 'pods', '-w', ...names]);
-    await space.eventually('the watch has begun', () => watching.lines.length > 0);
-    await space.sets.patch('lobby', { spec: { updateStrategy: { paused: false } } });
-    await space.eventually('an ordinal of the surge was there', () =>
-      watching.lines.some((line) => line.trim() === 'lobby-4'),
+    await ns.apply(gameStatefulSet('lobby', { podManagementPolicy: 'Parallel', updateStrategy }));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.sets.until('three pods are ready', 'lobby', ({ status }) => status?.readyReplicas === 3);
+    await ns.sets.setImage('lobby', 'game:2');
+    await ns.sets.untilReason('lobby', 'Paused', 'PausedByUser');
+    await ns.kubectl('scale', 'gamestatefulset/lobby', '--replicas=4');
+    expect(placesOf(await ns.untilPods({ 'game:1': 4 }))).toEqual(
+      [0, 1, 2, 3].map((ordinal) => `lobby-${ordinal} game:1`),
     );
+    const names = ['--no-headers', '-o', 'custom-columns=NAME:.metadata.name'];
+    const watching = fixture.follow(['-n', ns.name, 'get', 'pods', '-w', ...names]);
+    await ns.eventually('the watch has started', () => watching.lines.length > 0);
+    await ns.sets.patch('lobby', { spec: { updateStrategy: { paused: false } } });
+    await ns.eventually('a surge pod has been created', () => watching.lines.some((line) => line.trim() === 'lobby-4'));
     watching.end();
-    const wanted = [0, 1, 2, 3].map((at) => `lobby-${at} game:2`);
-    await space.eventually('its ordinals are gone', async () => placesOf(await space.pods()).join() === wanted.join());
-    await space.sets.untilReady('lobby');
+    const wanted = [0, 1, 2, 3].map((ordinal) => `lobby-${ordinal} game:2`);
+    await ns.eventually('the surge pods are deleted', async () => placesOf(await ns.pods()).join() === wanted.join());
+    await ns.sets.untilReady('lobby');
   },
 
-  'HotPatchUpdate: images are written pod by pod, in order, and each counts when its kubelet shows the new one': async (
-    scene,
-  ) => {
-    const space = await scene.namespace('hot-patch-set');
-    await space.apply(gameStatefulSet('lobby', { updateStrategy: { type: 'HotPatchUpdate' } }));
-    const before = await space.untilPods({ 'game:1': 3 });
-    await space.sets.untilReady('lobby');
-    await space.sets.setImage('lobby', 'game:2');
-    const after = await space.untilPods({ 'game:2': 3 });
+  'HotPatchUpdate patches pods in order and waits for the kubelet to report each image': async (fixture) => {
+    const ns = await fixture.namespace('hot-patch-set');
+    await ns.apply(gameStatefulSet('lobby', { updateStrategy: { type: 'HotPatchUpdate' } }));
+    const before = await ns.untilPods({ 'game:1': 3 });
+    await ns.sets.untilReady('lobby');
+    await ns.sets.setImage('lobby', 'game:2');
+    const after = await ns.untilPods({ 'game:2': 3 });
     expect(uidsOf(after)).toEqual(uidsOf(before));
     for (const { metadata } of after) expect(metadata.annotations?.['io.kubernetes.hotpatch.container']).toBe('true');
-    await space.sets.untilReady('lobby');
-    await space.eventually(
-      'its events are there',
-      async () => (await space.events('SuccessfulUpdatePodHotPatch')).length > 0,
+    await ns.sets.untilReady('lobby');
+    await ns.eventually(
+      'the event is recorded',
+      async () => (await ns.events('SuccessfulUpdatePodHotPatch')).length > 0,
     );
   },
 
-  'OnDelete: a pod comes back at the new revision when somebody deletes it': async (scene) => {
-    const space = await scene.namespace('set-on-delete');
-    await space.apply(gameStatefulSet('lobby', { updateStrategy: { type: 'OnDelete' } }));
-    await space.untilPods({ 'game:1': 3 });
-    await space.sets.untilReady('lobby');
-    await space.sets.setImage('lobby', 'game:2');
-    await space.sets.untilReason('lobby', 'Ready', 'WaitsForDeletion');
-    await space.kubectl('delete', 'pod', 'lobby-1', '--wait=false');
-    expect(placesOf(await space.untilPods({ 'game:1': 2, 'game:2': 1 }))[1]).toBe('lobby-1 game:2');
-    await space.kubectl('delete', 'pod', 'lobby-0', 'lobby-2', '--wait=false');
-    await space.untilPods({ 'game:2': 3 });
-    await space.sets.untilReady('lobby');
-    expect(await space.sets.result('lobby')).toMatchObject({ outcome: 'Completed' });
+  'OnDelete recreates a deleted pod at the new revision': async (fixture) => {
+    const ns = await fixture.namespace('set-on-delete');
+    await ns.apply(gameStatefulSet('lobby', { updateStrategy: { type: 'OnDelete' } }));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.sets.untilReady('lobby');
+    await ns.sets.setImage('lobby', 'game:2');
+    await ns.sets.untilReason('lobby', 'Ready', 'WaitsForDeletion');
+    await ns.kubectl('delete', 'pod', 'lobby-1', '--wait=false');
+    expect(placesOf(await ns.untilPods({ 'game:1': 2, 'game:2': 1 }))[1]).toBe('lobby-1 game:2');
+    await ns.kubectl('delete', 'pod', 'lobby-0', 'lobby-2', '--wait=false');
+    await ns.untilPods({ 'game:2': 3 });
+    await ns.sets.untilReady('lobby');
+    expect(await ns.sets.result('lobby')).toMatchObject({ outcome: 'Completed' });
   },
 
-  'hooks: a canary step asks once, the gate once for each pod before it goes': async (scene) => {
-    const space = await scene.namespace('set-hooks');
-    scene.target.answer(`/${space.name}`, () => ({ value: 10 }));
+  'runs a step hook once, and the pre-delete hook once per pod': async (fixture) => {
+    const ns = await fixture.namespace('set-hooks');
+    fixture.target.answer(`/${ns.name}`, () => ({ value: 10 }));
     const hook = { templateName: 'drained' };
     const steps = [{ partition: 1 }, { hook }];
-    await space.apply(
-      hookTemplate('drained', `${scene.target.origin}/${space.name}`),
+    await ns.apply(
+      hookTemplate('drained', `${fixture.target.origin}/${ns.name}`),
       gameStatefulSet('lobby', {
         replicas: 2,
         preDeleteUpdateStrategy: { hook },
         updateStrategy: { type: 'RollingUpdate', canary: { steps } },
       }),
     );
-    await space.untilPods({ 'game:1': 2 });
-    await space.sets.untilReady('lobby');
-    await space.sets.setImage('lobby', 'game:2');
-    await space.untilPods({ 'game:2': 2 });
-    expect((await space.sets.result('lobby')).outcome).toBe('Completed');
-    const runs = await space.hookRuns();
-    // Those of the pods are gone with them: that each had its own success is judged by the audit log.
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.sets.untilReady('lobby');
+    await ns.sets.setImage('lobby', 'game:2');
+    await ns.untilPods({ 'game:2': 2 });
+    expect((await ns.sets.result('lobby')).outcome).toBe('Completed');
+    const runs = await ns.hookRuns();
+    // Pre-delete HookRuns are deleted with their pods. The audit log check verifies that one succeeded for each pod.
     expect(runs.map(({ metadata, status }) => [metadata.labels?.['hookrun-type'], status?.phase])).toEqual([
       ['canary-step', 'Successful'],
     ]);
     expect(runs[0]?.metadata.ownerReferences?.[0]?.kind).toBe('GameStatefulSet');
-    expect(scene.target.asked(`/${space.name}`)).toBeGreaterThanOrEqual(3);
+    expect(fixture.target.asked(`/${ns.name}`)).toBeGreaterThanOrEqual(3);
   },
 };

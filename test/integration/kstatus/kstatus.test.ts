@@ -1,6 +1,6 @@
 /**
- * What Helm (`--wait`) and Flux take our objects for, by their own library: Current ends their wait, Failed ends it as a
- * failure, InProgress keeps them waiting.
+ * Checks how kstatus, the library behind Helm's `--wait` and Flux, classifies workloads. Current ends their wait,
+ * Failed ends it with an error, and InProgress keeps them waiting.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { assessWorkload, type StatusInput, type WorkloadAssessment } from '../../../core/workload/status/assessment.ts';
@@ -20,17 +20,17 @@ const KINDS = ['GameDeployment', 'GameStatefulSet'] as const;
 const blocked = (reason: WorkloadAssessment['blockers'][number]['reason']) => ({
   blockers: [{ reason, message: `${reason}.` }],
 });
-const byUser = { spec: { updateStrategy: { paused: true } } };
-const failedGate = { reason: 'NotImplemented', message: 'This version does not implement it.' };
+const pausedByUser = { spec: { updateStrategy: { paused: true } } };
+const notImplemented = { reason: 'NotImplemented', message: 'This version does not implement it.' };
 
-/** Situation; its status; what the library reads; the conditions' reason whose sentence it repeats. */
+/** Title, status input, expected result, reason of the condition whose message kstatus returns, and overrides. */
 type Row = [string, StatusInput, Reading['status'], string, Partial<WorkloadAssessment>?];
 
 const ROWS: Row[] = [
   ['ready', makeInput(), 'Current', 'AllPodsAvailable'],
-  ['pods are created', makeInput({ counts: { available: 3 } }), 'InProgress', 'PodsNotReady'],
-  ['a pod too many', makeInput({ counts: { replicas: 6 } }), 'InProgress', 'PodsNotReady'],
-  ['a rollout has not spoken yet', makeInput(ROLLOUT_DUE), 'InProgress', 'RolloutInProgress'],
+  ['pods are being created', makeInput({ counts: { available: 3 } }), 'InProgress', 'PodsNotReady'],
+  ['one excess pod', makeInput({ counts: { replicas: 6 } }), 'InProgress', 'PodsNotReady'],
+  ['the rollout has not reported its state yet', makeInput(ROLLOUT_DUE), 'InProgress', 'RolloutInProgress'],
   ['rolling', makeInput(ROLLOUT_DUE, { view: makeView() }), 'InProgress', 'RolloutInProgress'],
   [
     'paused at a step',
@@ -38,8 +38,13 @@ const ROWS: Row[] = [
     'InProgress',
     'PausedByCanaryPauseStep',
   ],
-  ['paused by its user', makeInput({ ...ROLLOUT_DUE, ...byUser }, { view: makeView() }), 'InProgress', 'PausedByUser'],
-  ['paused by its user with nothing to update', makeInput(byUser), 'Current', 'AllPodsAvailable'],
+  [
+    'paused by the user',
+    makeInput({ ...ROLLOUT_DUE, ...pausedByUser }, { view: makeView() }),
+    'InProgress',
+    'PausedByUser',
+  ],
+  ['paused by the user with nothing to update', makeInput(pausedByUser), 'Current', 'AllPodsAvailable'],
   [
     'held by the partition',
     makeInput({ ...ROLLOUT_DUE, resolved: { partition: 3 } }, { view: makeView({ stepCount: 0 }) }),
@@ -47,25 +52,25 @@ const ROWS: Row[] = [
     'PartitionReached',
   ],
   [
-    'OnDelete waits for a person',
+    'OnDelete waits for a user',
     makeInput({ ...ROLLOUT_DUE, ...blocked('WaitsForDeletion') }),
     'InProgress',
     'WaitsForDeletion',
   ],
   ['a broken image', makeInput({ ...ROLLOUT_DUE, ...blocked('PodsNotReady') }), 'InProgress', 'PodsNotReady'],
-  ['pods are refused', makeInput(blocked('PodCreateFailed')), 'InProgress', 'PodCreateFailed'],
+  ['pod creation is rejected', makeInput(blocked('PodCreateFailed')), 'InProgress', 'PodCreateFailed'],
   ['suspended', makeInput({ annotations: { 'holdfast.dev/suspend': 'true' } }), 'InProgress', 'Suspended'],
   ['aborted', makeInput(ROLLOUT_DUE, { view: makeView({ phase: 'Aborted' }) }), 'Failed', 'RolloutAborted'],
   [
-    'its hook failed',
+    'a step hook failed',
     makeInput(ROLLOUT_DUE, { view: paused('PausedByStepBasedHook') }),
     'Failed',
     'PausedByStepBasedHook',
   ],
-  ['a gate failed', makeInput({ ...ROLLOUT_DUE, ...blocked('GateFailed') }), 'Failed', 'GateFailed'],
+  ['a lifecycle hook failed', makeInput({ ...ROLLOUT_DUE, ...blocked('GateFailed') }), 'Failed', 'GateFailed'],
   ['a HookTemplate is missing', makeInput(blocked('HookTemplateMissing')), 'Failed', 'HookTemplateMissing'],
   [
-    'past its deadline',
+    'the progress deadline is exceeded',
     makeInput(ROLLOUT_DUE, {
       view: makeView({ blocked: { reason: 'ProgressDeadlineExceeded', message: 'No pod moved.', sinceMs: NOW_MS } }),
     }),
@@ -73,15 +78,15 @@ const ROWS: Row[] = [
     'ProgressDeadlineExceeded',
   ],
   [
-    'the API refuses the template',
+    'the API server rejects the template',
     makeInput(ROLLOUT_DUE, { invalid: { revision: 'lobby-new', message: 'spec.template.spec: no.' } }),
     'Failed',
     'InvalidTemplate',
   ],
-  ['not implemented', makeInput(), 'Failed', 'NotImplemented', { notImplemented: failedGate }],
+  ['not implemented', makeInput(), 'Failed', 'NotImplemented', { notImplemented }],
 ];
 
-const objectOf = (kind: string, status: object | undefined, metadata: object = {}) => ({
+const buildObject = (kind: string, status: object | undefined, metadata: object = {}) => ({
   apiVersion: 'tkex.tencent.com/v1alpha1',
   kind,
   metadata: { name: 'lobby', namespace: 'games', generation: GENERATION, ...metadata },
@@ -89,74 +94,74 @@ const objectOf = (kind: string, status: object | undefined, metadata: object = {
   ...(status === undefined ? {} : { status }),
 });
 
-const conditionsIn = (
+const buildConditions = (
   { planInput, ...input }: StatusInput,
   kind: string,
-  more: Partial<WorkloadAssessment> = {},
+  overrides: Partial<WorkloadAssessment> = {},
 ): Condition[] => {
   const workload = { ...planInput.workload, kind } as typeof planInput.workload;
   return computeConditions(
-    { ...assessWorkload({ ...input, planInput: { ...planInput, workload } }), ...more },
+    { ...assessWorkload({ ...input, planInput: { ...planInput, workload } }), ...overrides },
     [],
     GENERATION,
     NOW_MS,
   );
 };
 
-async function read(object: object): Promise<Reading | undefined> {
+async function getKstatus(object: object): Promise<Reading | undefined> {
   return (await readStatuses([object]))[0];
 }
 
 describe.each(KINDS)('%s', (kind) => {
-  it.each(ROWS)('%s', async (_name, input, status, reason, more) => {
-    const conditions = conditionsIn(input, kind, more);
-    const told = conditions.find(
+  it.each(ROWS)('%s', async (_name, input, status, reason, overrides) => {
+    const conditions = buildConditions(input, kind, overrides);
+    const source = conditions.find(
       (condition) => condition.reason === reason && ['Ready', 'Stalled'].includes(condition.type),
     );
-    const { status: seen, message } = (await read(
-      objectOf(kind, { observedGeneration: GENERATION, conditions }),
+    const { status: actual, message } = (await getKstatus(
+      buildObject(kind, { observedGeneration: GENERATION, conditions }),
     )) as Reading;
-    expect([seen, message]).toEqual([status, status === 'Current' ? 'Resource is Ready' : told?.message]);
+    expect([actual, message]).toEqual([status, status === 'Current' ? 'Resource is Ready' : source?.message]);
   });
 
-  it('an edit that nobody has looked at yet, also of one that is aborted', async () => {
-    const conditions = conditionsIn(makeInput(ROLLOUT_DUE, { view: makeView({ phase: 'Aborted' }) }), kind);
-    const edited = objectOf(kind, { observedGeneration: GENERATION - 1, conditions });
-    expect(await read(edited)).toMatchObject({ status: 'InProgress', message: expect.stringContaining('generation') });
+  it('is InProgress after an unobserved edit, even if the rollout was aborted', async () => {
+    const conditions = buildConditions(makeInput(ROLLOUT_DUE, { view: makeView({ phase: 'Aborted' }) }), kind);
+    const edited = buildObject(kind, { observedGeneration: GENERATION - 1, conditions });
+    expect(await getKstatus(edited)).toMatchObject({
+      status: 'InProgress',
+      message: expect.stringContaining('generation'),
+    });
   });
 
-  it('an edit whose revision the API refuses', async () => {
+  it('is Failed if the API server rejects the new revision', async () => {
     const observedGeneration = GENERATION - 1;
-    const conditions = conditionsIn(makeInput(), kind).map((condition) => ({ ...condition, observedGeneration }));
+    const conditions = buildConditions(makeInput(), kind).map((condition) => ({ ...condition, observedGeneration }));
     const status = { observedGeneration, conditions };
     const finding = { reason: REVISION_REFUSED, message: 'exceeded quota.' };
-    const refused = buildRevisionRejectedStatus(objectOf(kind, status) as GameWorkload, finding, NOW_MS);
-    expect(await read(objectOf(kind, refused))).toEqual({ status: 'Failed', message: 'exceeded quota.' });
+    const rejected = buildRevisionRejectedStatus(buildObject(kind, status) as GameWorkload, finding, NOW_MS);
+    expect(await getKstatus(buildObject(kind, rejected))).toEqual({ status: 'Failed', message: 'exceeded quota.' });
   });
 
-  it('a new object that nobody has looked at yet', async () => {
-    expect(await read(objectOf(kind, { observedGeneration: -1 }))).toMatchObject({ status: 'InProgress' });
+  it('is InProgress before it is first observed', async () => {
+    expect(await getKstatus(buildObject(kind, { observedGeneration: -1 }))).toMatchObject({ status: 'InProgress' });
   });
 
-  it('one that is being deleted, whatever its conditions say', async () => {
-    const status = { observedGeneration: GENERATION, conditions: conditionsIn(makeInput(), kind) };
-    const leaving = objectOf(kind, status, { deletionTimestamp: '2026-11-30T06:00:00Z' });
-    expect((await read(leaving))?.status).toBe('Terminating');
+  it('is Terminating during deletion, regardless of its conditions', async () => {
+    const status = { observedGeneration: GENERATION, conditions: buildConditions(makeInput(), kind) };
+    const terminating = buildObject(kind, status, { deletionTimestamp: '2026-11-30T06:00:00Z' });
+    expect((await getKstatus(terminating))?.status).toBe('Terminating');
   });
 });
 
-describe('at each moment of the golden stories', () => {
-  it.each(SCENARIOS)(
-    '$name: Current when all is done, and only then; Failed when a person has to do something',
-    async (story) => {
-      const { checkpoints } = new InOrderRunner(story).run();
-      const seen = await readStatuses(checkpoints.map(({ workload }) => workload));
-      const want = checkpoints.map(({ workload, isDone }) => {
-        const isStalled = workload.status?.conditions?.some(({ type }) => type === 'Stalled');
-        return isStalled ? 'Failed' : isDone ? 'Current' : 'InProgress';
-      });
-      const shown = (all: string[]) => checkpoints.map(({ text }, index) => `${text}: ${all[index]}`);
-      expect(shown(seen.map(({ status }) => status))).toEqual(shown(want));
-    },
-  );
+describe('at each checkpoint of the golden scenarios', () => {
+  it.each(SCENARIOS)('$name: Current exactly when done, and Failed when a user must intervene', async (scenario) => {
+    const { checkpoints } = new InOrderRunner(scenario).run();
+    const actual = await readStatuses(checkpoints.map(({ workload }) => workload));
+    const want = checkpoints.map(({ workload, isDone }) => {
+      const isStalled = workload.status?.conditions?.some(({ type }) => type === 'Stalled');
+      return isStalled ? 'Failed' : isDone ? 'Current' : 'InProgress';
+    });
+    const withLabels = (all: string[]) => checkpoints.map(({ text }, index) => `${text}: ${all[index]}`);
+    expect(withLabels(actual.map(({ status }) => status))).toEqual(withLabels(want));
+  });
 });

@@ -1,4 +1,4 @@
-/** How Helm and Flux read an object: their library, asked through a program of ours (program/main.go). */
+/** Calls kstatus, the status library of Helm and Flux, through a Go wrapper (program/main.go). */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -9,11 +9,11 @@ export interface Reading {
   message: string;
 }
 
-/** The path of the program, which takes half a minute to build the first time. */
+/** Returns the path of the wrapper binary. The first build takes about 30 seconds. */
 export const buildKstatus = (log: Log = () => {}): Promise<string> =>
   buildModule('kstatus', join(import.meta.dirname, 'program'), log);
 
-/** One reading for each object. @throws Error with what the library said. */
+/** Returns one result per object. @throws Error with the wrapper's stderr. */
 export async function readStatuses(objects: readonly object[]): Promise<Reading[]> {
   const child = spawn(await buildKstatus(), { stdio: ['pipe', 'pipe', 'pipe'] });
   child.stdin.end(objects.map((object) => JSON.stringify(object)).join('\n'));

@@ -1,4 +1,4 @@
-/** Both kinds as other tools meet them: the same manifest but for what each must have, and how one speaks of it. */
+/** Adapters that let one scenario run against both workload kinds. */
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { GameScene } from '../game-deployment/fixture.ts';
@@ -7,45 +7,43 @@ import { type Changes, gameDeployment } from '../game-deployment/manifests.ts';
 import { gameStatefulSet } from '../game-stateful-set/manifests.ts';
 import type { MetricsServer } from './metrics-server.ts';
 
-/** In place, without grace. */
 type Steps = NonNullable<NonNullable<GameDeploymentSpec['updateStrategy']>['canary']>['steps'];
-type Shared = Pick<Changes, 'image' | 'replicas' | 'container' | 'podAnnotations'> & { steps?: Steps };
+type SharedOverrides = Pick<Changes, 'image' | 'replicas' | 'container' | 'podAnnotations'> & { steps?: Steps };
 
-/** One kind and its words. */
 export interface Kind {
   kind: GameWorkload['kind'];
-  /** As kubectl spells it. */
+  /** The resource name for kubectl. */
   lower: string;
-  manifest: (name: string, changes?: Shared) => object;
-  /** A namespace where names mean this kind. */
-  open: (scene: GameScene, theme: string) => Promise<GameNamespace<GameWorkload>>;
+  manifest: (name: string, overrides?: SharedOverrides) => object;
+  /** Creates a namespace whose methods operate on this kind. */
+  open: (fixture: GameScene, prefix: string) => Promise<GameNamespace<GameWorkload>>;
 }
 
-const strategyOf = (steps: Steps) => ({ type: 'InplaceUpdate' as const, canary: { steps } });
+const inPlaceStrategy = (steps: Steps) => ({ type: 'InplaceUpdate' as const, canary: { steps } });
 
 export const KINDS: readonly Kind[] = [
   {
     kind: 'GameDeployment',
     lower: 'gamedeployment',
     manifest: (name, { steps = [], ...rest } = {}) =>
-      gameDeployment(name, { ...rest, updateStrategy: { ...strategyOf(steps), maxUnavailable: 1 } }),
-    open: async (scene, theme) => (await scene.namespace(`gd-${theme}`)) as unknown as GameNamespace<GameWorkload>,
+      gameDeployment(name, { ...rest, updateStrategy: { ...inPlaceStrategy(steps), maxUnavailable: 1 } }),
+    open: async (fixture, prefix) =>
+      (await fixture.namespace(`gd-${prefix}`)) as unknown as GameNamespace<GameWorkload>,
   },
   {
     kind: 'GameStatefulSet',
     lower: 'gamestatefulset',
     manifest: (name, { steps = [], ...rest } = {}) =>
-      gameStatefulSet(name, { ...rest, podManagementPolicy: 'Parallel', updateStrategy: strategyOf(steps) }),
-    open: async (scene, theme) =>
-      (await scene.namespace(`gsts-${theme}`)).sets as unknown as GameNamespace<GameWorkload>,
+      gameStatefulSet(name, { ...rest, podManagementPolicy: 'Parallel', updateStrategy: inPlaceStrategy(steps) }),
+    open: async (fixture, prefix) =>
+      (await fixture.namespace(`gsts-${prefix}`)).sets as unknown as GameNamespace<GameWorkload>,
   },
 ];
 
-/** What all stories here share. */
 export interface Here {
   scene: GameScene;
   metrics: MetricsServer;
 }
 
-/** One story, told of each kind. */
-export type Tell = (here: Here, kind: Kind) => Promise<void>;
+/** A test that runs once for each kind. */
+export type Tell = (context: Here, kind: Kind) => Promise<void>;

@@ -1,4 +1,4 @@
-/** What Helm and Flux take a live object for, by their library, from its creation to its end. */
+/** Checks how kstatus, the status library of Helm and Flux, classifies a live workload from creation to deletion. */
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -8,60 +8,60 @@ import type { Tell } from './kinds.ts';
 
 const KEEP = 'example.com/kept';
 
-async function read(space: GameNamespace<GameWorkload>, name: string): Promise<Reading> {
-  const [reading] = await readStatuses([await space.workload(name)]);
-  return reading!;
+async function getKstatus(ns: GameNamespace<GameWorkload>, name: string): Promise<Reading> {
+  const [result] = await readStatuses([await ns.workload(name)]);
+  return result!;
 }
 
-/** Waits as `helm --wait` does: until it is read so, with this in the message. */
-async function untilRead(space: GameNamespace<GameWorkload>, status: Reading['status'], says = ''): Promise<void> {
-  const until = (seen: Reading) => seen.status === status && seen.message.includes(says);
-  const what = `${space.name} is ${status} ${says}`;
-  await eventually(what, () => read(space, 'lobby'), { timeoutMs: 90_000, intervalMs: 200, until });
+/** Polls like `helm --wait` until kstatus returns `status` with a message that contains `fragment`. */
+async function untilKstatus(ns: GameNamespace<GameWorkload>, status: Reading['status'], fragment = ''): Promise<void> {
+  const until = (result: Reading) => result.status === status && result.message.includes(fragment);
+  const description = `${ns.name} is ${status} ${fragment}`;
+  await eventually(description, () => getKstatus(ns, 'lobby'), { timeoutMs: 90_000, intervalMs: 200, until });
 }
 
 export const readings: Record<string, Tell> = {
-  'Helm and Flux read each state of a live object as it is': async ({ scene }, kind) => {
-    const space = await kind.open(scene, 'read');
-    await space.apply(kind.manifest('lobby', { replicas: 3, steps: [{ partition: 2 }, { pause: {} }] }));
-    await untilRead(space, 'Current');
+  'kstatus classifies each state of a live workload correctly': async ({ scene: fixture }, kind) => {
+    const ns = await kind.open(fixture, 'read');
+    await ns.apply(kind.manifest('lobby', { replicas: 3, steps: [{ partition: 2 }, { pause: {} }] }));
+    await untilKstatus(ns, 'Current');
 
-    await space.setImage('lobby', 'game:2');
-    expect((await read(space, 'lobby')).status).toBe('InProgress');
-    await untilRead(space, 'InProgress', 'waits for a person; resume with');
-    await space.signal(space.rolloutId('lobby'), 'abort');
-    await untilRead(space, 'Failed', 'was aborted');
+    await ns.setImage('lobby', 'game:2');
+    expect((await getKstatus(ns, 'lobby')).status).toBe('InProgress');
+    await untilKstatus(ns, 'InProgress', 'waits for a user; resume with');
+    await ns.signal(ns.rolloutId('lobby'), 'abort');
+    await untilKstatus(ns, 'Failed', 'was aborted');
 
-    await space.setImage('lobby', 'game:1');
-    await untilRead(space, 'Current');
-    await space.setImage('lobby', 'game:404');
-    await untilRead(space, 'InProgress', 'ImagePull');
-    await space.setImage('lobby', 'game:1');
-    await untilRead(space, 'Current');
+    await ns.setImage('lobby', 'game:1');
+    await untilKstatus(ns, 'Current');
+    await ns.setImage('lobby', 'game:404');
+    await untilKstatus(ns, 'InProgress', 'ImagePull');
+    await ns.setImage('lobby', 'game:1');
+    await untilKstatus(ns, 'Current');
 
-    await space.patch('lobby', { spec: { updateStrategy: { paused: true, canary: null } } });
-    await untilRead(space, 'Current');
-    await space.setImage('lobby', 'game:3');
-    await untilRead(space, 'InProgress', 'spec.updateStrategy.paused');
-    await space.patch('lobby', { spec: { updateStrategy: { paused: false } } });
-    await untilRead(space, 'Current');
+    await ns.patch('lobby', { spec: { updateStrategy: { paused: true, canary: null } } });
+    await untilKstatus(ns, 'Current');
+    await ns.setImage('lobby', 'game:3');
+    await untilKstatus(ns, 'InProgress', 'spec.updateStrategy.paused');
+    await ns.patch('lobby', { spec: { updateStrategy: { paused: false } } });
+    await untilKstatus(ns, 'Current');
 
-    await space.patch('lobby', { metadata: { finalizers: [KEEP] } });
-    await space.kubectl('delete', kind.lower, 'lobby', '--wait=false');
-    expect((await read(space, 'lobby')).status).toBe('Terminating');
-    await space.patch('lobby', { metadata: { finalizers: null } });
-    await space.kubectl('wait', '--for=delete', `${kind.lower}/lobby`, '--timeout=60s');
+    await ns.patch('lobby', { metadata: { finalizers: [KEEP] } });
+    await ns.kubectl('delete', kind.lower, 'lobby', '--wait=false');
+    expect((await getKstatus(ns, 'lobby')).status).toBe('Terminating');
+    await ns.patch('lobby', { metadata: { finalizers: null } });
+    await ns.kubectl('wait', '--for=delete', `${kind.lower}/lobby`, '--timeout=60s');
   },
 };
 
-/** Nobody may take this for ready: Helm would say that a release is there which nobody has begun. */
-export const readingWithoutController: Tell = async ({ scene }, kind) => {
-  const space = await kind.open(scene, 'unseen');
-  await space.apply(kind.manifest('lobby'));
-  expect(await read(space, 'lobby')).toMatchObject({
+/** An unobserved workload must not count as ready, or Helm would report success before any pod exists. */
+export const readingWithoutController: Tell = async ({ scene: fixture }, kind) => {
+  const ns = await kind.open(fixture, 'unseen');
+  await ns.apply(kind.manifest('lobby'));
+  expect(await getKstatus(ns, 'lobby')).toMatchObject({
     status: 'InProgress',
     message: `${kind.kind} generation is 1, but latest observed generation is -1`,
   });
-  const refused = await space.refusedKubectl('wait', '--for=condition=Ready', `${kind.lower}/lobby`, '--timeout=1s');
-  expect(refused).toContain('timed out waiting for the condition');
+  const stderr = await ns.refusedKubectl('wait', '--for=condition=Ready', `${kind.lower}/lobby`, '--timeout=1s');
+  expect(stderr).toContain('timed out waiting for the condition');
 };

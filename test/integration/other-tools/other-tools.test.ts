@@ -1,4 +1,4 @@
-/** Both kinds as kubectl, Helm, Flux and the autoscaler of Kubernetes meet them, on real servers. */
+/** Compatibility of both workload kinds with kubectl, Helm, Flux and the HorizontalPodAutoscaler, on real servers. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkAuditLog } from '../../support/audit/checker.ts';
 import { GameScene } from '../game-deployment/fixture.ts';
@@ -13,31 +13,33 @@ import { recreated } from './recreated.ts';
 
 vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
 
-let here: Here;
+let context: Here;
 beforeAll(async () => {
   await buildKstatus();
-  const scene = await GameScene.open();
-  here = { scene, metrics: await MetricsServer.open(scene.stack) };
+  const fixture = await GameScene.open();
+  context = { scene: fixture, metrics: await MetricsServer.open(fixture.stack) };
 }, 300_000);
 afterAll(async () => {
-  await here?.scene.close();
-  here?.metrics.close();
+  await context?.scene.close();
+  context?.metrics.close();
 });
 
-const STORIES = Object.entries({ ...autoscaling, ...flapping, ...people, ...readings, ...recreated });
-const TOLD = STORIES.flatMap(([what, tell]) => KINDS.map((kind) => ({ what, kind, tell })));
+const SCENARIOS = Object.entries({ ...autoscaling, ...flapping, ...people, ...readings, ...recreated });
+const CASES = SCENARIOS.flatMap(([title, run]) => KINDS.map((kind) => ({ title, kind, run })));
 
 describe.concurrent('both kinds', () => {
-  it.each(TOLD)('$kind.kind: $what', ({ kind, tell }) => tell(here, kind));
+  it.each(CASES)('$kind.kind: $title', ({ kind, run }) => run(context, kind));
 });
 
-it('no write of ours in any of these stories broke a promise', async () => {
-  const { violations, checked } = await checkAuditLog(here.scene.stack.auditLogPath, { commands: here.scene.words });
+it('the audit log shows no invariant violations in any scenario', async () => {
+  const { violations, checked } = await checkAuditLog(context.scene.stack.auditLogPath, {
+    commands: context.scene.words,
+  });
   expect(violations.map(({ message }) => message)).toEqual([]);
   expect(checked.disruptions).toBeGreaterThan(15);
 });
 
 describe('without a controller', () => {
-  beforeAll(() => here.scene.stopController());
-  it.each(KINDS)('a new $kind is not taken for ready', (kind) => readingWithoutController(here, kind));
+  beforeAll(() => context.scene.stopController());
+  it.each(KINDS)('a new $kind is not reported as ready', (kind) => readingWithoutController(context, kind));
 });

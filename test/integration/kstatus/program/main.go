@@ -1,5 +1,5 @@
-// kstatus says of each Kubernetes object on standard input, one after the other as JSON, how the library of Helm and Flux
-// reads it: a line of JSON with the status and the message.
+// kstatus reads a stream of Kubernetes objects as JSON from standard input. For each object, it prints one line of
+// JSON with the status and message that the kstatus library of Helm and Flux computes.
 package main
 
 import (
@@ -13,20 +13,19 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// verdict is what tools act on.
-type verdict struct {
+type statusResult struct {
 	Status  string `json:"status"`
 	Message string `json:"message"`
 }
 
 func main() {
-	if err := judgeAll(os.Stdin, os.Stdout); err != nil {
+	if err := computeAll(os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "kstatus:", err)
 		os.Exit(1)
 	}
 }
 
-func judgeAll(in io.Reader, out io.Writer) error {
+func computeAll(in io.Reader, out io.Writer) error {
 	decoder, encoder := json.NewDecoder(in), json.NewEncoder(out)
 	for {
 		var text json.RawMessage
@@ -35,24 +34,24 @@ func judgeAll(in io.Reader, out io.Writer) error {
 		} else if err != nil {
 			return err
 		}
-		answer, err := judge(text)
+		result, err := compute(text)
 		if err != nil {
 			return err
 		}
-		if err := encoder.Encode(answer); err != nil {
+		if err := encoder.Encode(result); err != nil {
 			return err
 		}
 	}
 }
 
-func judge(text []byte) (verdict, error) {
+func compute(text []byte) (statusResult, error) {
 	var object unstructured.Unstructured
 	if err := object.UnmarshalJSON(text); err != nil {
-		return verdict{}, err
+		return statusResult{}, err
 	}
 	result, err := status.Compute(&object)
 	if err != nil {
-		return verdict{}, err
+		return statusResult{}, err
 	}
-	return verdict{Status: result.Status.String(), Message: result.Message}, nil
+	return statusResult{Status: result.Status.String(), Message: result.Message}, nil
 }
