@@ -1,4 +1,4 @@
-/** From the sources to a finished canary: the image, the chart, and a game server on a real node. The tests run in order. */
+/** Builds the image, installs the chart and runs a canary on a real node. The tests depend on their order. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
@@ -26,15 +26,16 @@ let cluster: Commands;
 const pods = async (...args: string[]): Promise<Pod[]> => (await cluster.get('pods', ...args)).items;
 const uids = async (...args: string[]) => (await pods(...args)).map(({ metadata }) => metadata.uid);
 
-/** Runs `temporal workflow <verb>` on the rollout, through the trial Temporal's Service. */
-async function rollout(verb: string, ...args: string[]) {
+/** Runs `temporal workflow <subcommand>` on the rollout, through the trial Temporal's Service. */
+async function runWorkflowCommand(subcommand: string, ...args: string[]) {
   const { clusterIP } = (await cluster.get('service/holdfast-temporal', SYSTEM)).spec;
   const target = [`--address=${clusterIP}:7233`, '--workflow-id=gamedeployment/default/arena/rollout'];
-  return cluster.exec('in-cluster', ['temporal', 'workflow', verb, ...target, ...args]);
+  return cluster.exec('in-cluster', ['temporal', 'workflow', subcommand, ...target, ...args]);
 }
 
 const describeRollout = async () =>
-  JSON.parse(await eventually('Temporal answers', () => rollout('describe', '--output=json'))).workflowExecutionInfo;
+  JSON.parse(await eventually('Temporal responds', () => runWorkflowCommand('describe', '--output=json')))
+    .workflowExecutionInfo;
 
 /** Sends a request to every game server, and returns each match with the identity of its pod. */
 async function matches(query = (_pod: string) => '') {
@@ -56,7 +57,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'Holdfast installed with Helm on a real no
     const { trialTemporal } = parse(readFileSync(join(ROOT, 'deploy/chart/values.yaml'), 'utf8'));
     await Promise.all([
       cluster.exec('npm', ['run', 'image', '--', 'holdfast', `--push=${stack.env.DEVSTACK_REGISTRY}`]),
-      // Under the chart's default name, because tests pull from no public registry.
+      // Published under the chart's default image name, because tests never pull from a public registry.
       publishImage(temporalImage, `${stack.env.DEVSTACK_REGISTRY}/temporalio/temporal:${trialTemporal.image.tag}`),
       publishGameServer(stack, 1),
       publishGameServer(stack, 2),
@@ -107,9 +108,9 @@ describeWith(REAL_NODE_PREREQUISITES, 'Holdfast installed with Helm on a real no
   });
 
   test('resumed with the temporal CLI, the same run completes, and /dev/shm survives', async () => {
-    await rollout('signal', '--name=resume');
+    await runWorkflowCommand('signal', '--name=resume');
     await cluster.waitFor(ARENA, 'Ready');
-    const { result } = JSON.parse(await rollout('result', `--run-id=${runId}`, '--output=json'));
+    const { result } = JSON.parse(await runWorkflowCommand('result', `--run-id=${runId}`, '--output=json'));
     expect(result.outcome).toBe('Completed');
     expect(await matches()).toEqual(original.map((match) => ({ ...match, version: 2, saves: 1, restarts: 1 })));
   });

@@ -32,7 +32,7 @@ for (const kubernetes of [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {
       await installation?.close();
     });
 
-    /** A workload with one ready pod. */
+    /** Creates a workload and waits until its single pod is ready. */
     async function startGame(name: string, image: string) {
       const workload = `gamedeployment/${name}`;
       const manifest = gameDeployment(name, image);
@@ -52,20 +52,20 @@ for (const kubernetes of [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {
       };
     }
 
-    test.concurrent('a new tag of the same digest', async () => {
+    test.concurrent('completes an update to a new tag of the same digest', async () => {
       const game = await startGame('retagged', 'example/arena:1');
       expect(await game.update('example/arena:stable')).toBe(1);
       expect(await game.container()).toMatchObject({ restartCount: 1, image: 'docker.io/example/arena:1' });
     });
 
-    test.concurrent('updates by digest', async () => {
+    test.concurrent('completes updates by digest', async () => {
       const game = await startGame('digests', digests[2]!);
       expect(await game.update(digests[3]!)).toBe(3);
       expect(await game.update(digests[2]!)).toBe(2);
       expect(await game.container()).toMatchObject({ restartCount: 2, image: expect.stringMatching(/^sha256:/) });
     });
 
-    test.concurrent.each(['crashing', 'missing'])('a rollback from a %s image to a digest', async (tag) => {
+    test.concurrent.each(['crashing', 'missing'])('completes a rollback from a %s image to a digest', async (tag) => {
       const game = await startGame(tag, digests[2]!);
       await game.setImage(`example/arena:${tag}`);
       const hasFailed = async () => /Err|BackOff/.test(JSON.stringify((await game.container()).state));

@@ -67,7 +67,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'real nodes', () => {
     await cluster.kubectl('expose', 'pod/server', '--name=web', '--port=80', '--target-port=8080');
     const request = () =>
       cluster.kubectl('exec', 'client', '--', 'timeout', '3', 'wget', '-qO-', 'http://web/hostname');
-    expect(await eventually('the Service answers', request, { timeoutMs: 90_000, intervalMs: 500 })).toBe('server\n');
+    expect(await eventually('the Service responds', request, { timeoutMs: 90_000, intervalMs: 500 })).toBe('server\n');
 
     const { cgroupRoot } = JSON.parse(readFileSync(`${env.DEVSTACK_DIR}/nodes/real-1/kubelet.json`, 'utf8'));
     const cgroups = () => globSync([`/sys/fs/cgroup${cgroupRoot}`, `/sys/fs/cgroup/*${cgroupRoot}`]);

@@ -1,4 +1,4 @@
-/** Certificates for servers of the tests, made on the spot: of an authority of their own, and expired ones. */
+/** Generates X.509 certificates for test servers, including CAs and expired certificates. */
 import { generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 
 export interface Certificate {
@@ -7,11 +7,11 @@ export interface Certificate {
   key: string;
 }
 
-interface Order {
+interface CertificateOptions {
   name: string;
-  /** Absent: it signs itself. */
+  /** The certificate is self-signed if unset. */
   issuer?: Authority;
-  /** Absent: in a day. */
+  /** Defaults to one day from now. */
   notAfter?: Date;
 }
 
@@ -22,20 +22,24 @@ export interface Authority extends Certificate {
 
 const DAY_MS = 86_400_000;
 
-/** Good for localhost and 127.0.0.1. One without an issuer is an authority for others. */
-export function makeCertificate({ name, issuer, notAfter = new Date(Date.now() + DAY_MS) }: Order): Authority {
+/** Creates a certificate for localhost and 127.0.0.1. Without an issuer, it is a CA certificate. */
+export function makeCertificate({
+  name,
+  issuer,
+  notAfter = new Date(Date.now() + DAY_MS),
+}: CertificateOptions): Authority {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const signer = issuer?.privateKey ?? privateKey;
   const content = sequence(
     tagged(0xa0, integer(Buffer.from([2]))),
-    // The first byte makes it a positive number in its shortest form.
+    // Serial number. The leading byte keeps it positive and minimally encoded, as DER requires.
     integer(Buffer.concat([Buffer.from([1]), randomBytes(8)])),
     ALGORITHM,
-    nameOf(issuer?.name ?? name),
+    distinguishedName(issuer?.name ?? name),
     sequence(time(new Date(notAfter.getTime() - 30 * DAY_MS)), time(notAfter)),
-    nameOf(name),
+    distinguishedName(name),
     publicKey.export({ type: 'spki', format: 'der' }),
-    tagged(0xa3, issuer === undefined ? sequence(IS_AUTHORITY, HOSTS) : sequence(HOSTS)),
+    tagged(0xa3, issuer === undefined ? sequence(CA_CONSTRAINT, SUBJECT_ALT_NAMES) : sequence(SUBJECT_ALT_NAMES)),
   );
   const signature = tagged(0x03, Buffer.from([0]), sign('sha256', content, signer));
   const cert = toPem('CERTIFICATE', sequence(content, ALGORITHM, signature));
@@ -51,22 +55,23 @@ function tagged(tag: number, ...parts: Buffer[]): Buffer {
 }
 
 const sequence = (...parts: Buffer[]) => tagged(0x30, ...parts);
-const object = (hex: string) => tagged(0x06, Buffer.from(hex, 'hex'));
+const oid = (hex: string) => tagged(0x06, Buffer.from(hex, 'hex'));
 const octets = (content: Buffer) => tagged(0x04, content);
 const time = (date: Date) => tagged(0x18, Buffer.from(`${date.toISOString().replace(/[-:T]|\.\d+/g, '')}`));
 
 const integer = (bytes: Buffer) => tagged(0x02, bytes);
 
 /** ecdsa-with-SHA256 */
-const ALGORITHM = sequence(object('2a8648ce3d040302'));
-const IS_AUTHORITY = sequence(object('551d13'), octets(sequence(tagged(0x01, Buffer.from([0xff])))));
-const HOSTS = sequence(
-  object('551d11'),
+const ALGORITHM = sequence(oid('2a8648ce3d040302'));
+const CA_CONSTRAINT = sequence(oid('551d13'), octets(sequence(tagged(0x01, Buffer.from([0xff])))));
+const SUBJECT_ALT_NAMES = sequence(
+  oid('551d11'),
   octets(sequence(tagged(0x82, Buffer.from('localhost')), tagged(0x87, Buffer.from([127, 0, 0, 1])))),
 );
 
-/** A distinguished name with a common name only. */
-const nameOf = (name: string) => sequence(tagged(0x31, sequence(object('550403'), tagged(0x0c, Buffer.from(name)))));
+/** Contains only a common name. */
+const distinguishedName = (name: string) =>
+  sequence(tagged(0x31, sequence(oid('550403'), tagged(0x0c, Buffer.from(name)))));
 
 function toPem(label: string, der: Buffer): string {
   const lines = der.toString('base64').match(/.{1,64}/g) ?? [];

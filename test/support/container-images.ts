@@ -1,4 +1,4 @@
-/** Tells tests which spec image a container runs. `status.image` does not: it is the runtime's name for the image. */
+/** Determines which spec image a container runs. `status.image` is only the runtime's name for that image. */
 import { sameImage } from '../../core/pods/images.ts';
 
 /** Exact on kwok nodes, whose container IDs end in `#<spec image>`. Elsewhere it compares the reported names. */

@@ -1,4 +1,4 @@
-/** Nothing in it can be changed any more: who tries throws. */
+/** Freezes `value` recursively, so that any mutation throws. */
 export function deepFreeze(value: unknown): void {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return;
   Object.freeze(value);

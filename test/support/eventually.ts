@@ -1,22 +1,19 @@
-/**
- * Waiting in tests: polls a condition until it holds, and says what was seen last when it gives up.
- * The only place of the tests that waits; nothing else sleeps for a fixed time.
- */
+/** Polls until a condition holds. Tests use this instead of sleeping for a fixed time. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
 export interface EventuallyOptions<T> {
-  /** When to give up; 30 s when absent. A probe still running at that moment is not waited for. */
+  /** Defaults to 30 s. A probe that is still running at the deadline is abandoned. */
   timeoutMs?: number;
-  /** Pause between two probes; 50 ms when absent. */
+  /** Delay between probes. Defaults to 50 ms. */
   intervalMs?: number;
-  /** What a probe's value means; absent: anything but `undefined`, `null` and `false`. */
+  /** The condition on the probe's value. By default, anything but `undefined`, `null` and `false` satisfies it. */
   until?: (value: T) => boolean;
 }
 
 /**
- * Calls `probe` until its value means "yes" and returns that value. A probe that throws counts as "not yet".
- * @throws Error that names `what`, the time waited and the last value or error seen.
+ * Calls `probe` until its value satisfies the condition, and returns that value. A probe that throws is retried.
+ * @throws Error on timeout, with `what`, the time waited and the last value or error.
  */
 export async function eventually<T>(
   what: string,
@@ -25,34 +22,34 @@ export async function eventually<T>(
 ): Promise<NonNullable<Exclude<T, false>>> {
   const { timeoutMs = 30_000, intervalMs = 50, until = isPresent } = options;
   const deadline = performance.now() + timeoutMs;
-  let seen: Sighting<T> = { kind: 'nothing' };
+  let last: ProbeResult<T> = { kind: 'timeout' };
   for (;;) {
-    const sighting = await look(probe, deadline - performance.now());
-    if (sighting.kind === 'value' && until(sighting.value)) return sighting.value as NonNullable<Exclude<T, false>>;
-    if (sighting.kind !== 'nothing') seen = sighting;
-    if (performance.now() + intervalMs >= deadline) throw new Error(giveUp(what, timeoutMs, seen));
+    const result = await runProbe(probe, deadline - performance.now());
+    if (result.kind === 'value' && until(result.value)) return result.value as NonNullable<Exclude<T, false>>;
+    if (result.kind !== 'timeout') last = result;
+    if (performance.now() + intervalMs >= deadline) throw new Error(formatTimeout(what, timeoutMs, last));
     await delay(intervalMs);
   }
 }
 
-type Sighting<T> = { kind: 'value'; value: T } | { kind: 'error'; error: unknown } | { kind: 'nothing' };
+type ProbeResult<T> = { kind: 'value'; value: T } | { kind: 'error'; error: unknown } | { kind: 'timeout' };
 
-/** One probe; `nothing` when it has not answered by the deadline. */
-async function look<T>(probe: () => T | Promise<T>, leftMs: number): Promise<Sighting<T>> {
+/** Runs the probe once, for at most `remainingMs`. */
+async function runProbe<T>(probe: () => T | Promise<T>, remainingMs: number): Promise<ProbeResult<T>> {
   const stopped = new AbortController();
-  const answered = (async (): Promise<Sighting<T>> => {
+  const settled = (async (): Promise<ProbeResult<T>> => {
     try {
       return { kind: 'value', value: await probe() };
     } catch (error) {
       return { kind: 'error', error };
     }
   })();
-  const late = delay(Math.max(1, leftMs), undefined, { signal: stopped.signal }).then(
-    (): Sighting<T> => ({ kind: 'nothing' }),
-    (): Sighting<T> => ({ kind: 'nothing' }),
+  const timedOut = delay(Math.max(1, remainingMs), undefined, { signal: stopped.signal }).then(
+    (): ProbeResult<T> => ({ kind: 'timeout' }),
+    (): ProbeResult<T> => ({ kind: 'timeout' }),
   );
   try {
-    return await Promise.race([answered, late]);
+    return await Promise.race([settled, timedOut]);
   } finally {
     stopped.abort();
   }
@@ -62,16 +59,16 @@ function isPresent(value: unknown): boolean {
   return value !== undefined && value !== null && value !== false;
 }
 
-function giveUp(what: string, timeoutMs: number, seen: Sighting<unknown>): string {
-  return `gave up after ${timeoutMs} ms waiting until ${what}; ${describe(seen)}`;
+function formatTimeout(what: string, timeoutMs: number, last: ProbeResult<unknown>): string {
+  return `gave up after ${timeoutMs} ms waiting until ${what}; ${describe(last)}`;
 }
 
-function describe(seen: Sighting<unknown>): string {
-  if (seen.kind === 'nothing') return 'the probe never answered';
-  if (seen.kind === 'value') return `last seen: ${shorten(inspect(seen.value, { depth: 6, breakLength: 120 }))}`;
-  return `the last probe failed: ${shorten(seen.error instanceof Error ? seen.error.message : inspect(seen.error))}`;
+function describe(last: ProbeResult<unknown>): string {
+  if (last.kind === 'timeout') return 'the probe never returned';
+  if (last.kind === 'value') return `last seen: ${truncate(inspect(last.value, { depth: 6, breakLength: 120 }))}`;
+  return `the last probe failed: ${truncate(last.error instanceof Error ? last.error.message : inspect(last.error))}`;
 }
 
-function shorten(text: string): string {
+function truncate(text: string): string {
   return text.length > 2_000 ? `${text.slice(0, 2_000)}…` : text;
 }

@@ -5,7 +5,7 @@ import { SKIP_MARK } from '../runner/tally.ts';
 
 export const MICROMAMBA = onPath('micromamba', 'older Kubernetes versions');
 
-/** Skips the tests where a prerequisite is missing, and says which. Under `.ci/run` they always run, and fail without it. */
+/** Skips the tests if a prerequisite is missing, and names it. Under `.ci/run` they fail instead of being skipped. */
 export function describeWith(prerequisites: readonly Prerequisite[], name: string, tests: () => void): void {
   const missing = process.env.TEST_NO_SKIP ? [] : missingPrerequisites(prerequisites);
   const reason = missing.length > 0 ? ` ${SKIP_MARK} ${missing.join(', ')}]` : '';

@@ -1,7 +1,7 @@
-/** What an API server makes of a strategic merge patch, as far as ours go. */
+/** Applies a strategic merge patch like the API server, for the subset that Holdfast uses. */
 import type { PatchBody } from '../../kubernetes/patches.ts';
 
-/** Merge keys of the lists that our strategic patches touch. */
+/** Merge keys of the lists that Holdfast patches. */
 const MERGE_KEYS: Readonly<Record<string, string>> = { conditions: 'type', containers: 'name', ownerReferences: 'uid' };
 
 export function merge(target: unknown, patch: unknown, field = ''): unknown {
@@ -19,10 +19,10 @@ function mergeList(target: Record<string, unknown>[], patch: Record<string, unkn
   if (key === undefined) return patch;
   const result = [...target];
   for (const item of patch) {
-    const at = result.findIndex((candidate) => candidate[key] === item[key]);
-    if (item.$patch === 'delete') result.splice(at, at < 0 ? 0 : 1);
-    else if (at < 0) result.push(item);
-    else result[at] = merge(result[at], item) as Record<string, unknown>;
+    const index = result.findIndex((candidate) => candidate[key] === item[key]);
+    if (item.$patch === 'delete') result.splice(index, index < 0 ? 0 : 1);
+    else if (index < 0) result.push(item);
+    else result[index] = merge(result[index], item) as Record<string, unknown>;
   }
   return result;
 }

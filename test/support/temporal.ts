@@ -1,4 +1,4 @@
-/** A real Temporal server for tests of workflows, with what such a test needs around it. Started through the devstack. */
+/** Starts a real Temporal server through the devstack, with clients for workflow tests. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { Client, Connection } from '@temporalio/client';
@@ -8,15 +8,15 @@ import { SEARCH_ATTRIBUTES } from '../../workflows/search-attributes.ts';
 import { eventually } from './eventually.ts';
 
 const NAMESPACE = 'default';
-/** Names of processes and machines do not belong in exported histories. */
+/** A fixed identity keeps process IDs and host names out of exported histories. */
 export const TEST_IDENTITY = 'holdfast-test';
 
 export interface TemporalServer {
   stack: Devstack;
   client: Client;
-  /** For workers. */
+  /** The connection for workers. */
   native: NativeConnection;
-  /** Runs the real CLI as a user types it; answers what it printed, refusals included. */
+  /** Runs the `temporal` CLI and returns its output, even if it fails. */
   cli(...args: string[]): Promise<string>;
   stop(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** An API server with our kinds, as a user gets it: the generated files applied by kubectl. */
+/** An API server with the generated CRDs installed by kubectl. */
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { API_GROUP, API_VERSION_NAME } from '../../../crds/api.ts';
@@ -6,7 +6,6 @@ import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import { startDevstack } from '../../../devstack/stack.ts';
 import type { Manifest } from './objects.ts';
 
-/** Where the generated files are. */
 export const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 
 export interface KubectlResult {
@@ -22,14 +21,14 @@ export interface Answer {
 
 export interface CustomResourceServer {
   kubectl(args: string[], stdin?: string): Promise<KubectlResult>;
-  /** What a create would answer; nothing is kept. */
+  /** Sends a dry-run create. */
   tryCreate(object: Manifest): Promise<Answer>;
-  /** Replaces the status and answers with the object. */
+  /** Patches the status subresource. The response contains the updated object. */
   writeStatus(object: Manifest & { status?: object }): Promise<Answer>;
   stop(): Promise<void>;
 }
 
-/** @throws Error with kubectl's answer when a CRD is not taken. */
+/** @throws Error with kubectl's error output if a CRD is rejected. */
 export async function startCustomResourceServer(): Promise<CustomResourceServer> {
   const stack = await startDevstack({ components: ['kube-apiserver'] });
   const kubectl = (args: string[], stdin?: string) =>
@@ -59,9 +58,9 @@ export function collectionOf({ kind }: Manifest): string {
 }
 
 function run(file: string, args: string[], stdin = ''): Promise<KubectlResult> {
-  return new Promise((answer) => {
+  return new Promise((done) => {
     const child = execFile(file, args, { timeout: 60_000 }, (error, stdout, stderr) => {
-      answer({ code: error === null ? 0 : Number(error.code ?? 1), stdout, stderr });
+      done({ code: error === null ? 0 : Number(error.code ?? 1), stdout, stderr });
     });
     child.stdin?.end(stdin);
   });

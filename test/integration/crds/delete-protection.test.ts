@@ -1,4 +1,4 @@
-/** deploy/delete-protection.yaml, judged by a real API server (decision 4; game-workloads §1.6, row 111). */
+/** Tests the admission policies in deploy/delete-protection.yaml on a real API server. */
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { API_GROUP } from '../../../crds/api.ts';
@@ -25,24 +25,24 @@ beforeAll(async () => {
 afterAll(() => server?.stop());
 
 const kubectl = (...args: string[]) => server.kubectl(args);
-/** The object is as it was afterwards: the policies judge a dry run like any other delete. */
+/** Sends a dry-run delete, which admission policies validate like a real one. */
 const tryDelete = (kind: string, name: string) => kubectl('delete', kind, name, '--dry-run=server');
 const apply = (object: Manifest, ...args: string[]) =>
   server.kubectl(['apply', '-f', '-', ...args], JSON.stringify(object));
 
-/** An object with this label; undefined: without labels. */
-function labelled(object: Manifest, allow: string | undefined): Manifest {
+/** Sets the deletion-allow label, or removes all labels if `allow` is undefined. */
+function withDeletionLabel(object: Manifest, allow: string | undefined): Manifest {
   return change(object, { 'metadata.labels': allow === undefined ? undefined : { [LABEL]: allow } });
 }
 
-async function protect(): Promise<void> {
+async function installPolicies(): Promise<void> {
   expect(await kubectl('apply', '-f', POLICIES)).toMatchObject({ code: 0, stderr: '' });
   for (const [kind, name] of [
     ['gamedeployment', 'guarded'],
     ['hooktemplate', 'guarded'],
     ['crd', GAME_CRD],
   ] as const) {
-    await eventually(`deletes of a ${kind} are judged`, async () => (await tryDelete(kind, name)).code !== 0);
+    await eventually(`the policy for ${kind} is enforced`, async () => (await tryDelete(kind, name)).code !== 0);
   }
 }
 
@@ -60,15 +60,15 @@ test.each([
 });
 
 describe('with the policies', () => {
-  beforeAll(protect);
+  beforeAll(installPolicies);
 
   interface Row {
     name: string;
     object: MakeManifest;
     allow?: string;
     replicas?: number;
-    /** Absent: allowed. */
-    refusal?: string;
+    /** Expected error message. Unset if the delete is allowed. */
+    wantError?: string;
   }
   const setLabel = `is protected against deletion: set its label ${LABEL} to Always`;
   const scaleFirst = `is deleted only when it is scaled to 0, because its label ${LABEL} is Cascading; spec.replicas is`;
@@ -76,10 +76,20 @@ describe('with the policies', () => {
     {
       name: 'a GameDeployment without the label',
       object: makeGameDeployment,
-      refusal: `GameDeployment lobby ${setLabel}, or to Cascading and scale it to 0.`,
+      wantError: `GameDeployment lobby ${setLabel}, or to Cascading and scale it to 0.`,
     },
-    { name: 'one without the label and without pods', object: makeGameDeployment, replicas: 0, refusal: setLabel },
-    { name: 'one with a value nobody knows', object: makeGameDeployment, allow: 'always', refusal: setLabel },
+    {
+      name: 'a GameDeployment without the label at 0 replicas',
+      object: makeGameDeployment,
+      replicas: 0,
+      wantError: setLabel,
+    },
+    {
+      name: 'a GameDeployment with an unknown label value',
+      object: makeGameDeployment,
+      allow: 'always',
+      wantError: setLabel,
+    },
     { name: 'Always', object: makeGameDeployment, allow: 'Always', replicas: 3 },
     { name: 'Cascading at 0 replicas', object: makeGameDeployment, allow: 'Cascading', replicas: 0 },
     {
@@ -87,18 +97,18 @@ describe('with the policies', () => {
       object: makeGameDeployment,
       allow: 'Cascading',
       replicas: 3,
-      refusal: `GameDeployment lobby ${scaleFirst} 3.`,
+      wantError: `GameDeployment lobby ${scaleFirst} 3.`,
     },
     {
-      name: 'Cascading where replicas was never said',
+      name: 'Cascading with defaulted replicas',
       object: makeGameDeployment,
       allow: 'Cascading',
-      refusal: `${scaleFirst} 1.`,
+      wantError: `${scaleFirst} 1.`,
     },
     {
       name: 'a GameStatefulSet without the label',
       object: makeGameStatefulSet,
-      refusal: `GameStatefulSet world ${setLabel}, or to Cascading and scale it to 0.`,
+      wantError: `GameStatefulSet world ${setLabel}, or to Cascading and scale it to 0.`,
     },
     { name: 'a GameStatefulSet, Always', object: makeGameStatefulSet, allow: 'Always' },
     { name: 'a GameStatefulSet, Cascading at 0', object: makeGameStatefulSet, allow: 'Cascading', replicas: 0 },
@@ -107,54 +117,54 @@ describe('with the policies', () => {
       object: makeGameStatefulSet,
       allow: 'Cascading',
       replicas: 2,
-      refusal: `GameStatefulSet world ${scaleFirst} 2.`,
+      wantError: `GameStatefulSet world ${scaleFirst} 2.`,
     },
     {
-      name: 'row 111: a HookTemplate without the label',
+      name: 'a HookTemplate without the label',
       object: makeHookTemplate,
-      refusal: `HookTemplate drained ${setLabel}.`,
+      wantError: `HookTemplate drained ${setLabel}.`,
     },
-    { name: 'row 111: a HookTemplate, Always', object: makeHookTemplate, allow: 'Always' },
-    { name: 'a HookTemplate, Cascading', object: makeHookTemplate, allow: 'Cascading', refusal: setLabel },
+    { name: 'a HookTemplate, Always', object: makeHookTemplate, allow: 'Always' },
+    { name: 'a HookTemplate, Cascading', object: makeHookTemplate, allow: 'Cascading', wantError: setLabel },
   ];
 
-  test.each(rows)('$name', async ({ object: makeObject, allow, replicas, refusal }) => {
-    const object = labelled(makeObject(), allow);
+  test.each(rows)('$name', async ({ object: makeObject, allow, replicas, wantError }) => {
+    const object = withDeletionLabel(makeObject(), allow);
     if (replicas !== undefined) change(object, { 'spec.replicas': replicas });
     expect(await apply(object)).toMatchObject({ code: 0 });
-    expectRefusal(await tryDelete(object.kind, object.metadata.name), refusal);
+    expectDeleteResult(await tryDelete(object.kind, object.metadata.name), wantError);
     await kubectl('label', object.kind, object.metadata.name, `${LABEL}=Always`, '--overwrite');
     expect(await kubectl('delete', object.kind, object.metadata.name)).toMatchObject({ code: 0 });
   });
 
   const definitions: [string, string | undefined, string | undefined][] = [
     ['without the label', undefined, `CustomResourceDefinition ${GAME_CRD} ${setLabel}. All objects of its kind`],
-    ['row 111: Cascading with live objects', 'Cascading', setLabel],
+    ['Cascading with live objects', 'Cascading', setLabel],
     ['Always', 'Always', undefined],
   ];
-  test.each(definitions)('the CRD of GameDeployments, %s', async (_, allow, refusal) => {
+  test.each(definitions)('the CRD of GameDeployments, %s', async (_, allow, wantError) => {
     await kubectl('label', 'crd', GAME_CRD, `${LABEL}${allow === undefined ? '-' : `=${allow}`}`, '--overwrite');
-    expectRefusal(await tryDelete('crd', GAME_CRD), refusal);
+    expectDeleteResult(await tryDelete('crd', GAME_CRD), wantError);
   });
 
-  test('the CRD of HookRuns and every change are left alone', async () => {
+  test('allows deleting the HookRun CRD and updating protected objects', async () => {
     expect(await tryDelete('crd', HOOK_RUN_CRD)).toMatchObject({ code: 0 });
     expect(await kubectl('scale', 'gamedeployment/guarded', '--replicas=5')).toMatchObject({ code: 0, stderr: '' });
     expect(await kubectl('label', 'gamedeployment/guarded', 'seen=yes')).toMatchObject({ code: 0, stderr: '' });
   });
 
-  test('a delete of the whole collection is judged object by object', async () => {
+  test('validates each object of a collection delete', async () => {
     const path = `/apis/${API_GROUP}/v1alpha1/namespaces/default/gamedeployments`;
-    expectRefusal(await kubectl('delete', '--raw', path), `GameDeployment guarded ${setLabel}`);
+    expectDeleteResult(await kubectl('delete', '--raw', path), `GameDeployment guarded ${setLabel}`);
     expect(await kubectl('get', 'gamedeployment/guarded')).toMatchObject({ code: 0 });
   });
 
-  test('a namespace that is being deleted is not held up', async () => {
-    const object = labelled(makeGameDeployment(), undefined);
+  test('does not block namespace deletion', async () => {
+    const object = withDeletionLabel(makeGameDeployment(), undefined);
     await kubectl('create', 'namespace', 'ending');
     await apply(object, '-n', 'ending');
-    expectRefusal(await kubectl('delete', 'gamedeployment/lobby', '-n', 'ending', '--dry-run=server'), setLabel);
-    // No controller ends it here, so it stays as everybody sees one that is ending.
+    expectDeleteResult(await kubectl('delete', 'gamedeployment/lobby', '-n', 'ending', '--dry-run=server'), setLabel);
+    // This stack has no namespace controller, so the namespace stays Terminating.
     await kubectl('delete', 'namespace', 'ending', '--wait=false');
     await eventually('the delete is allowed', async () => {
       const { code } = await kubectl('delete', 'gamedeployment/lobby', '-n', 'ending');
@@ -162,13 +172,13 @@ describe('with the policies', () => {
     });
   });
 
-  test('it ends when the policies are deleted', async () => {
+  test('allows deletes again once the policies are removed', async () => {
     await kubectl('delete', '-f', POLICIES);
     await eventually('the delete is allowed', async () => (await tryDelete('gamedeployment', 'guarded')).code === 0);
   });
 });
 
-function expectRefusal({ code, stderr }: KubectlResult, refusal: string | undefined): void {
-  if (refusal === undefined) expect({ code, stderr }).toMatchObject({ code: 0, stderr: '' });
-  else expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining(refusal) });
+function expectDeleteResult({ code, stderr }: KubectlResult, wantError: string | undefined): void {
+  if (wantError === undefined) expect({ code, stderr }).toMatchObject({ code: 0, stderr: '' });
+  else expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining(wantError) });
 }

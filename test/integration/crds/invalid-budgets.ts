@@ -1,32 +1,32 @@
-/** Nonsense in partitions, maxUnavailable and maxSurge. */
+/** Invalid values of partition, maxUnavailable, maxSurge and createBatch. */
 import type { Nonsense } from './invalid.ts';
 import { type MakeManifest, makeGameDeployment, makeGameStatefulSet } from './objects.ts';
 
 const STRATEGY = 'spec.updateStrategy';
 const ROLLING = 'spec.updateStrategy.rollingUpdate';
-const SHARE = 'a count from 0 up or a percentage from 0% to 100%';
+const BOUNDED_PERCENTAGE = 'a count from 0 up or a percentage from 0% to 100%';
 const PERCENTAGE = 'a count from 0 up or a percentage, such as';
 
-function wrong(object: MakeManifest, path: string, value: unknown, wantMessage?: string): Nonsense {
+function invalidField(object: MakeManifest, path: string, value: unknown, wantMessage?: string): Nonsense {
   return { name: `${path}: ${JSON.stringify(value)}`, object, set: { [path]: value }, wantPath: path, wantMessage };
 }
 
-const forms: Nonsense[] = [
+const malformed: Nonsense[] = [
   ...[-1, '50', '-10%', '101%', '1.5%', '%', 'ten', ''].map((value) =>
-    wrong(makeGameDeployment, `${STRATEGY}.partition`, value, SHARE),
+    invalidField(makeGameDeployment, `${STRATEGY}.partition`, value, BOUNDED_PERCENTAGE),
   ),
-  wrong(makeGameDeployment, `${STRATEGY}.partition`, true),
-  wrong(makeGameDeployment, `${STRATEGY}.maxUnavailable`, 1.5),
-  wrong(makeGameDeployment, `${STRATEGY}.maxUnavailable`, '200%', SHARE),
-  wrong(makeGameDeployment, `${STRATEGY}.maxSurge`, '25', PERCENTAGE),
-  wrong(makeGameDeployment, 'spec.scaleStrategy.createBatch', -1, PERCENTAGE),
-  wrong(makeGameStatefulSet, `${ROLLING}.maxSurge`, -1, PERCENTAGE),
-  wrong(makeGameStatefulSet, `${ROLLING}.maxUnavailable`, '-1%', SHARE),
-  wrong(makeGameStatefulSet, `${ROLLING}.partition`, '150%', SHARE),
-  wrong(makeGameStatefulSet, 'spec.scaleStrategy.createBatch', 'all', PERCENTAGE),
+  invalidField(makeGameDeployment, `${STRATEGY}.partition`, true),
+  invalidField(makeGameDeployment, `${STRATEGY}.maxUnavailable`, 1.5),
+  invalidField(makeGameDeployment, `${STRATEGY}.maxUnavailable`, '200%', BOUNDED_PERCENTAGE),
+  invalidField(makeGameDeployment, `${STRATEGY}.maxSurge`, '25', PERCENTAGE),
+  invalidField(makeGameDeployment, 'spec.scaleStrategy.createBatch', -1, PERCENTAGE),
+  invalidField(makeGameStatefulSet, `${ROLLING}.maxSurge`, -1, PERCENTAGE),
+  invalidField(makeGameStatefulSet, `${ROLLING}.maxUnavailable`, '-1%', BOUNDED_PERCENTAGE),
+  invalidField(makeGameStatefulSet, `${ROLLING}.partition`, '150%', BOUNDED_PERCENTAGE),
+  invalidField(makeGameStatefulSet, 'spec.scaleStrategy.createBatch', 'all', PERCENTAGE),
 ];
 
-/** Decision 20. */
+/** If both limits are zero, no pod could ever be updated. */
 const zeros = [0, '0%'].flatMap((maxUnavailable) => [0, '0%'].map((maxSurge) => ({ maxUnavailable, maxSurge })));
 const bothZero = zeros.flatMap((both): Nonsense[] => [
   {
@@ -45,4 +45,4 @@ const bothZero = zeros.flatMap((both): Nonsense[] => [
   },
 ]);
 
-export const NONSENSE_IN_BUDGETS: readonly Nonsense[] = [...forms, ...bothZero];
+export const NONSENSE_IN_BUDGETS: readonly Nonsense[] = [...malformed, ...bothZero];

@@ -1,4 +1,4 @@
-/** Nonsense in HookTemplates and HookRuns. */
+/** Invalid HookTemplates and HookRuns. */
 import type { Nonsense } from './invalid.ts';
 import { type Changes, makeHookRun, makeHookTemplate } from './objects.ts';
 
@@ -6,8 +6,8 @@ const METRIC = 'spec.metrics[0]';
 const ONE_PROVIDER = 'exactly one of web, prometheus, kubernetes, job and exec';
 const WITH_UNIT = 'a number with a unit';
 
-/** A HookTemplate whose only metric has fields of this kind; `field` is the one that the refusal names. */
-function wrongMetric(name: string, field: string, values: Changes, wantMessage?: string): Nonsense {
+/** Sets `values` on the only metric of a HookTemplate. The error must point to `field`. */
+function invalidMetric(name: string, field: string, values: Changes, wantMessage?: string): Nonsense {
   const set = Object.fromEntries(Object.entries(values).map(([key, value]) => [`${METRIC}.${key}`, value]));
   return { name, object: makeHookTemplate, set, wantPath: `${METRIC}.${field}`, wantMessage };
 }
@@ -16,103 +16,107 @@ const web = { url: 'http://game.example/' };
 const secret = { name: 's', key: 'k' };
 
 const providers: Nonsense[] = [
-  wrongMetric('a metric without a provider', 'provider', { provider: undefined }),
-  wrongMetric('a metric with an empty provider', 'provider', { provider: {} }, ONE_PROVIDER),
-  wrongMetric('two providers', 'provider', { provider: { web, exec: { command: ['true'] } } }, ONE_PROVIDER),
-  wrongMetric('a web check without an address', 'provider.web.url', { provider: { web: {} } }),
-  wrongMetric('a negative timeout', 'provider.web.timeoutSeconds', { 'provider.web.timeoutSeconds': -1 }),
-  wrongMetric(
+  invalidMetric('a metric without a provider', 'provider', { provider: undefined }),
+  invalidMetric('a metric with an empty provider', 'provider', { provider: {} }, ONE_PROVIDER),
+  invalidMetric('two providers', 'provider', { provider: { web, exec: { command: ['true'] } } }, ONE_PROVIDER),
+  invalidMetric('a web check without a URL', 'provider.web.url', { provider: { web: {} } }),
+  invalidMetric('a negative timeout', 'provider.web.timeoutSeconds', { 'provider.web.timeoutSeconds': -1 }),
+  invalidMetric(
     'a header with two values',
     'provider.web.headers[0]',
     { 'provider.web.headers': [{ key: 'X', value: 'v', valueFrom: { secretKeyRef: { name: 's', key: 'k' } } }] },
     'either a value or valueFrom',
   ),
-  wrongMetric('a header without a value', 'provider.web.headers[0]', { 'provider.web.headers': [{ key: 'X' }] }),
-  wrongMetric('an unknown method', 'provider.web.method', { 'provider.web.method': 'BREW' }),
-  wrongMetric('a status that is none', 'provider.web.expectedStatuses[0]', { 'provider.web.expectedStatuses': [20] }),
-  wrongMetric('no statuses at all', 'provider.web.expectedStatuses', { 'provider.web.expectedStatuses': [] }),
-  wrongMetric(
-    'a redirect that is expected',
+  invalidMetric('a header without a value', 'provider.web.headers[0]', { 'provider.web.headers': [{ key: 'X' }] }),
+  invalidMetric('an unknown method', 'provider.web.method', { 'provider.web.method': 'BREW' }),
+  invalidMetric('an invalid status code', 'provider.web.expectedStatuses[0]', {
+    'provider.web.expectedStatuses': [20],
+  }),
+  invalidMetric('an empty list of expected statuses', 'provider.web.expectedStatuses', {
+    'provider.web.expectedStatuses': [],
+  }),
+  invalidMetric(
+    'a redirect as an expected status',
     'provider.web.expectedStatuses[1]',
     { 'provider.web.expectedStatuses': [200, 302] },
     'A redirect is followed',
   ),
-  wrongMetric('a GET with a body', 'provider.web.body', { 'provider.web.body': '{}' }, 'has no body'),
-  wrongMetric(
+  invalidMetric('a GET with a body', 'provider.web.body', { 'provider.web.body': '{}' }, 'has no body'),
+  invalidMetric(
     'a HEAD with a body',
     'provider.web.body',
     { 'provider.web.method': 'HEAD', 'provider.web.body': '' },
     'has no body',
   ),
-  wrongMetric(
-    'a path into the answer to a HEAD',
+  invalidMetric(
+    'a HEAD with a jsonPath',
     'provider.web.jsonPath',
     { 'provider.web.method': 'HEAD', 'provider.web.jsonPath': '{$}' },
     'no body to look at',
   ),
-  wrongMetric('a header without a name', 'provider.web.headers[0].key', {
+  invalidMetric('a header without a name', 'provider.web.headers[0].key', {
     'provider.web.headers': [{ key: '', value: 'v' }],
   }),
-  wrongMetric('a Secret without a name', 'provider.web.tls.caSecret.name', {
+  invalidMetric('a Secret without a name', 'provider.web.tls.caSecret.name', {
     'provider.web.tls': { caSecret: { name: '', key: 'ca.crt' } },
   }),
-  wrongMetric('a key of no Secret', 'provider.prometheus.bearerTokenSecret.name', {
+  invalidMetric('a Secret key without a Secret name', 'provider.prometheus.bearerTokenSecret.name', {
     provider: { prometheus: { bearerTokenSecret: { key: 'token' } } },
   }),
-  wrongMetric('half of basic auth', 'provider.prometheus.basicAuth.password', {
+  invalidMetric('basic auth without a password', 'provider.prometheus.basicAuth.password', {
     provider: { prometheus: { basicAuth: { username: secret } } },
   }),
-  wrongMetric('a time limit in words', 'provider.prometheus.timeoutSeconds', {
+  invalidMetric('a timeout given as a string', 'provider.prometheus.timeoutSeconds', {
     provider: { prometheus: { timeoutSeconds: '5s' } },
   }),
-  wrongMetric(
-    'two ways to prove oneself',
+  invalidMetric(
+    'both a bearer token and basic auth',
     'provider.prometheus',
     { provider: { prometheus: { bearerTokenSecret: secret, basicAuth: { username: secret, password: secret } } } },
     'not both',
   ),
-  wrongMetric('an unknown meaning of nothing', 'provider.prometheus.emptyResult', {
+  invalidMetric('an unknown emptyResult', 'provider.prometheus.emptyResult', {
     provider: { prometheus: { emptyResult: 'Maybe' } },
   }),
-  wrongMetric('a Job without a pod', 'provider.job.spec.template', { provider: { job: { spec: {} } } }),
-  wrongMetric('a field without a value', 'provider.kubernetes.fields[0].value', {
+  invalidMetric('a Job without a pod template', 'provider.job.spec.template', { provider: { job: { spec: {} } } }),
+  invalidMetric('a field without a value', 'provider.kubernetes.fields[0].value', {
     provider: { kubernetes: { function: 'get', fields: [{ path: 'status.phase' }] } },
   }),
-  wrongMetric('a path of a field longer than the language allows', 'provider.kubernetes.fields[0].path', {
+  invalidMetric('a field path over the length limit', 'provider.kubernetes.fields[0].path', {
     provider: { kubernetes: { function: 'get', fields: [{ path: 'a'.repeat(4097), value: 'v' }] } },
   }),
-  wrongMetric('an unknown function', 'provider.kubernetes.function', {
+  invalidMetric('an unknown function', 'provider.kubernetes.function', {
     provider: { kubernetes: { function: 'delete', fields: [] } },
   }),
 ];
 
 const LIMITS = ['successfulLimit', 'failureLimit', 'inconclusiveLimit'];
 
-const numbers: Nonsense[] = [
-  wrongMetric('many measurements without an interval', 'interval', { count: 2 }, 'needs an interval'),
-  wrongMetric('a negative count', 'count', { count: -1 }),
-  ...[...LIMITS, 'consecutiveErrorLimit'].map((limit) => wrongMetric(`a negative ${limit}`, limit, { [limit]: -1 })),
+const metricFields: Nonsense[] = [
+  invalidMetric('a count above 1 without an interval', 'interval', { count: 2 }, 'needs an interval'),
+  invalidMetric('a negative count', 'count', { count: -1 }),
+  ...[...LIMITS, 'consecutiveErrorLimit'].map((limit) => invalidMetric(`a negative ${limit}`, limit, { [limit]: -1 })),
   ...LIMITS.map((limit) =>
-    wrongMetric(`a ${limit} above the count`, limit, { count: 3, interval: '1s', [limit]: 4 }, 'cannot exceed count'),
+    invalidMetric(`a ${limit} above the count`, limit, { count: 3, interval: '1s', [limit]: 4 }, 'cannot exceed count'),
   ),
-  wrongMetric('no successes in a row', 'consecutiveSuccessfulLimit', { consecutiveSuccessfulLimit: 0 }),
+  invalidMetric('a consecutiveSuccessfulLimit of 0', 'consecutiveSuccessfulLimit', { consecutiveSuccessfulLimit: 0 }),
   ...['-5s', '5', '5 s', 'soon', '1d', 's', '.s', ''].map((interval) =>
-    wrongMetric(`an interval of ${JSON.stringify(interval)}`, 'interval', { interval }, WITH_UNIT),
+    invalidMetric(`an interval of ${JSON.stringify(interval)}`, 'interval', { interval }, WITH_UNIT),
   ),
-  wrongMetric('a count in words', 'count', { count: 'three', interval: '1s' }),
-  wrongMetric('half a failure', 'failureLimit', { failureLimit: 0.5 }),
-  wrongMetric('a condition that is no text', 'successCondition', { successCondition: true }),
-  wrongMetric('a condition longer than the language allows', 'failureCondition', {
+  invalidMetric('a count given as a string', 'count', { count: 'three', interval: '1s' }),
+  invalidMetric('a fractional failureLimit', 'failureLimit', { failureLimit: 0.5 }),
+  invalidMetric('a condition that is not a string', 'successCondition', { successCondition: true }),
+  invalidMetric('a condition over the length limit', 'failureCondition', {
     failureCondition: 'a'.repeat(4097),
   }),
-  wrongMetric('a metric without a name', 'name', { name: '' }),
-  wrongMetric('an initial delay without a unit', 'initialDelay', { initialDelay: '10' }, WITH_UNIT),
+  invalidMetric('a metric without a name', 'name', { name: '' }),
+  invalidMetric('an initial delay without a unit', 'initialDelay', { initialDelay: '10' }, WITH_UNIT),
 ];
 
 const templates: Nonsense[] = [
   { name: 'no metrics', object: makeHookTemplate, set: { 'spec.metrics': [] }, wantPath: 'spec.metrics' },
   {
-    name: 'two metrics of one name',
+    name: 'duplicate metric names',
     object: makeHookTemplate,
     set: { 'spec.metrics[1]': { name: 'players', provider: { web } } },
     wantPath: 'spec.metrics[1]',
@@ -128,30 +132,30 @@ const templates: Nonsense[] = [
 
 const runs: Nonsense[] = [
   {
-    name: 'a HookRun whose metric asks nobody',
+    name: 'a HookRun with an empty provider',
     object: makeHookRun,
     set: { [`${METRIC}.provider`]: {} },
     wantPath: `${METRIC}.provider`,
     wantMessage: ONE_PROVIDER,
   },
   {
-    name: 'a HookRun that ends before it can be deleted',
+    name: 'a HookRun with a negative TTL',
     object: makeHookRun,
     set: { 'spec.ttlSecondsAfterFinished': -1 },
     wantPath: 'spec.ttlSecondsAfterFinished',
   },
   {
-    name: 'a HookRun that is terminated in words',
+    name: 'a HookRun with terminate given as a string',
     object: makeHookRun,
     set: { 'spec.terminate': 'yes' },
     wantPath: 'spec.terminate',
   },
   {
-    name: 'a HookRun that is over before it begins',
+    name: 'a HookRun with a deadline of 0',
     object: makeHookRun,
     set: { 'spec.activeDeadlineSeconds': 0 },
     wantPath: 'spec.activeDeadlineSeconds',
   },
 ];
 
-export const NONSENSE_IN_HOOKS: readonly Nonsense[] = [...providers, ...numbers, ...templates, ...runs];
+export const NONSENSE_IN_HOOKS: readonly Nonsense[] = [...providers, ...metricFields, ...templates, ...runs];

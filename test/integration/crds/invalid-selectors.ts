@@ -1,4 +1,4 @@
-/** Nonsense in selectors, and in the labels that they are to match. */
+/** Invalid selectors and pod template labels. */
 import type { Nonsense } from './invalid.ts';
 import { makeGameDeployment, makeGameStatefulSet } from './objects.ts';
 
@@ -7,10 +7,10 @@ const MATCHES = 'every label of selector.matchLabels';
 const SELECTOR = 'spec.selector';
 const LABELS = 'spec.template.metadata.labels';
 
-/** A wrong field of one requirement beside a good one. */
-function requirement(name: string, wanted: object, field: string): Nonsense {
+/** A selector with one valid requirement, followed by one whose `field` is invalid. */
+function requirement(name: string, expression: object, field: string): Nonsense {
   const good = { key: 'app', operator: 'Exists' };
-  const set = { 'spec.selector.matchExpressions': [good, { key: 'app', ...wanted }] };
+  const set = { 'spec.selector.matchExpressions': [good, { key: 'app', ...expression }] };
   return { name, object: makeGameDeployment, set, wantPath: `spec.selector.matchExpressions[1].${field}` };
 }
 
@@ -38,7 +38,7 @@ const selectors: Nonsense[] = [
     wantMessage: MATCHES,
   },
   {
-    name: 'a selector with a label more than the template',
+    name: 'a selector with a label that the template lacks',
     object: makeGameStatefulSet,
     set: { 'spec.selector.matchLabels.tier': 'gold' },
     wantPath: LABELS,
@@ -58,7 +58,7 @@ const selectors: Nonsense[] = [
     wantPath: 'spec.selector.matchExpressions[0].operator',
   },
   {
-    name: 'a selector with a value longer than a label',
+    name: 'a selector value over the length limit',
     object: makeGameDeployment,
     set: { 'spec.selector.matchLabels.app': 'x'.repeat(64) },
     wantPath: 'spec.selector.matchLabels.app',
@@ -67,8 +67,8 @@ const selectors: Nonsense[] = [
   requirement('NotIn with an empty list', { operator: 'NotIn', values: [] }, 'values'),
   requirement('Exists with values', { operator: 'Exists', values: ['lobby'] }, 'values'),
   requirement('DoesNotExist with values', { key: 'old', operator: 'DoesNotExist', values: ['x'] }, 'values'),
-  requirement('a key that is none', { key: 'a b', operator: 'DoesNotExist' }, 'key'),
-  requirement('a value that no label has', { operator: 'NotIn', values: ['x', 'v1+build'] }, 'values[1]'),
+  requirement('an invalid label key', { key: 'a b', operator: 'DoesNotExist' }, 'key'),
+  requirement('an invalid label value', { operator: 'NotIn', values: ['x', 'v1+build'] }, 'values[1]'),
 ];
 
 /** The template has the label app=lobby. */
@@ -78,31 +78,31 @@ const mismatches: Nonsense[] = [
   { key: 'app', operator: 'NotIn', values: ['x', 'lobby'] },
   { key: 'tier', operator: 'Exists' },
   { key: 'app', operator: 'DoesNotExist' },
-].map((wanted) => ({
-  name: `a template that does not meet ${wanted.operator} of ${wanted.key}`,
+].map((expression) => ({
+  name: `a template that does not meet ${expression.operator} of ${expression.key}`,
   object: makeGameDeployment,
-  set: { 'spec.selector.matchExpressions': [wanted] },
+  set: { 'spec.selector.matchExpressions': [expression] },
   wantPath: LABELS,
   wantMessage: 'every requirement of selector.matchExpressions',
 }));
 
 const labels: Nonsense[] = [
   ...['v1+build', 'a b', '-a', 'a.', 'ä'].map((value) => ({
-    name: `a label of the template with a value that the API does not take: ${value}`,
+    name: `an invalid template label value: ${value}`,
     object: makeGameDeployment,
     set: { [`${LABELS}.version`]: value },
     wantPath: `${LABELS}.version`,
     wantMessage: 'letters, digits',
   })),
   ...['a b', 'app.', '/app', 'a/b/c', 'Example.com/app', 'n'.repeat(64), `${'p'.repeat(254)}/n`].map((key) => ({
-    name: `a label of the template with a key that the API does not take: ${key}`,
+    name: `an invalid template label key: ${key}`,
     object: makeGameStatefulSet,
     set: { [LABELS]: { app: 'lobby', [key]: 'x' } },
     wantPath: LABELS,
     wantMessage: 'key of a label',
   })),
   {
-    name: 'a label of the selector and the template that the API does not take',
+    name: 'an invalid label value in both the selector and the template',
     object: makeGameStatefulSet,
     set: { 'spec.selector.matchLabels.version': 'v1+build', [`${LABELS}.version`]: 'v1+build' },
     wantPath: 'spec.selector.matchLabels.version',

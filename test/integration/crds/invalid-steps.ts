@@ -1,12 +1,12 @@
-/** Nonsense in canary steps and in the gates of pods. */
+/** Invalid canary steps and lifecycle hooks. */
 import type { Nonsense } from './invalid.ts';
 import { makeGameDeployment, makeGameStatefulSet } from './objects.ts';
 
 const STEPS = 'spec.updateStrategy.canary.steps';
-const SOMETHING = 'at least one of partition, pause';
+const EMPTY_STEP = 'at least one of partition, pause';
 
-/** A GameDeployment with one wrong step; `path` is the field below it. */
-function wrongStep(name: string, step: unknown, path: string, wantMessage?: string): Nonsense {
+/** A GameDeployment with one invalid step. `path` is relative to the step. */
+function invalidStep(name: string, step: unknown, path: string, wantMessage?: string): Nonsense {
   return { name, object: makeGameDeployment, set: { [STEPS]: [step] }, wantPath: `${STEPS}[0]${path}`, wantMessage };
 }
 
@@ -18,41 +18,41 @@ export const NONSENSE_IN_STEPS: readonly Nonsense[] = [
     wantPath: STEPS,
   },
   {
-    name: 'a second step that does nothing',
+    name: 'an empty second step',
     object: makeGameStatefulSet,
     set: { [STEPS]: [{ pause: {} }, {}] },
     wantPath: `${STEPS}[1]`,
-    wantMessage: SOMETHING,
+    wantMessage: EMPTY_STEP,
   },
-  wrongStep('a step that does nothing', {}, '', SOMETHING),
-  wrongStep('a step whose partition is no percentage', { partition: 'half' }, '.partition', '100)%'),
-  wrongStep('a step whose partition is above 100%', { partition: '101%' }, '.partition', '100)%'),
-  wrongStep('a step whose partition is negative', { partition: -1 }, '.partition'),
-  wrongStep('a pause that ends before it begins', { pause: { duration: -1 } }, '.pause.duration'),
-  wrongStep('a pause with a unit', { pause: { duration: '60s' } }, '.pause.duration'),
-  wrongStep('onFailure without a hook', { pause: {}, onFailure: 'abort' }, '.onFailure', 'needs a hook'),
-  wrongStep('a failure that is ignored', { hook: { templateName: 'drained' }, onFailure: 'ignore' }, '.onFailure'),
-  wrongStep('a hook without a template', { hook: {} }, '.hook.templateName'),
-  wrongStep('a hook with an empty template', { hook: { templateName: '' } }, '.hook.templateName'),
-  wrongStep(
+  invalidStep('an empty step', {}, '', EMPTY_STEP),
+  invalidStep('a step whose partition is not a percentage', { partition: 'half' }, '.partition', '100)%'),
+  invalidStep('a step whose partition is above 100%', { partition: '101%' }, '.partition', '100)%'),
+  invalidStep('a step whose partition is negative', { partition: -1 }, '.partition'),
+  invalidStep('a negative pause duration', { pause: { duration: -1 } }, '.pause.duration'),
+  invalidStep('a pause with a unit', { pause: { duration: '60s' } }, '.pause.duration'),
+  invalidStep('onFailure without a hook', { pause: {}, onFailure: 'abort' }, '.onFailure', 'needs a hook'),
+  invalidStep('an unknown onFailure', { hook: { templateName: 'drained' }, onFailure: 'ignore' }, '.onFailure'),
+  invalidStep('a hook without a template', { hook: {} }, '.hook.templateName'),
+  invalidStep('a hook with an empty template', { hook: { templateName: '' } }, '.hook.templateName'),
+  invalidStep(
     'a hook whose argument has no value',
     { hook: { templateName: 'drained', args: [{ name: 'map' }] } },
     '.hook.args[0].value',
   ),
   {
-    name: 'a gate without a template',
+    name: 'a lifecycle hook without a template',
     object: makeGameStatefulSet,
     set: { 'spec.preDeleteUpdateStrategy.hook': {} },
     wantPath: 'spec.preDeleteUpdateStrategy.hook.templateName',
   },
   {
-    name: 'a gate whose deadline is over at once',
+    name: 'a lifecycle hook with a deadline of 0',
     object: makeGameDeployment,
     set: { 'spec.preInplaceUpdateStrategy.hook': { templateName: 'drained', activeDeadlineSeconds: 0 } },
     wantPath: 'spec.preInplaceUpdateStrategy.hook.activeDeadlineSeconds',
   },
   {
-    name: 'a gate retried by text',
+    name: 'a lifecycle hook with retry given as a string',
     object: makeGameDeployment,
     set: { 'spec.postInplaceUpdateStrategy.retry': 'true' },
     wantPath: 'spec.postInplaceUpdateStrategy.retry',

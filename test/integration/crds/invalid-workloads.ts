@@ -1,4 +1,4 @@
-/** Nonsense in templates and the plain fields of the two workloads. */
+/** Invalid pod templates, claim templates and scalar fields of both workload kinds. */
 import type { Nonsense } from './invalid.ts';
 import { type MakeManifest, makeGameDeployment, makeGameStatefulSet } from './objects.ts';
 
@@ -14,7 +14,7 @@ const templates: Nonsense[] = [
     wantPath: `${CONTAINERS}[0].image`,
   },
   {
-    name: 'two containers of one name',
+    name: 'duplicate container names',
     object: makeGameDeployment,
     set: { [`${CONTAINERS}[1]`]: { name: 'game', image: 'registry.example/other:1' } },
     wantPath: `${CONTAINERS}[1]`,
@@ -32,7 +32,7 @@ const claimTemplates: Nonsense[] = [
     wantPath: `${CLAIMS}[0].metadata.name`,
   },
   ...['Saves', 'saves.eu', '-saves', ''].map((name) => ({
-    name: `a claim template whose name no volume can have: ${JSON.stringify(name)}`,
+    name: `a claim template name that is not a valid volume name: ${JSON.stringify(name)}`,
     object: makeGameStatefulSet,
     set: { [CLAIMS]: claims('logs', name) },
     wantPath: `${CLAIMS}[1].metadata.name`,
@@ -44,14 +44,14 @@ const claimTemplates: Nonsense[] = [
     wantPath: `${CLAIMS}[0].metadata.name`,
   },
   {
-    name: 'two claim templates of one name',
+    name: 'duplicate claim template names',
     object: makeGameStatefulSet,
     set: { [CLAIMS]: claims('saves', 'logs', 'saves') },
     wantPath: CLAIMS,
     wantMessage: 'same name',
   },
   {
-    name: 'a claim template with a label that the API does not take',
+    name: 'a claim template with an invalid label',
     object: makeGameStatefulSet,
     set: { [CLAIMS]: [{ metadata: { name: 'saves', labels: { tier: 'a b' } }, spec: {} }] },
     wantPath: `${CLAIMS}[0].metadata.labels.tier`,
@@ -59,32 +59,32 @@ const claimTemplates: Nonsense[] = [
   },
 ];
 
-/** The wrong value alone: the refusal names the field itself. */
-function wrong(object: MakeManifest, name: string, path: string, value: unknown): Nonsense {
+/** Sets one field. The error must point to that field. */
+function invalidField(object: MakeManifest, name: string, path: string, value: unknown): Nonsense {
   return { name, object, set: { [path]: value }, wantPath: path };
 }
 
 const IN_PLACE = 'spec.updateStrategy.inPlaceUpdateStrategy';
 
 const fields: Nonsense[] = [
-  wrong(makeGameDeployment, 'a negative number of replicas', 'spec.replicas', -1),
-  wrong(makeGameStatefulSet, 'replicas as text', 'spec.replicas', '3'),
-  wrong(makeGameDeployment, 'more replicas than an int32 holds', 'spec.replicas', 2 ** 31),
-  wrong(makeGameDeployment, 'an unknown strategy', 'spec.updateStrategy.type', 'BlueGreen'),
-  wrong(makeGameStatefulSet, 'a strategy of Deployments', 'spec.updateStrategy.type', 'Recreate'),
-  wrong(makeGameDeployment, 'an unknown order of containers', `${IN_PLACE}.policy`, 'Random'),
-  wrong(makeGameDeployment, 'an unknown fallback', `${IN_PLACE}.fallback`, 'Ignore'),
-  wrong(makeGameDeployment, 'a negative grace period', `${IN_PLACE}.gracePeriodSeconds`, -1),
-  wrong(makeGameStatefulSet, 'an unknown pod management policy', 'spec.podManagementPolicy', 'Serial'),
-  wrong(makeGameStatefulSet, 'no service name', 'spec.serviceName', undefined),
-  wrong(makeGameStatefulSet, 'a service name in capitals', 'spec.serviceName', 'World'),
-  wrong(makeGameStatefulSet, 'a service name with a dot', 'spec.serviceName', 'world.eu'),
-  wrong(makeGameStatefulSet, 'a service name that is too long', 'spec.serviceName', 'w'.repeat(64)),
-  wrong(makeGameDeployment, 'a progress deadline of nothing', 'spec.progressDeadlineSeconds', 0),
-  wrong(makeGameDeployment, 'a negative time until a pod is available', 'spec.minReadySeconds', -5),
-  wrong(makeGameStatefulSet, 'a negative history', 'spec.revisionHistoryLimit', -1),
+  invalidField(makeGameDeployment, 'a negative number of replicas', 'spec.replicas', -1),
+  invalidField(makeGameStatefulSet, 'replicas given as a string', 'spec.replicas', '3'),
+  invalidField(makeGameDeployment, 'more replicas than an int32 holds', 'spec.replicas', 2 ** 31),
+  invalidField(makeGameDeployment, 'an unknown strategy', 'spec.updateStrategy.type', 'BlueGreen'),
+  invalidField(makeGameStatefulSet, 'the Recreate strategy of Deployments', 'spec.updateStrategy.type', 'Recreate'),
+  invalidField(makeGameDeployment, 'an unknown in-place update policy', `${IN_PLACE}.policy`, 'Random'),
+  invalidField(makeGameDeployment, 'an unknown fallback', `${IN_PLACE}.fallback`, 'Ignore'),
+  invalidField(makeGameDeployment, 'a negative grace period', `${IN_PLACE}.gracePeriodSeconds`, -1),
+  invalidField(makeGameStatefulSet, 'an unknown pod management policy', 'spec.podManagementPolicy', 'Serial'),
+  invalidField(makeGameStatefulSet, 'no service name', 'spec.serviceName', undefined),
+  invalidField(makeGameStatefulSet, 'an uppercase service name', 'spec.serviceName', 'World'),
+  invalidField(makeGameStatefulSet, 'a service name with a dot', 'spec.serviceName', 'world.eu'),
+  invalidField(makeGameStatefulSet, 'a service name that is too long', 'spec.serviceName', 'w'.repeat(64)),
+  invalidField(makeGameDeployment, 'a progress deadline of 0', 'spec.progressDeadlineSeconds', 0),
+  invalidField(makeGameDeployment, 'a negative minReadySeconds', 'spec.minReadySeconds', -5),
+  invalidField(makeGameStatefulSet, 'a negative revisionHistoryLimit', 'spec.revisionHistoryLimit', -1),
   {
-    name: 'a progress deadline that is over before an updated pod can be available',
+    name: 'a progress deadline that does not exceed minReadySeconds',
     object: makeGameDeployment,
     set: { 'spec.minReadySeconds': 600, 'spec.progressDeadlineSeconds': 600 },
     wantPath: 'spec.progressDeadlineSeconds',

@@ -1,6 +1,6 @@
 /**
- * What nobody can mean, with the field that the refusal must name. One table for two judges: the API server (CEL and
- * OpenAPI, test/integration/crds/validation.test.ts) and zod (crds/rule.test.ts), so that the two never drift apart.
+ * Invalid manifests and their expected errors. The same table runs against the API server's CEL and OpenAPI validation
+ * (validation.test.ts) and against zod (crds/rule.test.ts), so that the two cannot drift apart.
  */
 import { NONSENSE_IN_BUDGETS } from './invalid-budgets.ts';
 import { NONSENSE_IN_HOOKS } from './invalid-hooks.ts';
@@ -12,11 +12,11 @@ import type { Changes, MakeManifest } from './objects.ts';
 export interface Nonsense {
   name: string;
   object: MakeManifest;
-  /** Makes the object wrong. */
+  /** Changes that make the object invalid. */
   set: Changes;
-  /** The field that the refusal points at. */
+  /** Field path that the error must report. */
   wantPath: string;
-  /** Part of the sentence, where the rule is ours. */
+  /** Substring of the error message, for rules that Holdfast defines. */
   wantMessage?: string;
 }
 

@@ -1,4 +1,4 @@
-/** Manifests as users write them: they apply without a warning, and what comes back holds everything that was written. */
+/** Checks that realistic manifests apply without warnings and that the API server prunes none of their fields. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -12,7 +12,7 @@ import { unusedFields } from './unused-fields.ts';
 
 type WithStatus = Manifest & { status?: object };
 
-interface Written {
+interface LoadedManifest {
   name: string;
   path: string;
   object: WithStatus;
@@ -20,9 +20,9 @@ interface Written {
 
 /** Manifests that use every field, and manifests as users of the BCS operators write them. */
 const FOLDERS = ['manifests', '../game-deployment/inputs', '../game-stateful-set/inputs', '../hooks/inputs'];
-const written = FOLDERS.flatMap((folder) => readManifests(resolve(import.meta.dirname, folder)));
+const manifests = FOLDERS.flatMap((folder) => readManifests(resolve(import.meta.dirname, folder)));
 
-function readManifests(folder: string): Written[] {
+function readManifests(folder: string): LoadedManifest[] {
   const names = readdirSync(folder).filter((name) => name.endsWith('.yaml'));
   return names.flatMap((name) => {
     const path = join(folder, name);
@@ -42,15 +42,15 @@ async function read({ kind, metadata }: Manifest): Promise<WithStatus> {
   return JSON.parse(stdout) as WithStatus;
 }
 
-describe.each(written)('$name: $object.kind $object.metadata.name', ({ path, object }) => {
-  test('applies without a warning, and comes back whole', async () => {
+describe.each(manifests)('$name: $object.kind $object.metadata.name', ({ path, object }) => {
+  test('applies without a warning and keeps every spec field', async () => {
     await server.kubectl(['delete', '--ignore-not-found', object.kind, object.metadata.name]);
     const applied = await server.kubectl(['apply', '-f', path]);
     expect(applied).toMatchObject({ code: 0, stderr: '' });
     expect((await read(object)).spec).toEqual(object.spec);
   });
 
-  test('applies by server-side apply without a warning, and a second time changes nothing', async () => {
+  test('server-side apply gives no warning and is idempotent', async () => {
     const args = ['apply', '--server-side', '--force-conflicts', '-f', path];
     expect(await server.kubectl(args)).toMatchObject({ code: 0, stderr: '' });
     const before = await read(object);
@@ -58,17 +58,17 @@ describe.each(written)('$name: $object.kind $object.metadata.name', ({ path, obj
     expect((await read(object)).metadata).toEqual(before.metadata);
   });
 
-  test('its status, where it has one, is written whole', async () => {
+  test('keeps every status field', async () => {
     const { status, body } = await server.writeStatus(object);
     expect(status).toBe(200);
-    const unwritten = object.kind.startsWith('Game') ? UNOBSERVED_STATUS : undefined;
-    expect((body as WithStatus).status).toEqual(object.status ?? unwritten);
+    const defaultStatus = object.kind.startsWith('Game') ? UNOBSERVED_STATUS : undefined;
+    expect((body as WithStatus).status).toEqual(object.status ?? defaultStatus);
   });
 });
 
-test('our manifests use every field of every kind', () => {
+test('the manifests cover every field of every kind', () => {
   const unused = KIND_DEFINITIONS.flatMap(({ kind, spec, status }) => {
-    const objects = written.filter(({ object }) => object.kind === kind).map(({ object }) => object);
+    const objects = manifests.filter(({ object }) => object.kind === kind).map(({ object }) => object);
     return [
       ...unusedFields(
         toStructural(spec),
@@ -87,15 +87,15 @@ test('our manifests use every field of every kind', () => {
   expect(unused).toEqual([]);
 });
 
-test('replicas is 1 where it was not said, and nothing else is filled in', async () => {
-  const { object } = written.find((one) => one.object.kind === 'GameDeployment') ?? { object: undefined };
+test('defaults replicas to 1, and no other spec field', async () => {
+  const { object } = manifests.find((one) => one.object.kind === 'GameDeployment') ?? { object: undefined };
   const { replicas: _, ...spec } = object?.spec ?? {};
   const created = await server.tryCreate({ ...(object as Manifest), metadata: { name: 'modest' }, spec });
   expect(created).toMatchObject({ status: 201 });
   expect((created.body as Manifest).spec).toEqual({ ...spec, replicas: 1 });
 });
 
-describe('what kubectl shows', () => {
+describe('kubectl', () => {
   const tables: [string, string[]][] = [
     ['gamedeployment', ['NAME', 'DESIRED', 'UPDATED', 'UPDATED_READY', 'READY', 'TOTAL', 'AGE']],
     [
@@ -106,12 +106,12 @@ describe('what kubectl shows', () => {
     ['hooktemplate', ['NAME', 'AGE']],
   ];
 
-  test.each(tables)('the columns of %s', async (kind, want) => {
+  test.each(tables)('prints the columns of %s', async (kind, want) => {
     const { stdout } = await server.kubectl(['get', kind]);
     expect(stdout.split('\n')[0]?.trim().split(/\s+/)).toEqual(want);
   });
 
-  test.each(['gamedeployment/lobby', 'gamestatefulset/world'])('kubectl scale on %s', async (name) => {
+  test.each(['gamedeployment/lobby', 'gamestatefulset/world'])('scales %s', async (name) => {
     expect(await server.kubectl(['scale', name, '--replicas=7'])).toMatchObject({ code: 0, stderr: '' });
     const { stdout } = await server.kubectl(['get', name, '-o', 'jsonpath={.spec.replicas}']);
     expect(stdout).toBe('7');

@@ -1,7 +1,7 @@
-/** The smallest valid object of each kind, and the means to change one thing in it. */
+/** Minimal valid objects of each kind, and a helper to modify them. */
 import { API_VERSION } from '../../../crds/api.ts';
 
-/** A manifest before anybody checked it. */
+/** An unvalidated manifest. */
 export interface Manifest {
   apiVersion: string;
   kind: string;
@@ -47,10 +47,10 @@ function metric() {
   };
 }
 
-/** Field paths as the API server writes them, such as `spec.metrics[0].name`, and what to put there. */
+/** New values by field path, in the API server's notation, such as `spec.metrics[0].name`. */
 export type Changes = Record<string, unknown>;
 
-/** A manifest with some fields set; `undefined` removes one. Parents that are missing are made, as objects. */
+/** Sets fields in place; `undefined` removes a field. Missing parents are created as objects. */
 export function change(manifest: Manifest, changes: Changes): Manifest {
   for (const [path, value] of Object.entries(changes)) setAt(manifest, path, value);
   return manifest;

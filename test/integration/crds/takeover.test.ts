@@ -1,6 +1,7 @@
 /**
- * Objects that an earlier operator's laxer CRD let in (decision 2): they stay readable, their status can be written,
- * and everything but the wrong field can be changed; the API server only warns of that one.
+ * Validation ratcheting for invalid objects that were stored under the more permissive CRD of a BCS operator. They stay
+ * readable, and their status and other fields stay writable. The API server only warns about an unchanged invalid
+ * field.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
@@ -20,7 +21,7 @@ const old = change(makeGameDeployment(), {
   'spec.updateStrategy': { partition: '50', maxUnavailable: 0, maxSurge: 0, canary: { steps: [{}] } },
 });
 
-/** The same kind with a schema that refuses nothing. */
+/** The GameDeployment CRD with a schema that accepts anything. */
 function laxDefinition(): string {
   const crd = toCustomResourceDefinition(gameDeploymentDefinition);
   for (const version of crd.spec.versions) {
@@ -29,14 +30,14 @@ function laxDefinition(): string {
   return stringify(crd);
 }
 
-test('what was stored before our rules goes on working, and only what is changed is judged', async () => {
+test('a stored invalid object stays writable, and only changed fields are validated', async () => {
   await server.kubectl(['apply', '-f', '-'], laxDefinition());
-  await eventually('the lax definition is in force', async () => {
+  await eventually('the lax CRD is in effect', async () => {
     const { code } = await server.kubectl(['apply', '-f', '-'], JSON.stringify(old));
     return code === 0;
   });
   await server.kubectl(['apply', '-f', GENERATED]);
-  await eventually('our definition is in force again', async () => {
+  await eventually('the generated CRD is in effect again', async () => {
     const { status } = await server.tryCreate(change(structuredClone(old), { 'metadata.name': 'another' }));
     return status === 422;
   });

@@ -1,4 +1,4 @@
-/** Which fields of a schema no manifest uses: computed from the schema, so that a new field asks for its example. */
+/** Finds schema fields that no manifest uses, so that adding a field without an example fails a test. */
 import type { StructuralSchema } from '../../../crds/structural.ts';
 
 /** Paths of fields that none of the values has, such as `spec.metrics[].count`. */

@@ -1,4 +1,4 @@
-/** What looks odd and is legal: it must be accepted, by the API server and by zod. */
+/** Valid edge cases that both the API server and zod must accept. */
 import {
   type Changes,
   type MakeManifest,
@@ -28,14 +28,14 @@ function metric(name: string, fields: Changes): Sense {
 }
 
 const workloads: Sense[] = [
-  { name: 'nothing to run', object: makeGameStatefulSet, set: { 'spec.replicas': 0 } },
+  { name: 'zero replicas', object: makeGameStatefulSet, set: { 'spec.replicas': 0 } },
   {
-    name: 'a gate that is only retried',
+    name: 'a lifecycle hook strategy with only retry',
     object: makeGameDeployment,
     set: { 'spec.preDeleteUpdateStrategy.retry': true },
   },
   {
-    name: 'a selector by expressions only',
+    name: 'a selector with only matchExpressions',
     object: makeGameDeployment,
     set: { 'spec.selector': { matchExpressions: [{ key: 'app', operator: 'Exists' }] } },
   },
@@ -45,12 +45,12 @@ const workloads: Sense[] = [
     set: { 'spec.template.metadata.labels.tier': 'gold' },
   },
   {
-    name: 'a template as generators print it',
+    name: 'a template with a null creationTimestamp, as generators emit it',
     object: makeGameDeployment,
     set: { 'spec.template.metadata.creationTimestamp': null },
   },
   {
-    name: 'a selector by every operator',
+    name: 'a selector with every operator',
     object: makeGameStatefulSet,
     set: {
       'spec.selector.matchExpressions': [
@@ -64,7 +64,7 @@ const workloads: Sense[] = [
     },
   },
   {
-    name: 'a selector by expressions about a template without labels',
+    name: 'matchExpressions that match a template without labels',
     object: makeGameDeployment,
     set: {
       'spec.template.metadata': undefined,
@@ -72,7 +72,7 @@ const workloads: Sense[] = [
     },
   },
   {
-    name: 'labels with all that a label may have',
+    name: 'labels of maximum length and with every allowed character class',
     object: makeGameDeployment,
     set: {
       'spec.template.metadata.labels': {
@@ -82,7 +82,7 @@ const workloads: Sense[] = [
     },
   },
   {
-    name: 'claim templates with labels of their own',
+    name: 'claim templates with labels',
     object: makeGameStatefulSet,
     set: {
       'spec.volumeClaimTemplates': ['saves', 'logs-2'].map((name) => ({
@@ -99,38 +99,38 @@ const strategies: Sense[] = [
   strategy('a partition above the replicas', { partition: 50 }),
   strategy('a partition of 100 %', { partition: '100%' }),
   strategy('a surge above 100 %', { maxUnavailable: 0, maxSurge: '200%' }),
-  strategy('nothing unavailable and nothing said about the surge', { maxUnavailable: 0 }),
-  strategy('no surge and nothing said about unavailable', { maxSurge: '0%' }),
+  strategy('maxUnavailable 0 with maxSurge unset', { maxUnavailable: 0 }),
+  strategy('maxSurge 0 with maxUnavailable unset', { maxSurge: '0%' }),
   strategy('both budgets given and one above zero', { maxUnavailable: '0%', maxSurge: 1 }),
   steps('no canary steps'),
-  steps('a pause of no time', { pause: { duration: 0 } }),
+  steps('a pause duration of 0', { pause: { duration: 0 } }),
   steps('all keys in one step', { partition: '50%', pause: {}, hook: { templateName: 'drained' }, onFailure: 'abort' }),
 ];
 
 const hooks: Sense[] = [
-  metric('a poll without end', { interval: '1s', consecutiveSuccessfulLimit: 3 }),
+  metric('an interval without a count', { interval: '1s', consecutiveSuccessfulLimit: 3 }),
   metric('a count of zero with limits', { count: 0, interval: '1s', failureLimit: 5 }),
   metric('a limit as large as the count', { count: 3, interval: '1s', failureLimit: 3 }),
   ...['1h30m', '500ms', '1.5s', '.5s', '0', '+2s', '10µs'].map((interval) =>
     metric(`an interval of ${interval}`, { interval }),
   ),
   metric('a Prometheus check without an address', { provider: { prometheus: { query: 'up' } } }),
-  metric('a web check that posts and looks at the status', {
+  metric('a web check with POST and expectedStatuses', {
     provider: { web: { url: 'http://game/drain', method: 'POST', body: '{"all":true}', expectedStatuses: [202] } },
   }),
   metric('a header from a Secret', {
     'provider.web.headers': [{ key: 'Authorization', valueFrom: { secretKeyRef: { name: 'token', key: 'token' } } }],
   }),
-  metric('a Job with fields that only its kind knows', {
+  metric('a Job with fields that the CRD does not declare', {
     provider: {
       job: { spec: { backoffLimit: 0, template: { spec: { containers: [{ name: 'm', image: 'm:1', tty: true }] } } } },
     },
   }),
-  metric('a check by command', { provider: { exec: { container: 'game', command: ['true'] } } }),
-  metric('a HEAD, an empty path', { 'provider.web.method': 'HEAD', 'provider.web.jsonPath': '' }),
+  metric('an exec check', { provider: { exec: { container: 'game', command: ['true'] } } }),
+  metric('a HEAD with an empty jsonPath', { 'provider.web.method': 'HEAD', 'provider.web.jsonPath': '' }),
   { name: 'a HookRun with an empty policy', object: makeHookRun, set: { 'spec.policy': '' } },
-  // Free text as ever: it becomes a run that is Error with the path of the field.
-  { name: 'a HookRun with a policy that nobody knows', object: makeHookRun, set: { 'spec.policy': 'Random' } },
+  // The field is a free-form string for compatibility. The HookRun ends in Error, with the field path in its message.
+  { name: 'a HookRun with an unknown policy', object: makeHookRun, set: { 'spec.policy': 'Random' } },
 ];
 
 export const SENSE: readonly Sense[] = [...workloads, ...strategies, ...hooks];

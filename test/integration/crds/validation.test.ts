@@ -1,4 +1,4 @@
-/** The tables of nonsense and sense, judged by a real API server. */
+/** Runs the valid and invalid manifests against a real API server. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type CustomResourceServer, startCustomResourceServer } from './custom-resource-server.ts';
 import { NONSENSE } from './invalid.ts';
@@ -20,32 +20,35 @@ beforeAll(async () => {
 });
 afterAll(() => server?.stop());
 
-interface Refusal {
+interface ErrorStatus {
   message: string;
   details?: { causes?: { field: string; message: string }[] };
 }
 
-/** Keys of maps stand in brackets where CEL speaks, and after a dot where OpenAPI does. */
-const plainPath = (field: string): string => field.replace(/\[([^\]]*[^\]\d][^\]]*)\]/g, '.$1');
+/** CEL errors put map keys in brackets, and OpenAPI errors put them after a dot. Converts to the latter. */
+const normalizePath = (field: string): string => field.replace(/\[([^\]]*[^\]\d][^\]]*)\]/g, '.$1');
 
-describe('nonsense is refused with the path of its field', () => {
+describe('rejects invalid manifests with the field path', () => {
   test.each(NONSENSE)('$name', async ({ object, set, wantPath, wantMessage = '' }) => {
     const { status, body } = await server.tryCreate(change(object(), set));
     expect(status).toBe(422);
-    const causes = (body as Refusal).details?.causes?.map((cause) => ({ ...cause, field: plainPath(cause.field) }));
+    const causes = (body as ErrorStatus).details?.causes?.map((cause) => ({
+      ...cause,
+      field: normalizePath(cause.field),
+    }));
     expect(causes).toContainEqual(
       expect.objectContaining({ field: wantPath, message: expect.stringContaining(wantMessage) }),
     );
   });
 });
 
-describe('what is odd and legal is accepted', () => {
+describe('accepts valid edge cases', () => {
   test.each(SENSE)('$name', async ({ object, set }) => {
     expect(await server.tryCreate(change(object(), set))).toMatchObject({ status: 201 });
   });
 });
 
-describe('a field nobody knows', () => {
+describe('unknown fields', () => {
   const paths: [kind: string, path: string, object: MakeManifest][] = [
     ['GameDeployment', 'spec.replica', makeGameDeployment],
     ['GameDeployment', 'spec.updateStrategy.maxUnavailabel', makeGameDeployment],
@@ -56,10 +59,10 @@ describe('a field nobody knows', () => {
     ['HookRun', 'spec.activeDeadline', makeHookRun],
   ];
 
-  test.each(paths)('%s: %s is named', async (_kind, path, object) => {
+  test.each(paths)('%s: reports %s', async (_kind, path, object) => {
     const { status, body } = await server.tryCreate(change(object(), { [path]: 'x' }));
     expect(status).toBe(400);
-    expect((body as Refusal).message).toContain(`unknown field "${path}"`);
+    expect((body as ErrorStatus).message).toContain(`unknown field "${path}"`);
   });
 });
 
@@ -73,10 +76,10 @@ describe('the selector cannot be changed', () => {
     expect(await apply(object)).toMatchObject({ code: 0, stderr: '' });
     change(object, { 'spec.template.metadata.labels.tier': 'gold' });
     expect(await apply(object)).toMatchObject({ code: 0, stderr: '' });
-    const refused = await apply(change(object, { 'spec.selector.matchLabels.tier': 'gold' }));
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain('spec.selector: Invalid value');
-    expect(refused.stderr).toContain('The selector cannot be changed');
+    const rejected = await apply(change(object, { 'spec.selector.matchLabels.tier': 'gold' }));
+    expect(rejected.code).toBe(1);
+    expect(rejected.stderr).toContain('spec.selector: Invalid value');
+    expect(rejected.stderr).toContain('The selector cannot be changed');
   });
 });
 
@@ -86,32 +89,32 @@ describe('edits of a GameStatefulSet', () => {
     spec: { resources: { requests: { storage } } },
   });
   const CLAIMS = 'spec.volumeClaimTemplates';
-  const DISKS = 'No claim template can be renamed or removed';
-  const NAME = 'The service name cannot be changed';
+  const CLAIMS_IMMUTABLE = 'No claim template can be renamed or removed';
+  const SERVICE_IMMUTABLE = 'The service name cannot be changed';
   const apply = (object: Manifest) => server.kubectl(['apply', '-f', '-'], JSON.stringify(object));
   const start = (name: string): Manifest =>
     change(makeGameStatefulSet(), { 'metadata.name': name, [CLAIMS]: [claim('saves'), claim('logs')] });
 
   test.each<[name: string, set: Changes, path: string, message: string]>([
-    ['a claim template is renamed', { [`${CLAIMS}[0].metadata.name`]: 'games' }, CLAIMS, DISKS],
-    ['a claim template is removed', { [CLAIMS]: [claim('saves')] }, CLAIMS, DISKS],
-    ['all claim templates are removed', { [CLAIMS]: undefined }, CLAIMS, DISKS],
-    ['the service is another one', { 'spec.serviceName': 'galaxy' }, 'spec.serviceName', NAME],
-    ['the service is none any more', { 'spec.serviceName': '' }, 'spec.serviceName', NAME],
-  ])('refused: %s', async (_name, set, path, message) => {
+    ['a claim template is renamed', { [`${CLAIMS}[0].metadata.name`]: 'games' }, CLAIMS, CLAIMS_IMMUTABLE],
+    ['a claim template is removed', { [CLAIMS]: [claim('saves')] }, CLAIMS, CLAIMS_IMMUTABLE],
+    ['all claim templates are removed', { [CLAIMS]: undefined }, CLAIMS, CLAIMS_IMMUTABLE],
+    ['serviceName is changed', { 'spec.serviceName': 'galaxy' }, 'spec.serviceName', SERVICE_IMMUTABLE],
+    ['serviceName is cleared', { 'spec.serviceName': '' }, 'spec.serviceName', SERVICE_IMMUTABLE],
+  ])('rejects: %s', async (_name, set, path, message) => {
     expect(await apply(start('fixed'))).toMatchObject({ code: 0, stderr: '' });
-    const refused = await apply(change(start('fixed'), set));
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain(`${path}: Invalid value`);
-    expect(refused.stderr).toContain(message);
+    const rejected = await apply(change(start('fixed'), set));
+    expect(rejected.code).toBe(1);
+    expect(rejected.stderr).toContain(`${path}: Invalid value`);
+    expect(rejected.stderr).toContain(message);
   });
 
   test.each<[name: string, set: Changes]>([
     ['a claim template is added', { [CLAIMS]: [claim('maps'), claim('saves'), claim('logs')] }],
-    ['claims to come are larger', { [`${CLAIMS}[0]`]: claim('saves', '2Gi') }],
-    ['pods are made all at once', { 'spec.podManagementPolicy': 'Parallel' }],
-    ['pods get a name in DNS where they had none', { 'spec.serviceName': 'world' }],
-  ])('taken: %s', async (name, set) => {
+    ['a claim template requests more storage', { [`${CLAIMS}[0]`]: claim('saves', '2Gi') }],
+    ['pod management becomes parallel', { 'spec.podManagementPolicy': 'Parallel' }],
+    ['an empty serviceName is set', { 'spec.serviceName': 'world' }],
+  ])('accepts: %s', async (name, set) => {
     const object = () => change(start(`edited-${name.split(' ').pop()}`), { 'spec.serviceName': '' });
     expect(await apply(object())).toMatchObject({ code: 0, stderr: '' });
     expect(await apply(change(object(), set))).toMatchObject({ code: 0, stderr: '' });

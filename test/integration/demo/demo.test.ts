@@ -1,4 +1,4 @@
-/** The demo as people run it: from nothing to the end by itself, and by the commands that it prints. */
+/** Runs the demo from start to finish, both unattended and resumed with the commands that it prints. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -11,8 +11,8 @@ import { IS_FULL } from '../../support/tier.ts';
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const DEMO_MS = 480_000;
 
-/** What somebody who works with another Temporal and another cluster has in the shell. */
-const SHELL = {
+/** The environment of a user whose shell points at another Temporal and another cluster. */
+const USER_ENV = {
   ...process.env,
   // The Kubernetes version that users get by default, not the one that the other tests choose.
   DEVSTACK_KUBERNETES: '',
@@ -25,7 +25,7 @@ const SHELL = {
   KUBECONFIG: '/does/not/exist',
 };
 
-/** One run of the demo and what it has said so far. */
+/** A demo process and its output so far. */
 class Demo {
   readonly #child: ChildProcess;
   #output = '';
@@ -33,7 +33,7 @@ class Demo {
 
   constructor(...args: string[]) {
     const entry = join('devstack', 'demo', 'main.ts');
-    const options = { cwd: ROOT, env: SHELL, stdio: ['ignore' as const, 'pipe' as const, 'pipe' as const] };
+    const options = { cwd: ROOT, env: USER_ENV, stdio: ['ignore' as const, 'pipe' as const, 'pipe' as const] };
     this.#child = spawn(process.execPath, ['--', entry, ...args], options);
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => {
@@ -52,11 +52,11 @@ class Demo {
     this.#child.kill('SIGINT');
   }
 
-  /** The first line with this text, once it is there. */
-  async says(text: string): Promise<string> {
+  /** Waits for the first line that contains `text`. */
+  async waitForLine(text: string): Promise<string> {
     const found = () => this.lines.find((line) => line.includes(text)) ?? { lastLines: this.lines.slice(-12) };
-    const until = (seen: unknown) => typeof seen === 'string';
-    return (await eventually(`the demo says "${text}"`, found, { timeoutMs: DEMO_MS, until })) as string;
+    const until = (value: unknown) => typeof value === 'string';
+    return (await eventually(`the demo prints "${text}"`, found, { timeoutMs: DEMO_MS, until })) as string;
   }
 }
 
@@ -74,16 +74,16 @@ function newPodsAt(demo: Demo, step: number): number {
   return Number(/new (\d+)/.exec(line)?.[1]);
 }
 
-/** Its rows, one for each step. */
-const summaryOf = ({ lines }: Demo): string[] =>
+/** Returns the rows of the summary table, one per step. */
+const getSummaryRows = ({ lines }: Demo): string[] =>
   lines.slice(lines.findIndex((line) => line.startsWith('STEP ')) + 1).slice(0, 6);
 
-const typed = (command: string) => promisify(execFile)('sh', ['-c', command], { cwd: ROOT, env: SHELL });
+const runInShell = (command: string) => promisify(execFile)('sh', ['-c', command], { cwd: ROOT, env: USER_ENV });
 
-test('--yes goes on by itself and ends with 0 when the rollout is completed', { timeout: DEMO_MS }, async () => {
+test('--yes completes the rollout unattended and exits with 0', { timeout: DEMO_MS }, async () => {
   const demo = new Demo('--yes');
   expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
-  expect(summaryOf(demo).map((line) => line.split(/ {3,}/).slice(0, 3).join(' | '))).toEqual([
+  expect(getSummaryRows(demo).map((line) => line.split(/ {3,}/).slice(0, 3).join(' | '))).toEqual([
     '0 | partition 16 | done',
     '1 | pause until resumed | resumed',
     '2 | partition 10 | done',
@@ -95,29 +95,29 @@ test('--yes goes on by itself and ends with 0 when the rollout is completed', { 
 });
 
 if (IS_FULL) {
-  test('the signal that it prints goes on, and the summary tells who sent it', { timeout: DEMO_MS }, async () => {
+  test('the printed signal command resumes, and the summary names the user', { timeout: DEMO_MS }, async () => {
     const demo = new Demo();
-    await typed(await demo.says(' workflow signal '));
+    await runInShell(await demo.waitForLine(' workflow signal '));
     expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
-    const resumed = summaryOf(demo)[1] ?? '';
+    const resumed = getSummaryRows(demo)[1] ?? '';
     expect(resumed).toMatch(/^1 +pause until resumed +resumed +/);
     expect(resumed.split(/ {3,}/)[3]).toBe(userInfo().username);
   });
 
-  test('what it prints at the pause goes on, and Ctrl-C leaves nothing behind', { timeout: DEMO_MS }, async () => {
+  test('the printed resume command works, and Ctrl-C cleans up', { timeout: DEMO_MS }, async () => {
     const demo = new Demo();
-    await demo.says('The canary waits for you');
-    const command = (await demo.says('npm run -s holdfast -- resume')).trim();
-    await typed(command);
-    await demo.says('step 3 of 5');
-    const manifest = /\S*hooktemplates.yaml/.exec(await demo.says('$ kubectl apply'))?.[0] ?? '';
+    await demo.waitForLine('The canary is paused');
+    const command = (await demo.waitForLine('npm run -s holdfast -- resume')).trim();
+    await runInShell(command);
+    await demo.waitForLine('step 3 of 5');
+    const manifest = /\S*hooktemplates.yaml/.exec(await demo.waitForLine('$ kubectl apply'))?.[0] ?? '';
     demo.interrupt();
     expect(await demo.exited).toBe(1);
     expect(existsSync(dirname(manifest))).toBe(false);
   });
 }
 
-test('--help says what it does', async () => {
+test('--help prints the options', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ['--', 'devstack/demo/main.ts', '--help'], {
     cwd: ROOT,
   });

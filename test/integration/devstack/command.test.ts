@@ -1,4 +1,4 @@
-/** npm run devstack as a person runs it: the environment it prints, how it stops and what it leaves behind. */
+/** Tests `npm run devstack` as a process: its environment file, shutdown and cleanup. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -60,15 +60,15 @@ async function waitUntilNoneLeft(text: string): Promise<void> {
     if (left.length === 0) return true;
     throw new Error(left.map(({ commandLine }) => commandLine).join('\n'));
   };
-  await waitFor(check, { what: 'the end of every server', timeoutMs: 60_000 });
+  await waitFor(check, { what: 'the exit of every server', timeoutMs: 60_000 });
 }
 
-function parentOf(pid: number): number {
+function getParentPid(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]);
 }
 
-test('a shell that sources the environment file reaches every server, and SIGTERM ends them all', async () => {
+test('the environment file gives access to every server, and SIGTERM stops them all', async () => {
   const started = performance.now();
   const { child, exit, env, envFile, output } = await startReady('--nodes', '2');
   const elapsedMs = performance.now() - started;
@@ -78,17 +78,21 @@ test('a shell that sources the environment file reaches every server, and SIGTER
     expect.arrayContaining(['KUBECONFIG', 'TEMPORAL_ADDRESS', 'TEMPORAL_UI', 'PROMETHEUS_URL']),
   );
   const script = `. ${envFile}; PATH=$DEVSTACK_BIN:$PATH; kubectl get nodes -o name; temporal operator cluster health`;
-  const ofAnother = { TEMPORAL_NAMESPACE: 'work', TEMPORAL_API_KEY: 'none', TEMPORAL_TLS_SERVER_NAME: 'work.example' };
-  const answer = await run('/bin/sh', ['-c', script], { ...process.env, ...ofAnother });
-  expect(answer.match(/node\/node-\d/g)).toEqual(['node/node-1', 'node/node-2']);
-  expect(answer).toContain('SERVING');
+  const otherTemporalEnv = {
+    TEMPORAL_NAMESPACE: 'work',
+    TEMPORAL_API_KEY: 'none',
+    TEMPORAL_TLS_SERVER_NAME: 'work.example',
+  };
+  const stdout = await run('/bin/sh', ['-c', script], { ...process.env, ...otherTemporalEnv });
+  expect(stdout.match(/node\/node-\d/g)).toEqual(['node/node-1', 'node/node-2']);
+  expect(stdout).toContain('SERVING');
   child.kill('SIGTERM');
   expect(await exit).toBe(0);
   await waitUntilNoneLeft(env.DEVSTACK_DIR ?? '');
   expect(existsSync(env.DEVSTACK_DIR ?? '')).toBe(false);
 });
 
-test('a killed devstack takes its servers with it', async () => {
+test('the servers exit when the devstack is killed', async () => {
   const { child, exit, env } = await startReady('--components', 'kube-apiserver,prometheus');
   const dir = env.DEVSTACK_DIR ?? '';
   expect(findProcesses(dir).length).toBe(3);
@@ -98,20 +102,20 @@ test('a killed devstack takes its servers with it', async () => {
   rmSync(dir, { recursive: true });
 });
 
-test('a server that ends by itself ends the command, which shows the last lines of its log', async () => {
+test('exits with the last log lines of a server that exits unexpectedly', async () => {
   const { exit, env, output } = await startReady('--components', 'prometheus');
   const [prometheus] = findProcesses(`storage.tsdb.path=${env.DEVSTACK_DIR}/`);
-  if (prometheus === undefined) throw new Error('prometheus does not run');
+  if (prometheus === undefined) throw new Error('prometheus is not running');
   process.kill(prometheus.pid);
   expect(await exit).toBe(1);
-  expect(output()).toMatch(/prometheus ended by itself; last lines:\n(.*\n)*.*SIGTERM/);
+  expect(output()).toMatch(/prometheus exited unexpectedly; last log lines:\n(.*\n)*.*SIGTERM/);
 });
 
-test('SIGTERM while servers start stops what has started and leaves nothing', async () => {
+test('SIGTERM during startup stops the started servers and cleans up', async () => {
   const { child, exit, output } = start();
   const check = async () => /etcd is ready/.test(output()) && findProcesses('holdfast-devstack-').length > 0;
   await waitFor(check, { what: 'the first server', timeoutMs: 120_000 });
-  const own = findProcesses('holdfast-devstack-').filter(({ pid }) => parentOf(pid) === child.pid);
+  const own = findProcesses('holdfast-devstack-').filter(({ pid }) => getParentPid(pid) === child.pid);
   const dir = own[0]?.commandLine.match(/\S*holdfast-devstack-\w+/)?.[0].replace(/^.*=/, '') ?? '';
   child.kill('SIGTERM');
   expect(await exit).toBe(1);
@@ -120,13 +124,13 @@ test('SIGTERM while servers start stops what has started and leaves nothing', as
   expect(existsSync(dir)).toBe(false);
 });
 
-test('an argument that makes no sense ends it with one sentence', async () => {
+test('exits with a one-line error on an invalid argument', async () => {
   const { exit, output } = start('--components', 'etcd,kubelet');
   expect(await exit).toBe(1);
-  expect(output()).toMatch(/^devstack: --components: no "kubelet"; there are etcd, .*\n$/);
+  expect(output()).toMatch(/^devstack: --components: unknown component "kubelet"; expected one of etcd, .*\n$/);
 });
 
-test('--help explains itself', async () => {
+test('--help prints the options', async () => {
   const { exit, output } = start('--help');
   expect(await exit).toBe(0);
   expect(output()).toContain('--env-file F');

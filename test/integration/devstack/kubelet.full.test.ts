@@ -1,4 +1,4 @@
-/** kwok with our stages behaves as a kubelet does, judged through a real apiserver. */
+/** Checks through a real API server that kwok, with devstack/stages, behaves like a kubelet. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
@@ -66,7 +66,7 @@ describe('a new pod', () => {
     expect(container(pod, 'c4').imageID).toBe(`docker.io/library/game@${digest}`);
   });
 
-  test('is first seen with its containers being created', async () => {
+  test('first reports ContainerCreating', async () => {
     await createReadyPod('first-seen');
     const history = readHistory(stack, 'first-seen');
     const admitted = history.find((pod) => pod.status.containerStatuses !== undefined);
@@ -74,19 +74,19 @@ describe('a new pod', () => {
     expect(admitted && waitingReason(admitted, 'c0')).toBe('ContainerCreating');
   });
 
-  test('takes as long to start and to be ready as its annotations say', async () => {
+  test('honors the start and ready delay annotations', async () => {
     const annotations = { 'holdfast.dev/kwok-start-delay': '1100', 'holdfast.dev/kwok-ready-delay': '1.1s' };
     const pod = await createReadyPod('slow', { annotations });
     const started = container(pod, 'c0').state.running?.startedAt;
     const history = readHistory(stack, 'slow').map((version) => version.status.containerStatuses?.[0]);
-    expect(seconds(pod.status.startTime, started)).toBeGreaterThanOrEqual(1);
-    expect(seconds(started, condition(pod, 'Ready')?.lastTransitionTime)).toBeGreaterThanOrEqual(1);
+    expect(secondsBetween(pod.status.startTime, started)).toBeGreaterThanOrEqual(1);
+    expect(secondsBetween(started, condition(pod, 'Ready')?.lastTransitionTime)).toBeGreaterThanOrEqual(1);
     expect(history.some((status) => status?.state.running && status.started && !status.ready)).toBe(true);
   });
 });
 
 describe('readiness gates', () => {
-  test('hold Ready back until every gate is True, and nobody but their owner sets them', async () => {
+  test('keep Ready False until all are True, and are never set by kwok', async () => {
     await createPod(stack, 'gated', { gates: ['example.com/a', 'example.com/b'] });
     const waiting = await waitForPod(
       stack,
@@ -102,7 +102,7 @@ describe('readiness gates', () => {
     expect(readHistory(stack, 'gated').filter(isReady).every(hasBothGates)).toBe(true);
   });
 
-  test('turn Ready with them, with the time of the turn, and leave the containers alone', async () => {
+  test('toggle Ready and its transition time without affecting the containers', async () => {
     await createPod(stack, 'turning', { gates: ['example.com/a'] });
     await setGate(stack, 'turning', 'example.com/a', 'True');
     const before = await waitForPod(stack, 'turning', 'readiness', isReady);
@@ -112,8 +112,8 @@ describe('readiness gates', () => {
     await setGate(stack, 'turning', 'example.com/a', 'True');
     const after = await waitForPod(stack, 'turning', 'readiness again', isReady);
     const since = (pod: Pod) => condition(pod, 'Ready')?.lastTransitionTime;
-    expect(seconds(since(before), since(closed))).toBeGreaterThanOrEqual(0);
-    expect(seconds(since(closed), since(after))).toBeGreaterThanOrEqual(0);
+    expect(secondsBetween(since(before), since(closed))).toBeGreaterThanOrEqual(0);
+    expect(secondsBetween(since(closed), since(after))).toBeGreaterThanOrEqual(0);
     expect(condition(after, 'ContainersReady')?.lastTransitionTime).toBe(
       condition(before, 'ContainersReady')?.lastTransitionTime,
     );
@@ -142,18 +142,18 @@ describe('an image change', () => {
     );
   });
 
-  test('takes as long as the annotation of the pod says', async () => {
+  test('honors the restart delay annotation', async () => {
     await createReadyPod('slow-restart', { annotations: { 'holdfast.dev/kwok-restart-delay': '1500ms' } });
     await setImage(stack, 'slow-restart', 'c0', 'game:2');
     const isDone = (pod: Pod) => isReady(pod) && container(pod, 'c0').image === 'docker.io/library/game:2';
     const after = await waitForPod(stack, 'slow-restart', 'restart', isDone);
-    // The moment without service is short: whoever asks now and then may miss it.
+    // Read the audit log, because polling could miss the short unready period.
     const stopped = readHistory(stack, 'slow-restart').find((pod) => pod.metadata.generation > 1 && !isReady(pod));
     const since = stopped && condition(stopped, 'Ready')?.lastTransitionTime;
-    expect(seconds(since, container(after, 'c0').state.running?.startedAt)).toBeGreaterThanOrEqual(1);
+    expect(secondsBetween(since, container(after, 'c0').state.running?.startedAt)).toBeGreaterThanOrEqual(1);
   });
 
-  test('two containers at once each restart once', async () => {
+  test('to two containers restarts each once', async () => {
     await createReadyPod('both', { images: ['game:1', 'side:1'] });
     await patchPod(stack, 'both', {
       spec: {
@@ -163,13 +163,14 @@ describe('an image change', () => {
         ],
       },
     });
-    const runs = (pod: Pod) => pod.status.containerStatuses?.map(({ image }) => image).join(' ');
-    const isDone = (pod: Pod) => isReady(pod) && runs(pod) === 'docker.io/library/game:2 docker.io/library/side:2';
+    const runningImages = (pod: Pod) => pod.status.containerStatuses?.map(({ image }) => image).join(' ');
+    const isDone = (pod: Pod) =>
+      isReady(pod) && runningImages(pod) === 'docker.io/library/game:2 docker.io/library/side:2';
     const after = await waitForPod(stack, 'both', 'restart', isDone);
     expect(after.status.containerStatuses?.map((status) => status.restartCount)).toEqual([1, 1]);
   });
 
-  test('raises observedGeneration even where no container is concerned', async () => {
+  test('advances observedGeneration even if no container changes', async () => {
     const before = await createReadyPod('observed');
     const tolerations = [{ key: 'example.com/any', operator: 'Exists' }];
     await patchPod(stack, 'observed', { spec: { tolerations } });
@@ -188,7 +189,7 @@ describe('an image that cannot be pulled', () => {
     const name = `unpullable-${image.split(':')[1]}`;
     await createPod(stack, name, { images: [image, 'side:1'] });
     const isBackingOff = (pod: Pod) => waitingReason(pod, 'c0') === 'ImagePullBackOff' && container(pod, 'c1').ready;
-    const waiting = await waitForPod(stack, name, 'back-off beside a container that runs', isBackingOff);
+    const waiting = await waitForPod(stack, name, 'back-off while the other container runs', isBackingOff);
     const reasons = readHistory(stack, name).map((pod) => pod.status.containerStatuses && waitingReason(pod, 'c0'));
     expect(reasons).toContain('ErrImagePull');
     expect(waiting.status.phase).toBe('Pending');
@@ -212,13 +213,13 @@ describe('an image that cannot be pulled', () => {
     expect(condition(broken, 'ContainersReady')?.status).toBe('False');
     expect(container(broken, 'c1')).toEqual(container(before, 'c1'));
     await setImage(stack, 'broken', 'c0', 'game:1');
-    const healed = await waitForPod(stack, 'broken', 'readiness', isReady);
-    expect(container(healed, 'c0').restartCount).toBe(1);
+    const recovered = await waitForPod(stack, 'broken', 'readiness', isReady);
+    expect(container(recovered, 'c0').restartCount).toBe(1);
   });
 });
 
-describe('an end', () => {
-  test('a deleted pod is first not ready and then gone', async () => {
+describe('pod termination', () => {
+  test('a deleted pod becomes unready before it is removed', async () => {
     await createReadyPod('deleted');
     await deletePod(stack, 'deleted', 30);
     await waitUntilGone(stack, 'deleted');
@@ -226,21 +227,21 @@ describe('an end', () => {
     expect(last.some((pod) => !isReady(pod) && pod.status.phase === 'Succeeded')).toBe(true);
   });
 
-  test('a pod deleted without grace is gone at once', async () => {
+  test('a pod deleted with a grace period of 0 is removed immediately', async () => {
     await createReadyPod('removed');
     await deletePod(stack, 'removed', 0);
     expect(await readPod(stack, 'removed')).toBeUndefined();
   });
 
-  test('a finalizer keeps a pod whose containers have ended', async () => {
+  test('a finalizer keeps a pod whose containers have terminated', async () => {
     await createReadyPod('kept', { finalizers: ['example.com/keep'] });
     await deletePod(stack, 'kept', 1);
-    await waitForPod(stack, 'kept', 'end of its containers', (pod) => pod.status.phase === 'Succeeded');
+    await waitForPod(stack, 'kept', 'container termination', (pod) => pod.status.phase === 'Succeeded');
     await patchPod(stack, 'kept', { metadata: { finalizers: null } });
     await waitUntilGone(stack, 'kept');
   });
 
-  test('a pod marked to fail is evicted by its node', async () => {
+  test('a pod with the kwok-fail annotation is evicted', async () => {
     await createReadyPod('evicted');
     await patchPod(stack, 'evicted', { metadata: { annotations: { 'holdfast.dev/kwok-fail': 'true' } } });
     const failed = await waitForPod(stack, 'evicted', 'failure', (pod) => pod.status.phase === 'Failed');
@@ -251,7 +252,7 @@ describe('an end', () => {
 });
 
 describe('a node', () => {
-  test('without its kubelet changes no pod, and catches up when it is back', async () => {
+  test('updates no pods while its kubelet is stopped, and catches up afterwards', async () => {
     await createReadyPod('stranded', { nodeName: 'node-2' });
     await stopNode(stack.api, 'node-2');
     await waitForPod(stack, 'stranded', 'end of readiness', (pod) => !isReady(pod));
@@ -264,7 +265,7 @@ describe('a node', () => {
     await waitForPod(stack, 'stranded', 'restart', isDone);
   });
 
-  test('is not ready while its annotation says so', async () => {
+  test('is not ready while its kwok-node-ready annotation is false', async () => {
     const annotate = (value: string | null) =>
       stack.api('PATCH', '/api/v1/nodes/node-2', {
         metadata: { annotations: { 'holdfast.dev/kwok-node-ready': value } },
@@ -290,6 +291,6 @@ function hasBothGates(pod: Pod): boolean {
   return ['example.com/a', 'example.com/b'].every((gate) => condition(pod, gate)?.status === 'True');
 }
 
-function seconds(from: string | undefined, to: string | undefined): number {
+function secondsBetween(from: string | undefined, to: string | undefined): number {
   return (Date.parse(to ?? '') - Date.parse(from ?? '')) / 1000;
 }

@@ -1,4 +1,4 @@
-/** Pods as these tests write and watch them, beside the code under test: bare requests and the audit log. */
+/** Pod helpers that use raw API requests and the audit log, to stay independent of the code under test. */
 import { readFileSync } from 'node:fs';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { waitFor } from '../../../devstack/wait.ts';
@@ -100,12 +100,17 @@ export async function readPod(stack: Devstack, name: string): Promise<Pod | unde
   return body as Pod;
 }
 
-/** Waits until the pod looks as wanted; the error says how it looked last. */
-export function waitForPod(stack: Devstack, name: string, what: string, isWanted: (pod: Pod) => boolean): Promise<Pod> {
+/** Waits until the pod satisfies `predicate`. The timeout error includes its last status. */
+export function waitForPod(
+  stack: Devstack,
+  name: string,
+  what: string,
+  predicate: (pod: Pod) => boolean,
+): Promise<Pod> {
   const check = async () => {
     const pod = await readPod(stack, name);
     if (pod === undefined) throw new Error('no such pod');
-    if (!isWanted(pod)) throw new Error(JSON.stringify(pod.status));
+    if (!predicate(pod)) throw new Error(JSON.stringify(pod.status));
     return pod;
   };
   return waitFor(check, { what: `${what} of pod ${name}`, timeoutMs: 30_000 });
@@ -117,7 +122,7 @@ export function waitUntilGone(stack: Devstack, name: string): Promise<boolean> {
     if (pod === undefined) return true;
     throw new Error(JSON.stringify(pod.status));
   };
-  return waitFor(check, { what: `end of pod ${name}`, timeoutMs: 30_000 });
+  return waitFor(check, { what: `removal of pod ${name}`, timeoutMs: 30_000 });
 }
 
 export function condition(pod: Pod, type: string): Condition | undefined {
@@ -144,12 +149,12 @@ export interface AuditEvent {
 }
 
 export function readAudit(stack: Devstack): AuditEvent[] {
-  // What stands behind the last line feed is being written.
+  // Text after the last newline is a partially written event.
   const lines = readFileSync(stack.auditLogPath, 'utf8').split('\n').slice(0, -1);
   return lines.map((line) => JSON.parse(line) as AuditEvent);
 }
 
-/** Every version of a pod that a write brought about, in the apiserver's order. */
+/** Returns every written version of the pod, in resourceVersion order. */
 export function readHistory(stack: Devstack, name: string): Pod[] {
   const pods = readAudit(stack)
     .filter(({ objectRef, responseStatus }) => objectRef.name === name && (responseStatus?.code ?? 500) < 300)

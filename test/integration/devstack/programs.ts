@@ -1,10 +1,10 @@
-/** Programs run by these tests, and a look at which processes are there. */
+/** Helpers to run programs and inspect processes. */
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { waitFor } from '../../../devstack/wait.ts';
 
-/** What the program printed. @throws Error with its messages when it fails. */
+/** Returns the program's standard output. @throws Error with its error output if it fails. */
 export async function run(command: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<string> {
   const { stdout } = await promisify(execFile)(command, args, { timeout: 60_000, env: env ?? process.env });
   return stdout;
@@ -15,7 +15,7 @@ export interface RunningProcess {
   commandLine: string;
 }
 
-/** The processes whose command line holds `text`: a stack's servers name its directory. */
+/** Finds processes whose command line contains `text`. Pass a stack's directory to find its servers. */
 export function findProcesses(text: string): RunningProcess[] {
   const pids = readdirSync('/proc').filter((entry) => /^\d+$/.test(entry));
   const all = pids.map((pid) => ({ pid: Number(pid), commandLine: readCommandLine(pid) }));
@@ -30,7 +30,10 @@ function readCommandLine(pid: string): string {
   }
 }
 
-/** Resolves once the kernel reports a frozen process as stopped: each of its threads stops when it gets to it, and until then one may answer. */
+/**
+ * Waits until every thread of a frozen process has stopped. Threads stop asynchronously, and one that is still running
+ * can serve a request.
+ */
 export function untilStopped(pid: number | undefined): Promise<boolean> {
   const threads = `/proc/${pid}/task`;
   const isStopped = (thread: string) => readFileSync(`${threads}/${thread}/stat`, 'utf8').includes(') T ');

@@ -1,4 +1,4 @@
-/** The npm scripts hand every flag on: node itself would take `--env-file` even after the name of a script. */
+/** The npm scripts must forward every flag. Without `--`, node consumes `--env-file` even after the script name. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';

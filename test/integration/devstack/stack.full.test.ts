@@ -1,4 +1,4 @@
-/** The life of a stack: servers that are killed, frozen and restarted keep their address and data. */
+/** Stack lifecycle: servers keep their address and data when they are killed, frozen or restarted. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => stack?.stop());
 
 describe('the apiserver', () => {
-  test('killed and started again has its address and data, and the kubelet goes on', async () => {
+  test('keeps its address and data across a kill, and kwok reconnects', async () => {
     await createPod(stack, 'survivor');
     await waitForPod(stack, 'survivor', 'readiness', isReady);
     const before = stack.process('kube-apiserver').pid;
@@ -29,19 +29,19 @@ describe('the apiserver', () => {
     await waitForPod(stack, 'survivor', 'restart', isDone);
   });
 
-  test('frozen says nothing, and answers when it is woken', async () => {
+  test('does not respond while frozen, and responds once resumed', async () => {
     const server = stack.process('kube-apiserver');
     server.freeze();
     await untilStopped(server.pid);
-    const answer = stack.api('GET', '/readyz');
+    const response = stack.api('GET', '/readyz');
     const other = fetch(`http://127.0.0.1:${stack.ports.etcd}/health`);
-    const first = await Promise.race([answer.then(() => 'frozen'), other.then(() => 'awake')]);
+    const first = await Promise.race([response.then(() => 'frozen'), other.then(() => 'awake')]);
     server.resume();
     expect(first).toBe('awake');
-    expect((await answer).status).toBe(200);
+    expect((await response).status).toBe(200);
   });
 
-  test('writes an audit log that holds writes of the named objects with their answers, and nothing else', async () => {
+  test('audits only writes to the configured resources, with their responses', async () => {
     await createPod(stack, 'audited');
     await waitForPod(stack, 'audited', 'readiness', isReady);
     await stack.api('POST', '/api/v1/namespaces/default/configmaps', { metadata: { name: 'unaudited' } });
@@ -56,7 +56,7 @@ describe('the apiserver', () => {
 });
 
 describe('temporal', () => {
-  test('keeps a workflow for 30 days and through a kill', async () => {
+  test('retains workflows for 30 days and across a kill', async () => {
     const temporal = (...args: string[]) =>
       run(stack.binaries.temporal, [...args, `--address=${stack.env.TEMPORAL_ADDRESS}`]);
     await temporal('workflow', 'start', '--type=any', '--task-queue=nobody', '--workflow-id=kept');
@@ -65,44 +65,44 @@ describe('temporal', () => {
     expect(await temporal('operator', 'namespace', 'describe', '--namespace=default')).toContain('720h');
   });
 
-  test('shows its UI', async () => {
+  test('serves its UI', async () => {
     const { statusCode, body } = await request(stack.env.TEMPORAL_UI ?? '');
     await body.dump();
     expect(statusCode).toBe(200);
   });
 });
 
-test('prometheus scrapes what is written into its targets file', async () => {
+test('prometheus scrapes the targets in its targets file', async () => {
   writeFileSync(stack.targetsPath, JSON.stringify([{ targets: [`127.0.0.1:${stack.ports.etcd}`] }]));
   const check = async () => {
     const { body } = await request(`${stack.env.PROMETHEUS_URL}/api/v1/query?query=etcd_server_has_leader`);
-    const answer = (await body.json()) as { data: { result: unknown[] } };
-    return answer.data.result.length > 0;
+    const response = (await body.json()) as { data: { result: unknown[] } };
+    return response.data.result.length > 0;
   };
   await waitFor(check, { what: 'a sample from the new target', timeoutMs: 60_000 });
 });
 
-test('no server ended that was not asked to', () => {
+test('no server exited unexpectedly', () => {
   expect(crashed).toEqual([]);
 });
 
-test('two stacks at once do not meet', async () => {
+test('two concurrent stacks are isolated', async () => {
   const other = await startDevstack({ components: ['kube-apiserver'] });
   try {
     const { body } = await other.api('GET', '/api/v1/namespaces/default/pods');
     expect((body as { items: unknown[] }).items).toEqual([]);
     expect(other.env).not.toHaveProperty('TEMPORAL_ADDRESS');
-    expect(() => other.process('temporal')).toThrow('runs no temporal');
+    expect(() => other.process('temporal')).toThrow('does not run temporal');
   } finally {
     await other.stop();
   }
 });
 
-test('a server that does not come up is reported with the last lines of its log', async () => {
+test('reports the last log lines of a server that fails to start', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'holdfast-broken-'));
-  writeFileSync(join(dir, 'etcd'), 'a file where etcd wants its directory');
+  writeFileSync(join(dir, 'etcd'), 'a file in place of the etcd data directory');
   try {
-    await expect(startDevstack({ components: ['etcd'], dir })).rejects.toThrow(/etcd ended before.*not a directory/s);
+    await expect(startDevstack({ components: ['etcd'], dir })).rejects.toThrow(/etcd exited before.*not a directory/s);
   } finally {
     rmSync(dir, { recursive: true });
   }

@@ -1,4 +1,4 @@
-/** The rollout that shows that an installation works. */
+/** A smoke test for an installation. */
 import { expect } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Commands } from '../../support/commands.ts';

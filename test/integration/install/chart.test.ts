@@ -91,7 +91,7 @@ describe('rendering', () => {
     }
   });
 
-  test('text from values stays text', async () => {
+  test('escapes strings from values', async () => {
     const text = 'a: "b" #{{ c }}\n- d';
     const values = { extraArgs: [text], podAnnotations: { text }, temporal: { namespace: text } };
     const { metadata, spec } = (await renderChart(cluster, values))['Deployment/holdfast'].spec.template;
@@ -117,7 +117,7 @@ describe('a release', () => {
   const upgrade = (chart: string, values: object, ...flags: string[]) =>
     cluster.helm(['upgrade', '--install', 'holdfast', chart, NAMESPACE, ...flags], { image: IMAGE, ...values });
 
-  test('takes over from holdfast install, and its notes say what production needs', async () => {
+  test('takes over from holdfast install, and its notes list the production requirements', async () => {
     await cluster.holdfast('install', '--no-temporal');
     await cluster.apply(gameDeployment('arena', 'game:1'));
     const notes = await upgrade(CHART, { networkPolicy: { enabled: true } }, '--take-ownership', '--server-side=false');
@@ -129,7 +129,7 @@ describe('a release', () => {
     const next = join(stack.dir, 'next-chart');
     cpSync(CHART, next, { recursive: true });
     const crds = join(next, 'generated/crds.yaml');
-    writeFileSync(crds, readFileSync(crds, 'utf8').replaceAll('How many pods', 'NEXT VERSION'));
+    writeFileSync(crds, readFileSync(crds, 'utf8').replaceAll('Desired number of pods', 'NEXT VERSION'));
     await upgrade(next, { temporal: { address: 'temporal:7233', tls: { ca: { secretName: 'ca' } } } });
     expect(JSON.stringify(await cluster.get('crd/gamedeployments.tkex.tencent.com'))).toContain('NEXT VERSION');
   });

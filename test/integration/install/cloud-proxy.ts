@@ -1,4 +1,7 @@
-/** A gRPC proxy that acts like Temporal Cloud: it requires a client certificate and an API key, and refuses the Operator Service. */
+/**
+ * A gRPC proxy that imitates Temporal Cloud. It requires a client certificate and an API key, and rejects calls to the
+ * Operator Service.
+ */
 import { once } from 'node:events';
 import {
   type ClientHttp2Session,
@@ -18,16 +21,16 @@ export async function startCloudProxy(temporalAddress: string) {
   const authority = makeCertificate({ name: 'authority' });
   const { cert, key } = makeCertificate({ name: 'server', issuer: authority });
   const apiKey = 'test-api-key';
-  const refused: string[] = [];
+  const rejectedPaths: string[] = [];
   const upstream = connect(`http://${temporalAddress}`).on('error', () => {});
   const server = createSecureServer({ cert, key, ca: authority.cert, requestCert: true });
   server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {});
     const path = headers[':path'] ?? '';
-    if (headers.authorization !== `Bearer ${apiKey}`) return refuse(stream, UNAUTHENTICATED);
+    if (headers.authorization !== `Bearer ${apiKey}`) return reject(stream, UNAUTHENTICATED);
     if (!path.includes('.OperatorService/')) return forward(stream, headers, upstream);
-    refused.push(path);
-    refuse(stream, PERMISSION_DENIED);
+    rejectedPaths.push(path);
+    reject(stream, PERMISSION_DENIED);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
@@ -35,7 +38,7 @@ export async function startCloudProxy(temporalAddress: string) {
     ca: authority.cert,
     client: makeCertificate({ name: 'client', issuer: authority }),
     apiKey,
-    refused,
+    rejectedPaths,
     close() {
       server.close();
       upstream.destroy();
@@ -43,7 +46,7 @@ export async function startCloudProxy(temporalAddress: string) {
   };
 }
 
-function refuse(stream: ServerHttp2Stream, code: number) {
+function reject(stream: ServerHttp2Stream, code: number) {
   const headers = { 'content-type': 'application/grpc', 'grpc-status': code, 'grpc-message': 'Request unauthorized.' };
   stream.resume().respond(headers, { endStream: true });
 }

@@ -1,6 +1,6 @@
 /**
- * docker-compose.yml as the Compose specification has it, as far as ours goes: a key that is missing here is either wrong or new,
- * and `docker compose config` would refuse the first.
+ * The subset of the Compose specification that docker-compose.yml uses. A key that this schema rejects is either
+ * invalid, and would also fail `docker compose config`, or needs to be added here.
  */
 import { z } from 'zod';
 
@@ -32,7 +32,7 @@ const service = z.strictObject({
   volumes: z.array(z.string().regex(/^[^:]+:\/[^:]+(:ro|:rw)?$/)).optional(),
 });
 
-/** Parts that begin with `x-` are the author's own. */
+/** Top-level keys that start with `x-` are Compose extensions and are not validated. */
 export const composeFile = z
   .object({
     name: z.string().regex(/^[a-z0-9][a-z0-9_-]*$/),
@@ -43,6 +43,6 @@ export const composeFile = z
   .refine(
     (file) => Object.keys(file).every((key) => ['name', 'services', 'volumes'].includes(key) || key.startsWith('x-')),
     {
-      error: 'a part that Compose does not know',
+      error: 'unknown top-level key',
     },
   );

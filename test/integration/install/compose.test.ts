@@ -1,4 +1,4 @@
-/** docker-compose.yml for people who have Docker: what can be proven of it without an engine. */
+/** Checks docker-compose.yml as far as possible without a Docker engine. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -27,11 +27,11 @@ const compose = parse(read('docker-compose.yml'), { merge: true }) as {
 };
 const services = Object.entries(compose.services);
 
-// biome-ignore lint/suspicious/noExplicitAny: a file to be spoilt has no type
+// biome-ignore lint/suspicious/noExplicitAny: the tests deliberately make the file invalid
 type Loose = Record<string, any>;
 
-/** Where there is no docker the file stands for itself, and that is said; what docker complains of fails the test. */
-async function whyNotAsked(error: unknown): Promise<string[]> {
+/** Rethrows `error` if docker compose is installed. Otherwise warns and returns the service names from the file. */
+async function fallBackWithoutDocker(error: unknown): Promise<string[]> {
   const hasCompose = await run('docker', ['compose', 'version']).then(
     () => true,
     () => false,
@@ -43,67 +43,67 @@ async function whyNotAsked(error: unknown): Promise<string[]> {
 const guide = read('docs/installing.md');
 
 describe('docker-compose.yml', () => {
-  test.each(services)('%s: its image has a version, and the guide says which', (_, { image }) => {
+  test.each(services)('%s: the image is pinned to the version in the guide', (_, { image }) => {
     expect(image).toMatch(/^[a-z/-]+:v?\d+(\.\d+)+$/);
     expect(guide).toContain(`\`${image}\``);
   });
 
   const published = services.flatMap(([name, { ports = [] }]) => ports.map((port) => [name, port] as const));
-  test.each(published)('%s: port %s is for this machine only, and the guide says so', (_, port) => {
-    const [address, outside] = port.split(':');
+  test.each(published)('%s: port %s is bound to loopback and documented', (_, port) => {
+    const [address, hostPort] = port.split(':');
     expect(address).toBe('127.0.0.1');
-    expect(guide).toContain(`\`127.0.0.1:${outside}\``);
+    expect(guide).toContain(`\`127.0.0.1:${hostPort}\``);
   });
 
-  test('publishes what a controller and a person need', () => {
+  test('publishes only Temporal, its UI and Prometheus', () => {
     expect(published.map(([name]) => name)).toEqual(['temporal', 'temporal-ui', 'prometheus']);
   });
 
   const mounted = services.flatMap(([name, { volumes = [] }]) => volumes.map((volume) => [name, volume] as const));
-  test.each(mounted)('%s: what it mounts as %s is there', (_, volume) => {
+  test.each(mounted)('%s: the source of mount %s exists', (_, volume) => {
     const [source = ''] = volume.split(':');
-    expect(source.startsWith('../../') ? existsSync(join(ROOT, source)) : source in compose.volumes).toBe(true);
+    expect(source.startsWith('./') ? existsSync(join(ROOT, source)) : source in compose.volumes).toBe(true);
   });
 
-  test.each(services)('%s: starts after services that there are', (_, { depends_on = {} }) => {
+  test.each(services)('%s: depends only on defined services', (_, { depends_on = {} }) => {
     for (const name of Object.keys(depends_on)) expect(Object.keys(compose.services)).toContain(name);
   });
 
-  test('has only what the Compose specification knows, in the form that it wants', () => {
+  test('conforms to the Compose specification', () => {
     expect(composeFile.parse(compose)).toBeDefined();
   });
 
   const broken: [string, (file: Loose) => void][] = [
-    ['a key that there is not', ({ services: { temporal } }) => Object.assign(temporal, { port: ['7233:7233'] })],
+    ['an unknown service key', ({ services: { temporal } }) => Object.assign(temporal, { port: ['7233:7233'] })],
     [
-      'a condition that there is not',
+      'an unknown dependency condition',
       ({ services: { temporal } }) => {
         temporal.depends_on['temporal-schema'].condition = 'service_ready';
       },
     ],
     [
-      'a time without a unit',
+      'a duration without a unit',
       ({ services: { temporal } }) => {
         temporal.healthcheck.interval = '5';
       },
     ],
     [
-      'a port that is none',
+      'an invalid port',
       ({ services: { temporal } }) => {
         temporal.ports = ['127.0.0.1:7233:temporal'];
       },
     ],
-    ['a part that there is not', (file) => Object.assign(file, { volume: {} })],
+    ['an unknown top-level key', (file) => Object.assign(file, { volume: {} })],
   ];
-  test.each(broken)('%s would be found', (_, spoil) => {
+  test.each(broken)('the schema rejects %s', (_, corrupt) => {
     const copy = structuredClone(compose) as unknown as Loose;
-    spoil(copy);
+    corrupt(copy);
     expect(() => composeFile.parse(copy)).toThrow();
   });
 
-  test('is read by docker compose as here, or it is said that the machine has none', async () => {
-    const ask = run('docker', ['compose', 'config', '--services'], { cwd: ROOT });
-    const names = await ask.then(({ stdout }) => stdout.trim().split('\n'), whyNotAsked);
+  test('docker compose, if installed, lists the same services', async () => {
+    const config = run('docker', ['compose', 'config', '--services'], { cwd: ROOT });
+    const names = await config.then(({ stdout }) => stdout.trim().split('\n'), fallBackWithoutDocker);
     expect([...names].sort()).toEqual(Object.keys(compose.services).sort());
   });
 });
@@ -121,7 +121,7 @@ describe('the job that prepares the namespace, on a real Temporal server', () =>
     return run('sh', [join(ROOT, 'deploy/compose/namespace.sh')], { env });
   };
 
-  test('registers every search attribute of Holdfast, and may run twice', async () => {
+  test('registers every search attribute and is idempotent', async () => {
     await prepare();
     await prepare();
     const list = ['operator', 'search-attribute', 'list', '--namespace', 'composed', '--output', 'json'];

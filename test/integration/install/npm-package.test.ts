@@ -100,10 +100,10 @@ describe.each(
     expect(await modulesOf('--version')).not.toMatch(/@temporalio|@kubernetes|undici/);
   });
 
-  test('an old Node gets one line', async () => {
+  test('prints a one-line error on an unsupported Node version', async () => {
     const oldNode = preload(`Object.defineProperty(process.versions, 'node', { value: '22.18.0' });`);
     await expect(run(process.execPath, [oldNode, holdfast, '--version'])).rejects.toThrow(
-      /ended with 1:\nholdfast needs Node 22.19 or newer, this is 22.18.0.$/,
+      /exited with 1:\nholdfast needs Node 22.19 or newer, this is 22.18.0.$/,
     );
   });
 });

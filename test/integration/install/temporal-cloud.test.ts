@@ -1,4 +1,4 @@
-/** The controller, configured by the chart, behind a proxy that needs TLS and an API key and refuses the Operator Service. */
+/** Runs the controller, configured by the chart, against a proxy that imitates Temporal Cloud. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -65,9 +65,9 @@ test('once an administrator has added them, install succeeds and the controller 
   await cluster.holdfast('install');
   const throughProxy = commandsFor({ ...installation.stack.env, ...env });
   expect(await eventually('install succeeds', () => throughProxy.holdfast('install'))).toContain('registered already');
-  proxy.refused.length = 0;
+  proxy.rejectedPaths.length = 0;
   const controller = await installation.controller(env);
   onTestFinished(() => controller.kill());
-  expect(proxy.refused).toEqual([expect.stringContaining('ListSearchAttributes')]);
+  expect(proxy.rejectedPaths).toEqual([expect.stringContaining('ListSearchAttributes')]);
   await runCanary(cluster, 'arena', (workload) => throughProxy.holdfast('resume', workload));
 });

@@ -1,4 +1,4 @@
-/** A controller that comes after another one died rings what was missed, and lets the rest sleep (ADR 0007). */
+/** After a failover, the new leader sends reconcile requests only for workloads with missed changes (docs/adr/0007). */
 import { Client, Connection } from '@temporalio/client';
 import { request } from 'undici';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -10,16 +10,16 @@ import { gameDeployment, Installation } from './installation.ts';
 const NAMES = ['pod-lost', 'run-lost', 'settled'] as const;
 type Name = (typeof NAMES)[number];
 
-let here: Installation;
+let installation: Installation;
 let connection: Connection;
 let temporal: Client;
 const running: (ControllerProcess & { url: string })[] = [];
 
 beforeAll(async () => {
-  here = await Installation.open();
-  connection = await Connection.connect({ address: here.stack.env.TEMPORAL_ADDRESS });
+  installation = await Installation.open();
+  connection = await Connection.connect({ address: installation.stack.env.TEMPORAL_ADDRESS });
   temporal = new Client({ connection });
-  const { code, stderr } = await here.holdfast(['install']);
+  const { code, stderr } = await installation.holdfast(['install']);
   expect([code, stderr]).toEqual([0, '']);
 });
 afterEach(async ({ task }) => {
@@ -28,79 +28,95 @@ afterEach(async ({ task }) => {
 });
 afterAll(async () => {
   await connection?.close();
-  await here.close();
+  await installation.close();
 });
 
-/** Two cores are shared by five servers and whatever else runs. */
-const PATIENCE = { timeoutMs: 90_000, intervalMs: 500 };
+/** The timeout is generous because five servers and other tests may share two CPU cores. */
+const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
 
 async function start() {
-  const controller = await here.controller();
+  const controller = await installation.controller();
   running.push(controller);
   return controller;
 }
 
-const runOf = (name: Name) => temporal.workflow.getHandle(`gamedeployment/default/${name}`);
+const getWorkflow = (name: Name) => temporal.workflow.getHandle(`gamedeployment/default/${name}`);
 
-async function eventsOf(name: Name): Promise<number> {
-  return (await runOf(name).describe()).historyLength;
+async function getHistoryLength(name: Name): Promise<number> {
+  return (await getWorkflow(name).describe()).historyLength;
 }
 
-/** Its pods are there, its status says so, and its run waits for a bell. */
-async function settles(name: Name): Promise<void> {
-  await here.kubectl(['wait', `gamedeployment/${name}`, '--for=condition=Ready', '--timeout=90s']);
-  await here.kubectl(['wait', `gamedeployment/${name}`, '--for=jsonpath={.status.moving}=false', '--timeout=90s']);
-  await eventually(`the run of ${name} sleeps`, () => runOf(name).describe(), {
-    ...PATIENCE,
+/** Waits until the workload is Ready and its workflow is idle. */
+async function waitUntilIdle(name: Name): Promise<void> {
+  await installation.kubectl(['wait', `gamedeployment/${name}`, '--for=condition=Ready', '--timeout=90s']);
+  await installation.kubectl([
+    'wait',
+    `gamedeployment/${name}`,
+    '--for=jsonpath={.status.moving}=false',
+    '--timeout=90s',
+  ]);
+  await eventually(`the workflow of ${name} is idle`, () => getWorkflow(name).describe(), {
+    ...WAIT,
     until: ({ raw }) => (raw.pendingActivities ?? []).length === 0 && !raw.pendingWorkflowTask,
   });
 }
 
-const podsOf = async (name: Name): Promise<string[]> =>
-  (await here.kubectl(['get', 'pods', '-l', `app=${name}`, '-o', 'name'])).trim().split('\n');
+const listPods = async (name: Name): Promise<string[]> =>
+  (await installation.kubectl(['get', 'pods', '-l', `app=${name}`, '-o', 'name'])).trim().split('\n');
 
-async function bellsOf({ url }: { url: string }): Promise<string> {
+/** `holdfast_bells_total` counts reconcile requests, and `rung` means sent. */
+async function countResyncRequests({ url }: { url: string }): Promise<string> {
   const text = await (await request(`${url}/metrics`)).body.text();
   return /^holdfast_bells_total\{reason="resync",result="rung"\} (\d+)$/m.exec(text)?.[1] ?? '0';
 }
 
-/** Until a controller has died when no bell had just been rung: the next one would hear that one too. */
-async function dieInPeace(): Promise<void> {
+/**
+ * Starts a controller and kills it once all workloads are idle. Repeats if a reconcile request was still pending,
+ * because the next controller would process it and add history events.
+ */
+async function killControllerWhenIdle(): Promise<void> {
   const first = await start();
-  for (const name of NAMES) await settles(name);
+  for (const name of NAMES) await waitUntilIdle(name);
   await first.kill();
-  if ((await runOf('settled').describe()).raw.pendingWorkflowTask) await dieInPeace();
+  if ((await getWorkflow('settled').describe()).raw.pendingWorkflowTask) await killControllerWhenIdle();
 }
 
-test('a lost pod is replaced, a lost run is started again, and who is settled is not woken', async () => {
-  for (const name of NAMES) await here.kubectl(['apply', '-f', '-'], gameDeployment(name, 'game:1'));
-  await dieInPeace();
-  const before = await eventsOf('settled');
-  const [lost = ''] = await podsOf('pod-lost');
-  await here.kubectl(['delete', lost]);
-  await runOf('run-lost').terminate('as an operator might');
+test('a new leader replaces a deleted pod, restarts a terminated workflow and leaves idle workloads alone', async () => {
+  for (const name of NAMES) await installation.kubectl(['apply', '-f', '-'], gameDeployment(name, 'game:1'));
+  await killControllerWhenIdle();
+  const before = await getHistoryLength('settled');
+  const [deletedPod = ''] = await listPods('pod-lost');
+  await installation.kubectl(['delete', deletedPod]);
+  await getWorkflow('run-lost').terminate('terminated by a user');
   const second = await start();
-  // The lost run gets another one 15 s later, when it is found among those that ended lately as well.
-  await eventually('two bells are rung', () => bellsOf(second), { ...PATIENCE, until: (rung) => rung === '2' });
-  await eventually('the lost pod is replaced', () => podsOf('pod-lost'), {
-    ...PATIENCE,
-    until: (pods) => pods.length === 3 && !pods.includes(lost),
+  // The terminated workflow gets another request 15 s later, from the scan of recently closed workflows.
+  await eventually('two reconcile requests are sent', () => countResyncRequests(second), {
+    ...WAIT,
+    until: (count) => count === '2',
   });
-  await eventually('the lost run is there again', () => runOf('run-lost').describe(), {
-    ...PATIENCE,
+  await eventually('the deleted pod is replaced', () => listPods('pod-lost'), {
+    ...WAIT,
+    until: (pods) => pods.length === 3 && !pods.includes(deletedPod),
+  });
+  await eventually('the terminated workflow is running again', () => getWorkflow('run-lost').describe(), {
+    ...WAIT,
     until: ({ status }) => status.name === 'RUNNING',
   });
-  for (const name of NAMES) await settles(name);
-  expect(await eventsOf('settled')).toBe(before);
+  for (const name of NAMES) await waitUntilIdle(name);
+  expect(await getHistoryLength('settled')).toBe(before);
 });
 
-test('somebody ends the workflow that elects who rings: it runs again, and bells are rung', async () => {
+test('restarts a terminated dispatcher workflow and continues to reconcile', async () => {
   await start();
   await temporal.workflow.getHandle(DISPATCHER_WORKFLOW_ID).terminate('by mistake');
-  await eventually('it runs again', () => temporal.workflow.getHandle(DISPATCHER_WORKFLOW_ID).describe(), {
-    ...PATIENCE,
-    until: ({ status }) => status.name === 'RUNNING',
-  });
-  await here.kubectl(['apply', '-f', '-'], gameDeployment('rung-again', 'game:1'));
-  await here.kubectl(['wait', 'gamedeployment/rung-again', '--for=condition=Ready', '--timeout=90s']);
+  await eventually(
+    'the dispatcher workflow is running again',
+    () => temporal.workflow.getHandle(DISPATCHER_WORKFLOW_ID).describe(),
+    {
+      ...WAIT,
+      until: ({ status }) => status.name === 'RUNNING',
+    },
+  );
+  await installation.kubectl(['apply', '-f', '-'], gameDeployment('after-restart', 'game:1'));
+  await installation.kubectl(['wait', 'gamedeployment/after-restart', '--for=condition=Ready', '--timeout=90s']);
 });

@@ -1,4 +1,4 @@
-/** A stack of real servers and the `holdfast` command against it, as a user types it. */
+/** A devstack with helpers that run `holdfast`, `kubectl` and `temporal` against it. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -10,7 +10,6 @@ import { type ControllerOptions, ControllerProcess, startController } from '../.
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
 
-/** What a command said and how it ended. */
 export interface Said {
   stdout: string;
   stderr: string;
@@ -36,12 +35,12 @@ export class Installation {
     return run(process.execPath, ['cli/main.ts', ...args], { ...this.#env, ...env });
   }
 
-  /** A command that goes on until it is ended. */
+  /** Starts a `holdfast` command that runs until it is interrupted. */
   watch(args: readonly string[]): WatchedCommand {
     return new WatchedCommand(args, this.#env);
   }
 
-  /** kubectl; `input` is what `-f -` reads. @throws Error with what it said when it fails. */
+  /** Runs kubectl with `input` as JSON on standard input. @throws Error with its error output if it fails. */
   async kubectl(args: readonly string[], input?: unknown): Promise<string> {
     const { stdout, stderr, code } = await run(this.stack.binaries.kubectl, args, this.#env, JSON.stringify(input));
     if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}`);
@@ -53,13 +52,13 @@ export class Installation {
     return stdout + stderr;
   }
 
-  /** A controller that is ready. */
+  /** Starts a controller and waits until it is ready. */
   async controller(env: Record<string, string> = {}): Promise<ControllerProcess & { url: string }> {
     const { url, ...options } = await this.#options(env);
     return Object.assign(await startController(options), { url });
   }
 
-  /** A controller that has just begun to start. */
+  /** Starts a controller without waiting for readiness. */
   async begin(env: Record<string, string> = {}): Promise<ControllerProcess & { url: string }> {
     const { url, ...options } = await this.#options(env);
     return Object.assign(new ControllerProcess(options), { url });
@@ -83,7 +82,7 @@ export class Installation {
   }
 }
 
-/** What a `holdfast` command that does not end by itself has said so far, on a pipe. */
+/** A long-running `holdfast` command whose output is collected through a pipe. */
 export class WatchedCommand {
   readonly #child: ChildProcess;
   #stderr = '';
@@ -96,14 +95,14 @@ export class WatchedCommand {
     this.#child.stderr?.on('data', (chunk: Buffer) => (this.#stderr += chunk.toString()));
   }
 
-  /** Whole ones, each of which begins with `head` at the beginning of a line. */
+  /** Returns the complete pages printed so far. Each page starts with `head` at the start of a line. */
   pages(head: string): string[] {
-    const ends = this.text.endsWith('\n');
+    const isComplete = this.text.endsWith('\n');
     const pages = `\n${this.text}`.split(`\n${head}`).slice(1);
-    return (ends ? pages : pages.slice(0, -1)).map((page) => `${head}${page}`);
+    return (isComplete ? pages : pages.slice(0, -1)).map((page) => `${head}${page}`);
   }
 
-  /** Ctrl-C; answers its complaints. */
+  /** Sends SIGINT and returns the standard error output. */
   async end(): Promise<string> {
     const ended = once(this.#child, 'close');
     this.#child.kill('SIGINT');
@@ -124,7 +123,7 @@ function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, i
   });
 }
 
-/** A GameDeployment whose pods play the game `image`. */
+/** A GameDeployment with three replicas and in-place updates. */
 export const gameDeployment = (name: string, image: string, updateStrategy: object = {}, annotations?: object) => ({
   ...{ apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'GameDeployment' },
   metadata: { name, namespace: 'default' },

@@ -1,4 +1,4 @@
-/** Kubeconfigs for controllers that come to the API server in another way than the administrator does. */
+/** Variants of the devstack's admin kubeconfig. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
@@ -10,24 +10,24 @@ interface Kubeconfig {
   users: object[];
 }
 
-/** With the rights of deploy/rbac.yaml and no more. */
-export async function kubeconfigOfServiceAccount(here: Installation): Promise<string> {
-  const token = (await here.kubectl(['create', 'token', 'holdfast', '-n', 'holdfast-system'])).trim();
-  return await changedKubeconfig(here, 'service-account', (admin) => {
+/** Writes a kubeconfig that has only the permissions in deploy/rbac.yaml, and returns its path. */
+export async function kubeconfigOfServiceAccount(installation: Installation): Promise<string> {
+  const token = (await installation.kubectl(['create', 'token', 'holdfast', '-n', 'holdfast-system'])).trim();
+  return await changedKubeconfig(installation, 'service-account', (admin) => {
     admin.users = [{ name: 'holdfast', user: { token } }];
     admin.contexts[0].context.user = 'holdfast';
   });
 }
 
-/** The one of the administrator, changed; answers its path. */
+/** Writes a modified copy of the admin kubeconfig, and returns its path. */
 export async function changedKubeconfig(
-  here: Installation,
+  installation: Installation,
   name: string,
   change: (config: Kubeconfig) => void,
 ): Promise<string> {
-  const config = JSON.parse(await here.kubectl(['config', 'view', '--raw', '--minify', '-o', 'json']));
+  const config = JSON.parse(await installation.kubectl(['config', 'view', '--raw', '--minify', '-o', 'json']));
   change(config);
-  const path = join(here.stack.dir, `${name}.kubeconfig`);
+  const path = join(installation.stack.dir, `${name}.kubeconfig`);
   writeFileSync(path, stringify(config));
   return path;
 }

@@ -1,4 +1,4 @@
-/** A GameStatefulSet through all that needs a right of its own: claims, writes to pods in place, and a pod that is given up. */
+/** Exercises every GameStatefulSet operation that needs its own RBAC permission. */
 import { expect } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { createNodes, resumeNode, stopNode } from '../../../devstack/nodes.ts';
@@ -7,9 +7,9 @@ import type { Installation } from './installation.ts';
 
 const NAME = 'ranks';
 const REPLICAS = 2;
-/** Its pods are placed by name, so that no other test loses one when it goes silent. */
+/** A dedicated node, assigned through nodeName, so that stopping it affects no other test's pods. */
 const NODE = 'node-2';
-const PATIENCE = { timeoutMs: 90_000, intervalMs: 500 };
+const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
 
 const CLAIM = {
   accessModes: ['ReadWriteOnce'],
@@ -17,7 +17,7 @@ const CLAIM = {
   resources: { requests: { storage: '1Gi' } },
 };
 
-const set = (image: string) => ({
+const gameStatefulSet = (image: string) => ({
   ...{
     apiVersion: 'tkex.tencent.com/v1alpha1',
     kind: 'GameStatefulSet',
@@ -42,16 +42,18 @@ const set = (image: string) => ({
   },
 });
 
-const volume = (at: number) => ({
-  ...{ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: `${NAME}-${at}` } },
+const volume = (index: number) => ({
+  ...{ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: `${NAME}-${index}` } },
   spec: {
     ...{ accessModes: CLAIM.accessModes, storageClassName: NAME, capacity: CLAIM.resources.requests },
-    hostPath: { path: `/tmp/${NAME}-${at}` },
+    hostPath: { path: `/tmp/${NAME}-${index}` },
   },
 });
 
-async function podsOf(here: Installation): Promise<Pod[]> {
-  const list = JSON.parse(await here.kubectl(['get', 'pods', '-l', `app=${NAME}`, '-o', 'json'])) as { items: Pod[] };
+async function listPods(installation: Installation): Promise<Pod[]> {
+  const list = JSON.parse(await installation.kubectl(['get', 'pods', '-l', `app=${NAME}`, '-o', 'json'])) as {
+    items: Pod[];
+  };
   return list.items;
 }
 
@@ -59,43 +61,55 @@ const isReady = ({ metadata, status }: Pod) =>
   metadata.deletionTimestamp === undefined &&
   status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
 
-/** Its pods, once so many of them are ready with the image. */
-const untilReady = (here: Installation, image: string, count = REPLICAS): Promise<Pod[]> =>
-  eventually(`${count} pods are ready with ${image}`, () => podsOf(here), {
-    ...PATIENCE,
+/** Waits until exactly `count` pods exist, all ready and with `image`. */
+const untilReady = (installation: Installation, image: string, count = REPLICAS): Promise<Pod[]> =>
+  eventually(`${count} pods are ready with ${image}`, () => listPods(installation), {
+    ...WAIT,
     until: (pods) =>
       pods.length === count && pods.every((pod) => isReady(pod) && pod.spec.containers[0]?.image === image),
   });
 
 const uidsOf = (pods: readonly Pod[]) => pods.map(({ metadata }) => metadata.uid).sort();
 
-/** Its node is silent, so it stays until a person gives it up and the node has been asked for. */
-async function giveUp(here: Installation, name: string, uid: string | undefined): Promise<void> {
-  await stopNode(here.stack.api, NODE);
-  await here.kubectl(['delete', 'pod', name, '--wait=false']);
-  await here.kubectl(['annotate', 'pod', name, 'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete=true']);
-  await eventually(`another pod has the name ${name}`, () => podsOf(here), {
-    ...PATIENCE,
+/**
+ * Deletes a pod on an unreachable node. It stays Terminating until the controller reads the force-delete annotation and
+ * checks the node.
+ */
+async function forceDeleteOnUnreachableNode(
+  installation: Installation,
+  name: string,
+  uid: string | undefined,
+): Promise<void> {
+  await stopNode(installation.stack.api, NODE);
+  await installation.kubectl(['delete', 'pod', name, '--wait=false']);
+  await installation.kubectl([
+    'annotate',
+    'pod',
+    name,
+    'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete=true',
+  ]);
+  await eventually(`pod ${name} is replaced`, () => listPods(installation), {
+    ...WAIT,
     until: (pods) => pods.some(({ metadata }) => metadata.name === name && metadata.uid !== uid),
   });
-  await resumeNode(here.stack.api, NODE);
+  await resumeNode(installation.stack.api, NODE);
 }
 
-/** Made with claims, updated in place, one pod given up, scaled in. */
-export async function playSet(here: Installation): Promise<void> {
-  await createNodes(here.stack.api, 2);
-  await here.kubectl(['cordon', NODE]);
-  for (let at = 0; at < REPLICAS; at += 1) await here.kubectl(['apply', '-f', '-'], volume(at));
-  await here.kubectl(['apply', '-f', '-'], set('game:1'));
-  const made = await untilReady(here, 'game:1');
-  const claims = await here.kubectl(['get', 'pvc', '-o', 'jsonpath={.items[*].metadata.name}']);
+/** Creates a GameStatefulSet with claims, updates it in place, has one pod force-deleted and scales it in. */
+export async function playSet(installation: Installation): Promise<void> {
+  await createNodes(installation.stack.api, 2);
+  await installation.kubectl(['cordon', NODE]);
+  for (let index = 0; index < REPLICAS; index += 1) await installation.kubectl(['apply', '-f', '-'], volume(index));
+  await installation.kubectl(['apply', '-f', '-'], gameStatefulSet('game:1'));
+  const created = await untilReady(installation, 'game:1');
+  const claims = await installation.kubectl(['get', 'pvc', '-o', 'jsonpath={.items[*].metadata.name}']);
   expect(claims.split(' ')).toEqual([`data-${NAME}-0`, `data-${NAME}-1`]);
-  await here.kubectl(['apply', '-f', '-'], set('game:2'));
-  const updated = await untilReady(here, 'game:2');
-  expect(uidsOf(updated)).toEqual(uidsOf(made));
+  await installation.kubectl(['apply', '-f', '-'], gameStatefulSet('game:2'));
+  const updated = await untilReady(installation, 'game:2');
+  expect(uidsOf(updated)).toEqual(uidsOf(created));
   const last = updated.find(({ metadata }) => metadata.name === `${NAME}-1`);
-  await giveUp(here, `${NAME}-1`, last?.metadata.uid);
-  await untilReady(here, 'game:2');
-  await here.kubectl(['scale', `gamestatefulset/${NAME}`, '--replicas=1']);
-  await untilReady(here, 'game:2', 1);
+  await forceDeleteOnUnreachableNode(installation, `${NAME}-1`, last?.metadata.uid);
+  await untilReady(installation, 'game:2');
+  await installation.kubectl(['scale', `gamestatefulset/${NAME}`, '--replicas=1']);
+  await untilReady(installation, 'game:2', 1);
 }

@@ -1,6 +1,6 @@
 /**
- * etcd put back to a state of before, as whoever restores a snapshot does: versions begin again below those that were seen, by stores and
- * by workflows, and watches that go on where they were bring nothing until they are overtaken.
+ * Restores etcd from a backup under a running controller. Resource versions fall below those that caches and workflows
+ * have recorded, and resumed watches deliver nothing until etcd passes their resourceVersion again.
  */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,86 +9,97 @@ import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { gameDeployment, Installation } from './installation.ts';
 
-let here: Installation;
+let installation: Installation;
 let controller: ControllerProcess | undefined;
 
 beforeAll(async () => {
-  here = await Installation.open();
-  await here.holdfast(['install']);
-  controller = await here.controller();
+  installation = await Installation.open();
+  await installation.holdfast(['install']);
+  controller = await installation.controller();
 });
 afterEach(({ task }) => {
   if (task.result?.state === 'fail') console.error(controller?.tail(80));
 });
 afterAll(async () => {
   await controller?.kill();
-  await here?.close();
+  await installation?.close();
 });
 
-const dataDir = () => join(here.stack.dir, 'etcd');
-const copyDir = () => join(here.stack.dir, 'etcd-of-before');
+const dataDir = () => join(installation.stack.dir, 'etcd');
+const backupDir = () => join(installation.stack.dir, 'etcd-backup');
 
-/** With both servers down, so that the files are whole. */
-async function withClusterDown(act: () => void): Promise<void> {
-  await here.stack.process('kube-apiserver').stop();
-  await here.stack.process('etcd').stop();
-  act();
-  await here.stack.process('etcd').start();
-  await here.stack.process('kube-apiserver').start();
+/** Runs `action` while etcd and the API server are stopped, so that the data files are consistent. */
+async function withClusterDown(action: () => void): Promise<void> {
+  await installation.stack.process('kube-apiserver').stop();
+  await installation.stack.process('etcd').stop();
+  action();
+  await installation.stack.process('etcd').start();
+  await installation.stack.process('kube-apiserver').start();
 }
 
-const save = () => withClusterDown(() => cpSync(dataDir(), copyDir(), { recursive: true }));
+const save = () => withClusterDown(() => cpSync(dataDir(), backupDir(), { recursive: true }));
 
-/** What comes with Kubernetes is restarted, as its handbook says; the controller is not. */
+/** Restarts the Kubernetes components, as the Kubernetes documentation recommends, but not the controller. */
 async function restore(): Promise<void> {
   await withClusterDown(() => {
     rmSync(dataDir(), { recursive: true });
-    cpSync(copyDir(), dataDir(), { recursive: true });
+    cpSync(backupDir(), dataDir(), { recursive: true });
   });
   await Promise.all(
-    (['kube-controller-manager', 'kube-scheduler', 'kwok'] as const).map((name) => here.stack.process(name).restart()),
+    (['kube-controller-manager', 'kube-scheduler', 'kwok'] as const).map((name) =>
+      installation.stack.process(name).restart(),
+    ),
   );
 }
 
-const PATIENCE = { timeoutMs: 90_000, intervalMs: 500 };
+const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
 const NAMES = ['lobby', 'hall'];
 const REPLICAS = 3;
 const imageOf = (version: number) => `registry.invalid/game:${version}`;
 
 const setImage = (name: string, version: number) => {
   const patch = [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: imageOf(version) }];
-  return here.kubectl(['patch', 'gamedeployment', name, '--type=json', '-p', JSON.stringify(patch)]);
+  return installation.kubectl(['patch', 'gamedeployment', name, '--type=json', '-p', JSON.stringify(patch)]);
 };
 
 const imagesOf = async (name: string): Promise<string[]> =>
-  (await here.kubectl(['get', 'pods', '-l', `app=${name}`, '-o', 'jsonpath={.items[*].spec.containers[0].image}']))
+  (
+    await installation.kubectl([
+      'get',
+      'pods',
+      '-l',
+      `app=${name}`,
+      '-o',
+      'jsonpath={.items[*].spec.containers[0].image}',
+    ])
+  )
     .split(' ')
     .filter((image) => image !== '');
 
-const runs = (name: string, version: number) =>
+const waitForVersion = (name: string, version: number) =>
   eventually(
     `${name} runs version ${version}`,
     async () => {
-      await here.kubectl(['wait', '--for=condition=Ready', `gamedeployment/${name}`, '--timeout=1s']);
+      await installation.kubectl(['wait', '--for=condition=Ready', `gamedeployment/${name}`, '--timeout=1s']);
       const images = await imagesOf(name);
       return images.length === REPLICAS && images.every((image) => image === imageOf(version));
     },
-    PATIENCE,
+    WAIT,
   );
 
-test('a controller that nobody restarts goes on from what is there', async () => {
+test('the controller recovers from an etcd restore without a restart', async () => {
   for (const name of NAMES) {
-    await here.kubectl(['apply', '-f', '-'], gameDeployment(name, imageOf(1)));
-    await runs(name, 1);
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment(name, imageOf(1)));
+    await waitForVersion(name, 1);
   }
   await save();
   for (const name of NAMES) {
     await setImage(name, 2);
-    await runs(name, 2);
+    await waitForVersion(name, 2);
   }
   await restore();
   expect(await imagesOf('hall')).toEqual(Array.from({ length: REPLICAS }, () => imageOf(1)));
   await setImage('lobby', 3);
-  await runs('lobby', 3);
-  await runs('hall', 1);
+  await waitForVersion('lobby', 3);
+  await waitForVersion('hall', 1);
 }, 400_000);

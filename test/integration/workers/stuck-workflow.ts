@@ -1,4 +1,4 @@
-/** A workload whose workflow task always fails: a plain error is no failure of the workflow. */
+/** A workload workflow that is always stuck: a plain Error fails the workflow task, not the workflow. */
 export async function workload(): Promise<void> {
   throw new Error('this release cannot replay the run');
 }

@@ -1,4 +1,4 @@
-/** A run whose workflow task fails is said on its object, by real Temporal reports (design §6.4). */
+/** Checks against a real Temporal server that a failing workflow task is reported on the workload. */
 import { Client, Connection } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -15,17 +15,17 @@ import { gameDeployment, Installation } from './installation.ts';
 const ID = 'gamedeployment/default/stuck';
 const REF = { namespace: 'default', name: 'stuck' };
 
-let here: Installation;
+let installation: Installation;
 let client: KubernetesClient;
 let connection: Connection;
 let native: NativeConnection;
 
 beforeAll(async () => {
-  here = await Installation.open();
-  await here.holdfast(['install', '--no-temporal']);
-  await here.kubectl(['apply', '-f', '-'], gameDeployment('stuck', 'game:1'));
-  client = createKubernetesClient({ kubeconfigPath: here.stack.kubeconfig });
-  const address = here.stack.env.TEMPORAL_ADDRESS;
+  installation = await Installation.open();
+  await installation.holdfast(['install', '--no-temporal']);
+  await installation.kubectl(['apply', '-f', '-'], gameDeployment('stuck', 'game:1'));
+  client = createKubernetesClient({ kubeconfigPath: installation.stack.kubeconfig });
+  const address = installation.stack.env.TEMPORAL_ADDRESS;
   connection = await Connection.connect({ address });
   native = await NativeConnection.connect({ address });
 });
@@ -34,16 +34,16 @@ afterAll(async () => {
   await native.close();
   await connection.close();
   await client.close();
-  await here.close();
+  await installation.close();
 });
 
-test('it is Stalled with the workflow and the cause; once it goes on its bell is rung', async () => {
+test('sets Stalled with the workflow ID, and requests a reconcile once the workflow is no longer stuck', async () => {
   const temporal = new Client({ connection });
   const taskQueue = 'stuck';
   const workflowsPath = new URL('./stuck-workflow.ts', import.meta.url).pathname;
   const worker = await Worker.create({ connection: native, taskQueue, workflowsPath });
   const recorder = createEventRecorder({ client, controller: 'holdfast', instance: 'test' });
-  const look = async (): Promise<string[]> => {
+  const scan = async (): Promise<string[]> => {
     const store = new ObjectStore<GameDeployment>();
     const { items, resourceVersion } = await client.list(gameDeployments, { namespace: 'default' });
     store.replace(items, resourceVersion);
@@ -52,19 +52,29 @@ test('it is Stalled with the workflow and the cause; once it goes on its bell is
   };
   await worker.runUntil(async () => {
     const handle = await temporal.workflow.start('workload', { workflowId: ID, taskQueue });
-    const conditionOf = async () => {
-      await look();
+    const getStalledCondition = async () => {
+      await scan();
       const object = await client.get(gameDeployments, REF);
       return object.status?.conditions?.find(({ type }) => type === 'Stalled');
     };
-    // Temporal reports a run after its second failure in a row, which took 50 s here.
-    const stalled = await eventually('the object says Stalled', conditionOf, { timeoutMs: 150_000, intervalMs: 1_000 });
+    // Temporal reports a workflow after two consecutive task failures, which can take about 50 s.
+    const stalled = await eventually('the workload is Stalled', getStalledCondition, {
+      timeoutMs: 150_000,
+      intervalMs: 1_000,
+    });
     expect(stalled).toMatchObject({ status: 'True', reason: 'WorkflowTaskFailed' });
     expect(stalled.message).toContain(ID);
     await handle.terminate('the test is over');
   });
-  await eventually('its bell is to be rung', look, { until: (keys) => keys.includes(ID) });
+  await eventually('a reconcile is requested', scan, { until: (keys) => keys.includes(ID) });
   await recorder.flush();
-  const events = await here.kubectl(['get', 'events', '--field-selector', 'reason=WorkflowTaskFailed', '-o', 'name']);
+  const events = await installation.kubectl([
+    'get',
+    'events',
+    '--field-selector',
+    'reason=WorkflowTaskFailed',
+    '-o',
+    'name',
+  ]);
   expect(events.trim().split('\n')).toHaveLength(1);
 });

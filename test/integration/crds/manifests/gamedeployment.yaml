@@ -1,4 +1,4 @@
-# Every field of the kind, and pod fields that no cluster knows yet.
+# Every field of the kind, and pod fields that Kubernetes does not define.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameDeployment
 metadata:
@@ -95,7 +95,7 @@ status:
     - type: Ready
       status: "False"
       reason: PausedByCanaryPauseStep
-      message: Step 1 waits for a person.
+      message: Step 1 is paused.
       lastTransitionTime: "2026-01-02T03:04:05Z"
       observedGeneration: 3
   pauseConditions:

@@ -1,4 +1,4 @@
-# Every field of the kind, and claim fields that no cluster knows yet.
+# Every field of the kind, and claim fields that Kubernetes does not define.
 apiVersion: tkex.tencent.com/v1alpha1
 kind: GameStatefulSet
 metadata:
