@@ -1,6 +1,4 @@
 /** Writes the generated manifests and chart files. With `--verify`, reports the committed ones that are out of date. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
@@ -8,6 +6,7 @@ import { readVersion } from '../workers/version.ts';
 import { SEARCH_ATTRIBUTES } from '../workflows/search-attributes.ts';
 import { chartValuesSchema } from './chart-values.ts';
 import { deleteProtectionObjects } from './delete-protection.ts';
+import { writeOrVerify } from './generated-files.ts';
 import { HOOK_KIND_VERBS, RULES, rbacObjects } from './rbac.ts';
 import { WRITE_PAUSED_RULES, writePausedObjects } from './write-paused.ts';
 
@@ -54,11 +53,4 @@ const FILES: Record<string, string> = {
   'chart/generated/delete-protection.yaml': yamlFile('deploy/delete-protection.ts', deleteProtectionObjects()),
 };
 
-for (const [name, content] of Object.entries(FILES)) {
-  const path = join(import.meta.dirname, name);
-  if (!process.argv.includes('--verify')) writeFileSync(path, content);
-  else if (!existsSync(path) || readFileSync(path, 'utf8') !== content) {
-    process.stderr.write(`deploy/${name} is out of date: run "npm run generate" and commit.\n`);
-    process.exitCode = 1;
-  }
-}
+writeOrVerify(import.meta.dirname, FILES);

@@ -20,6 +20,7 @@ const CHECKS: readonly { name: string; command: readonly string[] }[] = [
   { name: 'import rule and promises', command: ['oxlint', '--type-aware'] },
   { name: 'generated CRDs are up to date', command: ['node', 'crds/verify.ts'] },
   { name: 'generated manifests and chart files are up to date', command: ['node', 'deploy/generate.ts', '--verify'] },
+  { name: 'generated reference pages are up to date', command: ['node', 'docs/generator/main.ts', '--verify'] },
 ];
 
 type Part = () => Promise<Tally>;

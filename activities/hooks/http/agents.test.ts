@@ -76,12 +76,13 @@ describe('TLS', () => {
 });
 
 describe('addresses', () => {
-  it.each(['http://169.254.169.254/latest', 'http://[fe80::1]/', 'http://0xa9fea9fe/', 'http://[::ffff:a9fe:a9fe]/'])(
-    'does not connect to %s',
-    async (url) => {
-      expect(await catchProviderError(measureWeb({ url }, fixture.context()))).toContain('which hooks may not access');
-    },
-  );
+  // These use loopback, so that a broken check cannot reach a real metadata service. addresses.test.ts covers the defaults.
+  it.each(['127.0.0.1', '[::1]', '0x7f000001', '[::ffff:7f00:1]'])('does not connect to the denied address %s', async (host) => {
+    const strict = new ProviderFixture({ deny: ['127.0.0.0/8', '::1'], allow: [] });
+    const error = await catchProviderError(measureWeb({ url: `http://${host}:${goodPort}/` }, strict.context()));
+    expect(error).toContain('which hooks may not access');
+    await strict.close();
+  });
 
   it('checks the resolved addresses of a hostname when connecting', async () => {
     const strict = new ProviderFixture({ deny: ['127.0.0.0/8', '::1'], allow: [] });

@@ -1,7 +1,8 @@
-/** The pages of docs/ against the code: every field stands in one, what is refused is listed, and links lead somewhere. */
+/** Checks the manual against the code: fields, manifests, unimplemented features, links and source paths. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { notImplementedField, notImplementedHook } from '../../../core/workload/not-implemented.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import { gameDeploymentDefinition } from '../../../crds/game-deployment.ts';
@@ -13,53 +14,32 @@ import { makeGameDeployment, makeGameStatefulSet } from '../crds/objects.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-const SHARED = read('docs/game-workloads.md');
 
-/** Known by their own names, in Kubernetes or on the shared page. */
-const WHOLE = ['selector', 'template', 'volumeClaimTemplates', 'hook'];
+/** The reference does not list the subfields of these Kubernetes types. */
+const OPAQUE = ['selector', 'template', 'volumeClaimTemplates', 'conditions'];
 
-/** Paths of all fields that hold a value, down to those that are described as one. */
-function leaves(schema: StructuralSchema, path = ''): string[] {
-  if (schema.items !== undefined) return leaves(schema.items, schema.items.properties ? `${path}[]` : path);
-  if (schema.properties === undefined) return [path];
-  return Object.entries(schema.properties).flatMap(([name, child]) => {
-    const inside = path === '' ? name : `${path}.${name}`;
-    return WHOLE.includes(name) ? [inside] : leaves(child, inside);
-  });
-}
+const fieldNames = (schema: StructuralSchema): string[] =>
+  Object.entries((schema.items ?? schema).properties ?? {}).flatMap(([name, child]) =>
+    OPAQUE.includes(name) ? [name] : [name, ...fieldNames(child)],
+  );
 
-/** Every word between backquotes, but for those in blocks of code. */
+/** The inline code spans of a page. */
 const namesIn = (page: string) =>
   new Set([...page.replaceAll(/```[\s\S]*?```/g, '').matchAll(/`([^`\n]+)`/g)].map(([, name = '']) => name));
 
-describe.each([
-  { definition: gameDeploymentDefinition, page: 'docs/game-deployment.md' },
-  { definition: gameStatefulSetDefinition, page: 'docs/game-stateful-set.md' },
-])('$page', ({ definition, page }) => {
-  const names = namesIn(read(page) + SHARED);
-
-  test('every field of the spec stands in it, or in the page of both kinds', () => {
-    const fields = leaves(toStructural(definition.spec));
-    expect(fields.length).toBeGreaterThan(20);
-    expect(fields.filter((field) => !names.has(field))).toEqual([]);
-  });
-
-  test('so does every field of the status', () => {
-    const { properties = {} } = toStructural(definition.status!);
-    expect(Object.keys(properties).filter((name) => !names.has(name) && !names.has(`status.${name}`))).toEqual([]);
-  });
+test.each([
+  { definition: gameDeploymentDefinition, page: 'docs/reference/game-deployment.md' },
+  { definition: gameStatefulSetDefinition, page: 'docs/reference/game-stateful-set.md' },
+])('$page lists every spec and status field', ({ definition, page }) => {
+  const names = namesIn(read(page));
+  const fields = [definition.spec, definition.status!].flatMap((schema) => fieldNames(toStructural(schema)));
+  expect(fields).toEqual(expect.arrayContaining(['templateName', 'observedGeneration']));
+  expect(fields.filter((field) => !names.has(field))).toEqual([]);
 });
 
-test('the fields of a hook stand in the page of both kinds', () => {
-  const hook = toStructural(gameDeploymentDefinition.spec).properties?.preDeleteUpdateStrategy?.properties?.hook;
-  const fields = Object.keys(hook?.properties ?? {});
-  expect(fields).toContain('templateName');
-  expect(fields.filter((name) => !namesIn(SHARED).has(name))).toEqual([]);
-});
-
-const [, NOT_YET = ''] = /## Not in this version\n([\s\S]*?)\n## /.exec(SHARED) ?? [];
+const [, NOT_IMPLEMENTED = ''] = /## Not implemented\n([\s\S]*?)(\n## |$)/.exec(read('docs/reference/workloads.md')) ?? [];
 const PREWARM = 'imageloader.webhook.bkbcs.tencent.com';
-const HOOK = { hook: { templateName: 'asked' } };
+const HOOK = { hook: { templateName: 'check' } };
 
 const workload = (makeObject: () => unknown, spec: object, annotations = {}): GameWorkload => {
   const object = makeObject() as GameWorkload;
@@ -69,13 +49,13 @@ const workload = (makeObject: () => unknown, spec: object, annotations = {}): Ga
     spec: { ...object.spec, ...spec },
   } as GameWorkload;
 };
-const asking = (provider: string) =>
-  ({ asked: { spec: { metrics: [{ name: 'one', provider: { [provider]: {} } }] } } }) as unknown as Record<
+const templatesWith = (provider: string) =>
+  ({ check: { spec: { metrics: [{ name: 'one', provider: { [provider]: {} } }] } } }) as unknown as Record<
     string,
     HookTemplate
   >;
 
-describe('"Not in this version" says what the code refuses, and nothing else', () => {
+describe('"Not implemented" lists exactly what the code rejects', () => {
   const requests: { name: string; spec: object; annotations?: object; provider?: string }[] = [
     { name: 'preDeleteUpdateStrategy.hook', spec: { preDeleteUpdateStrategy: HOOK } },
     { name: 'preInplaceUpdateStrategy.hook', spec: { preInplaceUpdateStrategy: HOOK } },
@@ -87,15 +67,15 @@ describe('"Not in this version" says what the code refuses, and nothing else', (
   ];
 
   test.each(requests)('$name', ({ name, spec, annotations, provider = 'web' }) => {
-    const isRefused = [makeGameDeployment, makeGameStatefulSet].map((makeObject) => {
+    const isRejected = [makeGameDeployment, makeGameStatefulSet].map((makeObject) => {
       const object = workload(makeObject, spec, annotations);
-      return (notImplementedField(object) ?? notImplementedHook(object, asking(provider))) !== null;
+      return (notImplementedField(object) ?? notImplementedHook(object, templatesWith(provider))) !== null;
     });
-    expect(isRefused).toEqual([namesIn(NOT_YET).has(name), namesIn(NOT_YET).has(name)]);
+    expect(isRejected).toEqual([namesIn(NOT_IMPLEMENTED).has(name), namesIn(NOT_IMPLEMENTED).has(name)]);
   });
 });
 
-/** As GitHub makes the name of a heading. */
+/** The anchor that GitHub gives a heading. */
 const anchorOf = (heading: string) =>
   heading
     .toLowerCase()
@@ -111,7 +91,7 @@ const pagesBelow = (folder: string): string[] =>
 
 const ALL = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...pagesBelow('docs'), ...pagesBelow('examples')];
 
-test.each(ALL)('the links of %s lead somewhere', (path) => {
+test.each(ALL)('the links in %s resolve', (path) => {
   const links = [...read(path).matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = '']) => link);
   const local = links.filter((link) => !/^[a-z]+:/.test(link));
   const broken = local.filter((link) => {
@@ -123,15 +103,28 @@ test.each(ALL)('the links of %s lead somewhere', (path) => {
   expect(broken).toEqual([]);
 });
 
-test('the index names every page', () => {
-  const index = read('docs/README.md');
-  const pages = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) =>
-    name.endsWith('.md'),
-  );
-  expect(pages.filter((name) => name !== 'README.md' && !index.includes(`](${name})`))).toEqual([]);
+test.each(ALL)('the source paths in %s exist', (page) => {
+  const paths = [...namesIn(read(page))].filter((name) => /^(core|workflows|activities|workers|cli|crds|test)\/[\w./-]*$/.test(name));
+  expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 
-test('each kind of the README is one that is defined', () => {
+test('the manifests in the manual match the schemas', () => {
+  const blocks = ALL.flatMap((page) => [...read(page).matchAll(/```yaml\n(apiVersion: tkex[\s\S]*?)```/g)]);
+  const manifests = blocks.flatMap(([, yaml = '']) => parseAllDocuments(yaml).map((document) => document.toJS()));
+  expect(manifests.length).toBeGreaterThan(3);
+  for (const { kind, spec } of manifests) {
+    // Parsing drops unknown fields, so the comparison also finds misspelled ones.
+    expect(KIND_DEFINITIONS.find((definition) => definition.kind === kind)?.spec.parse(spec)).toMatchObject(spec);
+  }
+});
+
+test('an index links to every page', () => {
+  const isListed = (page: string) =>
+    ['docs', 'docs/adr'].some((folder) => read(`${folder}/README.md`).includes(`](${relative(folder, page)})`));
+  expect(pagesBelow('docs').filter((page) => !isListed(page))).toEqual(['docs/README.md']);
+});
+
+test('the README names every kind', () => {
   const kinds = KIND_DEFINITIONS.map(({ kind }) => kind);
   expect(kinds.filter((kind) => !read('README.md').includes(`\`${kind}\``))).toEqual([]);
 });
