@@ -40,7 +40,7 @@ export const UPDATED_ANNOTATION = 'holdfast.dev/updated';
  * See docs/architecture.md#write-protocol.
  */
 export const FENCE_ANNOTATION = 'holdfast.dev/fence';
-/** `<updateRevision>/<step>`: resumes from one untimed pause. */
+/** `<updateRevision>/<step>`: resumes the pause of that step, once. */
 export const RESUME_ANNOTATION = 'holdfast.dev/resume';
 /** `"true"` stops all moves, including pod replacement. */
 export const SUSPEND_ANNOTATION = 'holdfast.dev/suspend';

@@ -4,9 +4,9 @@
  */
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { NONSENSE } from '../test/integration/crds/invalid.ts';
+import { INVALID_CASES } from '../test/integration/crds/invalid.ts';
 import { change, type Manifest } from '../test/integration/crds/objects.ts';
-import { SENSE } from '../test/integration/crds/valid.ts';
+import { VALID_CASES } from '../test/integration/crds/valid.ts';
 import { KIND_DEFINITIONS } from './definition.ts';
 
 /** Formats the path as the API server does, such as `spec.metrics[0].name`. */
@@ -24,7 +24,7 @@ function validate({ kind, spec }: Manifest): { field: string; message: string }[
 }
 
 describe('rejects invalid specs at the same field as the API server', () => {
-  test.each(NONSENSE)('$name', ({ object, set, wantPath, wantMessage = '' }) => {
+  test.each(INVALID_CASES)('$name', ({ object, set, wantPath, wantMessage = '' }) => {
     expect(validate(change(object(), set))).toContainEqual({
       field: wantPath,
       message: expect.stringContaining(wantMessage),
@@ -33,7 +33,7 @@ describe('rejects invalid specs at the same field as the API server', () => {
 });
 
 describe('accepts unusual but valid specs', () => {
-  test.each(SENSE)('$name', ({ object, set }) => {
+  test.each(VALID_CASES)('$name', ({ object, set }) => {
     expect(validate(change(object(), set))).toEqual([]);
   });
 });

@@ -20,7 +20,7 @@ const INPUTS = new URL('../../test/integration/hooks/inputs/', import.meta.url);
 function readTemplate(file: string): HookTemplate {
   const { host, port } = new URL(fixture.url);
   const text = readFileSync(new URL(file, INPUTS), 'utf8');
-  return parse(text.replace('1.1.1.1:9091', host).replace(':8080', `:${port}`)) as HookTemplate;
+  return parse(text.replace('127.0.0.1:9091', host).replace(':8080', `:${port}`)) as HookTemplate;
 }
 
 /** Runs the template as a pre-delete hook, advancing the clock over long waits. */

@@ -44,7 +44,7 @@ describe('when the API server rejects the revision', () => {
     ]);
     expect(currentStatus()).toMatchObject({ replicas: 2 });
     expect(currentStatus()?.conditions?.at(-1)?.message).toMatch(
-      /refuses to record .*: exceeded quota\. .*asked again/,
+      /rejected the ControllerRevision .*: exceeded quota\. .*keeps retrying/,
     );
     expect(notes).toMatchObject([{ type: 'Warning', reason: 'RevisionRefused' }]);
   });

@@ -67,9 +67,8 @@ async function reportRejection(
   { message: cause }: ApiError,
   { signal }: Attempt,
 ): Promise<void> {
-  // Keep this wording: it is compared with the stored condition to avoid a duplicate write and event.
   const message = formatStatusMessage(
-    `The API server refuses to record the revision of this template: ${cause.replace(/\.$/, '')}. Nothing moves until it takes it; it is asked again by itself`,
+    `The API server rejected the ControllerRevision for this template: ${cause.replace(/\.$/, '')}. No pods change until it is accepted; Holdfast keeps retrying`,
   );
   try {
     const finding = { reason: REVISION_REFUSED, message };

@@ -1,32 +1,32 @@
 import { describe, expect, test } from 'vitest';
-import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
+import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand, type Step } from './types.ts';
 
 const hook = { templateName: 'check' };
 const STEPS: Step[] = [{ partition: 3 }, { pause: {} }, { partition: 2 }, { pause: { durationSeconds: 60 } }, { hook }];
 
-const updating = () => new RolloutStory(STEPS);
+const updating = () => new RolloutScenario(STEPS);
 const paused = () => updating().reach(3);
 const inTimedPause = () => {
-  const rollout = paused().pass(1);
-  rollout.say('resume');
-  return rollout.pass(1).reach(2);
+  const rollout = paused().advanceTime(1);
+  rollout.send('resume');
+  return rollout.advanceTime(1).reach(2);
 };
-const inHookStep = () => inTimedPause().pass(60);
-const afterFailedHook = () => inHookStep().hookEnds('Failed', 'value 3');
+const inHookStep = () => inTimedPause().advanceTime(60);
+const afterFailedHook = () => inHookStep().finishHook('Failed', 'value 3');
 const aborted = () => {
-  const rollout = paused().pass(1);
-  rollout.say('abort');
-  return rollout.pass(1);
+  const rollout = paused().advanceTime(1);
+  rollout.send('abort');
+  return rollout.advanceTime(1);
 };
 const afterLastStep = () => {
-  const rollout = inHookStep().hookEnds('Successful');
-  return rollout.pass(1);
+  const rollout = inHookStep().finishHook('Successful');
+  return rollout.advanceTime(1);
 };
 const completed = () => afterLastStep().reach(0);
 
 /** The result of each command in each state: the new position, or the rejection. */
-const TABLE: [string, () => RolloutStory, Record<RolloutCommand, string>][] = [
+const TABLE: [string, () => RolloutScenario, Record<RolloutCommand, string>][] = [
   [
     'while pods are being updated',
     updating,
@@ -123,14 +123,14 @@ const TABLE: [string, () => RolloutStory, Record<RolloutCommand, string>][] = [
 describe.each(TABLE)('%s', (_, setUp, expected) => {
   test.each(ROLLOUT_COMMANDS)('%s', (command) => {
     const rollout = setUp();
-    const response = rollout.say(command);
-    const position = rollout.state.aborted ? 'aborted' : rollout.at;
+    const response = rollout.send(command);
+    const position = rollout.state.aborted ? 'aborted' : rollout.position;
     expect(response.startsWith('rejected') ? response : position).toContain(expected[command]);
   });
 
   test('responses do not repeat themselves', () => {
     for (const command of ROLLOUT_COMMANDS) {
-      const sentences = setUp().say(command).split('. ');
+      const sentences = setUp().send(command).split('. ');
       const firstWords = sentences.map((sentence) => sentence.split(/[ :]/)[0]);
       expect(firstWords).toEqual([...new Set(firstWords)]);
     }
@@ -139,40 +139,42 @@ describe.each(TABLE)('%s', (_, setUp, expected) => {
   test('rejects a command that names another step', () => {
     const rollout = setUp();
     const rejection = rollout.state.closed ? /^rejected: The rollout has ended/ : /^rejected: .*not at step 9$/;
-    for (const command of ROLLOUT_COMMANDS) expect(rollout.say(command, { step: 9 })).toMatch(rejection);
+    for (const command of ROLLOUT_COMMANDS) expect(rollout.send(command, { step: 9 })).toMatch(rejection);
   });
 });
 
 describe('resume', () => {
   test('ends only one pause if two arrive concurrently', () => {
-    const rollout = new RolloutStory([{ pause: {} }, { pause: {} }]).reach(4);
-    expect(rollout.say('resume')).toContain('Resumed step 0');
+    const rollout = new RolloutScenario([{ pause: {} }, { pause: {} }]).reach(4);
+    expect(rollout.send('resume')).toContain('Resumed step 0');
     rollout.reach(4);
-    expect(rollout.say('resume')).toBe('rejected: A concurrent resume was already applied');
-    expect(rollout.at).toBe('1 pause paused');
-    expect(rollout.pass(0.3).say('resume'), 'a bit later').toContain('rejected: A concurrent resume');
-    expect(rollout.pass(0.1).say('resume', { step: 1 }), 'with an explicit step').toContain('Resumed step 1');
+    expect(rollout.send('resume')).toBe('rejected: A concurrent resume was already applied');
+    expect(rollout.position).toBe('1 pause paused');
+    expect(rollout.advanceTime(0.3).send('resume'), 'a bit later').toContain('rejected: A concurrent resume');
+    expect(rollout.advanceTime(0.1).send('resume', { step: 1 }), 'with an explicit step').toContain('Resumed step 1');
   });
 
   test('ends a user pause without ending the timed pause of the step', () => {
     const rollout = inTimedPause();
-    rollout.say('pause', { by: 'ana', reason: 'spike' });
+    rollout.send('pause', { by: 'ana', reason: 'spike' });
     expect(rollout.state.view.message).toContain('Paused by ana at 2026-01-01T00:00:02Z (spike) while at step 3');
-    expect(rollout.pass(30).say('resume')).toContain('Resumed at step 3. Step 3 is paused until 2026-01-01T00:01:02Z');
-    expect(rollout.pass(30).at).toBe('4 hook');
+    expect(rollout.advanceTime(30).send('resume')).toContain(
+      'Resumed at step 3. Step 3 is paused until 2026-01-01T00:01:02Z',
+    );
+    expect(rollout.advanceTime(30).position).toBe('4 hook');
   });
 
   test('also passes a timed pause that expired during the user pause', () => {
     const rollout = inTimedPause();
-    rollout.say('pause');
-    expect(rollout.pass(600).at).toBe('3 pause paused held');
-    rollout.say('resume');
-    expect(rollout.at).toBe('4 hook');
+    rollout.send('pause');
+    expect(rollout.advanceTime(600).position).toBe('3 pause paused held');
+    rollout.send('resume');
+    expect(rollout.position).toBe('4 hook');
   });
 
   test('records the user and the reason in the step log', () => {
     const rollout = paused();
-    rollout.say('resume', { by: 'ana', reason: 'graphs are flat' });
+    rollout.send('resume', { by: 'ana', reason: 'graphs are flat' });
     const entry = { outcome: 'resumed', by: 'ana', reason: 'graphs are flat' };
     expect(rollout.state.log.find(({ step }) => step === 1)).toMatchObject(entry);
   });
@@ -181,20 +183,20 @@ describe('resume', () => {
 describe('pause', () => {
   test('stops pod updates, and allows the same partition again after resume', () => {
     const rollout = updating();
-    rollout.say('pause');
+    rollout.send('pause');
     expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: true });
-    expect(rollout.reach(3).pass(1).at).toBe('0 partition held');
-    rollout.say('resume');
+    expect(rollout.reach(3).advanceTime(1).position).toBe('0 partition held');
+    rollout.send('resume');
     expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: false });
-    expect(rollout.at).toBe('0 partition');
+    expect(rollout.position).toBe('0 partition');
   });
 
   test('defers a hook result until resume', () => {
     const rollout = inHookStep();
-    rollout.say('pause');
-    expect(rollout.hookEnds('Successful').at).toBe('4 hook held');
-    rollout.pass(1).say('resume');
-    expect(rollout.at).toBe('5 partition');
+    rollout.send('pause');
+    expect(rollout.finishHook('Successful').position).toBe('4 hook held');
+    rollout.advanceTime(1).send('resume');
+    expect(rollout.position).toBe('5 partition');
   });
 });
 
@@ -213,14 +215,14 @@ describe('abort and retry', () => {
 
   test('retry starts again at step 0', () => {
     const rollout = aborted();
-    rollout.say('retry');
+    rollout.send('retry');
     expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 3, paused: false });
-    expect(rollout.reach(3).at).toBe('1 pause paused');
+    expect(rollout.reach(3).position).toBe('1 pause paused');
   });
 
   test('the step log attributes the restart, but not the abort, to the user who retried', () => {
     for (const rollout of [aborted(), aborted().reach(0)]) {
-      rollout.say('retry', { by: 'bob', reason: 'false alarm' });
+      rollout.send('retry', { by: 'bob', reason: 'false alarm' });
       const [abortEntry, restartEntry] = rollout.state.log.slice(-3);
       expect(abortEntry).toMatchObject({ what: 'back to lobby-old' });
       expect(abortEntry).not.toMatchObject({ by: 'bob' });
@@ -230,10 +232,10 @@ describe('abort and retry', () => {
 
   test('a hook that ran before the abort runs again', () => {
     const rollout = afterFailedHook();
-    rollout.say('abort');
-    rollout.pass(1).say('retry');
-    rollout.reach(3).pass(1).say('resume');
-    rollout.reach(2).pass(60);
+    rollout.send('abort');
+    rollout.advanceTime(1).send('retry');
+    rollout.reach(3).advanceTime(1).send('resume');
+    rollout.reach(2).advanceTime(60);
     expect(rollout.created).toEqual([
       { stepIndex: 4, attempt: 1 },
       { stepIndex: 4, attempt: 2 },
@@ -247,7 +249,7 @@ describe('abort and retry', () => {
 
   test('abort terminates a running hook', () => {
     const rollout = inHookStep();
-    rollout.say('abort');
+    rollout.send('abort');
     expect(rollout.terminated).toEqual(['run-4-1']);
   });
 });
@@ -255,7 +257,7 @@ describe('abort and retry', () => {
 describe('commands for failed lifecycle hooks', () => {
   test.each(['retry', 'skip'] as const)('forwards %s to the workload', (command) => {
     const rollout = updating().block('GateFailed', 'lobby-7 failed');
-    expect(rollout.say(command, { by: 'ana' })).toContain(
+    expect(rollout.send(command, { by: 'ana' })).toContain(
       `Forwarded to the workload: ${command} any failed lifecycle hooks.`,
     );
     expect(rollout.forwarded).toEqual([{ verb: command, message: { by: 'ana' } }]);
@@ -263,7 +265,7 @@ describe('commands for failed lifecycle hooks', () => {
 
   test.each(['retry', 'skip'] as const)('forwards %s for one pod in any rollout state', (command) => {
     for (const rollout of [updating(), paused(), afterFailedHook(), aborted()]) {
-      expect(rollout.say(command, { pod: 'lobby-7' })).toContain(
+      expect(rollout.send(command, { pod: 'lobby-7' })).toContain(
         `${command} any failed lifecycle hooks of pod lobby-7`,
       );
       expect(rollout.forwarded).toEqual([{ verb: command, message: { pod: 'lobby-7' } }]);
@@ -271,29 +273,29 @@ describe('commands for failed lifecycle hooks', () => {
   });
 
   test('rejects other commands that name a pod', () => {
-    expect(updating().say('abort', { pod: 'lobby-7' })).toMatch(
+    expect(updating().send('abort', { pod: 'lobby-7' })).toMatch(
       /^rejected: Only retry and skip take a pod; to abort the hook of a pod, send abort to /,
     );
-    expect(updating().say('promote', { pod: 'lobby-7' })).toBe('rejected: Only retry and skip take a pod');
+    expect(updating().send('promote', { pod: 'lobby-7' })).toBe('rejected: Only retry and skip take a pod');
   });
 
   test('forwards retry before the workload has reported a failure', () => {
     const rollout = updating();
-    expect(rollout.say('retry')).toContain('Forwarded to the workload: retry');
+    expect(rollout.send('retry')).toContain('Forwarded to the workload: retry');
     expect(rollout.forwarded).toEqual([{ verb: 'retry', message: {} }]);
   });
 
   test('does not forward a duplicate of the skip that passed a hook step', () => {
     const rollout = afterFailedHook();
-    expect(rollout.say('skip')).toContain('Skipped the hook');
-    expect(rollout.say('skip')).toContain('rejected: Nothing to skip');
+    expect(rollout.send('skip')).toContain('Skipped the hook');
+    expect(rollout.send('skip')).toContain('rejected: Nothing to skip');
     expect(rollout.forwarded).toEqual([]);
   });
 
   test('forwards retry during a pause only after the workload has reported a failure', () => {
     const rollout = paused();
-    expect(rollout.say('retry')).toContain('rejected: Nothing to retry');
+    expect(rollout.send('retry')).toContain('rejected: Nothing to retry');
     rollout.block('GateFailed', 'lobby-7 failed');
-    expect(rollout.say('retry')).toContain('Forwarded to the workload: retry');
+    expect(rollout.send('retry')).toContain('Forwarded to the workload: retry');
   });
 });

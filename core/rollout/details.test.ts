@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
+import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
 import { recordIgnoredMessage } from './commands.ts';
 import { renderRolloutDetails } from './details.ts';
 
@@ -7,7 +7,7 @@ const STEPS = [{ partition: 3 }, { pause: {} }, { hook: { templateName: 'check' 
 
 describe('current details', () => {
   test('show the pause, the resume command, the steps and the step log', () => {
-    const rollout = new RolloutStory(STEPS).reach(3);
+    const rollout = new RolloutScenario(STEPS).reach(3);
     expect(renderRolloutDetails(rollout.state)).toMatchInlineSnapshot(`
       "**gamedeployment/default/lobby** rollout 3: lobby-old → lobby-new
 
@@ -30,37 +30,37 @@ describe('current details', () => {
   });
 
   test('offer retry and skip after a failed hook', () => {
-    const rollout = new RolloutStory([{ hook: { templateName: 'check' } }]).hookEnds('Failed');
+    const rollout = new RolloutScenario([{ hook: { templateName: 'check' } }]).finishHook('Failed');
     const command = (name: string) => `-w gamedeployment/default/lobby/rollout --name ${name} --input '{"step":0}'`;
     for (const name of ['retry', 'skip']) expect(renderRolloutDetails(rollout.state)).toContain(command(name));
   });
 
   test('show the blocker', () => {
-    const rollout = new RolloutStory(STEPS).block('PodsNotReady', 'lobby-7 is not ready');
+    const rollout = new RolloutScenario(STEPS).block('PodsNotReady', 'lobby-7 is not ready');
     expect(renderRolloutDetails(rollout.state)).toContain(
       'Blocked since 2026-01-01T00:00:00Z: lobby-7 is not ready (PodsNotReady).',
     );
   });
 
   test('list ignored messages with Markdown escaped', () => {
-    const state = recordIgnoredMessage(new RolloutStory(STEPS).state, 'unknown signal a|b\n# c', 0);
+    const state = recordIgnoredMessage(new RolloutScenario(STEPS).state, 'unknown signal a|b\n# c', 0);
     expect(renderRolloutDetails(state)).toContain('- 1970-01-01T00:00:00Z unknown signal a\\|b # c');
   });
 });
 
 describe('timers', () => {
   test('have a summary that describes each wait', () => {
-    const rollout = new RolloutStory(STEPS);
-    const summaries = [rollout.waits?.summary];
+    const rollout = new RolloutScenario(STEPS);
+    const summaries = [rollout.currentWait?.summary];
     for (const act of [
       () => rollout.reach(3),
-      () => rollout.say('resume'),
-      () => rollout.hookEnds('Successful'),
-      () => rollout.pass(0).reach(3),
-      () => rollout.pass(60),
+      () => rollout.send('resume'),
+      () => rollout.finishHook('Successful'),
+      () => rollout.advanceTime(0).reach(3),
+      () => rollout.advanceTime(60),
     ]) {
       act();
-      summaries.push(rollout.waits?.summary);
+      summaries.push(rollout.currentWait?.summary);
     }
     expect(summaries).toMatchInlineSnapshot(`
       [
@@ -75,8 +75,8 @@ describe('timers', () => {
   });
 
   test('keep running while the wait is unchanged', () => {
-    const rollout = new RolloutStory([{ partition: 3 }]);
-    const before = rollout.waits;
-    expect(rollout.block('PodsNotReady').pass(5).waits?.key).toBe(before?.key);
+    const rollout = new RolloutScenario([{ partition: 3 }]);
+    const before = rollout.currentWait;
+    expect(rollout.block('PodsNotReady').advanceTime(5).currentWait?.key).toBe(before?.key);
   });
 });

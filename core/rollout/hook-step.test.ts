@@ -1,32 +1,32 @@
 import { describe, expect, test } from 'vitest';
-import { type HookAnswer, RolloutStory } from '../../test/support/fixtures/rollout.ts';
+import { type HookRunResponse, RolloutScenario } from '../../test/support/fixtures/rollout.ts';
 import type { Step } from './types.ts';
 
 const STEPS: Step[] = [{ hook: { templateName: 'check' } }, { partition: 1 }];
 
 const inFlight = () => {
-  const rollout = new RolloutStory([]);
-  rollout.hookAnswer = () => undefined;
+  const rollout = new RolloutScenario([]);
+  rollout.hookRunResponse = () => undefined;
   return rollout.edit(STEPS);
 };
 const request = { stepIndex: 0, attempt: 1 };
-const run: HookAnswer = { hookRun: 'run-0-1' };
+const run: HookRunResponse = { hookRun: 'run-0-1' };
 
 describe('a hook step', () => {
   test.each(['Failed', 'Error', 'Inconclusive', 'Terminated', 'Gone'])('%s pauses with the reason', (phase) => {
-    const rollout = new RolloutStory(STEPS).hookEnds(phase, 'value 3');
+    const rollout = new RolloutScenario(STEPS).finishHook(phase, 'value 3');
     expect(rollout.state.view).toMatchObject({ phase: 'Paused', pause: { reason: 'PausedByStepBasedHook' } });
     expect(rollout.state.view.message).toContain(`because run-0-1 is ${phase}: value 3`);
   });
 
   test('drops the final period of the HookRun message in the pause message', () => {
-    const rollout = new RolloutStory(STEPS).hookEnds('Failed', 'Value 3.');
+    const rollout = new RolloutScenario(STEPS).finishHook('Failed', 'Value 3.');
     expect(rollout.state.view.message).toContain('because run-0-1 is Failed: Value 3; retry');
   });
 
   test.each(['Failed', 'Error', 'Gone'])('%s aborts with the reason if onFailure is abort', (phase) => {
-    const rollout = new RolloutStory([{ hook: { templateName: 'check' }, onFailure: 'abort' }, { partition: 1 }]);
-    rollout.hookEnds(phase, 'value 3');
+    const rollout = new RolloutScenario([{ hook: { templateName: 'check' }, onFailure: 'abort' }, { partition: 1 }]);
+    rollout.finishHook(phase, 'value 3');
     expect(rollout.allowance).toEqual({ revision: 'lobby-old', partition: 0, paused: false });
     expect(rollout.state.view).toMatchObject({
       phase: 'Aborted',
@@ -34,52 +34,52 @@ describe('a hook step', () => {
       message: expect.stringMatching(/^Aborted because run-0-1 is .*: pods are returning to lobby-old/),
     });
     expect(rollout.state.log.at(-1)).toMatchObject({ what: 'back to lobby-old', by: 'onFailure: abort' });
-    expect(rollout.say('retry')).toContain('Started again at step 0');
-    expect(rollout.hookEnds('Successful').at).toBe('1 partition');
+    expect(rollout.send('retry')).toContain('Started again at step 0');
+    expect(rollout.finishHook('Successful').position).toBe('1 partition');
   });
 
   test('aborts only after resume if the hook fails during a user pause', () => {
-    const rollout = new RolloutStory([{ hook: { templateName: 'check' }, onFailure: 'abort' }]);
-    rollout.say('pause');
-    expect(rollout.hookEnds('Failed').state.view.phase).toBe('Paused');
-    rollout.pass(1).say('resume');
+    const rollout = new RolloutScenario([{ hook: { templateName: 'check' }, onFailure: 'abort' }]);
+    rollout.send('pause');
+    expect(rollout.finishHook('Failed').state.view.phase).toBe('Paused');
+    rollout.advanceTime(1).send('resume');
     expect(rollout.state.view.phase).toBe('Aborted');
   });
 
   test('ignores the result of another HookRun', () => {
-    expect(new RolloutStory(STEPS).hookEnds('Successful', undefined, 'run-0-7').at).toBe('0 hook');
+    expect(new RolloutScenario(STEPS).finishHook('Successful', undefined, 'run-0-7').position).toBe('0 hook');
   });
 
   test('retry runs the hook again with the next attempt number', () => {
-    const rollout = new RolloutStory(STEPS).hookEnds('Failed');
-    expect(rollout.say('retry')).toContain('Retrying hook check of step 0, attempt 2');
-    expect(rollout.hookEnds('Successful', undefined, 'run-0-1').at).toBe('0 hook');
-    expect(rollout.hookEnds('Successful').at).toBe('1 partition');
+    const rollout = new RolloutScenario(STEPS).finishHook('Failed');
+    expect(rollout.send('retry')).toContain('Retrying hook check of step 0, attempt 2');
+    expect(rollout.finishHook('Successful', undefined, 'run-0-1').position).toBe('0 hook');
+    expect(rollout.finishHook('Successful').position).toBe('1 partition');
   });
 
   test('pauses with the reason if the HookRun cannot be created', () => {
-    const rollout = new RolloutStory([]);
-    rollout.hookAnswer = () => ({ blocked: 'HookTemplateMissing', message: 'HookTemplate check does not exist' });
+    const rollout = new RolloutScenario([]);
+    rollout.hookRunResponse = () => ({ blocked: 'HookTemplateMissing', message: 'HookTemplate check does not exist' });
     rollout.edit(STEPS);
-    expect(rollout.at).toBe('0 hook paused');
+    expect(rollout.position).toBe('0 hook paused');
     expect(rollout.state.view.message).toContain('because HookTemplate check does not exist');
   });
 
   test('accepts a result that arrives before the create call returns', () => {
-    const rollout = inFlight().hookEnds('Successful', undefined, 'run-0-1');
-    expect(rollout.at).toBe('0 hook');
-    expect(rollout.hookCreated(request, run).at).toBe('1 partition');
+    const rollout = inFlight().finishHook('Successful', undefined, 'run-0-1');
+    expect(rollout.position).toBe('0 hook');
+    expect(rollout.hookCreated(request, run).position).toBe('1 partition');
   });
 
   test('accepts the result of a finished HookRun that a repeated create call returns', () => {
-    expect(inFlight().hookCreated(request, { ...run, phase: 'Successful' }).at).toBe('1 partition');
+    expect(inFlight().hookCreated(request, { ...run, phase: 'Successful' }).position).toBe('1 partition');
   });
 
   test('terminates a HookRun that is no longer needed when the create call returns', () => {
     const rollout = inFlight();
-    rollout.say('skip');
+    rollout.send('skip');
     rollout.hookCreated(request, run);
-    expect([rollout.at, rollout.terminated]).toEqual(['1 partition', ['run-0-1']]);
+    expect([rollout.position, rollout.terminated]).toEqual(['1 partition', ['run-0-1']]);
   });
 
   test('keeps the rollout open while a create call is in flight', () => {
@@ -90,9 +90,9 @@ describe('a hook step', () => {
   });
 
   test('creates no HookRun during a user pause', () => {
-    const rollout = new RolloutStory([{ partition: 1 }, ...STEPS]);
-    rollout.say('pause');
-    rollout.pass(1).reach(1);
+    const rollout = new RolloutScenario([{ partition: 1 }, ...STEPS]);
+    rollout.send('pause');
+    rollout.advanceTime(1).reach(1);
     expect(rollout.created).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 /** Checks the rollout invariants after seeded random sequences of commands, signals, spec changes and delays. */
 import { describe, expect, test } from 'vitest';
-import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
+import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
 import { allowanceOf } from './allowance.ts';
 import { ROLLOUT_COMMANDS, type Step } from './types.ts';
 import { viewOf } from './view.ts';
@@ -25,15 +25,15 @@ function createRandom(seed: number): (below: number) => number {
 
 type Pick = (below: number) => number;
 
-const ACTIONS: ((rollout: RolloutStory, pick: Pick) => unknown)[] = [
+const ACTIONS: ((rollout: RolloutScenario, pick: Pick) => unknown)[] = [
   (rollout) => rollout.reach(0),
   (rollout) => rollout.reach(0),
   (rollout, pick) => rollout.reach(0, pick(20)),
-  (rollout, pick) => rollout.say(ROLLOUT_COMMANDS[pick(ROLLOUT_COMMANDS.length)]!),
-  (rollout, pick) => rollout.say('resume', { step: pick(5) }),
-  (rollout, pick) => rollout.pass(pick(40)),
-  (rollout) => rollout.hookEnds('Successful'),
-  (rollout) => rollout.hookEnds('Failed'),
+  (rollout, pick) => rollout.send(ROLLOUT_COMMANDS[pick(ROLLOUT_COMMANDS.length)]!),
+  (rollout, pick) => rollout.send('resume', { step: pick(5) }),
+  (rollout, pick) => rollout.advanceTime(pick(40)),
+  (rollout) => rollout.finishHook('Successful'),
+  (rollout) => rollout.finishHook('Failed'),
   (rollout, pick) => rollout.revise({ pausedByUser: pick(2) === 0, pauseLifted: pick(4) === 0 }),
   (rollout, pick) => rollout.edit(STEPS.slice(0, pick(5))),
   (rollout, pick) => rollout.revise({ progressDeadlineSeconds: pick(4) === 0 ? null : 1 + pick(200) }),
@@ -41,7 +41,7 @@ const ACTIONS: ((rollout: RolloutStory, pick: Pick) => unknown)[] = [
   (rollout, pick) => rollout.block(pick(2) === 0 ? 'GateFailed' : ''),
 ];
 
-function expectInvariants(rollout: RolloutStory): void {
+function expectInvariants(rollout: RolloutScenario): void {
   const { state, sent } = rollout;
   expect(JSON.parse(JSON.stringify(state))).toEqual(state);
   expect(state.stepIndex).toBeLessThanOrEqual(state.steps.length);
@@ -60,7 +60,7 @@ describe('random simulations', () => {
   test(`the invariants hold for ${SEEDS} seeds`, () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const pick = createRandom(seed);
-      const rollout = new RolloutStory(STEPS, { progressDeadlineSeconds: 60 });
+      const rollout = new RolloutScenario(STEPS, { progressDeadlineSeconds: 60 });
       for (let index = 0; index < ACTIONS_PER_SEED; index += 1) ACTIONS[pick(ACTIONS.length)]!(rollout, pick);
       expectInvariants(rollout);
     }

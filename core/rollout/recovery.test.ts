@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
+import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
 import type { Step } from './types.ts';
 
 const STEPS: Step[] = [
@@ -12,36 +12,36 @@ const STEPS: Step[] = [
 
 describe('a rollout that replaces a terminated workflow run', () => {
   test('pauses again at the same pause step', () => {
-    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 1, paused: true, aborted: false } });
-    expect([rollout.at, rollout.allowance]).toEqual([
+    const rollout = new RolloutScenario(STEPS, { resumeAt: { stepIndex: 1, paused: true, aborted: false } });
+    expect([rollout.position, rollout.allowance]).toEqual([
       '1 pause paused',
       { revision: 'lobby-new', partition: 3, paused: true },
     ]);
   });
 
   test('is held at any other step, and runs that step after resume', () => {
-    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 4, paused: true, aborted: false } });
-    expect([rollout.at, rollout.created.length]).toEqual(['4 partition held', 0]);
-    rollout.say('resume');
-    expect([rollout.at, rollout.created.length]).toEqual(['4 hook', 1]);
+    const rollout = new RolloutScenario(STEPS, { resumeAt: { stepIndex: 4, paused: true, aborted: false } });
+    expect([rollout.position, rollout.created.length]).toEqual(['4 partition held', 0]);
+    rollout.send('resume');
+    expect([rollout.position, rollout.created.length]).toEqual(['4 hook', 1]);
   });
 
   test('reports why it is held and how to resume', () => {
-    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 0, paused: true, aborted: false } });
+    const rollout = new RolloutScenario(STEPS, { resumeAt: { stepIndex: 0, paused: true, aborted: false } });
     const { pause, message } = rollout.state.view;
     expect([pause?.reason, rollout.allowance?.paused]).toEqual(['PausedByLostRun', true]);
     expect(message).toMatch(
       /^Held at .* because its workflow run was lost; resuming repeats step 0; .* holdfast resume/,
     );
-    expect(rollout.waits?.summary).toBe('step 0: held because its workflow run was lost');
+    expect(rollout.currentWait?.summary).toBe('step 0: held because its workflow run was lost');
     expect(rollout.state.log.at(-1)).toMatchObject({ what: 'hold after the run was lost', by: 'holdfast' });
-    rollout.say('resume');
+    rollout.send('resume');
     expect(rollout.state.log.at(-2)).toMatchObject({ what: 'hold after the run was lost', outcome: 'resumed' });
   });
 
   test('reports PausedByUser if a user had paused it', () => {
     const resumeAt = { stepIndex: 0, paused: true, aborted: false, pausedBy: 'PausedByUser' as const };
-    expect(new RolloutStory(STEPS, { resumeAt }).state.view).toMatchObject({
+    expect(new RolloutScenario(STEPS, { resumeAt }).state.view).toMatchObject({
       pause: { reason: 'PausedByUser' },
       message: expect.stringContaining('it was paused when its workflow run was lost'),
     });
@@ -49,10 +49,10 @@ describe('a rollout that replaces a terminated workflow run', () => {
 
   test('pauses again at the pause of a combined step, and needs only one resume', () => {
     const resumeAt = { stepIndex: 0, paused: true, aborted: false, pausedBy: 'PausedByCanaryPauseStep' as const };
-    const rollout = new RolloutStory([{ partition: 2, pause: {} }, { partition: 1 }], { resumeAt });
-    expect(rollout.reach(2).at).toBe('0 pause paused');
-    rollout.say('resume');
-    expect(rollout.at).toBe('1 partition');
+    const rollout = new RolloutScenario([{ partition: 2, pause: {} }, { partition: 1 }], { resumeAt });
+    expect(rollout.reach(2).position).toBe('0 pause paused');
+    rollout.send('resume');
+    expect(rollout.position).toBe('1 partition');
   });
 
   describe('at a hook that had failed', () => {
@@ -60,11 +60,11 @@ describe('a rollout that replaces a terminated workflow run', () => {
       ...{ stepIndex: 4, paused: true, aborted: false, pausedBy: 'PausedByStepBasedHook' as const },
       ...{ hookRun: 'run-4-2', hookAttempt: 2 },
     };
-    const recovered = () => new RolloutStory(STEPS, { resumeAt });
+    const recovered = () => new RolloutScenario(STEPS, { resumeAt });
 
     test('reports the failed HookRun and waits', () => {
       const rollout = recovered();
-      expect([rollout.at, rollout.created]).toEqual(['4 hook paused', []]);
+      expect([rollout.position, rollout.created]).toEqual(['4 hook paused', []]);
       const { pause, hookRun, message } = rollout.state.view;
       expect([pause?.reason, hookRun]).toEqual(['PausedByStepBasedHook', 'run-4-2']);
       expect(message).toMatch(
@@ -74,42 +74,42 @@ describe('a rollout that replaces a terminated workflow run', () => {
 
     test('retry uses a new attempt number', () => {
       const rollout = recovered();
-      rollout.say('retry');
+      rollout.send('retry');
       expect(rollout.created).toEqual([{ stepIndex: 4, attempt: 3 }]);
     });
 
     test('resume continues without the hook', () => {
       const rollout = recovered();
-      rollout.say('resume');
-      expect(rollout.at).toBe('5 partition');
+      rollout.send('resume');
+      expect(rollout.position).toBe('5 partition');
     });
 
     test('does not wait for a hook that has since been removed from the step', () => {
-      const rollout = new RolloutStory([...STEPS.slice(0, 4), { partition: 1 }], { resumeAt });
-      expect([rollout.at, rollout.state.view.pause?.reason]).toEqual(['4 partition held', 'PausedByLostRun']);
+      const rollout = new RolloutScenario([...STEPS.slice(0, 4), { partition: 1 }], { resumeAt });
+      expect([rollout.position, rollout.state.view.pause?.reason]).toEqual(['4 partition held', 'PausedByLostRun']);
     });
   });
 
   test('continues at its step if it was not paused', () => {
-    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 2, paused: false, aborted: false } });
-    expect([rollout.at, rollout.allowance?.partition]).toEqual(['2 partition', 2]);
+    const rollout = new RolloutScenario(STEPS, { resumeAt: { stepIndex: 2, paused: false, aborted: false } });
+    expect([rollout.position, rollout.allowance?.partition]).toEqual(['2 partition', 2]);
   });
 
   test('uses higher sequence numbers than the terminated run', () => {
-    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 0, paused: false, aborted: false } });
+    const rollout = new RolloutScenario(STEPS, { resumeAt: { stepIndex: 0, paused: false, aborted: false } });
     expect(rollout.sent[0]?.sequence).toBeGreaterThan(1e12);
     expect(rollout.reach(3).sent.at(-1)?.sequence).toBe(rollout.sent[0]!.sequence + 1);
   });
 
   test('stays aborted', () => {
-    const rollout = new RolloutStory(STEPS, { resumeAt: { stepIndex: 2, paused: false, aborted: true } });
+    const rollout = new RolloutScenario(STEPS, { resumeAt: { stepIndex: 2, paused: false, aborted: true } });
     expect(rollout.allowance).toEqual({ revision: 'lobby-old', partition: 0, paused: false });
     expect(rollout.state.view.phase).toBe('Aborted');
   });
 
   test('ignores a resume annotation that may already have been applied', () => {
     const resumeAt = { stepIndex: 1, paused: true, aborted: false };
-    const rollout = new RolloutStory(STEPS, { resumeAt, resumeToken: 'lobby-new/1' });
-    expect(rollout.revise({ resumeToken: 'lobby-new/1' }).at).toBe('1 pause paused');
+    const rollout = new RolloutScenario(STEPS, { resumeAt, resumeToken: 'lobby-new/1' });
+    expect(rollout.revise({ resumeToken: 'lobby-new/1' }).position).toBe('1 pause paused');
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { RolloutStory } from '../../test/support/fixtures/rollout.ts';
+import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
 import { renderRolloutDetails } from './details.ts';
 import { withoutResumeHint } from './view.ts';
 
@@ -7,7 +7,7 @@ const STEPS = [{ partition: 3 }, { pause: {} }];
 const COMMAND = '-w gamedeployment/default/lobby/rollout --namespace staging --name';
 
 describe('a rollout in a Temporal namespace other than default', () => {
-  const { state } = new RolloutStory(STEPS, { temporalNamespace: 'staging' }).reach(3);
+  const { state } = new RolloutScenario(STEPS, { temporalNamespace: 'staging' }).reach(3);
 
   test('includes the namespace in its view and its message', () => {
     expect(state.view.temporalNamespace).toBe('staging');
@@ -16,24 +16,24 @@ describe('a rollout in a Temporal namespace other than default', () => {
 
   test('includes the namespace in every command of its details', () => {
     expect(renderRolloutDetails(state)).toContain(`${COMMAND} resume`);
-    const failed = new RolloutStory([{ hook: { templateName: 'check' } }], { temporalNamespace: 'staging' });
-    const page = renderRolloutDetails(failed.hookEnds('Failed').state);
+    const failed = new RolloutScenario([{ hook: { templateName: 'check' } }], { temporalNamespace: 'staging' });
+    const page = renderRolloutDetails(failed.finishHook('Failed').state);
     for (const command of ['retry', 'skip']) expect(page).toContain(`${COMMAND} ${command}`);
   });
 });
 
 test('a rollout in the default Temporal namespace omits the namespace', () => {
-  const { state } = new RolloutStory(STEPS, { temporalNamespace: 'default' }).reach(3);
-  expect(state).toEqual(new RolloutStory(STEPS).reach(3).state);
+  const { state } = new RolloutScenario(STEPS, { temporalNamespace: 'default' }).reach(3);
+  expect(state).toEqual(new RolloutScenario(STEPS).reach(3).state);
   expect(Object.keys(state.view)).not.toContain('temporalNamespace');
   expect(state.view.message).toContain('-w gamedeployment/default/lobby/rollout --name resume');
 });
 
 test('withoutResumeHint removes the suggested commands from pause messages', () => {
-  const held = new RolloutStory(STEPS);
-  held.say('pause', { by: 'ada' });
-  const failed = new RolloutStory([{ hook: { templateName: 'check' } }]).hookEnds('Failed');
-  for (const { state } of [held, new RolloutStory(STEPS).reach(3), failed]) {
+  const held = new RolloutScenario(STEPS);
+  held.send('pause', { by: 'ada' });
+  const failed = new RolloutScenario([{ hook: { templateName: 'check' } }]).finishHook('Failed');
+  for (const { state } of [held, new RolloutScenario(STEPS).reach(3), failed]) {
     expect(state.view.message).toMatch(/resume/);
     expect(withoutResumeHint(state.view.message)).not.toMatch(/resume with|resume continues/);
   }

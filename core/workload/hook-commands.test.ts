@@ -13,9 +13,9 @@ const open = { isOpen: true } as RolloutLink;
 describe('lifecycle hook commands', () => {
   it('are recorded with a timestamp, for all pods or for one', () => {
     const state = newWorkloadState();
-    expect(recordHookCommand(state, 'retry', { by: 'ana' }, 10)).toBe('failed hooks of all pods are asked again');
+    expect(recordHookCommand(state, 'retry', { by: 'ana' }, 10)).toBe('failed hooks of all pods will be retried');
     expect(recordHookCommand(state, 'skip', { pod: 'a', reason: 'empty' }, 20)).toBe(
-      'failed hooks of pod a are passed',
+      'failed hooks of pod a will be skipped',
     );
     recordHookCommand(state, 'retry', { pod: 'a' }, 30);
     recordHookCommand(state, 'abort', { pod: 'b' }, 40);
@@ -23,8 +23,8 @@ describe('lifecycle hook commands', () => {
       retriedAtMs: 10,
       pods: { a: { skippedAtMs: 20, retriedAtMs: 30 }, b: { abortedAtMs: 40 } },
     });
-    expect(state.notices[0]).toBe('retry by ana: failed hooks of all pods are asked again');
-    expect(state.notices[1]).toBe('skip (empty): failed hooks of pod a are passed');
+    expect(state.notices[0]).toBe('retry by ana: failed hooks of all pods will be retried');
+    expect(state.notices[1]).toBe('skip (empty): failed hooks of pod a will be skipped');
   });
 
   it('are kept for the last 100 pods', () => {

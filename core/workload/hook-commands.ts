@@ -18,9 +18,9 @@ const TIMESTAMP_FIELDS: Record<HookCommand, keyof HookCommandTimes> = {
 };
 
 const RESPONSES: Record<HookCommand, (pods: string) => string> = {
-  retry: (pods) => `failed hooks of ${pods} are asked again`,
-  skip: (pods) => `failed hooks of ${pods} are passed`,
-  abort: (pods) => `hooks that run for ${pods} are ended, and count as failed until retry or skip`,
+  retry: (pods) => `failed hooks of ${pods} will be retried`,
+  skip: (pods) => `failed hooks of ${pods} will be skipped`,
+  abort: (pods) => `running hooks of ${pods} will be terminated and count as failed until retry or skip`,
 };
 
 /** Returns why the command is rejected, or undefined if it is accepted. */

@@ -117,8 +117,8 @@ export interface WorkloadState {
   /** Signals received by this run. Triggers continue-as-new. */
   signals: number;
   /**
-   * Recent commands and ignored signals, for the Temporal UI. They are part of `reportDigest`, so rewording one can
-   * change a replay and needs a new workflow version.
+   * Recent commands and ignored signals, for the Temporal UI. Rewording one needs an entry in
+   * workflows/workload/notice-migration.ts.
    */
   notices: string[];
 }

@@ -2,8 +2,8 @@
 import { afterEach, expect, test } from 'vitest';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
 import { assertRestartedOnce } from './canary.ts';
-import { isOf, staffScene } from './fixture.ts';
-import { type Game, restartsOf } from './workload.ts';
+import { belongsTo, setUpChaos } from './fixture.ts';
+import { type ChaosWorkload, restartsOf } from './workload.ts';
 
 /** One wave updates all pods in three rounds, because a batch has 20 writes in flight at a time. */
 const REPLICAS = 60;
@@ -14,17 +14,17 @@ const ONE_WAVE = {
 /** A command takes effect within three seconds. This delay makes the first round last longer than that. */
 const SLOW_WRITE_MS = 2_000;
 
-const chaos = staffScene();
+const chaos = setUpChaos();
 afterEach(() => chaos.operator.proxy.reset());
 
-const isPodPatch = (write: WriteRecord, workload: Game) =>
-  write.method === 'PATCH' && write.resource.startsWith('pods') && isOf(write, workload);
+const isPodPatch = (write: WriteRecord, workload: ChaosWorkload) =>
+  write.method === 'PATCH' && write.resource.startsWith('pods') && belongsTo(write, workload);
 
 /**
  * Slows pod patches until the proxy is reset, changes the image, and sends the command at the first patch. Uses the
  * open client connection, because starting the CLI can take as long as a round.
  */
-async function sendDuringWave(workload: Game, command: 'pause' | 'abort'): Promise<void> {
+async function sendDuringWave(workload: ChaosWorkload, command: 'pause' | 'abort'): Promise<void> {
   const { proxy } = chaos.operator;
   const started = Promise.withResolvers<void>();
   proxy.reset();
@@ -37,15 +37,16 @@ async function sendDuringWave(workload: Game, command: 'pause' | 'abort'): Promi
   proxy.holdWrite(isFirst).release();
   await workload.setImage(2);
   await started.promise;
-  await chaos.scene.client.workflow.getHandle(workload.rolloutId).signal(command);
+  await chaos.fixture.client.workflow.getHandle(workload.rolloutId).signal(command);
 }
 
-const imagesOf = async (workload: Game) => (await workload.pods()).map(({ spec }) => spec.containers[0]?.image);
+const imagesOf = async (workload: ChaosWorkload) =>
+  (await workload.pods()).map(({ spec }) => spec.containers[0]?.image);
 
 test('pause leaves the remaining pods of the wave unchanged until resume', async () => {
-  const workload = await chaos.scene.startGame(ONE_WAVE, 'paused');
+  const workload = await chaos.fixture.startWorkload(ONE_WAVE, 'paused');
   await sendDuringWave(workload, 'pause');
-  await workload.isSeen('is paused with no moves in progress', ({ status }) => {
+  await workload.waitFor('is paused with no moves in progress', ({ status }) => {
     const paused = status?.conditions?.find(({ type }) => type === 'Paused');
     return paused?.status === 'True' && status?.moving === false && status.availableReplicas === REPLICAS;
   });
@@ -54,14 +55,14 @@ test('pause leaves the remaining pods of the wave unchanged until resume', async
   await workload.resume();
   expect((await workload.result()).outcome).toBe('Completed');
   await assertRestartedOnce(workload);
-  await chaos.scene.keepHistory(workload.workloadId, 'workload-paused-in-a-wave');
-  await chaos.scene.assertKept();
+  await chaos.fixture.exportHistory(workload.workloadId, 'workload-paused-in-a-wave');
+  await chaos.fixture.assertInvariants();
 }, 300_000);
 
 test('abort leaves the remaining pods of the wave unchanged', async () => {
-  const workload = await chaos.scene.startGame(ONE_WAVE, 'aborted');
+  const workload = await chaos.fixture.startWorkload(ONE_WAVE, 'aborted');
   await sendDuringWave(workload, 'abort');
-  await workload.isSeen('is back at the old revision', ({ status }) => {
+  await workload.waitFor('is back at the old revision', ({ status }) => {
     const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
     return progressing?.reason === 'RolloutAborted' && status?.moving === false && status.updatedReplicas === 0;
   });
@@ -69,5 +70,5 @@ test('abort leaves the remaining pods of the wave unchanged', async () => {
   expect(pods).toHaveLength(REPLICAS);
   expect(new Set(await imagesOf(workload))).toEqual(new Set(['game:1']));
   expect(restartsOf(pods)).toContain(0);
-  await chaos.scene.assertKept();
+  await chaos.fixture.assertInvariants();
 }, 300_000);

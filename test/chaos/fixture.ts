@@ -16,8 +16,8 @@ import { type FaultProxy, startFaultProxy } from '../support/faults/proxy.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
 import { TEST_IDENTITY } from '../support/temporal.ts';
 import { EndedRollouts } from './ended-rollouts.ts';
-import type { GameVariant } from './manifests.ts';
-import { Game } from './workload.ts';
+import type { WorkloadVariant } from './manifests.ts';
+import { ChaosWorkload } from './workload.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const MAIN = 'cli/main.ts';
@@ -39,7 +39,7 @@ export interface Operator {
   readyUrl: string;
 }
 
-export class ChaosScene {
+export class ChaosFixture {
   readonly stack: Devstack;
   readonly target: HookTarget;
   readonly client: Client;
@@ -56,12 +56,12 @@ export class ChaosScene {
     this.client = new Client({ connection, identity: TEST_IDENTITY });
   }
 
-  static async open(checkout = ROOT): Promise<ChaosScene> {
+  static async open(checkout = ROOT): Promise<ChaosFixture> {
     const components = ['kube-apiserver', 'kwok', 'temporal'] as const;
     const [stack, target] = await Promise.all([startDevstack({ components }), HookTarget.open()]);
-    target.answer('/age', () => ({ value: 20 }));
+    target.respond('/age', () => ({ value: 20 }));
     const connection = await Connection.connect({ address: stack.env.TEMPORAL_ADDRESS });
-    const fixture = new ChaosScene(stack, target, connection);
+    const fixture = new ChaosFixture(stack, target, connection);
     await fixture.install(checkout);
     return fixture;
   }
@@ -71,14 +71,14 @@ export class ChaosScene {
   }
 
   async close(): Promise<void> {
-    for (const operator of this.#operators) await this.dismiss(operator);
+    for (const operator of this.#operators) await this.stopOperator(operator);
     await this.#connection.close();
     await this.target.close();
     await this.stack.stop();
   }
 
   /** Starts a controller behind its own proxy. */
-  async hire(checkout = ROOT): Promise<Operator> {
+  async startOperator(checkout = ROOT): Promise<Operator> {
     const proxy = await startFaultProxy({ target: { kubeconfigPath: this.stack.kubeconfig } });
     const options = await this.#controllerOptions(proxy, checkout);
     const operator = { proxy, controller: await startWithRetries(options), readyUrl: options.readyUrl };
@@ -86,7 +86,7 @@ export class ChaosScene {
     return operator;
   }
 
-  async dismiss(operator: Operator): Promise<void> {
+  async stopOperator(operator: Operator): Promise<void> {
     this.#operators.delete(operator);
     await operator.controller.stop();
     await operator.proxy.close();
@@ -106,16 +106,16 @@ export class ChaosScene {
   }
 
   /** Defines a workload without creating it. Each gets its own namespace, so a write's path identifies its workload. */
-  game(variant: GameVariant = {}, label = 'game'): Game {
+  defineWorkload(variant: WorkloadVariant = {}, label = 'game'): ChaosWorkload {
     this.#workloadCount += 1;
-    return new Game(this, `${label}-${this.#workloadCount}`, variant);
+    return new ChaosWorkload(this, `${label}-${this.#workloadCount}`, variant);
   }
 
   /** Creates a workload and waits until all its pods are ready. */
-  async startGame(variant: GameVariant, label: string): Promise<Game> {
-    const workload = this.game(variant, label);
+  async startWorkload(variant: WorkloadVariant, label: string): Promise<ChaosWorkload> {
+    const workload = this.defineWorkload(variant, label);
     await workload.create();
-    await workload.isUp(1);
+    await workload.waitUntilSettled(1);
     return workload;
   }
 
@@ -134,12 +134,12 @@ export class ChaosScene {
    * Overrides the partition that the audit checker expects. The test has the exact time of the first resume, whereas a
    * killed controller updates the status late.
    */
-  knowPartition(workload: string, partitionAt: (atMs: number) => number | undefined): void {
+  overridePartition(workload: string, partitionAt: (atMs: number) => number | undefined): void {
     this.#partitionOverrides.set(workload, partitionAt);
   }
 
   /** Checks every write so far against the invariants. @throws Error listing the violations. */
-  async assertKept(): Promise<AuditResult['checked']> {
+  async assertInvariants(): Promise<AuditResult['checked']> {
     const rollouts = await this.#ended.read(this.client);
     const result = await checkAuditLog(this.stack.auditLogPath, {
       statusLagMs: STATUS_LAG_MS,
@@ -150,7 +150,7 @@ export class ChaosScene {
   }
 
   /** Saves a run's history for test/replay if EXPORT_HISTORIES is set. */
-  async keepHistory(workflowId: string, name: string): Promise<void> {
+  async exportHistory(workflowId: string, name: string): Promise<void> {
     if (process.env.EXPORT_HISTORIES === undefined) return;
     const json = await this.temporal('workflow', 'show', '--workflow-id', workflowId, '--output', 'json');
     saveHistory(name, json);
@@ -158,24 +158,24 @@ export class ChaosScene {
 }
 
 /** The state shared by a test file. The fields are set in `beforeAll`. */
-export interface StaffedScene {
-  scene: ChaosScene;
+export interface ChaosContext {
+  fixture: ChaosFixture;
   operator: Operator;
 }
 
 /** Starts a fixture with one controller before the calling file's tests, and stops it after them. */
-export function staffScene(): StaffedScene {
-  const context: Partial<StaffedScene> = {};
+export function setUpChaos(): ChaosContext {
+  const context: Partial<ChaosContext> = {};
   beforeAll(
     async () => {
-      const fixture = await ChaosScene.open();
-      context.scene = fixture;
-      context.operator = await fixture.hire();
+      const fixture = await ChaosFixture.open();
+      context.fixture = fixture;
+      context.operator = await fixture.startOperator();
     },
     MAX_START_ATTEMPTS * READY_TIMEOUT_MS + 120_000,
   );
-  afterAll(() => context.scene?.close());
-  return context as StaffedScene;
+  afterAll(() => context.fixture?.close());
+  return context as ChaosContext;
 }
 
 /** Retries the initial start, which can fail on a busy machine if the servers respond too slowly. */
@@ -189,4 +189,5 @@ async function startWithRetries(options: ControllerOptions): Promise<SupervisedC
   }
 }
 
-export const isOf = ({ path }: WriteRecord, { namespace }: Game): boolean => path.includes(`/namespaces/${namespace}/`);
+export const belongsTo = ({ path }: WriteRecord, { namespace }: ChaosWorkload): boolean =>
+  path.includes(`/namespaces/${namespace}/`);

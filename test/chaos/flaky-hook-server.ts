@@ -5,20 +5,20 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-export interface Question {
+export interface RecordedHookRequest {
   atMs: number;
-  answer: 'fail' | 'error' | 'pass';
+  result: 'fail' | 'error' | 'pass';
 }
 
-const RESULTS: readonly Question['answer'][] = ['fail', 'error', 'pass'];
+const RESULTS: readonly RecordedHookRequest['result'][] = ['fail', 'error', 'pass'];
 
-export class StubbornHooks {
-  readonly #requests = new Map<string, Question[]>();
+export class FlakyHookServer {
+  readonly #requests = new Map<string, RecordedHookRequest[]>();
   #server: Server | undefined;
   #port = 0;
 
-  static async open(): Promise<StubbornHooks> {
-    const hooks = new StubbornHooks();
+  static async open(): Promise<FlakyHookServer> {
+    const hooks = new FlakyHookServer();
     await hooks.start();
     return hooks;
   }
@@ -44,7 +44,7 @@ export class StubbornHooks {
     await new Promise((resolve) => server.close(resolve));
   }
 
-  questionsOf(hookName: string, pod: string): readonly Question[] {
+  getRequests(hookName: string, pod: string): readonly RecordedHookRequest[] {
     return this.#requests.get(`${hookName}/${pod}`) ?? [];
   }
 
@@ -52,7 +52,7 @@ export class StubbornHooks {
     const requests = this.#requests.get(path) ?? [];
     this.#requests.set(path, requests);
     const result = RESULTS[requests.length] ?? 'pass';
-    requests.push({ atMs: Date.now(), answer: result });
+    requests.push({ atMs: Date.now(), result });
     if (result === 'error') response.writeHead(500).end();
     else
       response.setHeader('content-type', 'application/json').end(JSON.stringify({ age: result === 'pass' ? 1 : 99 }));

@@ -9,10 +9,10 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { type CommittedWrite, orderWrites, readAuditLog } from '../support/audit/audit-log.ts';
 import { eventually } from '../support/eventually.ts';
-import { isOf, staffScene } from './fixture.ts';
-import { StubbornHooks } from './flaky-hook-server.ts';
-import { seeded } from './seeded.ts';
-import { type Game, restartsOf } from './workload.ts';
+import { belongsTo, setUpChaos } from './fixture.ts';
+import { FlakyHookServer } from './flaky-hook-server.ts';
+import { seededChance } from './seeded.ts';
+import { type ChaosWorkload, restartsOf } from './workload.ts';
 
 const [REPLICAS, IN_PLACE, KILLS] = process.env.HOLDFAST_CHAOS === 'full' ? [200, 40, 20] : [30, 10, 5];
 /** The average number of writes between two kills. */
@@ -21,10 +21,10 @@ const ROLLOUT_TIMEOUT_MS = 1_500_000;
 /** The hook server is down during every fourth controller restart. */
 const KILLS_PER_OUTAGE = 4;
 
-const chaos = staffScene();
-let hookServer: StubbornHooks;
+const chaos = setUpChaos();
+let hookServer: FlakyHookServer;
 beforeAll(async () => {
-  hookServer = await StubbornHooks.open();
+  hookServer = await FlakyHookServer.open();
 });
 afterAll(() => hookServer?.stop());
 
@@ -35,30 +35,30 @@ const buildMetric = (hookName: string) => ({
 });
 
 /** A GameDeployment that recreates 10% of its pods at a time, with a pre-delete hook. */
-const startRecreating = (): Promise<Game> => {
+const startRecreating = (): Promise<ChaosWorkload> => {
   const strategy = { type: 'RollingUpdate' as const, maxUnavailable: '10%', canary: { steps: [] } };
-  return chaos.scene.startGame(
-    { replicas: REPLICAS, gated: true, strategy, metric: buildMetric('delete') },
+  return chaos.fixture.startWorkload(
+    { replicas: REPLICAS, hasPreDeleteHook: true, strategy, metric: buildMetric('delete') },
     'stubborn',
   );
 };
 
 /** A GameStatefulSet that updates 20% of its pods at a time in place, with pre-update and post-update hooks. */
-const startInPlace = (): Promise<Game> => {
+const startInPlace = (): Promise<ChaosWorkload> => {
   const strategy = { maxUnavailable: '20%', canary: { steps: [] }, inPlaceUpdateStrategy: { gracePeriodSeconds: 0 } };
   const inPlaceHooks = { before: buildMetric('before'), after: buildMetric('after') };
   const statefulSet = { kind: 'GameStatefulSet', podManagementPolicy: 'Parallel' } as const;
-  return chaos.scene.startGame({ ...statefulSet, replicas: IN_PLACE, strategy, around: inPlaceHooks }, 'stubborn-set');
+  return chaos.fixture.startWorkload({ ...statefulSet, replicas: IN_PLACE, strategy, inPlaceHooks }, 'stubborn-set');
 };
 
 /** Kills the controller after randomly chosen commits. Some kills also stop the hook server. */
-function killAtRandom(workloads: readonly Game[]): { kills: number; outages: number } {
-  const isChosen = seeded(workloads[0]!.namespace, 1 / WRITES_PER_KILL);
+function killAtRandom(workloads: readonly ChaosWorkload[]): { kills: number; outages: number } {
+  const isChosen = seededChance(workloads[0]!.namespace, 1 / WRITES_PER_KILL);
   const { operator } = chaos;
   const count = { kills: 0, outages: 0 };
   const arm = () =>
     operator.proxy.afterCommit(
-      (write) => workloads.some((workload) => isOf(write, workload)) && isChosen(),
+      (write) => workloads.some((workload) => belongsTo(write, workload)) && isChosen(),
       async () => {
         count.kills += 1;
         const isOutage = count.kills % KILLS_PER_OUTAGE === 1;
@@ -82,8 +82,10 @@ async function restartHookServer(): Promise<void> {
   await hookServer.start();
 }
 
-const writesOf = async ({ namespace }: Game): Promise<CommittedWrite[]> =>
-  orderWrites(await readAuditLog(chaos.scene.stack.auditLogPath)).filter(({ key }) => key.startsWith(`${namespace}/`));
+const writesOf = async ({ namespace }: ChaosWorkload): Promise<CommittedWrite[]> =>
+  orderWrites(await readAuditLog(chaos.fixture.stack.auditLogPath)).filter(({ key }) =>
+    key.startsWith(`${namespace}/`),
+  );
 
 function isRunOf({ resource, event }: CommittedWrite, pod: Pod, type: string): boolean {
   const labels = (event.responseObject as unknown as HookRun | undefined)?.metadata?.labels;
@@ -113,7 +115,7 @@ function assertPolledUntilSuccess(
   for (const pod of pods) {
     const { name } = pod.metadata;
     const { runs, passedAtMs } = getHookHistory(writes, pod, type);
-    const requests = hookServer.questionsOf(hookName, name);
+    const requests = hookServer.getRequests(hookName, name);
     const late = requests.filter(({ atMs }) => atMs > passedAtMs);
     expect({ name, question: hookName, runs, late }).toEqual({
       name,
@@ -121,7 +123,7 @@ function assertPolledUntilSuccess(
       runs: [...new Set(runs)],
       late: [],
     });
-    expect(requests.map(({ answer }) => answer).slice(0, 3)).toEqual(['fail', 'error', 'pass']);
+    expect(requests.map(({ result }) => result).slice(0, 3)).toEqual(['fail', 'error', 'pass']);
   }
 }
 
@@ -133,15 +135,15 @@ test(`recreates ${REPLICAS} pods and updates ${IN_PLACE} in place despite flaky 
   for (const workload of [recreating, inPlace])
     expect((await workload.result(ROLLOUT_TIMEOUT_MS)).outcome).toBe('Completed');
   const old = new Set(before.map(({ metadata }) => metadata.uid));
-  expect((await recreating.isUp(2)).filter(({ metadata }) => old.has(metadata.uid))).toEqual([]);
-  expect(restartsOf(await inPlace.isUp(2))).toEqual(kept.map(() => 1));
+  expect((await recreating.waitUntilSettled(2)).filter(({ metadata }) => old.has(metadata.uid))).toEqual([]);
+  expect(restartsOf(await inPlace.waitUntilSettled(2))).toEqual(kept.map(() => 1));
   expect(count.kills).toBe(KILLS);
   expect(count.outages).toBeGreaterThan(0);
   // No pod was deleted or updated before its hook succeeded for that attempt. No hook ran too early or twice.
-  const checked = await chaos.scene.assertKept();
+  const checked = await chaos.fixture.assertInvariants();
   expect(checked.disruptions).toBeGreaterThanOrEqual(REPLICAS + IN_PLACE);
   expect(checked.hookRuns).toBeGreaterThanOrEqual(REPLICAS + 2 * IN_PLACE);
-  await chaos.scene.keepHistory(recreating.workloadId, 'workload-hooks-killed');
+  await chaos.fixture.exportHistory(recreating.workloadId, 'workload-hooks-killed');
   assertPolledUntilSuccess(await writesOf(recreating), before, 'delete', 'pre-delete-step');
   assertPolledUntilSuccess(await writesOf(inPlace), kept, 'before', 'pre-inplace-step');
   assertPolledUntilSuccess(await writesOf(inPlace), kept, 'after', 'post-inplace-step');

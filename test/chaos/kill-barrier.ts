@@ -3,8 +3,8 @@
  * response, and holds its later writes. The controller is killed once all workloads are blocked, or after a timeout.
  */
 import type { WriteRecord } from '../support/faults/write-faults.ts';
-import { isOf, type Operator } from './fixture.ts';
-import type { Game } from './workload.ts';
+import { belongsTo, type Operator } from './fixture.ts';
+import type { ChaosWorkload } from './workload.ts';
 
 /** The controller must be killed before its 12 s write timeout expires. */
 const WAIT_FOR_OTHERS_MS = 8_000;
@@ -12,7 +12,7 @@ const WAIT_FOR_OTHERS_MS = 8_000;
 const MAX_IN_FLIGHT_WRITES = 12;
 
 export interface KillPoint {
-  game: Game;
+  workload: ChaosWorkload;
   /** The commit to kill after, counted for this workload from the creation of the barrier. */
   n: number;
 }
@@ -42,13 +42,13 @@ export class KillBarrier {
 
   #arm(point: KillPoint): void {
     let commits = 0;
-    const isNth = (write: WriteRecord) => isOf(write, point.game) && ++commits === point.n;
+    const isNth = (write: WriteRecord) => belongsTo(write, point.workload) && ++commits === point.n;
     this.#operator.proxy.afterCommit(isNth, (write) => this.#block(point, write));
   }
 
   async #block(point: KillPoint, write: WriteRecord): Promise<void> {
     this.#hit.push({ point, write });
-    const isLater = (other: WriteRecord) => other !== write && isOf(other, point.game);
+    const isLater = (other: WriteRecord) => other !== write && belongsTo(other, point.workload);
     const later = Array.from({ length: MAX_IN_FLIGHT_WRITES }, () => this.#operator.proxy.holdWrite(isLater));
     if (this.#hit.length === this.#pointCount) this.#allReached.resolve();
     this.#pendingKill ??= this.#kill();

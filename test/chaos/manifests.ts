@@ -6,7 +6,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 
 export type Strategy = NonNullable<GameDeploymentSpec['updateStrategy']>;
 
-export interface GameVariant {
+export interface WorkloadVariant {
   /** Defaults to GameDeployment. */
   kind?: GameWorkload['kind'];
   /** GameStatefulSet only. */
@@ -15,11 +15,11 @@ export interface GameVariant {
   /** Overrides for `DEFAULT_STRATEGY`, in the GameDeployment format for both kinds. */
   strategy?: Partial<Strategy>;
   /** Adds a pre-delete hook, which runs before a pod is deleted or updated. */
-  gated?: boolean;
+  hasPreDeleteHook?: boolean;
   /** Overrides for the metric of the `test` HookTemplate. */
   metric?: object;
   /** Adds hooks before and after an in-place update, with these metric overrides. */
-  around?: { before: object; after: object };
+  inPlaceHooks?: { before: object; after: object };
   podAnnotations?: Record<string, string>;
   /** Annotations on the workload itself. */
   annotations?: Record<string, string>;
@@ -45,8 +45,15 @@ const DEFAULT_STRATEGY: Strategy = {
   },
 };
 
-export function gameManifest(namespace: string, variant: GameVariant): object {
-  const { kind = 'GameDeployment', replicas = REPLICAS, gated, around, podAnnotations = {}, annotations } = variant;
+export function buildWorkloadManifest(namespace: string, variant: WorkloadVariant): object {
+  const {
+    kind = 'GameDeployment',
+    replicas = REPLICAS,
+    hasPreDeleteHook,
+    inPlaceHooks,
+    podAnnotations = {},
+    annotations,
+  } = variant;
   const labels = { app: NAME };
   return {
     apiVersion: API_VERSION,
@@ -62,18 +69,20 @@ export function gameManifest(namespace: string, variant: GameVariant): object {
         spec: { nodeName: 'node-1', containers: [{ name: 'game', image: 'game:1' }] },
       },
       ...(kind === 'GameStatefulSet' ? buildStatefulSetFields(variant) : { updateStrategy: strategyOf(variant) }),
-      ...(gated ? { preDeleteUpdateStrategy: hookOf('test') } : {}),
-      ...(around ? { preInplaceUpdateStrategy: hookOf('before'), postInplaceUpdateStrategy: hookOf('after') } : {}),
+      ...(hasPreDeleteHook ? { preDeleteUpdateStrategy: hookOf('test') } : {}),
+      ...(inPlaceHooks
+        ? { preInplaceUpdateStrategy: hookOf('before'), postInplaceUpdateStrategy: hookOf('after') }
+        : {}),
     },
   };
 }
 
 const hookOf = (templateName: string) => ({ hook: { templateName } });
 
-const strategyOf = ({ strategy }: GameVariant): Strategy => ({ ...DEFAULT_STRATEGY, ...strategy });
+const strategyOf = ({ strategy }: WorkloadVariant): Strategy => ({ ...DEFAULT_STRATEGY, ...strategy });
 
 /** A GameStatefulSet nests its limits under `rollingUpdate`. */
-function buildStatefulSetFields(variant: GameVariant): Partial<GameStatefulSetSpec> {
+function buildStatefulSetFields(variant: WorkloadVariant): Partial<GameStatefulSetSpec> {
   const { maxUnavailable, maxSurge, partition, ...updateStrategy } = strategyOf(variant);
   return {
     serviceName: NAME,
@@ -86,8 +95,12 @@ function buildStatefulSetFields(variant: GameVariant): Partial<GameStatefulSetSp
  * Builds the `test` template, plus `before` and `after` if the variant has in-place hooks. By default each takes one
  * measurement and passes if the value is below 30.
  */
-export function hookTemplates(namespace: string, origin: string, { metric, around }: GameVariant): object[] {
-  const metrics = { ...(around ?? {}), test: metric ?? {} };
+export function buildHookTemplates(
+  namespace: string,
+  origin: string,
+  { metric, inPlaceHooks }: WorkloadVariant,
+): object[] {
+  const metrics = { ...(inPlaceHooks ?? {}), test: metric ?? {} };
   return Object.entries(metrics).map(([name, changes]) => buildHookTemplate(namespace, name, { origin, changes }));
 }
 

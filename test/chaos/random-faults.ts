@@ -4,7 +4,7 @@
  */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { GameScene } from '../integration/game-deployment/fixture.ts';
+import type { GameFixture } from '../integration/game-deployment/fixture.ts';
 import {
   conditionOf,
   type GameNamespace,
@@ -28,15 +28,15 @@ const MAX_DELAY_POLLS = 40;
 /** Pods with this image never start. */
 const BROKEN_IMAGE = 'game:404';
 
-export class BadDay {
+export class RandomFaultScenario {
   readonly #random: Random;
   readonly #isStatefulSet: boolean;
-  readonly #fixture: GameScene;
+  readonly #fixture: GameFixture;
   readonly #namespace: GameNamespace<GameWorkload>;
   readonly #entries: string[] = [];
 
   private constructor(
-    fixture: GameScene,
+    fixture: GameFixture,
     namespace: GameNamespace<GameWorkload>,
     random: Random,
     isStatefulSet: boolean,
@@ -47,21 +47,21 @@ export class BadDay {
     this.#isStatefulSet = isStatefulSet;
   }
 
-  static async begin(fixture: GameScene, seed: number): Promise<BadDay> {
+  static async start(fixture: GameFixture, seed: number): Promise<RandomFaultScenario> {
     const isStatefulSet = seed % 2 === 1;
     const created = await fixture.namespace(`faults-${seed}`);
-    const namespace = (isStatefulSet ? created.sets : created) as GameNamespace<GameWorkload>;
-    const scenario = new BadDay(fixture, namespace, new Random(seed), isStatefulSet);
+    const namespace = (isStatefulSet ? created.statefulSets : created) as GameNamespace<GameWorkload>;
+    const scenario = new RandomFaultScenario(fixture, namespace, new Random(seed), isStatefulSet);
     await scenario.#create();
     return scenario;
   }
 
   /** All actions so far, for debugging a failure. */
-  get diary(): string {
+  get actionLog(): string {
     return this.#entries.join('\n');
   }
 
-  async live(): Promise<void> {
+  async runActions(): Promise<void> {
     for (let index = 0; index < ACTION_COUNT; index += 1) {
       await this.#runRandomAction();
       await this.#waitRandomDelay();
@@ -69,7 +69,7 @@ export class BadDay {
   }
 
   /** Makes the hooks pass, applies the final spec, and waits until every pod matches it. */
-  async end(): Promise<void> {
+  async assertConverges(): Promise<void> {
     this.#setHookResponse(() => 10);
     const replicas = 1 + this.#random.below(MAX_REPLICAS - 1);
     const rollingUpdate = { partition: null, maxSurge: null, maxUnavailable: 1 };
@@ -108,7 +108,7 @@ export class BadDay {
   }
 
   #setHookResponse(age: (requestNumber: number) => number): void {
-    this.#fixture.target.answer(`/${this.#namespace.name}`, (requestNumber) => ({ value: age(requestNumber) }));
+    this.#fixture.target.respond(`/${this.#namespace.name}`, (requestNumber) => ({ value: age(requestNumber) }));
   }
 
   #randomStrategy(): object {

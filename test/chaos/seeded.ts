@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 
 /** Creates a function that returns true with the given probability. */
-export function seeded(seed: string, probability: number): () => boolean {
+export function seededChance(seed: string, probability: number): () => boolean {
   let calls = 0;
   return () => {
     calls += 1;

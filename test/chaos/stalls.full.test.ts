@@ -2,26 +2,26 @@
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
-import { assertRestartedOnce, walkCanary } from './canary.ts';
-import { ChaosScene, isOf, type Operator } from './fixture.ts';
-import type { Game } from './workload.ts';
+import { assertRestartedOnce, runCanary } from './canary.ts';
+import { belongsTo, ChaosFixture, type Operator } from './fixture.ts';
+import type { ChaosWorkload } from './workload.ts';
 
 const STALL_MS = 20_000;
 /** Twelve pods, two at a time and without pauses, so waves run back to back. */
 const WAVES = { replicas: 12, strategy: { maxUnavailable: 2, canary: { steps: [] } } };
 
-let fixture: ChaosScene;
+let fixture: ChaosFixture;
 let operator: Operator;
 
 beforeAll(async () => {
-  fixture = await ChaosScene.open();
+  fixture = await ChaosFixture.open();
 });
 afterAll(() => fixture.close());
 
 beforeEach(async () => {
-  operator = await fixture.hire();
+  operator = await fixture.startOperator();
 }, 300_000);
-afterEach(() => fixture.dismiss(operator));
+afterEach(() => fixture.stopOperator(operator));
 
 const isPodStatusPatch = (write: WriteRecord) => write.method === 'PATCH' && write.resource === 'pods/status';
 
@@ -31,25 +31,27 @@ function waitForStall(ms: number): Promise<unknown> {
   return eventually('the stall is over', () => performance.now() >= endsAt, { timeoutMs: ms + 10_000 });
 }
 
-const podsTouched = (writes: readonly WriteRecord[], workload: Game): Set<string | undefined> =>
-  new Set(writes.filter((write) => isOf(write, workload) && write.resource.startsWith('pods')).map(({ name }) => name));
+const podsTouched = (writes: readonly WriteRecord[], workload: ChaosWorkload): Set<string | undefined> =>
+  new Set(
+    writes.filter((write) => belongsTo(write, workload) && write.resource.startsWith('pods')).map(({ name }) => name),
+  );
 
-async function assertUpdated(workload: Game): Promise<void> {
+async function assertUpdated(workload: ChaosWorkload): Promise<void> {
   expect((await workload.result()).outcome).toBe('Completed');
   await assertRestartedOnce(workload);
-  expect((await fixture.assertKept()).disruptions).toBeGreaterThan(0);
+  expect((await fixture.assertInvariants()).disruptions).toBeGreaterThan(0);
 }
 
 test.each(['withhold', 'cut'] as const)(
   'completes an update when the pod watch stalls during a wave: %s',
   async (mode) => {
-    const workload = await fixture.startGame(WAVES, mode);
+    const workload = await fixture.startWorkload(WAVES, mode);
     const { proxy } = operator;
     const stopped = Promise.withResolvers<void>();
     proxy.reset();
     proxy
       .holdWrite((write) => {
-        if (!isOf(write, workload) || !isPodStatusPatch(write)) return false;
+        if (!belongsTo(write, workload) || !isPodStatusPatch(write)) return false;
         proxy.stopWatch('pods', mode);
         stopped.resolve();
         return true;
@@ -70,11 +72,11 @@ test.each(['withhold', 'cut'] as const)(
 test.each(['its write is committed', 'its write is in flight'])(
   'completes an update when one of two controllers freezes for 20 s while %s',
   async (when) => {
-    const other = await fixture.hire();
-    const workload = await fixture.startGame(WAVES, 'frozen');
+    const other = await fixture.startOperator();
+    const workload = await fixture.startWorkload(WAVES, 'frozen');
     const frozen = Promise.withResolvers<{ operator: Operator; wake: () => void }>();
     let hasFrozen = false;
-    const isFirst = (write: WriteRecord) => !hasFrozen && isOf(write, workload) && isPodStatusPatch(write);
+    const isFirst = (write: WriteRecord) => !hasFrozen && belongsTo(write, workload) && isPodStatusPatch(write);
     for (const each of [operator, other]) {
       const freeze = () => {
         hasFrozen = true;
@@ -100,16 +102,16 @@ test.each(['its write is committed', 'its write is in flight'])(
     zombie.wake();
     zombie.operator.controller.current.thaw();
     await assertUpdated(workload);
-    await fixture.dismiss(other);
+    await fixture.stopOperator(other);
   },
   600_000,
 );
 
 test('a controller frozen at a canary pause repeats nothing when it resumes after the rollout', async () => {
-  const other = await fixture.hire();
-  const workload = await fixture.startGame({}, 'frozen');
-  const canary = walkCanary(workload);
-  await workload.isPausedAt(1);
+  const other = await fixture.startOperator();
+  const workload = await fixture.startWorkload({}, 'frozen');
+  const canary = runCanary(workload);
+  await workload.waitForPause(1);
   operator.controller.current.freeze();
   await canary;
   operator.controller.current.thaw();
@@ -117,6 +119,6 @@ test('a controller frozen at a canary pause repeats nothing when it resumes afte
     timeoutMs: 60_000,
   });
   await assertRestartedOnce(workload);
-  await fixture.assertKept();
-  await fixture.dismiss(other);
+  await fixture.assertInvariants();
+  await fixture.stopOperator(other);
 }, 600_000);

@@ -6,76 +6,99 @@
 import { afterEach, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
-import { DEPLOYMENT, IN_PLACE, inOneGo, ORDERED, PARALLEL, SURGE, scaleIn, type Word, wordsOf } from './actions.ts';
-import { assertMadeAnew, assertWalked, walkCanary } from './canary.ts';
-import { dropAnswers } from './drop-responses.ts';
-import { isOf, staffScene } from './fixture.ts';
-import { type Deed, inBatches, killAll, killedAt, killedAtAll, spread, type WriteBounds } from './kill-points.ts';
-import type { GameVariant } from './manifests.ts';
-import { seeded } from './seeded.ts';
-import type { Game } from './workload.ts';
+import {
+  createInterruptions,
+  DEPLOYMENT,
+  IN_PLACE,
+  type Interruption,
+  ORDERED,
+  PARALLEL,
+  SURGE,
+  scaleIn,
+  withoutSteps,
+} from './actions.ts';
+import { assertRecreated, assertUpdatedInPlace, runCanary } from './canary.ts';
+import { dropResponses } from './drop-responses.ts';
+import { belongsTo, setUpChaos } from './fixture.ts';
+import {
+  buildAllKillCases,
+  buildKillCases,
+  inBatches,
+  type KillScenario,
+  runKillCases,
+  sampleEvenly,
+  type WriteBounds,
+} from './kill-points.ts';
+import type { WorkloadVariant } from './manifests.ts';
+import { seededChance } from './seeded.ts';
+import type { ChaosWorkload } from './workload.ts';
 
-const chaos = staffScene();
+const chaos = setUpChaos();
 afterEach(() => chaos.operator.proxy.reset());
 
 const isFull = process.env.HOLDFAST_CHAOS === 'full';
-const { abort, rollBack, inWave } = wordsOf(chaos);
+const { abort, rollBack, inWave } = createInterruptions(chaos);
 
-const canaryScenario = (what: string, variant: GameVariant, bounds: WriteBounds): Deed => ({
+const canaryScenario = (what: string, variant: WorkloadVariant, bounds: WriteBounds): KillScenario => ({
   what,
   variant,
-  takes: 5,
-  act: (workload) => walkCanary(workload, variant === IN_PLACE ? assertWalked : assertMadeAnew),
+  minDisruptions: 5,
+  act: (workload) => runCanary(workload, variant === IN_PLACE ? assertUpdatedInPlace : assertRecreated),
   ...bounds,
 });
 
 const CANARIES = [
-  canaryScenario('one after the other', ORDERED, { sure: 42, beyond: 64 }),
-  canaryScenario('side by side', PARALLEL, { sure: 42, beyond: 64 }),
-  canaryScenario('with a surge', SURGE, { sure: 60, beyond: 90 }),
-  canaryScenario('in place', IN_PLACE, { sure: 42, beyond: 64 }),
+  canaryScenario('one after the other', ORDERED, { minWrites: 42, writeLimit: 64 }),
+  canaryScenario('side by side', PARALLEL, { minWrites: 42, writeLimit: 64 }),
+  canaryScenario('with a surge', SURGE, { minWrites: 60, writeLimit: 90 }),
+  canaryScenario('in place', IN_PLACE, { minWrites: 42, writeLimit: 64 }),
 ];
 /** For each variant, two kill points before the pause and one after it. */
 const SAMPLED_CANARIES = CANARIES.flatMap((scenario, index) =>
-  killedAt(scenario, [3 + 2 * index, 10 + 2 * index, 20 + 2 * index]),
+  buildKillCases(scenario, [3 + 2 * index, 10 + 2 * index, 20 + 2 * index]),
 );
 
-test.each(inBatches(isFull ? killedAtAll(CANARIES) : SAMPLED_CANARIES))(
+test.each(inBatches(isFull ? buildAllKillCases(CANARIES) : SAMPLED_CANARIES))(
   'completes a canary when killed during and between waves: $title',
-  ({ cases }) => killAll(chaos, cases),
+  ({ cases }) => runKillCases(chaos, cases),
   600_000,
 );
 
-const scaleInScenario = (what: string, variant: GameVariant, bounds: WriteBounds): Deed => ({
+const scaleInScenario = (what: string, variant: WorkloadVariant, bounds: WriteBounds): KillScenario => ({
   what: `scale-in ${what}`,
   variant,
   act: scaleIn,
-  takes: 3,
+  minDisruptions: 3,
   ...bounds,
 });
-const interruptionScenario = (what: string, interruption: Word, variant: GameVariant, bounds: WriteBounds): Deed => ({
+const interruptionScenario = (
+  what: string,
+  interruption: Interruption,
+  variant: WorkloadVariant,
+  bounds: WriteBounds,
+): KillScenario => ({
   what,
-  variant: inOneGo(variant),
+  variant: withoutSteps(variant),
   act: inWave(interruption),
-  takes: 1,
+  minDisruptions: 1,
   ...bounds,
 });
 
 /** All of these variants have a pre-delete hook. */
 const SCALE_INS = [
-  scaleInScenario('of a deployment', DEPLOYMENT, { sure: 17, beyond: 24 }),
-  scaleInScenario('one after the other', ORDERED, { sure: 17, beyond: 24 }),
-  scaleInScenario('side by side', PARALLEL, { sure: 17, beyond: 24 }),
+  scaleInScenario('of a deployment', DEPLOYMENT, { minWrites: 17, writeLimit: 24 }),
+  scaleInScenario('one after the other', ORDERED, { minWrites: 17, writeLimit: 24 }),
+  scaleInScenario('side by side', PARALLEL, { minWrites: 17, writeLimit: 24 }),
 ];
 const ABORTS = [
-  interruptionScenario('abort of a deployment', abort, DEPLOYMENT, { sure: 14, beyond: 26 }),
-  interruptionScenario('abort one after the other', abort, ORDERED, { sure: 16, beyond: 28 }),
-  interruptionScenario('abort with a surge', abort, SURGE, { sure: 17, beyond: 32 }),
+  interruptionScenario('abort of a deployment', abort, DEPLOYMENT, { minWrites: 14, writeLimit: 26 }),
+  interruptionScenario('abort one after the other', abort, ORDERED, { minWrites: 16, writeLimit: 28 }),
+  interruptionScenario('abort with a surge', abort, SURGE, { minWrites: 17, writeLimit: 32 }),
 ];
 const ROLLBACKS = [
-  interruptionScenario('rollback of a deployment', rollBack, DEPLOYMENT, { sure: 16, beyond: 36 }),
-  interruptionScenario('rollback one after the other', rollBack, ORDERED, { sure: 16, beyond: 36 }),
-  interruptionScenario('rollback with a surge', rollBack, SURGE, { sure: 16, beyond: 36 }),
+  interruptionScenario('rollback of a deployment', rollBack, DEPLOYMENT, { minWrites: 16, writeLimit: 36 }),
+  interruptionScenario('rollback one after the other', rollBack, ORDERED, { minWrites: 16, writeLimit: 36 }),
+  interruptionScenario('rollback with a surge', rollBack, SURGE, { minWrites: 16, writeLimit: 36 }),
 ];
 
 const SAMPLES = 4;
@@ -86,30 +109,30 @@ const SAMPLES = 4;
 const SAMPLED = [SCALE_INS, ABORTS, ROLLBACKS].flatMap((scenarios) =>
   Array.from({ length: SAMPLES }, (_, part) => {
     const scenario = scenarios[part % scenarios.length]!;
-    return { ...scenario, n: spread(scenario.what, scenario.sure, SAMPLES)[part]! };
+    return { ...scenario, n: sampleEvenly(scenario.what, scenario.minWrites, SAMPLES)[part]! };
   }),
 );
 
-test.each(inBatches(isFull ? killedAtAll([...SCALE_INS, ...ABORTS, ...ROLLBACKS]) : SAMPLED))(
+test.each(inBatches(isFull ? buildAllKillCases([...SCALE_INS, ...ABORTS, ...ROLLBACKS]) : SAMPLED))(
   'completes a scale-in with hooks, or an abort or rollback during a wave, when killed: $title',
-  ({ cases }) => killAll(chaos, cases),
+  ({ cases }) => runKillCases(chaos, cases),
   600_000,
 );
 
 const WRITE_DELAY_MS = 60_000;
 /** No lifecycle hooks, so the first write is the one under test. */
-const ORDERED_NO_HOOKS: GameVariant = { ...inOneGo(ORDERED), gated: false };
+const ORDERED_NO_HOOKS: WorkloadVariant = { ...withoutSteps(ORDERED), hasPreDeleteHook: false };
 
 interface LateWriteCase {
   what: string;
-  variant: GameVariant;
+  variant: WorkloadVariant;
   method: 'POST' | 'DELETE';
   /** Triggered while the write is held. */
-  interruption?: Word;
+  interruption?: Interruption;
 }
 
-const PARALLEL_NO_HOOKS: GameVariant = { ...ORDERED_NO_HOOKS, podManagementPolicy: 'Parallel' };
-const DEPLOYMENT_NO_HOOKS: GameVariant = { ...inOneGo(DEPLOYMENT), gated: false };
+const PARALLEL_NO_HOOKS: WorkloadVariant = { ...ORDERED_NO_HOOKS, podManagementPolicy: 'Parallel' };
+const DEPLOYMENT_NO_HOOKS: WorkloadVariant = { ...withoutSteps(DEPLOYMENT), hasPreDeleteHook: false };
 
 const LATE_WRITES: readonly LateWriteCase[] = [
   { what: 'a delete whose pod name was reused meanwhile', variant: ORDERED_NO_HOOKS, method: 'DELETE' },
@@ -120,12 +143,13 @@ const LATE_WRITES: readonly LateWriteCase[] = [
   { what: 'a delete, aborted meanwhile', variant: DEPLOYMENT_NO_HOOKS, method: 'DELETE', interruption: abort },
 ];
 
-const isPodWrite = (write: WriteRecord, workload: Game) => isOf(write, workload) && write.resource === 'pods';
-const createsOf = (workload: Game) =>
+const isPodWrite = (write: WriteRecord, workload: ChaosWorkload) =>
+  belongsTo(write, workload) && write.resource === 'pods';
+const createsOf = (workload: ChaosWorkload) =>
   chaos.operator.proxy.writes.filter((write) => isPodWrite(write, workload) && write.method === 'POST' && write.commit);
 
 async function runLateWrite({ what, variant, method, interruption }: LateWriteCase): Promise<void> {
-  const workload = await chaos.scene.startGame(variant, 'late');
+  const workload = await chaos.fixture.startWorkload(variant, 'late');
   const held = chaos.operator.proxy.holdWrite((write) => isPodWrite(write, workload) && write.method === method, {
     releaseAfterMs: WRITE_DELAY_MS,
   });
@@ -133,9 +157,9 @@ async function runLateWrite({ what, variant, method, interruption }: LateWriteCa
   await workload.setImage(2);
   const waitOptions = { timeoutMs: 150_000, intervalMs: 500 };
   await eventually(`${what} is held`, () => held.write, waitOptions);
-  await interruption?.say(workload);
+  await interruption?.trigger(workload);
   await eventually(`${what} gets a response`, () => held.write?.status, waitOptions);
-  await (interruption === undefined ? workload.isUp(2) : interruption.end(workload));
+  await (interruption === undefined ? workload.waitUntilSettled(2) : interruption.waitForEffect(workload));
   console.log(`${what}: status ${held.write?.status}`);
   if (interruption !== undefined) return;
   expect(held.write?.status).toBe(409);
@@ -145,44 +169,44 @@ async function runLateWrite({ what, variant, method, interruption }: LateWriteCa
 const ALL = () => true;
 const LOST_RESPONSE_CANARIES = [
   { variant: ORDERED, isDropped: ALL },
-  { variant: SURGE, isDropped: seeded('a third', 1 / 3) },
+  { variant: SURGE, isDropped: seededChance('a third', 1 / 3) },
 ];
 /** These variants have a pre-delete hook. Aborts and rollbacks happen during a wave. */
 const LOST_RESPONSE_SCENARIOS = [
   { variant: ORDERED, act: scaleIn, isDropped: ALL },
-  { variant: DEPLOYMENT, act: scaleIn, isDropped: seeded('a half', 1 / 2) },
-  { variant: inOneGo(DEPLOYMENT), act: inWave(abort), isDropped: ALL },
-  { variant: inOneGo(SURGE), act: inWave(abort), isDropped: seeded('an abort', 1 / 2) },
-  { variant: inOneGo(ORDERED), act: inWave(rollBack), isDropped: ALL },
-  { variant: inOneGo(DEPLOYMENT), act: inWave(rollBack), isDropped: seeded('a rollback', 1 / 2) },
+  { variant: DEPLOYMENT, act: scaleIn, isDropped: seededChance('a half', 1 / 2) },
+  { variant: withoutSteps(DEPLOYMENT), act: inWave(abort), isDropped: ALL },
+  { variant: withoutSteps(SURGE), act: inWave(abort), isDropped: seededChance('an abort', 1 / 2) },
+  { variant: withoutSteps(ORDERED), act: inWave(rollBack), isDropped: ALL },
+  { variant: withoutSteps(DEPLOYMENT), act: inWave(rollBack), isDropped: seededChance('a rollback', 1 / 2) },
 ];
 
 test('tolerates lost responses, and writes that arrive 60 s late after a pod name reuse, an abort or a rollback', async () => {
   const canaries = LOST_RESPONSE_CANARIES.map(async ({ variant, isDropped }) => {
-    const workload = chaos.scene.game(variant, 'unanswered');
-    dropAnswers(chaos.operator, workload, isDropped);
+    const workload = chaos.fixture.defineWorkload(variant, 'unanswered');
+    dropResponses(chaos.operator, workload, isDropped);
     await workload.create();
-    await walkCanary(workload, assertMadeAnew);
+    await runCanary(workload, assertRecreated);
   });
   const scenarios = LOST_RESPONSE_SCENARIOS.map(async ({ variant, act, isDropped }) => {
-    const workload = await chaos.scene.startGame(variant, 'unanswered');
-    dropAnswers(chaos.operator, workload, isDropped);
+    const workload = await chaos.fixture.startWorkload(variant, 'unanswered');
+    dropResponses(chaos.operator, workload, isDropped);
     await act(workload);
     expect(countDropped(workload), workload.namespace).toBeGreaterThan(3);
   });
   await Promise.all([...canaries, ...scenarios, ...LATE_WRITES.map(runLateWrite)]);
-  expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(26);
+  expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(26);
 }, 600_000);
 
-const countDropped = (workload: Game): number =>
-  chaos.operator.proxy.writes.filter((write) => isOf(write, workload) && write.outcome === 'dropped').length;
+const countDropped = (workload: ChaosWorkload): number =>
+  chaos.operator.proxy.writes.filter((write) => belongsTo(write, workload) && write.outcome === 'dropped').length;
 
 const STALL_MS = 20_000;
 
 test('tolerates a 20 s pod watch stall during a rolling update, a scale-in, an abort and a rollback', async () => {
-  const rolling = await chaos.scene.startGame({ ...PARALLEL_NO_HOOKS, replicas: 8 }, 'stalled');
+  const rolling = await chaos.fixture.startWorkload({ ...PARALLEL_NO_HOOKS, replicas: 8 }, 'stalled');
   const [shrinking, aborted, rolledBack] = await Promise.all(
-    [ORDERED, DEPLOYMENT_NO_HOOKS, PARALLEL_NO_HOOKS].map((variant) => chaos.scene.startGame(variant, 'stalled')),
+    [ORDERED, DEPLOYMENT_NO_HOOKS, PARALLEL_NO_HOOKS].map((variant) => chaos.fixture.startWorkload(variant, 'stalled')),
   );
   const { proxy } = chaos.operator;
   const stopped = Promise.withResolvers<number>();
@@ -200,7 +224,7 @@ test('tolerates a 20 s pod watch stall during a rolling update, a scale-in, an a
   const interruptions = [inWave(abort, 1)(aborted!), inWave(rollBack, 1)(rolledBack!)];
   await eventually('the stall is over', () => performance.now() >= endsAt, { timeoutMs: STALL_MS + 10_000 });
   proxy.resumeWatch('pods');
-  await Promise.all([rolling.isUp(2), shrunk, ...interruptions]);
+  await Promise.all([rolling.waitUntilSettled(2), shrunk, ...interruptions]);
   expect((await rolling.result()).outcome).toBe('Completed');
-  expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(13);
+  expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(13);
 }, 600_000);

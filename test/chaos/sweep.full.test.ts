@@ -4,10 +4,10 @@
  * up to their last write. HOLDFAST_CHAOS=full adds the same canary without lifecycle hooks.
  */
 import { expect, test } from 'vitest';
-import { walkCanary } from './canary.ts';
-import { staffScene } from './fixture.ts';
+import { runCanary } from './canary.ts';
+import { setUpChaos } from './fixture.ts';
 import { KillBarrier, type KillPoint } from './kill-barrier.ts';
-import type { Game } from './workload.ts';
+import type { ChaosWorkload } from './workload.ts';
 
 interface Batch {
   what: string;
@@ -40,22 +40,22 @@ const WITHOUT_HOOKS: readonly Batch[] = [
 const BATCHES = process.env.HOLDFAST_CHAOS === 'full' ? [...WITH_HOOKS, ...WITHOUT_HOOKS] : WITH_HOOKS;
 const isCreation = ({ what }: Batch) => what.startsWith('from creation');
 
-const chaos = staffScene();
+const chaos = setUpChaos();
 
 const listKillPoints = ({ from, to }: Batch) => Array.from({ length: to - from + 1 }, (_, index) => from + index);
 
 /** Arms the barrier before creating the workloads if the batch tests creation, and otherwise once they are ready. */
-async function prepare(batch: Batch): Promise<{ workloads: Game[]; barrier: KillBarrier }> {
+async function prepare(batch: Batch): Promise<{ workloads: ChaosWorkload[]; barrier: KillBarrier }> {
   chaos.operator.proxy.reset();
-  const workloads = listKillPoints(batch).map(() => chaos.scene.game({ gated: batch.hasHooks }));
+  const workloads = listKillPoints(batch).map(() => chaos.fixture.defineWorkload({ hasPreDeleteHook: batch.hasHooks }));
   const arm = () =>
     new KillBarrier(
       chaos.operator,
-      workloads.map((workload, index): KillPoint => ({ game: workload, n: batch.from + index })),
+      workloads.map((workload, index): KillPoint => ({ workload, n: batch.from + index })),
     );
   const creationBarrier = isCreation(batch) ? arm() : undefined;
   await Promise.all(workloads.map((workload) => workload.create()));
-  await Promise.all(workloads.map((workload) => workload.isUp(1)));
+  await Promise.all(workloads.map((workload) => workload.waitUntilSettled(1)));
   if (creationBarrier === undefined) return { workloads, barrier: arm() };
   // Disarm the unreached kill points. Other batches cover the rollout's writes.
   chaos.operator.proxy.reset();
@@ -66,8 +66,8 @@ async function prepare(batch: Batch): Promise<{ workloads: Game[]; barrier: Kill
 async function sweep(batch: Batch): Promise<number[]> {
   const startedAt = performance.now();
   const { workloads, barrier } = await prepare(batch);
-  await Promise.all(workloads.map((workload) => walkCanary(workload)));
-  const checked = await chaos.scene.assertKept();
+  await Promise.all(workloads.map((workload) => runCanary(workload)));
+  const checked = await chaos.fixture.assertInvariants();
   const hit = barrier.hit.map(({ point }) => point.n).sort((a, b) => a - b);
   const seconds = Math.round((performance.now() - startedAt) / 1000);
   console.log(`${seconds} s, ${barrier.kills} kills, killed after ${hit}; checked ${JSON.stringify(checked)}`);
@@ -75,7 +75,7 @@ async function sweep(batch: Batch): Promise<number[]> {
   expect(hit).toEqual(expect.arrayContaining(listKillPoints({ ...batch, to: to - spare })));
   expect(checked.disruptions).toBeGreaterThanOrEqual(5 * workloads.length);
   expect(checked.knownPartitions).toBeGreaterThanOrEqual(5 * workloads.length);
-  await Promise.all(workloads.map((workload) => workload.retire()));
+  await Promise.all(workloads.map((workload) => workload.delete()));
   return hit;
 }
 

@@ -7,27 +7,37 @@ import { rolloutState } from '../../workflows/rollout/query.ts';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
 import { IS_FULL, variants } from '../support/tier.ts';
-import { assertMadeAnew, assertRestartedOnce, assertWalked, resumeWhenPaused, storyOf } from './canary.ts';
-import { isOf, staffScene } from './fixture.ts';
-import { FIRST_PARTITION, type GameVariant, NAME } from './manifests.ts';
-import type { Game } from './workload.ts';
+import {
+  assertRecreated,
+  assertRestartedOnce,
+  assertUpdatedInPlace,
+  resumeWhenPaused,
+  summarizeRollout,
+} from './canary.ts';
+import { belongsTo, setUpChaos } from './fixture.ts';
+import { FIRST_PARTITION, NAME, type WorkloadVariant } from './manifests.ts';
+import type { ChaosWorkload } from './workload.ts';
 
 vi.setConfig({ maxConcurrency: 16 });
 
-const chaos = staffScene();
+const chaos = setUpChaos();
 
-const DEPLOYMENT: GameVariant = {};
-const STATEFUL_SET: GameVariant = { kind: 'GameStatefulSet', podManagementPolicy: 'Parallel' };
-const RECREATING: GameVariant = { kind: 'GameStatefulSet', gated: true, strategy: { type: 'RollingUpdate' } };
+const DEPLOYMENT: WorkloadVariant = {};
+const STATEFUL_SET: WorkloadVariant = { kind: 'GameStatefulSet', podManagementPolicy: 'Parallel' };
+const RECREATING: WorkloadVariant = {
+  kind: 'GameStatefulSet',
+  hasPreDeleteHook: true,
+  strategy: { type: 'RollingUpdate' },
+};
 
 const REASON = ['--reason', 'chaos test'] as const;
-const terminate = (id: string) => chaos.scene.temporal('workflow', 'terminate', '-w', id, ...REASON);
+const terminate = (id: string) => chaos.fixture.temporal('workflow', 'terminate', '-w', id, ...REASON);
 /** Retries, because Temporal may reject the reset of a workflow that is busy with a wave. */
 const reset = (id: string) =>
   eventually(
     `${id} is reset`,
     async () => {
-      await chaos.scene.temporal('workflow', 'reset', '-w', id, '--type', 'FirstWorkflowTask', ...REASON);
+      await chaos.fixture.temporal('workflow', 'reset', '-w', id, '--type', 'FirstWorkflowTask', ...REASON);
       return true;
     },
     { timeoutMs: 120_000, intervalMs: 500 },
@@ -37,15 +47,16 @@ type Command = (id: string) => Promise<unknown>;
 const COMMANDS: Record<string, Command> = { terminate, reset };
 
 /** Runs `act` right after the third pod write commits. The response to that write is dropped. */
-function runDuringWave(workload: Game, act: () => Promise<unknown>): Promise<void> {
+function runDuringWave(workload: ChaosWorkload, act: () => Promise<unknown>): Promise<void> {
   const done = Promise.withResolvers<void>();
   let writes = 0;
-  const isThird = (write: WriteRecord) => isOf(write, workload) && write.resource.startsWith('pods') && ++writes === 3;
+  const isThird = (write: WriteRecord) =>
+    belongsTo(write, workload) && write.resource.startsWith('pods') && ++writes === 3;
   chaos.operator.proxy.afterCommit(isThird, () => act().then(() => done.resolve(), done.reject));
   return done.promise;
 }
 
-const assertEnd = (variant: GameVariant) => (variant === RECREATING ? assertMadeAnew : assertWalked);
+const assertEnd = (variant: WorkloadVariant) => (variant === RECREATING ? assertRecreated : assertUpdatedInPlace);
 
 const WORKLOADS = variants([DEPLOYMENT, STATEFUL_SET, RECREATING]).flatMap((variant) =>
   Object.entries(COMMANDS).map(([command, run]) => ({ command, run, variant, kind: variant.kind ?? 'GameDeployment' })),
@@ -54,10 +65,10 @@ const WORKLOADS = variants([DEPLOYMENT, STATEFUL_SET, RECREATING]).flatMap((vari
 test.concurrent.each(WORKLOADS)(
   '$command of a workload during a pause: the canary continues at the same step ($kind)',
   async ({ run, variant }) => {
-    const workload = await chaos.scene.startGame(variant, 'workload-pause');
+    const workload = await chaos.fixture.startWorkload(variant, 'workload-pause');
     const before = await workload.pods();
     await workload.setImage(2);
-    await workload.isPausedAt(1);
+    await workload.waitForPause(1);
     await run(workload.workloadId);
     await resumeWhenPaused(workload);
     await assertEnd(variant)(workload, before);
@@ -68,7 +79,7 @@ test.concurrent.each(WORKLOADS)(
 test.concurrent.each(WORKLOADS)(
   '$command of a workload during a wave: no pod is updated twice ($kind)',
   async ({ run, variant }) => {
-    const workload = await chaos.scene.startGame(variant, 'workload-wave');
+    const workload = await chaos.fixture.startWorkload(variant, 'workload-wave');
     const before = await workload.pods();
     const commandDone = runDuringWave(workload, () => run(workload.workloadId));
     await workload.setImage(2);
@@ -80,8 +91,8 @@ test.concurrent.each(WORKLOADS)(
 );
 
 /** Waits until the current run is paused at `step`. Uses a query, since the status may describe the previous run. */
-function waitForRunPaused(workload: Game, step: number): Promise<unknown> {
-  const handle = chaos.scene.client.workflow.getHandle(workload.rolloutId);
+function waitForRunPaused(workload: ChaosWorkload, step: number): Promise<unknown> {
+  const handle = chaos.fixture.client.workflow.getHandle(workload.rolloutId);
   const probe = async () => {
     const { status } = await handle.describe();
     const { view } = await handle.query(rolloutState);
@@ -100,13 +111,13 @@ const FROM_PAUSE = [
 test.concurrent.each(ROLLOUTS)(
   '$command of a rollout during a pause: it stays paused until resumed ($kind)',
   async ({ run, variant }) => {
-    const workload = await chaos.scene.startGame(variant, 'rollout-pause');
+    const workload = await chaos.fixture.startWorkload(variant, 'rollout-pause');
     await workload.setImage(2);
-    await workload.isPausedAt(1);
+    await workload.waitForPause(1);
     await run(workload.rolloutId);
     await waitForRunPaused(workload, 1);
     await resumeWhenPaused(workload);
-    const [outcome, ...steps] = storyOf(await workload.result());
+    const [outcome, ...steps] = summarizeRollout(await workload.result());
     expect([outcome, ...steps.slice(-FROM_PAUSE.length)]).toEqual(['Completed', ...FROM_PAUSE]);
     await assertRestartedOnce(workload);
   },
@@ -116,11 +127,11 @@ test.concurrent.each(ROLLOUTS)(
 test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'terminate'))(
   'terminate of a rollout during a wave: it pauses at the end of the wave until resumed ($kind)',
   async ({ variant }) => {
-    const workload = await chaos.scene.startGame(variant, 'rollout-wave');
+    const workload = await chaos.fixture.startWorkload(variant, 'rollout-wave');
     const commandDone = runDuringWave(workload, () => terminate(workload.rolloutId));
     await workload.setImage(2);
     await commandDone;
-    await workload.isSeen('is paused at step 0', ({ status }) => {
+    await workload.waitFor('is paused at step 0', ({ status }) => {
       const paused = status?.conditions?.find(({ type }) => type === 'Paused');
       return paused?.status === 'True' && status?.currentStepIndex === 0 && status.moving === false;
     });
@@ -134,9 +145,9 @@ test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'terminate'))(
 );
 
 /** A reset returns the status to the first step, so the status may never show that partition 1 applied. */
-function overridePartitionAfterResume(workload: Game): { pausedAgainAtMs: number } {
+function overridePartitionAfterResume(workload: ChaosWorkload): { pausedAgainAtMs: number } {
   const resumed = { atMs: Date.now(), pausedAgainAtMs: Number.POSITIVE_INFINITY };
-  chaos.scene.knowPartition(`${workload.namespace}/${NAME}`, (atMs) => {
+  chaos.fixture.overridePartition(`${workload.namespace}/${NAME}`, (atMs) => {
     if (atMs < resumed.atMs) return FIRST_PARTITION;
     return atMs < resumed.pausedAgainAtMs ? 1 : undefined;
   });
@@ -146,9 +157,9 @@ function overridePartitionAfterResume(workload: Game): { pausedAgainAtMs: number
 test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'reset'))(
   'reset of a rollout during a wave after its pause: it pauses again, and no pod is updated twice ($kind)',
   async ({ variant }) => {
-    const workload = await chaos.scene.startGame(variant, 'rollout-wave');
+    const workload = await chaos.fixture.startWorkload(variant, 'rollout-wave');
     await workload.setImage(2);
-    await workload.isPausedAt(1);
+    await workload.waitForPause(1);
     const commandDone = runDuringWave(workload, () => reset(workload.rolloutId));
     const override = overridePartitionAfterResume(workload);
     await resumeWhenPaused(workload);
@@ -163,19 +174,19 @@ test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'reset'))(
 );
 
 const ABORTED = WORKLOADS.filter(({ variant }) => variant !== STATEFUL_SET).flatMap((row) => [
-  { ...row, target: 'a workload whose rollout was aborted', idOf: ({ workloadId }: Game) => workloadId },
-  { ...row, target: 'a rollout that was aborted', idOf: ({ rolloutId }: Game) => rolloutId },
+  { ...row, target: 'a workload whose rollout was aborted', idOf: ({ workloadId }: ChaosWorkload) => workloadId },
+  { ...row, target: 'a rollout that was aborted', idOf: ({ rolloutId }: ChaosWorkload) => rolloutId },
 ]);
 
 test.concurrent.each(ABORTED)(
   '$command of $target: it stays aborted ($kind)',
   async ({ run, variant, idOf }) => {
-    const workload = await chaos.scene.startGame(variant, 'aborted');
+    const workload = await chaos.fixture.startWorkload(variant, 'aborted');
     await workload.setImage(2);
-    await workload.isPausedAt(1);
-    await chaos.scene.temporal('workflow', 'signal', '-w', workload.rolloutId, '--name', 'abort');
+    await workload.waitForPause(1);
+    await chaos.fixture.temporal('workflow', 'signal', '-w', workload.rolloutId, '--name', 'abort');
     const waitForAbort = () =>
-      workload.isSeen('is back at the old revision', ({ status }) => {
+      workload.waitFor('is back at the old revision', ({ status }) => {
         const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
         const isOld = status?.updatedReplicas === 0 && status.availableReplicas === workload.replicas;
         return progressing?.reason === 'RolloutAborted' && status?.moving === false && isOld;
@@ -190,5 +201,5 @@ test.concurrent.each(ABORTED)(
 );
 
 test('no write in these tests violated an invariant', async () => {
-  expect((await chaos.scene.assertKept()).disruptions).toBeGreaterThanOrEqual(IS_FULL ? 100 : 40);
+  expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(IS_FULL ? 100 : 40);
 });

@@ -11,28 +11,37 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { rolloutId, workloadId } from '../../workflows/ids.ts';
 import { eventually } from '../support/eventually.ts';
-import type { ChaosScene } from './fixture.ts';
-import { FIRST_PARTITION, type GameVariant, gameManifest, hookTemplates, NAME, REPLICAS } from './manifests.ts';
+import type { ChaosFixture } from './fixture.ts';
+import {
+  buildHookTemplates,
+  buildWorkloadManifest,
+  FIRST_PARTITION,
+  NAME,
+  REPLICAS,
+  type WorkloadVariant,
+} from './manifests.ts';
 
 const GROUP = `/apis/${API_VERSION}`;
 /** Each kill costs a 10 s heartbeat timeout, plus about as long for the restart on a busy machine. */
 const WAIT_OPTIONS = { timeoutMs: 240_000, intervalMs: 500 };
 
-export class Game {
+export class ChaosWorkload {
   readonly namespace: string;
   replicas: number;
-  readonly #fixture: ChaosScene;
-  readonly #variant: GameVariant;
+  readonly #fixture: ChaosFixture;
+  readonly #variant: WorkloadVariant;
   /** No pod beyond the first partition may be updated before this time. */
   #resumedAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(fixture: ChaosScene, namespace: string, variant: GameVariant) {
+  constructor(fixture: ChaosFixture, namespace: string, variant: WorkloadVariant) {
     this.#fixture = fixture;
     this.namespace = namespace;
     this.replicas = variant.replicas ?? REPLICAS;
     this.#variant = variant;
     if (variant.strategy?.canary === undefined)
-      fixture.knowPartition(`${namespace}/${NAME}`, (atMs) => (atMs < this.#resumedAtMs ? FIRST_PARTITION : undefined));
+      fixture.overridePartition(`${namespace}/${NAME}`, (atMs) =>
+        atMs < this.#resumedAtMs ? FIRST_PARTITION : undefined,
+      );
   }
 
   get workloadId(): string {
@@ -60,9 +69,9 @@ export class Game {
     const { namespace } = this;
     const { origin } = this.#fixture.target;
     await this.#call('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
-    for (const template of hookTemplates(namespace, origin, this.#variant))
+    for (const template of buildHookTemplates(namespace, origin, this.#variant))
       await this.#call('POST', `${GROUP}/namespaces/${namespace}/hooktemplates`, template);
-    await this.#call('POST', this.#collection, gameManifest(namespace, this.#variant));
+    await this.#call('POST', this.#collection, buildWorkloadManifest(namespace, this.#variant));
   }
 
   /** Changes the image, like `kubectl set image`. */
@@ -77,7 +86,7 @@ export class Game {
   }
 
   /** Ends a pause the way scripts written for the BCS operators do: `kubectl patch … paused: false`. */
-  async lift(): Promise<void> {
+  async unpause(): Promise<void> {
     this.#resumedAtMs = Math.min(this.#resumedAtMs, Date.now());
     await this.#call('PATCH', this.#path, { spec: { updateStrategy: { paused: false } } });
   }
@@ -100,7 +109,7 @@ export class Game {
   }
 
   /** Sends resume as a Temporal update. @throws Error if it is rejected. */
-  async askToResume(step?: number): Promise<void> {
+  async resumeByUpdate(step?: number): Promise<void> {
     const input = JSON.stringify({ step, by: 'chaos' });
     await this.#fixture.temporal(
       ...['workflow', 'update', 'execute', '-w', this.rolloutId, '--name', 'resume', '--input', input],
@@ -108,7 +117,7 @@ export class Game {
   }
 
   /** Deletes the workload and its pods. Waits for the workflow to end, so the next controller need not replay it. */
-  async retire(): Promise<void> {
+  async delete(): Promise<void> {
     await this.#call('DELETE', this.#path);
     const handle = this.#fixture.client.workflow.getHandle(this.workloadId);
     await eventually(
@@ -138,7 +147,7 @@ export class Game {
   }
 
   /** Waits until exactly `replicas` pods exist, all ready and with this image. */
-  async hasPods(tag: number | string): Promise<void> {
+  async waitForPods(tag: number | string): Promise<void> {
     const probe = async () => {
       const pods = await this.pods();
       if (pods.length === this.replicas && pods.every((pod) => isReadyAt(pod, `game:${tag}`))) return pods;
@@ -148,13 +157,13 @@ export class Game {
   }
 
   /** Like `waitForPods`, but also waits for the status to settle. */
-  async isUp(tag: number | string = 1): Promise<Pod[]> {
-    await this.hasPods(tag);
-    await this.isSeen('is settled', ({ status }) => isSettled(status, this.replicas));
+  async waitUntilSettled(tag: number | string = 1): Promise<Pod[]> {
+    await this.waitForPods(tag);
+    await this.waitFor('is settled', ({ status }) => isSettled(status, this.replicas));
     return await this.pods();
   }
 
-  isSeen(what: string, until: (workload: GameWorkload) => boolean): Promise<GameWorkload> {
+  waitFor(what: string, until: (workload: GameWorkload) => boolean): Promise<GameWorkload> {
     const probe = async () => {
       const workload = await this.read();
       return until(workload) ? workload : Promise.reject(new Error(JSON.stringify(workload.status)));
@@ -162,8 +171,8 @@ export class Game {
     return eventually(`${this.namespace} ${what}`, probe, WAIT_OPTIONS) as Promise<GameWorkload>;
   }
 
-  isPausedAt(step: number): Promise<GameWorkload> {
-    return this.isSeen(`is paused at step ${step}`, ({ status }) => {
+  waitForPause(step: number): Promise<GameWorkload> {
+    return this.waitFor(`is paused at step ${step}`, ({ status }) => {
       const isPaused = status?.pauseConditions?.some(({ reason }) => reason === 'PausedByCanaryPauseStep');
       return isPaused === true && status?.currentStepIndex === step;
     });

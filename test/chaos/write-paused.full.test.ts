@@ -4,34 +4,34 @@ import { PAUSED_AT_ANNOTATION, WRITE_PAUSED_ANNOTATION } from '../../core/well-k
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
-import { storyOf } from './canary.ts';
-import { isOf, staffScene } from './fixture.ts';
-import type { Game } from './workload.ts';
+import { summarizeRollout } from './canary.ts';
+import { belongsTo, setUpChaos } from './fixture.ts';
+import type { ChaosWorkload } from './workload.ts';
 
-const chaos = staffScene();
+const chaos = setUpChaos();
 beforeEach(() => chaos.operator.proxy.reset());
 
-const isPauseWrite = (workload: Game) => (write: WriteRecord) =>
-  /^game(deployments|statefulsets)$/.test(write.resource) && isOf(write, workload);
+const isPauseWrite = (workload: ChaosWorkload) => (write: WriteRecord) =>
+  /^game(deployments|statefulsets)$/.test(write.resource) && belongsTo(write, workload);
 
 const start = (kind: GameWorkload['kind'], label: string) =>
-  chaos.scene.startGame({ kind, annotations: { [WRITE_PAUSED_ANNOTATION]: 'true' } }, label);
+  chaos.fixture.startWorkload({ kind, annotations: { [WRITE_PAUSED_ANNOTATION]: 'true' } }, label);
 
 const isPaused = ({ spec }: GameWorkload) => spec.updateStrategy?.paused === true;
 
 /** Asserts that each pause ran once and set `paused` to true and to false once each, so retries added no writes. */
-async function assertPausesWrittenOnce(workload: Game): Promise<void> {
-  const summary = storyOf(await workload.result());
+async function assertPausesWrittenOnce(workload: ChaosWorkload): Promise<void> {
+  const summary = summarizeRollout(await workload.result());
   expect(summary.filter((line) => line.includes('pause'))).toEqual([
     'pause until resumed: resumed',
     'pause 2 s: elapsed',
   ]);
   const isPauseCleared = ({ spec, metadata }: GameWorkload) =>
     spec.updateStrategy?.paused === false && metadata.annotations?.[PAUSED_AT_ANNOTATION] === undefined;
-  const { metadata } = await workload.isSeen('has no pause left in its spec', isPauseCleared);
+  const { metadata } = await workload.waitFor('has no pause left in its spec', isPauseCleared);
   expect(metadata.generation).toBe(6);
-  await workload.isUp(2);
-  await chaos.scene.assertKept();
+  await workload.waitUntilSettled(2);
+  await chaos.fixture.assertInvariants();
 }
 
 test.each(['GameDeployment', 'GameStatefulSet'] as const)(
@@ -45,11 +45,11 @@ test.each(['GameDeployment', 'GameStatefulSet'] as const)(
     });
     await workload.setImage(2);
     await killed.promise;
-    await workload.isPausedAt(1);
+    await workload.waitForPause(1);
     expect(isPaused(await workload.read())).toBe(true);
-    await workload.lift();
+    await workload.unpause();
     await assertPausesWrittenOnce(workload);
-    if (kind === 'GameDeployment') await chaos.scene.keepHistory(workload.workloadId, 'workload-write-paused');
+    if (kind === 'GameDeployment') await chaos.fixture.exportHistory(workload.workloadId, 'workload-write-paused');
   },
   600_000,
 );
@@ -57,21 +57,21 @@ test.each(['GameDeployment', 'GameStatefulSet'] as const)(
 test('keeps a pause that the user set while the controller was down, after the canary pause ends', async () => {
   const workload = await start('GameDeployment', 'pause-own');
   await workload.setImage(2);
-  await workload.isPausedAt(1);
+  await workload.waitForPause(1);
   await chaos.operator.controller.current.kill();
   // The controller is down and does not observe the state between these two patches.
-  await workload.lift();
+  await workload.unpause();
   await workload.pause();
   await workload.resume(1);
   const isPausedByUser = ({ spec, metadata, status }: GameWorkload) =>
     spec.updateStrategy?.paused === true &&
     metadata.annotations?.[PAUSED_AT_ANNOTATION] === undefined &&
     status?.conditions?.some(({ reason, status: value }) => value === 'True' && reason === 'PausedByUser') === true;
-  await workload.isSeen('is paused by the user', isPausedByUser);
-  await workload.lift();
+  await workload.waitFor('is paused by the user', isPausedByUser);
+  await workload.unpause();
   await workload.result();
-  await workload.isUp(2);
-  await chaos.scene.assertKept();
+  await workload.waitUntilSettled(2);
+  await chaos.fixture.assertInvariants();
 }, 600_000);
 
 test('a pause write that arrives late from a killed controller changes nothing', async () => {
@@ -81,9 +81,9 @@ test('a pause write that arrives late from a killed controller changes nothing',
   await eventually('the write is held', () => held.write !== undefined, { timeoutMs: 120_000 });
   expect((await workload.read()).status?.pauseConditions ?? []).toEqual([]);
   await chaos.operator.controller.current.kill();
-  await workload.isPausedAt(1);
+  await workload.waitForPause(1);
   expect(isPaused(await workload.read())).toBe(true);
-  await workload.lift();
+  await workload.unpause();
   held.release();
   await eventually('the late write is rejected with a conflict', () => held.write?.status === 409, {
     timeoutMs: 60_000,
@@ -98,14 +98,14 @@ test('leaves no pause in the spec when killed before the write and resumed by si
   await eventually('the write is held', () => held.write !== undefined, { timeoutMs: 120_000 });
   await chaos.operator.controller.current.kill();
   await workload.resume(1);
-  expect(storyOf(await workload.result())).toContain('pause until resumed: resumed');
-  await workload.isUp(2);
+  expect(summarizeRollout(await workload.result())).toContain('pause until resumed: resumed');
+  await workload.waitUntilSettled(2);
   held.release();
   await eventually('the late write is rejected with a conflict', () => held.write?.status === 409, {
     timeoutMs: 60_000,
   });
   const isPauseCleared = (current: GameWorkload) =>
     !isPaused(current) && current.metadata.annotations?.[PAUSED_AT_ANNOTATION] === undefined;
-  await workload.isSeen('has no pause left in its spec', isPauseCleared);
-  await chaos.scene.assertKept();
+  await workload.waitFor('has no pause left in its spec', isPauseCleared);
+  await chaos.fixture.assertInvariants();
 }, 600_000);

@@ -1,12 +1,12 @@
 /** How the workloads stand that the existing operators leave, each with what its status says (game-workloads §2). */
 
-import { type LeftWorkload, withDefaults } from '../integration/bcs-migration/bcs-objects.ts';
+import { type BcsWorkloadOptions, withDefaults } from '../integration/bcs-migration/bcs-objects.ts';
 import { canary, gameDeployment } from '../integration/game-deployment/manifests.ts';
 import { gameStatefulSet } from '../integration/game-stateful-set/manifests.ts';
 
 const annotations = { 'example.com/team': 'arcade' };
 /** Paused for a person at step index 3, two of four pods updated. Their operator wrote `paused: true` itself. */
-export function pausedInMidCanary(): LeftWorkload {
+export function pausedInMidCanary(): BcsWorkloadOptions {
   const { updateStrategy } = canary([
     { partition: 3 },
     { pause: {} },
@@ -37,7 +37,7 @@ export function pausedInMidCanary(): LeftWorkload {
 }
 
 /** Nothing is under way; its last update is in the history. */
-export const settled: LeftWorkload = {
+export const settled: BcsWorkloadOptions = {
   manifest: gameDeployment('lobby', { replicas: 3, image: 'game:2', annotations }),
   images: ['game:1', 'game:2'],
   pods: ['4sdkp', '9cjwb', 'rvt2x'].map((id) => ({ id, image: 'game:2' })),
@@ -45,7 +45,7 @@ export const settled: LeftWorkload = {
 };
 
 /** Held at partition 3 of 5. */
-export const heldByPartition: LeftWorkload = {
+export const heldByPartition: BcsWorkloadOptions = {
   manifest: {
     ...gameStatefulSet('shard', {
       ...{ replicas: 5, image: 'game:2', podManagementPolicy: 'Parallel' as const },
@@ -57,11 +57,11 @@ export const heldByPartition: LeftWorkload = {
     ...{ id: String(ordinal), image: ordinal < 3 ? 'game:1' : 'game:2', isUpdatedInPlace: ordinal >= 3 },
   })),
   status: (revisions) => ({ currentReplicas: 3, currentRevision: revisions['game:1'], currentStepHash: '65bb57b6b5' }),
-  inMemory: withDefaults,
+  transformTemplate: withDefaults,
 };
 
 /** An update in place; the grace of its first pod has begun. */
-export const inGrace: LeftWorkload = {
+export const inGrace: BcsWorkloadOptions = {
   manifest: gameDeployment('match', {
     ...{ replicas: 3, image: 'game:2' },
     updateStrategy: {
@@ -75,7 +75,7 @@ export const inGrace: LeftWorkload = {
 };
 
 /** Two steps of a canary, then a hook that failed: paused for a person. */
-export function heldByFailedHook(): LeftWorkload {
+export function heldByFailedHook(): BcsWorkloadOptions {
   const { updateStrategy } = canary([{ partition: 2 }, { hook: { templateName: 'drained' } }]);
   const manifest = { replicas: 3, image: 'game:2', updateStrategy: { ...updateStrategy!, paused: true } };
   return {
@@ -97,7 +97,7 @@ export function heldByFailedHook(): LeftWorkload {
 }
 
 /** One pod too many, chosen and waiting for its hook; by its cost another one would be the first to go. */
-export const scalingIn: LeftWorkload = {
+export const scalingIn: BcsWorkloadOptions = {
   manifest: gameDeployment('queue', {
     ...{ replicas: 2, image: 'game:2' },
     preDeleteUpdateStrategy: { hook: { templateName: 'drained' } },

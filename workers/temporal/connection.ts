@@ -87,7 +87,7 @@ function getMissingNamespaceHint(cause: unknown, namespace: string): string {
   return `; create it with \`${create}\`, or name another one (TEMPORAL_NAMESPACE)`;
 }
 
-/** The traffic is thousands of 1 KB messages. Compressing them costs a tenth of Temporal's CPU time (docs/adr/0008). */
+/** The traffic is thousands of 1 KB messages. Compressing them costs a tenth of Temporal's CPU time. */
 const NO_COMPRESSION = { grpcCompression: { codec: 'none' } } as const;
 
 /** Opens the native connection for workers. @throws UserFacingError if the server is unreachable. */

@@ -1,5 +1,6 @@
 /** The workload state in the input of continue-as-new. Released histories store some fields under other names. */
 import type { WorkloadState } from '../../core/workload/state.ts';
+import { migrateNotices } from './notice-migration.ts';
 
 const STORED_NAMES = {
   needsReconcile: 'isRung',
@@ -24,4 +25,4 @@ const renameKeys = (value: object, names: Record<string, string>): object =>
 export const toCarriedState = (state: WorkloadState): CarriedState => renameKeys(state, STORED_NAMES) as CarriedState;
 
 export const fromCarriedState = (carried: CarriedState): WorkloadState =>
-  renameKeys(carried, STATE_NAMES) as WorkloadState;
+  migrateNotices(renameKeys(carried, STATE_NAMES) as WorkloadState);

@@ -49,7 +49,7 @@ export function registerHandlers(context: WorkloadContext): void {
 
 /** Users often send rollout commands to the workload by mistake. */
 const usageHint = (): string =>
-  `this workflow takes ${HOOK_COMMANDS.join(', ')} for hooks of pods; what is for its rollout goes to ${workflowInfo().workflowId}/rollout`;
+  `this workflow takes ${HOOK_COMMANDS.join(', ')} for lifecycle hooks; send rollout commands to ${workflowInfo().workflowId}/rollout`;
 
 function registerCommand(context: WorkloadContext, command: HookCommand): void {
   const description = DESCRIPTIONS[command];
@@ -86,7 +86,7 @@ const rejectionFailure = (message: string) =>
 
 function onCommandSignal(context: WorkloadContext, command: HookCommand, message: unknown): void {
   const input = validateCommand(context, command, message);
-  if (typeof input === 'string') ignoreMessage(context, `signal ${command} was refused: ${input}`);
+  if (typeof input === 'string') ignoreMessage(context, `signal ${command} was rejected: ${input}`);
   else applyHookCommand(context, command, input);
 }
 

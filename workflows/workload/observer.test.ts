@@ -4,24 +4,24 @@ import type { Observation } from '../../activities/workload/types.ts';
 import {
   ActivityFailure,
   allow,
-  carried,
-  close,
-  done,
+  buildObservation,
+  buildState,
+  callNames,
+  callsTo,
+  closeGateMove,
   END_OF_RUN,
-  names,
-  play,
+  fixture,
+  moveSucceeded,
   reportResult,
-  ring,
-  seen,
-  stage,
+  requestReconcile,
+  runWorkload,
   TemporalFailure,
-  told,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 /** Makes the `lookNow` local activity return these responses in order. Returns the list that collects its requests. */
 function fakeLocalObservations(...responses: (Observation | undefined | (() => Observation | undefined))[]) {
   const requests: unknown[] = [];
-  stage.activities.lookNow = async (request: unknown) => {
+  fixture.activities.lookNow = async (request: unknown) => {
     requests.push(request);
     const response = responses.shift();
     return typeof response === 'function' ? response() : response;
@@ -30,7 +30,7 @@ function fakeLocalObservations(...responses: (Observation | undefined | (() => O
 }
 
 /** Runs the workflow and counts its long-poll observations. The first one beyond `observations` ends the run. */
-async function countLongPolls(observations: Observation[] = [], state = carried()): Promise<number> {
+async function countLongPolls(observations: Observation[] = [], state = buildState()): Promise<number> {
   let count = 0;
   const counted = observations.map((observation) => () => {
     count += 1;
@@ -40,15 +40,15 @@ async function countLongPolls(observations: Observation[] = [], state = carried(
     count += 1;
     throw new Error(END_OF_RUN);
   };
-  await play([...counted, endRun], state);
+  await runWorkload([...counted, endRun], state);
   return count;
 }
 
 describe('a workload', () => {
   it('applies the moves of a local observation without a long poll', async () => {
-    fakeLocalObservations(seen({ moves: [close] }));
+    fakeLocalObservations(buildObservation({ moves: [closeGateMove] }));
     expect(await countLongPolls()).toBe(1);
-    expect(names()).toContain('updatePodsInPlace');
+    expect(callNames()).toContain('updatePodsInPlace');
   });
 
   it('long-polls if there is nothing to do yet', async () => {
@@ -58,15 +58,15 @@ describe('a workload', () => {
   });
 
   it('long-polls for the effects of its own wave', async () => {
-    const requests = fakeLocalObservations(seen({ moves: [close] }), seen());
+    const requests = fakeLocalObservations(buildObservation({ moves: [closeGateMove] }), buildObservation());
     expect(await countLongPolls()).toBe(1);
     expect(requests).toHaveLength(1);
   });
 
   it('observes locally again after a reconcile request', async () => {
-    const requests = fakeLocalObservations(seen(), seen({ moves: [close] }));
-    stage.activities.report = () => {
-      ring('modified')();
+    const requests = fakeLocalObservations(buildObservation(), buildObservation({ moves: [closeGateMove] }));
+    fixture.activities.report = () => {
+      requestReconcile('modified')();
       return reportResult();
     };
     await countLongPolls();
@@ -74,11 +74,11 @@ describe('a workload', () => {
   });
 
   it('observes locally again after an allowance stops a wave', async () => {
-    stage.activities.updatePodsInPlace = () => {
+    fixture.activities.updatePodsInPlace = () => {
       allow(6, { paused: true })();
-      return done;
+      return moveSucceeded;
     };
-    const requests = fakeLocalObservations(seen({ moves: [close] }), undefined);
+    const requests = fakeLocalObservations(buildObservation({ moves: [closeGateMove] }), undefined);
     expect(await countLongPolls()).toBe(1);
     expect(requests).toMatchObject([{}, { context: { allowance: { paused: true } } }]);
   });
@@ -109,41 +109,41 @@ describe('a workload', () => {
       requests.push(request);
       throw new Error(END_OF_RUN);
     };
-    await play([capture], carried({ needsConsistentRead: true }));
+    await runWorkload([capture], buildState({ needsConsistentRead: true }));
     expect(requests).toMatchObject([{ quorum: true }]);
   });
 });
 
 describe('a signal to the rollout', () => {
-  const reached = seen({ reached: true });
+  const reached = buildObservation({ reached: true });
   const recordTransports = () => {
     const transports: string[] = [];
-    stage.activities.tell = () => void transports.push('local');
-    stage.activities['signal reached'] = () => void transports.push('external handle');
+    fixture.activities.tell = () => void transports.push('local');
+    fixture.activities['signal reached'] = () => void transports.push('external handle');
     return transports;
   };
 
   it('is sent by a local activity', async () => {
     const transports = recordTransports();
-    await play([reached], carried());
-    expect([transports, told('signal reached')]).toMatchObject([['local'], [{ number: 1, sequence: 5 }]]);
+    await runWorkload([reached], buildState());
+    expect([transports, callsTo('signal reached')]).toMatchObject([['local'], [{ number: 1, sequence: 5 }]]);
   });
 
   it('falls back to an external workflow handle if the local activity fails', async () => {
     const transports = recordTransports();
-    stage.activities.tell = () => Promise.reject(new ActivityFailure());
-    await play([reached], carried());
+    fixture.activities.tell = () => Promise.reject(new ActivityFailure());
+    await runWorkload([reached], buildState());
     expect(transports).toEqual(['external handle']);
   });
 });
 
 it('a workload keeps createdInFull in its state, independently of the status', async () => {
-  stage.activities.lookNow = () => undefined;
+  fixture.activities.lookNow = () => undefined;
   const requests: unknown[] = [];
   const capture = (request: unknown) => {
     requests.push(request);
-    return seen();
+    return buildObservation();
   };
-  await play([seen({ createdInFull: true, moves: [close] }), capture], carried());
+  await runWorkload([buildObservation({ createdInFull: true, moves: [closeGateMove] }), capture], buildState());
   expect(requests).toMatchObject([{ context: { createdInFull: true } }]);
 });

@@ -3,43 +3,51 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Observation } from '../../activities/workload/types.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
-import { carried, names, play, ring, seen, stage, told } from '../../test/support/fixtures/workload-workflow.ts';
+import {
+  buildObservation,
+  buildState,
+  callNames,
+  callsTo,
+  fixture,
+  requestReconcile,
+  runWorkload,
+} from '../../test/support/fixtures/workload-workflow.ts';
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r1', reason: '1 pod is missing' };
 const REJECTION = 'The API server rejected spec.template.spec.subdomain';
 
 /** No pod was ever created, so the rejected revision became stable immediately. */
 const rejectedState = (changes: Partial<WorkloadState> = {}): WorkloadState => ({
-  ...carried({ rollout: null, updateRevision: 'r1' }),
+  ...buildState({ rollout: null, updateRevision: 'r1' }),
   dryRun: { revision: 'r1', generation: 1 },
   invalid: { revision: 'r1', message: REJECTION, sinceMs: 7 },
   ...changes,
 });
 const firstCreation = (changes: Partial<Observation> = {}) =>
-  seen({ updateRevision: 'r1', firstCreation: true, ...changes });
+  buildObservation({ updateRevision: 'r1', firstCreation: true, ...changes });
 /** Schedules another observation. Without it the workflow would go idle and end the test run. */
 const requeue = { lookAgainAtMs: 1 };
 
 describe('a rejected initial template', () => {
-  const countDryRuns = () => told('recordRevision').length;
+  const countDryRuns = () => callsTo('recordRevision').length;
 
   beforeEach(() => {
-    stage.activities.recordRevision = () => ({ updateRevision: 'r1', written: {}, invalid: REJECTION });
-    stage.activities.createPods = () => ({ done: 1, moved: 0, unresolved: [], written: {}, gone: [], quorum: false });
+    fixture.activities.recordRevision = () => ({ updateRevision: 'r1', written: {}, invalid: REJECTION });
+    fixture.activities.createPods = () => ({ done: 1, moved: 0, unresolved: [], written: {}, gone: [], quorum: false });
   });
 
   it('is validated again after another field is edited, and its pods are created', async () => {
-    stage.activities.recordRevision = () => ({
+    fixture.activities.recordRevision = () => ({
       ...{ updateRevision: 'r1', written: {} },
       seen: firstCreation({ generation: 2, moves: [create] }),
     });
-    await play([firstCreation({ generation: 2 })], rejectedState());
-    expect(names()).toContain('createPods');
+    await runWorkload([firstCreation({ generation: 2 })], rejectedState());
+    expect(callNames()).toContain('createPods');
     expect(countDryRuns()).toBe(1);
   });
 
   it('is validated once per generation and keeps the time of the first rejection', async () => {
-    await play(
+    await runWorkload(
       [
         firstCreation({ generation: 2 }),
         firstCreation({ generation: 2, ...requeue }),
@@ -48,15 +56,15 @@ describe('a rejected initial template', () => {
       rejectedState(),
     );
     expect(countDryRuns()).toBe(1);
-    expect(told('report').at(-1)).toMatchObject({ context: { invalid: { message: REJECTION, sinceMs: 7 } } });
+    expect(callsTo('report').at(-1)).toMatchObject({ context: { invalid: { message: REJECTION, sinceMs: 7 } } });
   });
 
   it('is validated on resync, because removing a policy does not change the generation', async () => {
     const withReconcileRequest = () => {
-      ring('resync')();
+      requestReconcile('resync')();
       return firstCreation(requeue);
     };
-    await play(
+    await runWorkload(
       [firstCreation(requeue), withReconcileRequest, firstCreation(requeue), firstCreation()],
       rejectedState(),
     );
@@ -65,10 +73,10 @@ describe('a rejected initial template', () => {
 
   it('is not validated on other reconcile requests', async () => {
     const withReconcileRequest = () => {
-      ring('object')();
+      requestReconcile('object')();
       return firstCreation(requeue);
     };
-    await play([withReconcileRequest, firstCreation(requeue), firstCreation()], rejectedState());
+    await runWorkload([withReconcileRequest, firstCreation(requeue), firstCreation()], rejectedState());
     expect(countDryRuns()).toBe(0);
   });
 });

@@ -40,7 +40,7 @@ async function signalRollout(
   } catch (error) {
     addWorkloadNotice(
       state,
-      `rollout ${rolloutId(key)} could not be told: ${error instanceof Error ? error.message : 'unknown'}`,
+      `could not signal rollout ${rolloutId(key)}: ${error instanceof Error ? error.message : 'unknown'}`,
     );
     state.isResync = true;
     state.needsReconcile = true;

@@ -77,12 +77,15 @@ describe('TLS', () => {
 
 describe('addresses', () => {
   // These use loopback, so that a broken check cannot reach a real metadata service. addresses.test.ts covers the defaults.
-  it.each(['127.0.0.1', '[::1]', '0x7f000001', '[::ffff:7f00:1]'])('does not connect to the denied address %s', async (host) => {
-    const strict = new ProviderFixture({ deny: ['127.0.0.0/8', '::1'], allow: [] });
-    const error = await catchProviderError(measureWeb({ url: `http://${host}:${goodPort}/` }, strict.context()));
-    expect(error).toContain('which hooks may not access');
-    await strict.close();
-  });
+  it.each(['127.0.0.1', '[::1]', '0x7f000001', '[::ffff:7f00:1]'])(
+    'does not connect to the denied address %s',
+    async (host) => {
+      const strict = new ProviderFixture({ deny: ['127.0.0.0/8', '::1'], allow: [] });
+      const error = await catchProviderError(measureWeb({ url: `http://${host}:${goodPort}/` }, strict.context()));
+      expect(error).toContain('which hooks may not access');
+      await strict.close();
+    },
+  );
 
   it('checks the resolved addresses of a hostname when connecting', async () => {
     const strict = new ProviderFixture({ deny: ['127.0.0.0/8', '::1'], allow: [] });

@@ -30,10 +30,10 @@ import { eventually } from '../../support/eventually.ts';
 const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 const execute = promisify(execFile);
 
-export interface BookkeepingServer {
+export interface ActivityFixture {
   ports: ReportPorts;
   /** Events recorded so far. Tests may clear the array. */
-  notes: EventNote[];
+  events: EventNote[];
   kubectl(...args: string[]): Promise<string>;
   stop(): Promise<void>;
 }
@@ -55,7 +55,7 @@ export const withMethods = (client: KubernetesClient, methods: Partial<Kubernete
     },
   });
 
-export async function startBookkeepingServer(): Promise<BookkeepingServer> {
+export async function startActivityFixture(): Promise<ActivityFixture> {
   const stack = await startDevstack({ components: ['kube-apiserver'] });
   const kubectl = async (...args: string[]) =>
     (await execute(stack.binaries.kubectl, ['--kubeconfig', stack.kubeconfig, ...args])).stdout;
@@ -78,7 +78,7 @@ export async function startBookkeepingServer(): Promise<BookkeepingServer> {
   };
   return {
     ports,
-    notes,
+    events: notes,
     kubectl,
     async stop() {
       await stop();

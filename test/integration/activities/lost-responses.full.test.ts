@@ -9,17 +9,17 @@ import type { Devstack } from '../../../devstack/stack.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type FaultProxy, startFaultProxy } from '../../support/faults/proxy.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
-import { Driver, type Engine, startClusterWithNodes, startEngine } from './pod-driver.ts';
+import { PodDriver, startClusterWithNodes, startTestController, type TestController } from './pod-driver.ts';
 import { createWorkload } from './workloads.ts';
 
 let stack: Devstack;
 let proxy: FaultProxy;
-let controller: Engine;
+let controller: TestController;
 
 beforeAll(async () => {
   stack = await startClusterWithNodes();
   proxy = await startFaultProxy({ target: { kubeconfigPath: stack.kubeconfig } });
-  controller = await startEngine(proxy.kubeconfigPath);
+  controller = await startTestController(proxy.kubeconfigPath);
 });
 
 afterEach(() => proxy.reset());
@@ -30,9 +30,9 @@ afterAll(async () => {
   await stack?.stop();
 });
 
-async function start(name: string, spec: Partial<GameDeploymentSpec>): Promise<Driver> {
+async function start(name: string, spec: Partial<GameDeploymentSpec>): Promise<PodDriver> {
   await createWorkload(controller.client, name, spec);
-  return new Driver(controller, name);
+  return new PodDriver(controller, name);
 }
 
 const image = (name: string) => ({ spec: { containers: [{ name: 'game', image: name }] } });
@@ -41,9 +41,9 @@ const inPlace = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
 describe('a dropped response', () => {
   it('confirms a create and creates the pod only once', async () => {
     const driver = await start('dropped-create', { replicas: 1 });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     proxy.reset();
-    proxy.dropAnswer(1);
+    proxy.dropResponse(1);
     expect(await driver.move(observation)).toMatchObject({ done: 1, unresolved: [] });
     await driver.settle();
     expect(await driver.pods()).toHaveLength(1);
@@ -56,9 +56,9 @@ describe('a dropped response', () => {
     const driver = await start(`dropped-w${write}`, { replicas: 1, updateStrategy: inPlace });
     await driver.settle();
     await driver.edit({ template: image('game:2') });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     proxy.reset();
-    proxy.dropAnswer(write);
+    proxy.dropResponse(write);
     expect(await driver.move(observation)).toMatchObject({ done: 1, unresolved: [] });
     const [pod] = await driver.pods();
     expect([getReadinessGateState(pod!), revisionOf(pod!)]).toEqual(['closed', driver.state.updateRevision]);
@@ -68,9 +68,9 @@ describe('a dropped response', () => {
     const driver = await start('dropped-delete', { replicas: 1 });
     await driver.settle();
     await driver.edit({ replicas: 0 });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     proxy.reset();
-    proxy.dropAnswer(1);
+    proxy.dropResponse(1);
     expect(await driver.move(observation)).toMatchObject({ done: 1, unresolved: [] });
   });
 });
@@ -80,7 +80,7 @@ describe('a delayed write', () => {
     const driver = await start('held', { replicas: 1 });
     await driver.settle();
     await driver.edit({ replicas: 0 });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     proxy.reset();
     const held = proxy.holdWrite(1);
     const result = await driver.move(observation);
@@ -89,7 +89,7 @@ describe('a delayed write', () => {
 
     driver.state.needsConsistentRead = true;
     await driver.edit({ replicas: 1 });
-    const fencing = await driver.look();
+    const fencing = await driver.observe();
     expect(fencing.moves.map((move) => move.act)).toEqual(['fence']);
     expect((await driver.move(fencing)).unresolved).toEqual([]);
 
@@ -106,7 +106,7 @@ describe('a disconnected pod watch', () => {
     const driver = await start('silent', { replicas: 1 });
     await driver.settle();
     await driver.edit({ replicas: 0 });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     proxy.stopWatch('pods', 'cut');
     await eventually('the watch is not fresh', () => !controller.ports.stores.pods.isFresh());
     expect(await driver.move(observation)).toMatchObject({ done: 0, moved: 1, unresolved: [] });
@@ -120,7 +120,7 @@ describe('a disconnected pod watch', () => {
 describe('a retried attempt', () => {
   it('does not repeat the writes of the first attempt', async () => {
     const driver = await start('repeated', { replicas: 2 });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     await driver.move(observation);
     const retried = await driver.move(observation, anAttempt(2));
     expect(retried).toMatchObject({ done: 0, quorum: true, unresolved: [] });

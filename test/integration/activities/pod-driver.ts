@@ -39,13 +39,13 @@ export async function startClusterWithNodes(): Promise<Devstack> {
 }
 
 /** The client, stores and activity ports of one controller process. */
-export interface Engine {
+export interface TestController {
   client: KubernetesClient;
   ports: Ports;
   stop(): Promise<void>;
 }
 
-export async function startEngine(kubeconfigPath: string): Promise<Engine> {
+export async function startTestController(kubeconfigPath: string): Promise<TestController> {
   const client = createKubernetesClient({ kubeconfigPath });
   const watching: WatchedStores = startWatching({ client, onProblem: () => undefined, onError: () => undefined });
   await watching.whenSynced(AbortSignal.timeout(30_000));
@@ -71,13 +71,13 @@ export async function startEngine(kubeconfigPath: string): Promise<Engine> {
 }
 
 /** Reconciles one workload and holds the state that its workflow would hold. */
-export class Driver {
+export class PodDriver {
   readonly state = newWorkloadState();
-  readonly #controller: Engine;
+  readonly #controller: TestController;
   readonly #name: string;
   allowance: Allowance | null = null;
 
-  constructor(controller: Engine, name: string) {
+  constructor(controller: TestController, name: string) {
     this.#controller = controller;
     this.#name = name;
   }
@@ -93,7 +93,7 @@ export class Driver {
    * Observes the workload. If the template changed, first records its revision and allows updates up to the spec's
    * partition.
    */
-  async look(): Promise<Observation> {
+  async observe(): Promise<Observation> {
     const { state } = this;
     for (;;) {
       const observation = await observe(this.#controller.ports, this.#observeRequest(), anAttempt());
@@ -110,7 +110,7 @@ export class Driver {
   async settle(): Promise<Observation> {
     let observation: Observation | undefined;
     for (let wave = 0; wave < MAX_WAVES; wave += 1) {
-      observation = await this.look();
+      observation = await this.observe();
       const isDone = observation.reached && observation.moves.length === 0 && !observation.inTransition;
       if (isDone || observation.gone) return observation;
       if (observation.moves.length > 0) await this.move(observation);

@@ -11,15 +11,15 @@ import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
-import { Driver, type Engine, startClusterWithNodes, startEngine } from './pod-driver.ts';
+import { PodDriver, startClusterWithNodes, startTestController, type TestController } from './pod-driver.ts';
 import { createWorkload, NAMESPACE } from './workloads.ts';
 
 let stack: Devstack;
-let controller: Engine;
+let controller: TestController;
 
 beforeAll(async () => {
   stack = await startClusterWithNodes();
-  controller = await startEngine(stack.kubeconfig);
+  controller = await startTestController(stack.kubeconfig);
 });
 
 afterAll(async () => {
@@ -27,9 +27,9 @@ afterAll(async () => {
   await stack?.stop();
 });
 
-async function start(name: string, spec: Partial<GameDeploymentSpec> = {}): Promise<Driver> {
+async function start(name: string, spec: Partial<GameDeploymentSpec> = {}): Promise<PodDriver> {
   await createWorkload(controller.client, name, spec);
-  return new Driver(controller, name);
+  return new PodDriver(controller, name);
 }
 
 const imagesOf = (items: Pod[]) => items.map(({ spec }) => spec.containers[0]!.image);
@@ -61,7 +61,7 @@ describe('creating', () => {
       return (body as { status?: { used?: object } }).status?.used;
     });
     const driver = await start('limited', { replicas: 2 });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     const result = await driver.move(observation);
     expect([result.done, result.unresolved.map(({ outcome }) => outcome)]).toEqual([1, ['refused']]);
     expect(result.refusal).toMatch(/^Creating pod limited-\w+ was rejected: .*exceeded quota/);
@@ -73,7 +73,7 @@ describe('creating', () => {
 describe('the readiness gate opener', () => {
   it('sets a readiness gate that was left unset', async () => {
     const driver = await start('forgotten', { replicas: 1 });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     const workload = await controller.client.get(gameDeployments, { namespace: NAMESPACE, name: 'forgotten' });
     const [create] = observation.moves;
     const revision = { name: driver.state.updateRevision, number: 1, template: workload.spec.template };
@@ -110,7 +110,7 @@ describe('updating in place', () => {
     await driver.settle();
     const old = revisionOf((await driver.pods())[0]!);
     await driver.edit({ template: image('game:2') });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     expect(observation.moves.map((move) => move.act)).toEqual(['close-gate']);
     await driver.move(observation);
     const [pod] = await driver.pods();
@@ -124,7 +124,7 @@ describe('updating in place', () => {
     const driver = await start('broken', { replicas: 4, updateStrategy: { ...inPlace, maxUnavailable: 1 } });
     await driver.settle();
     await driver.edit({ template: image('game:404') });
-    await driver.move(await driver.look());
+    await driver.move(await driver.observe());
     const images = imagesOf(await driver.pods());
     expect(images.filter((image) => image === 'game:404')).toHaveLength(1);
     await driver.edit({ template: image('game:3') });
@@ -151,7 +151,7 @@ describe('deleting', () => {
     const driver = await start('guarded', { replicas: 1 });
     await driver.settle();
     await driver.edit({ replicas: 0 });
-    const observation = await driver.look();
+    const observation = await driver.observe();
     expect(observation.moves.map((move) => move.act)).toEqual(['delete']);
     const [pod] = await driver.pods();
     await controller.client.patch(pods, pod!.metadata, mergePatch({}, { metadata: { labels: { touched: 'yes' } } }));
@@ -195,11 +195,11 @@ describe('a deleted workload', () => {
     const driver = await start('orphaned', { replicas: 2, updateStrategy: { ...inPlace, inPlaceUpdateStrategy } });
     const { uid } = await driver.settle();
     await driver.edit({ template: image('game:2') });
-    await driver.move(await driver.look());
+    await driver.move(await driver.observe());
     expect((await driver.pods()).map(getReadinessGateState)).toEqual(['closed', 'closed']);
     const ref = { namespace: NAMESPACE, name: 'orphaned' };
     await controller.client.delete(gameDeployments, ref, { propagationPolicy: 'Orphan' });
-    await eventually('the object is gone', async () => (await driver.look()).gone);
+    await eventually('the object is gone', async () => (await driver.observe()).gone);
     const key = { kind: 'GameDeployment' as const, ...ref };
     const recorder = { record: () => undefined };
     await releasePods({ ...controller.ports, recorder }, { key, uid }, anAttempt());
@@ -212,11 +212,11 @@ describe('a deleted workload', () => {
 
   it('is reported gone after a consistent read, and plans no moves for a new workload with the same name', async () => {
     const driver = await start('gone', { replicas: 0 });
-    await driver.look();
+    await driver.observe();
     await controller.client.delete(gameDeployments, { namespace: NAMESPACE, name: 'gone' });
     driver.state.needsConsistentRead = true;
-    expect((await driver.look()).gone).toBe(true);
+    expect((await driver.observe()).gone).toBe(true);
     await createWorkload(controller.client, 'gone', { replicas: 1 });
-    expect(await driver.look()).toMatchObject({ gone: false, moves: [] });
+    expect(await driver.observe()).toMatchObject({ gone: false, moves: [] });
   });
 });

@@ -11,14 +11,14 @@ import { UNOBSERVED_STATUS } from '../../../crds/workload-status.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments } from '../../../kubernetes/resource-types.ts';
-import { type BookkeepingServer, makeAttempt, startBookkeepingServer, withMethods } from './fixture.ts';
+import { type ActivityFixture, makeAttempt, startActivityFixture, withMethods } from './fixture.ts';
 import { createPod, createWorkload, NAMESPACE, setImage } from './workloads.ts';
 
-let server: BookkeepingServer;
+let server: ActivityFixture;
 let client: KubernetesClient;
 
 beforeAll(async () => {
-  server = await startBookkeepingServer();
+  server = await startActivityFixture();
   client = server.ports.client;
 });
 
@@ -27,7 +27,7 @@ afterAll(async () => {
 });
 
 beforeEach(() => {
-  server.notes.length = 0;
+  server.events.length = 0;
 });
 
 const keyOf = ({ metadata }: GameDeployment) => ({
@@ -61,7 +61,7 @@ async function requestFor(workload: GameDeployment, changes: Partial<ReportReque
 }
 
 const read = ({ metadata }: GameDeployment) => client.get(gameDeployments, metadata);
-const reasons = () => server.notes.map(({ type, reason }) => `${type} ${reason}`);
+const reasons = () => server.events.map(({ type, reason }) => `${type} ${reason}`);
 
 describe('the status', () => {
   test('is written in full, and is not rewritten if unchanged', async () => {
@@ -169,7 +169,7 @@ describe('conditions and events', () => {
       pause: { reason: 'PausedByCanaryPauseStep' as const, startedAtMs: Date.now() },
     };
     await report(server.ports, { ...request, view: { ...view, pause: undefined } }, makeAttempt());
-    server.notes.length = 0;
+    server.events.length = 0;
     await report(server.ports, { ...request, view }, makeAttempt(2));
     expect(reasons()).toEqual(['Normal PausedByCanaryPauseStep']);
     const paused = (await read(workload)).status?.conditions?.find(({ type }) => type === 'Paused');
@@ -177,7 +177,7 @@ describe('conditions and events', () => {
     expect(paused?.message).toContain(
       'temporal workflow signal -w gamedeployment/default/paused/rollout --name resume',
     );
-    server.notes.length = 0;
+    server.events.length = 0;
     await report(server.ports, { ...request, view }, makeAttempt(2));
     expect(reasons()).toEqual([]);
   });

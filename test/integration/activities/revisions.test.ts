@@ -5,14 +5,14 @@ import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { ApiError } from '../../../kubernetes/errors.ts';
 import { controllerRevisions, gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
-import { type BookkeepingServer, makeAttempt, startBookkeepingServer, withMethods } from './fixture.ts';
+import { type ActivityFixture, makeAttempt, startActivityFixture, withMethods } from './fixture.ts';
 import { createPod, createWorkload, makeTemplate, NAMESPACE, ownerOf, revisionsOf, setImage } from './workloads.ts';
 
-let server: BookkeepingServer;
+let server: ActivityFixture;
 let client: KubernetesClient;
 
 beforeAll(async () => {
-  server = await startBookkeepingServer();
+  server = await startActivityFixture();
   client = server.ports.client;
 });
 
@@ -116,7 +116,7 @@ describe('history', () => {
       const { updateRevision } = await record(workload, '', ports);
       expect(await namesOf(app)).toEqual([first, updateRevision]);
       const note = `Revision ${first} cannot be deleted: no deletes today.`;
-      expect(server.notes).toContainEqual(expect.objectContaining({ type: 'Warning', reason: 'RevisionKept', note }));
+      expect(server.events).toContainEqual(expect.objectContaining({ type: 'Warning', reason: 'RevisionKept', note }));
     },
   );
 });

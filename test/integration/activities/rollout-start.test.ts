@@ -7,13 +7,13 @@ import type { StartRolloutRequest } from '../../../activities/rollout/types.ts';
 import { createRolloutRuns } from '../../../workers/temporal/rollout-runs.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
 import { eventually } from '../../support/eventually.ts';
-import { RolloutScene } from '../rollout/fixture.ts';
+import { RolloutFixture } from '../rollout/fixture.ts';
 
-let fixture: RolloutScene;
+let fixture: RolloutFixture;
 let runs: RolloutRuns;
 
 beforeAll(async () => {
-  fixture = await RolloutScene.open();
+  fixture = await RolloutFixture.open();
   runs = createRolloutRuns(fixture.client);
 });
 

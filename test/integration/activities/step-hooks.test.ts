@@ -12,16 +12,16 @@ import type { HookTemplateSpec } from '../../../crds/hook-template.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { controllerRevisions, gameDeployments, hookRuns, hookTemplates } from '../../../kubernetes/resource-types.ts';
-import { type BookkeepingServer, makeAttempt, startBookkeepingServer } from './fixture.ts';
+import { type ActivityFixture, makeAttempt, startActivityFixture } from './fixture.ts';
 import { createWorkload, NAMESPACE, ownerOf } from './workloads.ts';
 
 const WEB = { name: 'web', provider: { web: { url: 'http://hook.invalid/', jsonPath: '{$.age}' } } };
 
-let server: BookkeepingServer;
+let server: ActivityFixture;
 let client: KubernetesClient;
 
 beforeAll(async () => {
-  server = await startBookkeepingServer();
+  server = await startActivityFixture();
   client = server.ports.client;
   await createTemplate('good', { args: [{ name: 'map' }], metrics: [WEB] });
 });
@@ -31,7 +31,7 @@ afterAll(async () => {
 });
 
 beforeEach(() => {
-  server.notes.length = 0;
+  server.events.length = 0;
 });
 
 async function createTemplate(name: string, spec: HookTemplateSpec): Promise<void> {
@@ -99,7 +99,7 @@ describe('creating a HookRun', () => {
   test('ignores arguments that the template does not declare, with a warning', async () => {
     const args = [...(goodStep.args ?? []), { name: 'token', value: 'secret' }];
     await create(requestFor(await createCanary('dropped', { ...goodStep, args })));
-    expect(server.notes).toMatchObject([
+    expect(server.events).toMatchObject([
       { type: 'Warning', note: 'HookTemplate good does not declare token: ignored.' },
     ]);
   });

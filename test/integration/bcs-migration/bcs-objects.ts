@@ -13,7 +13,7 @@ const READINESS_GATE = 'InPlaceUpdateReady';
 /** The BCS operators use their own revision hash encoding, which Holdfast cannot compute. */
 const HASHES: Record<string, string> = { 'game:1': '67864c6f65', 'game:2': 'f4d8b7c59' };
 
-export interface LeftPod {
+export interface BcsPodOptions {
   /** The instance id of a GameDeployment pod, or the ordinal of a GameStatefulSet pod. */
   id: string;
   image: string;
@@ -22,28 +22,28 @@ export interface LeftPod {
   annotations?: Record<string, string>;
 }
 
-export interface LeftWorkload {
+export interface BcsWorkloadOptions {
   manifest: Record<string, unknown>;
   /** The image of each revision, oldest first. The last one matches the spec. */
   images: string[];
-  pods: LeftPod[];
+  pods: BcsPodOptions[];
   /** Returns status fields to add to the common ones. */
   status: (revisions: Record<string, string>) => object;
   /** Applies the changes that the BCS operator made to the template before it stored the revision. */
-  inMemory?: (template: PodTemplateSpec) => PodTemplateSpec;
+  transformTemplate?: (template: PodTemplateSpec) => PodTemplateSpec;
 }
 
 /** The objects that exist before Holdfast starts. */
-export interface Left {
+export interface BcsObjects {
   workload: GameWorkload;
   /** Revision names by image. */
   revisions: Record<string, string>;
   pods: Pod[];
-  recorded: ControllerRevision[];
+  controllerRevisions: ControllerRevision[];
 }
 
 /** Returns once all pods are ready and the status is written. */
-export async function leave(ns: GameNamespace, options: LeftWorkload): Promise<Left> {
+export async function createBcsWorkload(ns: GameNamespace, options: BcsWorkloadOptions): Promise<BcsObjects> {
   const { kind, metadata } = options.manifest as unknown as KubernetesObject;
   const path = `${GROUP}/namespaces/${ns.name}/${kind?.toLowerCase()}s`;
   const workload = await send<GameWorkload>(ns, 'POST', path, options.manifest);
@@ -55,11 +55,11 @@ export async function leave(ns: GameNamespace, options: LeftWorkload): Promise<L
   const pods = await ns.untilPods(countImages(options.pods));
   const status = { ...buildCommonStatus(workload, options, revisions), ...options.status(revisions) };
   const stored = await send<GameWorkload>(ns, 'PATCH', `${path}/${metadata.name}/status`, { status });
-  return { workload: stored, revisions, pods, recorded: await revisionsIn(ns) };
+  return { workload: stored, revisions, pods, controllerRevisions: await listRevisions(ns) };
 }
 
 /** Lists the namespace's ControllerRevisions, sorted by revision number. */
-export async function revisionsIn(ns: GameNamespace): Promise<ControllerRevision[]> {
+export async function listRevisions(ns: GameNamespace): Promise<ControllerRevision[]> {
   const { items } = await send<{ items: ControllerRevision[] }>(ns, 'GET', revisionsPath(ns));
   return items.sort((left, right) => left.revision - right.revision);
 }
@@ -68,7 +68,12 @@ export async function revisionsIn(ns: GameNamespace): Promise<ControllerRevision
  * Puts a pod in the grace period of an in-place update: the readiness gate is False and the revision label and
  * annotations are updated, but the image is not.
  */
-export async function leaveInGrace(ns: GameNamespace, name: string, revision: string, image: string): Promise<void> {
+export async function startBcsGracePeriod(
+  ns: GameNamespace,
+  name: string,
+  revision: string,
+  image: string,
+): Promise<void> {
   const path = `${podsPath(ns)}/${name}`;
   const pod = await send<Pod>(ns, 'GET', path);
   const [status] = pod.status?.containerStatuses ?? [];
@@ -87,7 +92,7 @@ export async function leaveInGrace(ns: GameNamespace, name: string, revision: st
 }
 
 /** Creates a HookRun without a pod UID label. The BCS operators find HookRuns by their other labels. */
-export async function leaveHookRun(
+export async function createBcsHookRun(
   ns: GameNamespace,
   workload: GameWorkload,
   metadata: { name: string; labels: object },
@@ -122,12 +127,12 @@ export const withDefaults = ({ metadata, spec }: PodTemplateSpec): PodTemplateSp
  */
 function buildRevision(
   workload: GameWorkload,
-  options: LeftWorkload,
+  options: BcsWorkloadOptions,
   name: string,
   image: string,
   number: number,
 ): object {
-  const { inMemory: transformTemplate = (template) => template } = options;
+  const { transformTemplate = (template) => template } = options;
   const { metadata, spec } = transformTemplate(withImage(workload.spec.template, image));
   const containers = spec.containers.map((container) => ({ ...container, resources: {} }));
   const template = {
@@ -153,7 +158,7 @@ async function createPod(
   ns: GameNamespace,
   workload: GameWorkload,
   revisions: Record<string, string>,
-  pod: LeftPod,
+  pod: BcsPodOptions,
 ): Promise<void> {
   const name = `${workload.metadata.name}-${pod.id}`;
   const path = `${podsPath(ns)}/${name}`;
@@ -162,7 +167,7 @@ async function createPod(
   await send(ns, 'PATCH', `${path}/status`, { status: { conditions: [open] } });
 }
 
-function buildPod(workload: GameWorkload, revision: string, pod: LeftPod, name: string): object {
+function buildPod(workload: GameWorkload, revision: string, pod: BcsPodOptions, name: string): object {
   const { metadata, spec } = withImage(workload.spec.template, pod.image);
   const state = {
     'inplace-update-state': formatInPlaceState(revision, 'docker-pullable://game@sha256:0123456789abcdef'),
@@ -193,7 +198,7 @@ const buildIdentityLabels = ({ kind }: GameWorkload, id: string, name: string): 
 
 function buildCommonStatus(
   { metadata }: GameWorkload,
-  { images, pods }: LeftWorkload,
+  { images, pods }: BcsWorkloadOptions,
   revisions: Record<string, string>,
 ) {
   const updateImage = images.at(-1)!;
@@ -225,7 +230,7 @@ const buildOwnerReference = ({ apiVersion, kind, metadata: { name, uid } }: Game
   ...{ controller: true, blockOwnerDeletion: true },
 });
 
-function countImages(pods: LeftPod[]): Record<string, number> {
+function countImages(pods: BcsPodOptions[]): Record<string, number> {
   const counts: Record<string, number> = {};
   for (const { image } of pods) counts[image] = (counts[image] ?? 0) + 1;
   return counts;
@@ -235,12 +240,7 @@ const podsPath = ({ name }: GameNamespace): string => `/api/v1/namespaces/${name
 const revisionsPath = ({ name }: GameNamespace): string => `/apis/apps/v1/namespaces/${name}/controllerrevisions`;
 
 /** Pods are patched with a strategic merge patch, which preserves the kubelet's conditions. */
-async function send<T = unknown>(
-  { scene: fixture }: GameNamespace,
-  verb: Verb,
-  path: string,
-  body?: unknown,
-): Promise<T> {
+async function send<T = unknown>({ fixture }: GameNamespace, verb: Verb, path: string, body?: unknown): Promise<T> {
   const patchType = path.startsWith(GROUP) ? 'merge-patch' : 'strategic-merge-patch';
   const response = await fixture.stack.api(
     verb,

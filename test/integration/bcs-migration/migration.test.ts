@@ -14,24 +14,30 @@ import {
   scalingIn,
   settled,
 } from '../../taking-over/workloads.ts';
-import { GameScene } from '../game-deployment/fixture.ts';
+import { GameFixture } from '../game-deployment/fixture.ts';
 import { conditionOf, type GameNamespace, restartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
 import { hookTemplate } from '../game-deployment/manifests.ts';
-import { type Left, leave, leaveHookRun, leaveInGrace, revisionsIn } from './bcs-objects.ts';
+import {
+  type BcsObjects,
+  createBcsHookRun,
+  createBcsWorkload,
+  listRevisions,
+  startBcsGracePeriod,
+} from './bcs-objects.ts';
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
 const WRITE_VERBS = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 
-let fixture: GameScene;
+let fixture: GameFixture;
 const namespaces: Record<
   'arena' | 'bySignal' | 'lobby' | 'archive' | 'shard' | 'match' | 'harbor' | 'queue',
   GameNamespace
 > = {} as never;
-const initial: Record<keyof typeof namespaces, Left> = {} as never;
+const initial: Record<keyof typeof namespaces, BcsObjects> = {} as never;
 
 beforeAll(async () => {
-  fixture = await GameScene.install();
+  fixture = await GameFixture.install();
   const all = {
     ...{ arena: pausedInMidCanary(), bySignal: pausedInMidCanary() },
     ...{ lobby: settled, archive: settled, shard: heldByPartition, match: inGrace },
@@ -39,10 +45,10 @@ beforeAll(async () => {
   };
   for (const name of Object.keys(all) as (keyof typeof all)[]) {
     namespaces[name] = await fixture.namespace(name.toLowerCase());
-    initial[name] = await leave(namespaces[name], all[name]);
+    initial[name] = await createBcsWorkload(namespaces[name], all[name]);
   }
   await deleteRevision(namespaces.archive, initial.archive.revisions['game:2']!);
-  await leaveInGrace(namespaces.match, 'match-5fgtq', initial.match.revisions['game:2']!, 'game:2');
+  await startBcsGracePeriod(namespaces.match, 'match-5fgtq', initial.match.revisions['game:2']!, 'game:2');
   initial.match.pods = await namespaces.match.pods();
   await Promise.all([createHook('harbor', 'Failed', CANARY_RUN), createHook('queue', 'Running', PRE_DELETE_RUN)]);
   await fixture.startController();
@@ -74,14 +80,14 @@ async function createHook(
   metadata: typeof CANARY_RUN | typeof PRE_DELETE_RUN,
 ) {
   const path = `/${namespaces[name].name}`;
-  fixture.target.answer(path, () => ({ value: 99 }));
+  fixture.target.respond(path, () => ({ value: 99 }));
   const template = hookTemplate('drained', fixture.target.origin + path, { interval: '1s', successfulLimit: 1 });
   await namespaces[name].apply(template);
-  await leaveHookRun(namespaces[name], initial[name].workload, metadata, template.spec, phase);
+  await createBcsHookRun(namespaces[name], initial[name].workload, metadata, template.spec, phase);
 }
 
 const passHook = (name: 'harbor' | 'queue') =>
-  fixture.target.answer(`/${namespaces[name].name}`, () => ({ value: 10 }));
+  fixture.target.respond(`/${namespaces[name].name}`, () => ({ value: 10 }));
 
 /** Lists the writes that Holdfast attempted in the namespace as `<verb> <name>`, excluding dry runs. */
 async function listHoldfastWrites({ name }: GameNamespace, resource: string): Promise<string[]> {
@@ -103,7 +109,7 @@ async function expectUntouched(name: keyof typeof namespaces): Promise<void> {
   expect(await listHoldfastWrites(ns, 'pods')).toEqual([]);
   expect(await listHoldfastWrites(ns, 'controllerrevisions')).toEqual([]);
   expect((await ns.pods()).map(pickManagedFields)).toEqual(initial[name].pods.map(pickManagedFields));
-  expect(await revisionsIn(ns)).toEqual(initial[name].recorded);
+  expect(await listRevisions(ns)).toEqual(initial[name].controllerRevisions);
 }
 
 test('reports a canary in progress as paused at step 3 without writing to pods', async () => {
@@ -129,7 +135,7 @@ test('resumes that canary on paused: false and completes it in place', async () 
   expect(pods.map(restartsOf)).toEqual([1, 0, 1, 0]);
   const { status } = await ns.untilReady('arena');
   expect(status?.canary?.revision).toBe(initial.arena.revisions['game:2']);
-  const { outcome, steps } = await ns.result('arena');
+  const { outcome, steps } = await ns.rolloutResult('arena');
   expect(outcome).toBe('Completed');
   const resumed = { step: 3, outcome: 'resumed', by: 'spec.updateStrategy.paused' };
   expect(steps).toContainEqual(expect.objectContaining(resumed));
@@ -144,7 +150,7 @@ test('stays paused after a resume signal until the paused: true set by the BCS o
   await expectUntouched('bySignal');
   await ns.patch('arena', { spec: { updateStrategy: { paused: false } } });
   await ns.untilPods({ 'game:2': 4 });
-  expect(await ns.result('arena')).toMatchObject({ outcome: 'Completed' });
+  expect(await ns.rolloutResult('arena')).toMatchObject({ outcome: 'Completed' });
 });
 
 test('creates no revision, starts no rollout and writes to no pod of an up-to-date GameDeployment', async () => {
@@ -152,7 +158,7 @@ test('creates no revision, starts no rollout and writes to no pod of an up-to-da
   const { status } = await ns.untilReady('lobby');
   expect(status).toMatchObject({ updateRevision: initial.lobby.revisions['game:2'], updatedReplicas: 3, replicas: 3 });
   await expectUntouched('lobby');
-  await expect(ns.isOpen(ns.rolloutId('lobby'))).rejects.toThrow(/not found/i);
+  await expect(ns.isRunning(ns.rolloutId('lobby'))).rejects.toThrow(/not found/i);
 });
 
 test("recreates a deleted revision under the name in its pods' labels without writing to them", async () => {
@@ -163,7 +169,7 @@ test("recreates a deleted revision under the name in its pods' labels without wr
   expect(await listHoldfastWrites(ns, 'controllerrevisions')).toEqual([`create ${name}`]);
   expect(await listHoldfastWrites(ns, 'pods')).toEqual([]);
   expect((await ns.pods()).map(pickManagedFields)).toEqual(initial.archive.pods.map(pickManagedFields));
-  await expect(ns.isOpen(ns.rolloutId('lobby'))).rejects.toThrow(/not found/i);
+  await expect(ns.isRunning(ns.rolloutId('lobby'))).rejects.toThrow(/not found/i);
 });
 
 test('rolls out a new image, and rolls back to a revision that the BCS operator created', async () => {
@@ -171,12 +177,12 @@ test('rolls out a new image, and rolls back to a revision that the BCS operator 
   await ns.setImage('lobby', 'game:3');
   await ns.untilPods({ 'game:3': 3 });
   await ns.untilReady('lobby');
-  const { outcome, steps } = await ns.result('lobby');
+  const { outcome, steps } = await ns.rolloutResult('lobby');
   expect([outcome, steps.length]).toEqual(['Completed', 1]);
-  const recorded = await revisionsIn(ns);
+  const recorded = await listRevisions(ns);
   expect(recorded.map(({ revision }) => revision)).toEqual([1, 2, 3]);
   const { 'game:2': bcsRevision } = initial.lobby.revisions;
-  const result = await ns.scene.holdfast(['rollback', 'gd/lobby', '-n', ns.name]);
+  const result = await ns.fixture.holdfast(['rollback', 'gd/lobby', '-n', ns.name]);
   expect([result.code, result.stdout]).toEqual([
     0,
     expect.stringContaining(`rolls back to revision 2 (${bcsRevision})`),
@@ -188,7 +194,7 @@ test('rolls out a new image, and rolls back to a revision that the BCS operator 
 });
 
 test('holds a partly updated GameStatefulSet at its partition and continues when it is lowered', async () => {
-  const { sets: ns } = namespaces.shard;
+  const { statefulSets: ns } = namespaces.shard;
   await ns.untilReason('shard', 'Ready', 'PartitionReached');
   const { status } = await ns.workload('shard');
   const { 'game:1': currentRevision, 'game:2': updateRevision } = initial.shard.revisions;
@@ -198,13 +204,13 @@ test('holds a partly updated GameStatefulSet at its partition and continues when
   const pods = await ns.untilPods({ 'game:2': 5 });
   expect(uidsOf(pods)).toEqual(uidsOf(initial.shard.pods));
   expect(pods.map(restartsOf)).toEqual([1, 1, 1, 0, 0]);
-  expect(await ns.result('shard')).toMatchObject({ outcome: 'Completed' });
+  expect(await ns.rolloutResult('shard')).toMatchObject({ outcome: 'Completed' });
   await ns.untilReady('shard');
 });
 
 test("waits for a pod's grace period to end, then updates that pod first", async () => {
   const { match: ns } = namespaces;
-  const isOpen = () => ns.isOpen(ns.rolloutId('match')).catch(() => false);
+  const isOpen = () => ns.isRunning(ns.rolloutId('match')).catch(() => false);
   await ns.eventually('the rollout is running', isOpen);
   const observed = await ns.until('Progressing mentions the grace period', 'match', (workload) =>
     (conditionOf(workload, 'Progressing')?.message ?? '').includes('grace'),
@@ -223,7 +229,7 @@ test("waits for a pod's grace period to end, then updates that pod first", async
 
 test('reports a failed canary hook with the retry command, and reruns it on retry', async () => {
   const { harbor: ns } = namespaces;
-  await ns.eventually('the rollout is running', () => ns.isOpen(ns.rolloutId('harbor')).catch(() => false));
+  await ns.eventually('the rollout is running', () => ns.isRunning(ns.rolloutId('harbor')).catch(() => false));
   const observed = await ns.until('Paused names the failed HookRun', 'harbor', (workload) =>
     (conditionOf(workload, 'Paused')?.message ?? '').includes(CANARY_RUN.name),
   );
@@ -237,7 +243,7 @@ test('reports a failed canary hook with the retry command, and reruns it on retr
   await ns.untilReason('harbor', 'Paused', 'PausedByUser');
   await ns.patch('harbor', { spec: { updateStrategy: { paused: false } } });
   await ns.untilPods({ 'game:2': 3 });
-  expect(await ns.result('harbor')).toMatchObject({ outcome: 'Completed' });
+  expect(await ns.rolloutResult('harbor')).toMatchObject({ outcome: 'Completed' });
   const phases = (await ns.hookRuns()).map(({ metadata, status }) => [metadata.name, status?.phase]);
   expect(phases.sort()).toEqual([
     [CANARY_RUN.name, 'Failed'],
@@ -262,7 +268,7 @@ test('deletes the pod that the BCS operator chose for scale-in, after rerunning 
 });
 
 test('the audit log shows no invariant violations', async () => {
-  const { violations } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.words });
+  const { violations } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.sentCommands });
   expect(violations.map(({ message }) => message)).toEqual([]);
 });
 
@@ -274,8 +280,8 @@ test('leaves objects that the BCS operators can take over again', async () => {
     [namespaces.match, 'match'],
   ] as const) {
     const { status } = await ns.workload(name);
-    const revisions = await revisionsIn(ns);
-    expect(revisions.map(({ data }) => data)).toEqual(initial[name].recorded.map(({ data }) => data));
+    const revisions = await listRevisions(ns);
+    expect(revisions.map(({ data }) => data)).toEqual(initial[name].controllerRevisions.map(({ data }) => data));
     expect(status?.updateRevision).toBe(revisions.at(-1)?.metadata.name);
     for (const { metadata, status: podStatus } of await ns.pods()) {
       const { annotations: written = {}, labels } = metadata;
@@ -288,8 +294,9 @@ test('leaves objects that the BCS operators can take over again', async () => {
       expect(podStatus?.conditions?.find(({ type }) => type === 'InPlaceUpdateReady')?.status).toBe('True');
     }
   }
-  const holdfastRevision = (await revisionsIn(namespaces.lobby)).find(
-    ({ metadata }) => !initial.lobby.recorded.some((bcsRevision) => bcsRevision.metadata.name === metadata.name),
+  const holdfastRevision = (await listRevisions(namespaces.lobby)).find(
+    ({ metadata }) =>
+      !initial.lobby.controllerRevisions.some((bcsRevision) => bcsRevision.metadata.name === metadata.name),
   );
   expect(holdfastRevision?.data).toMatchObject({ spec: { template: { $patch: 'replace' } } });
 });

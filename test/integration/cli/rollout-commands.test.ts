@@ -89,7 +89,7 @@ describe.each([
   });
 
   test('explains the rejection of a misdirected or unknown command', async () => {
-    expect(await sendUpdate(workload, 'resume')).toContain(`what is for its rollout goes to ${rollout}`);
+    expect(await sendUpdate(workload, 'resume')).toContain(`send rollout commands to ${rollout}`);
     expect(await sendUpdate(workload, 'skip')).toContain('Nothing to skip: no lifecycle hook had failed');
     const supported = ROLLOUT_COMMANDS.join(', ');
     expect(await sendUpdate(rollout, 'stop')).toContain(`unknown update stop: this workflow takes ${supported}`);
@@ -97,7 +97,7 @@ describe.each([
 
   test('accepts a command for a missing pod with a warning, because its hook may still be waiting', async () => {
     const { code, stdout, stderr } = await installation.holdfast(['abort', target, '--pod', 'nobody']);
-    expect([code, stdout]).toEqual([0, expect.stringContaining('hooks that run for pod nobody are ended')]);
+    expect([code, stdout]).toEqual([0, expect.stringContaining('running hooks of pod nobody will be terminated')]);
     expect(stderr).toContain('there is no pod nobody in namespace default');
   });
 

@@ -6,7 +6,7 @@ import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import { startDevstack } from '../../../devstack/stack.ts';
 import type { Manifest } from './objects.ts';
 
-export const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
+export const GENERATED_CRD_DIR = resolve(import.meta.dirname, '../../../crds/generated');
 
 export interface KubectlResult {
   code: number;
@@ -14,7 +14,7 @@ export interface KubectlResult {
   stderr: string;
 }
 
-export interface Answer {
+export interface ApiResponse {
   status: number;
   body: unknown;
 }
@@ -22,9 +22,9 @@ export interface Answer {
 export interface CustomResourceServer {
   kubectl(args: string[], stdin?: string): Promise<KubectlResult>;
   /** Sends a dry-run create. */
-  tryCreate(object: Manifest): Promise<Answer>;
+  tryCreate(object: Manifest): Promise<ApiResponse>;
   /** Patches the status subresource. The response contains the updated object. */
-  writeStatus(object: Manifest & { status?: object }): Promise<Answer>;
+  writeStatus(object: Manifest & { status?: object }): Promise<ApiResponse>;
   stop(): Promise<void>;
 }
 
@@ -35,7 +35,7 @@ export async function startCustomResourceServer(): Promise<CustomResourceServer>
     run(stack.binaries.kubectl, ['--kubeconfig', stack.kubeconfig, ...args], stdin);
   const names = KIND_DEFINITIONS.map(({ plural }) => `crd/${plural}.${API_GROUP}`);
   for (const args of [
-    ['apply', '-f', GENERATED],
+    ['apply', '-f', GENERATED_CRD_DIR],
     ['wait', '--for=condition=Established', '--timeout=120s', ...names],
   ]) {
     const applied = await kubectl(args);
@@ -45,14 +45,14 @@ export async function startCustomResourceServer(): Promise<CustomResourceServer>
   }
   return {
     kubectl,
-    tryCreate: (object) => stack.api('POST', `${collectionOf(object)}?dryRun=All&fieldValidation=Strict`, object),
+    tryCreate: (object) => stack.api('POST', `${getCollectionPath(object)}?dryRun=All&fieldValidation=Strict`, object),
     writeStatus: (object) =>
-      stack.api('PATCH', `${collectionOf(object)}/${object.metadata.name}/status?fieldValidation=Strict`, object),
+      stack.api('PATCH', `${getCollectionPath(object)}/${object.metadata.name}/status?fieldValidation=Strict`, object),
     stop: stack.stop,
   };
 }
 
-export function collectionOf({ kind }: Manifest): string {
+export function getCollectionPath({ kind }: Manifest): string {
   const plural = KIND_DEFINITIONS.find((definition) => definition.kind === kind)?.plural ?? kind;
   return `/apis/${API_GROUP}/${API_VERSION_NAME}/namespaces/default/${plural}`;
 }

@@ -1,5 +1,5 @@
 /** Invalid values of partition, maxUnavailable, maxSurge and createBatch. */
-import type { Nonsense } from './invalid.ts';
+import type { InvalidCase } from './invalid.ts';
 import { type MakeManifest, makeGameDeployment, makeGameStatefulSet } from './objects.ts';
 
 const STRATEGY = 'spec.updateStrategy';
@@ -7,11 +7,11 @@ const ROLLING = 'spec.updateStrategy.rollingUpdate';
 const BOUNDED_PERCENTAGE = 'a count from 0 up or a percentage from 0% to 100%';
 const PERCENTAGE = 'a count from 0 up or a percentage, such as';
 
-function invalidField(object: MakeManifest, path: string, value: unknown, wantMessage?: string): Nonsense {
+function invalidField(object: MakeManifest, path: string, value: unknown, wantMessage?: string): InvalidCase {
   return { name: `${path}: ${JSON.stringify(value)}`, object, set: { [path]: value }, wantPath: path, wantMessage };
 }
 
-const malformed: Nonsense[] = [
+const malformed: InvalidCase[] = [
   ...[-1, '50', '-10%', '101%', '1.5%', '%', 'ten', ''].map((value) =>
     invalidField(makeGameDeployment, `${STRATEGY}.partition`, value, BOUNDED_PERCENTAGE),
   ),
@@ -28,7 +28,7 @@ const malformed: Nonsense[] = [
 
 /** If both limits are zero, no pod could ever be updated. */
 const zeros = [0, '0%'].flatMap((maxUnavailable) => [0, '0%'].map((maxSurge) => ({ maxUnavailable, maxSurge })));
-const bothZero = zeros.flatMap((both): Nonsense[] => [
+const bothZero = zeros.flatMap((both): InvalidCase[] => [
   {
     name: `a GameDeployment with ${JSON.stringify(both)}`,
     object: makeGameDeployment,
@@ -45,4 +45,4 @@ const bothZero = zeros.flatMap((both): Nonsense[] => [
   },
 ]);
 
-export const NONSENSE_IN_BUDGETS: readonly Nonsense[] = [...malformed, ...bothZero];
+export const INVALID_BUDGETS: readonly InvalidCase[] = [...malformed, ...bothZero];

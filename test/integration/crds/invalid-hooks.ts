@@ -1,5 +1,5 @@
 /** Invalid HookTemplates and HookRuns. */
-import type { Nonsense } from './invalid.ts';
+import type { InvalidCase } from './invalid.ts';
 import { type Changes, makeHookRun, makeHookTemplate } from './objects.ts';
 
 const METRIC = 'spec.metrics[0]';
@@ -7,7 +7,7 @@ const ONE_PROVIDER = 'exactly one of web, prometheus, kubernetes, job and exec';
 const WITH_UNIT = 'a number with a unit';
 
 /** Sets `values` on the only metric of a HookTemplate. The error must point to `field`. */
-function invalidMetric(name: string, field: string, values: Changes, wantMessage?: string): Nonsense {
+function invalidMetric(name: string, field: string, values: Changes, wantMessage?: string): InvalidCase {
   const set = Object.fromEntries(Object.entries(values).map(([key, value]) => [`${METRIC}.${key}`, value]));
   return { name, object: makeHookTemplate, set, wantPath: `${METRIC}.${field}`, wantMessage };
 }
@@ -15,7 +15,7 @@ function invalidMetric(name: string, field: string, values: Changes, wantMessage
 const web = { url: 'http://game.example/' };
 const secret = { name: 's', key: 'k' };
 
-const providers: Nonsense[] = [
+const providers: InvalidCase[] = [
   invalidMetric('a metric without a provider', 'provider', { provider: undefined }),
   invalidMetric('a metric with an empty provider', 'provider', { provider: {} }, ONE_PROVIDER),
   invalidMetric('two providers', 'provider', { provider: { web, exec: { command: ['true'] } } }, ONE_PROVIDER),
@@ -92,7 +92,7 @@ const providers: Nonsense[] = [
 
 const LIMITS = ['successfulLimit', 'failureLimit', 'inconclusiveLimit'];
 
-const metricFields: Nonsense[] = [
+const metricFields: InvalidCase[] = [
   invalidMetric('a count above 1 without an interval', 'interval', { count: 2 }, 'needs an interval'),
   invalidMetric('a negative count', 'count', { count: -1 }),
   ...[...LIMITS, 'consecutiveErrorLimit'].map((limit) => invalidMetric(`a negative ${limit}`, limit, { [limit]: -1 })),
@@ -113,7 +113,7 @@ const metricFields: Nonsense[] = [
   invalidMetric('an initial delay without a unit', 'initialDelay', { initialDelay: '10' }, WITH_UNIT),
 ];
 
-const templates: Nonsense[] = [
+const templates: InvalidCase[] = [
   { name: 'no metrics', object: makeHookTemplate, set: { 'spec.metrics': [] }, wantPath: 'spec.metrics' },
   {
     name: 'duplicate metric names',
@@ -130,7 +130,7 @@ const templates: Nonsense[] = [
   },
 ];
 
-const runs: Nonsense[] = [
+const runs: InvalidCase[] = [
   {
     name: 'a HookRun with an empty provider',
     object: makeHookRun,
@@ -158,4 +158,4 @@ const runs: Nonsense[] = [
   },
 ];
 
-export const NONSENSE_IN_HOOKS: readonly Nonsense[] = [...providers, ...metricFields, ...templates, ...runs];
+export const INVALID_HOOKS: readonly InvalidCase[] = [...providers, ...metricFields, ...templates, ...runs];

@@ -1,5 +1,5 @@
 /** Invalid selectors and pod template labels. */
-import type { Nonsense } from './invalid.ts';
+import type { InvalidCase } from './invalid.ts';
 import { makeGameDeployment, makeGameStatefulSet } from './objects.ts';
 
 const NOT_EMPTY = 'at least one label';
@@ -8,13 +8,13 @@ const SELECTOR = 'spec.selector';
 const LABELS = 'spec.template.metadata.labels';
 
 /** A selector with one valid requirement, followed by one whose `field` is invalid. */
-function requirement(name: string, expression: object, field: string): Nonsense {
+function requirement(name: string, expression: object, field: string): InvalidCase {
   const good = { key: 'app', operator: 'Exists' };
   const set = { 'spec.selector.matchExpressions': [good, { key: 'app', ...expression }] };
   return { name, object: makeGameDeployment, set, wantPath: `spec.selector.matchExpressions[1].${field}` };
 }
 
-const selectors: Nonsense[] = [
+const selectors: InvalidCase[] = [
   { name: 'no selector', object: makeGameDeployment, set: { [SELECTOR]: undefined }, wantPath: SELECTOR },
   {
     name: 'an empty selector',
@@ -72,7 +72,7 @@ const selectors: Nonsense[] = [
 ];
 
 /** The template has the label app=lobby. */
-const mismatches: Nonsense[] = [
+const mismatches: InvalidCase[] = [
   { key: 'app', operator: 'In', values: ['x', 'y'] },
   { key: 'tier', operator: 'In', values: ['x'] },
   { key: 'app', operator: 'NotIn', values: ['x', 'lobby'] },
@@ -86,7 +86,7 @@ const mismatches: Nonsense[] = [
   wantMessage: 'every requirement of selector.matchExpressions',
 }));
 
-const labels: Nonsense[] = [
+const labels: InvalidCase[] = [
   ...['v1+build', 'a b', '-a', 'a.', 'ä'].map((value) => ({
     name: `an invalid template label value: ${value}`,
     object: makeGameDeployment,
@@ -110,4 +110,4 @@ const labels: Nonsense[] = [
   },
 ];
 
-export const NONSENSE_IN_SELECTORS: readonly Nonsense[] = [...selectors, ...mismatches, ...labels];
+export const INVALID_SELECTORS: readonly InvalidCase[] = [...selectors, ...mismatches, ...labels];

@@ -1,16 +1,16 @@
 /** Invalid canary steps and lifecycle hooks. */
-import type { Nonsense } from './invalid.ts';
+import type { InvalidCase } from './invalid.ts';
 import { makeGameDeployment, makeGameStatefulSet } from './objects.ts';
 
 const STEPS = 'spec.updateStrategy.canary.steps';
 const EMPTY_STEP = 'at least one of partition, pause';
 
 /** A GameDeployment with one invalid step. `path` is relative to the step. */
-function invalidStep(name: string, step: unknown, path: string, wantMessage?: string): Nonsense {
+function invalidStep(name: string, step: unknown, path: string, wantMessage?: string): InvalidCase {
   return { name, object: makeGameDeployment, set: { [STEPS]: [step] }, wantPath: `${STEPS}[0]${path}`, wantMessage };
 }
 
-export const NONSENSE_IN_STEPS: readonly Nonsense[] = [
+export const INVALID_STEPS: readonly InvalidCase[] = [
   {
     name: 'a canary without steps',
     object: makeGameDeployment,

@@ -1,10 +1,10 @@
 /** Invalid pod templates, claim templates and scalar fields of both workload kinds. */
-import type { Nonsense } from './invalid.ts';
+import type { InvalidCase } from './invalid.ts';
 import { type MakeManifest, makeGameDeployment, makeGameStatefulSet } from './objects.ts';
 
 const CONTAINERS = 'spec.template.spec.containers';
 
-const templates: Nonsense[] = [
+const templates: InvalidCase[] = [
   { name: 'no template', object: makeGameDeployment, set: { 'spec.template': undefined }, wantPath: 'spec.template' },
   { name: 'no containers', object: makeGameDeployment, set: { [CONTAINERS]: [] }, wantPath: CONTAINERS },
   {
@@ -24,7 +24,7 @@ const templates: Nonsense[] = [
 const CLAIMS = 'spec.volumeClaimTemplates';
 const claims = (...names: (string | undefined)[]) => names.map((name) => ({ metadata: { name }, spec: {} }));
 
-const claimTemplates: Nonsense[] = [
+const claimTemplates: InvalidCase[] = [
   {
     name: 'a claim template without a name',
     object: makeGameStatefulSet,
@@ -60,13 +60,13 @@ const claimTemplates: Nonsense[] = [
 ];
 
 /** Sets one field. The error must point to that field. */
-function invalidField(object: MakeManifest, name: string, path: string, value: unknown): Nonsense {
+function invalidField(object: MakeManifest, name: string, path: string, value: unknown): InvalidCase {
   return { name, object, set: { [path]: value }, wantPath: path };
 }
 
 const IN_PLACE = 'spec.updateStrategy.inPlaceUpdateStrategy';
 
-const fields: Nonsense[] = [
+const fields: InvalidCase[] = [
   invalidField(makeGameDeployment, 'a negative number of replicas', 'spec.replicas', -1),
   invalidField(makeGameStatefulSet, 'replicas given as a string', 'spec.replicas', '3'),
   invalidField(makeGameDeployment, 'more replicas than an int32 holds', 'spec.replicas', 2 ** 31),
@@ -97,4 +97,4 @@ const fields: Nonsense[] = [
   },
 ];
 
-export const NONSENSE_IN_WORKLOADS: readonly Nonsense[] = [...templates, ...claimTemplates, ...fields];
+export const INVALID_WORKLOADS: readonly InvalidCase[] = [...templates, ...claimTemplates, ...fields];

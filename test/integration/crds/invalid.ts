@@ -2,14 +2,14 @@
  * Invalid manifests and their expected errors. The same table runs against the API server's CEL and OpenAPI validation
  * (validation.test.ts) and against zod (crds/rule.test.ts), so that the two cannot drift apart.
  */
-import { NONSENSE_IN_BUDGETS } from './invalid-budgets.ts';
-import { NONSENSE_IN_HOOKS } from './invalid-hooks.ts';
-import { NONSENSE_IN_SELECTORS } from './invalid-selectors.ts';
-import { NONSENSE_IN_STEPS } from './invalid-steps.ts';
-import { NONSENSE_IN_WORKLOADS } from './invalid-workloads.ts';
+import { INVALID_BUDGETS } from './invalid-budgets.ts';
+import { INVALID_HOOKS } from './invalid-hooks.ts';
+import { INVALID_SELECTORS } from './invalid-selectors.ts';
+import { INVALID_STEPS } from './invalid-steps.ts';
+import { INVALID_WORKLOADS } from './invalid-workloads.ts';
 import type { Changes, MakeManifest } from './objects.ts';
 
-export interface Nonsense {
+export interface InvalidCase {
   name: string;
   object: MakeManifest;
   /** Changes that make the object invalid. */
@@ -20,10 +20,10 @@ export interface Nonsense {
   wantMessage?: string;
 }
 
-export const NONSENSE: readonly Nonsense[] = [
-  ...NONSENSE_IN_SELECTORS,
-  ...NONSENSE_IN_WORKLOADS,
-  ...NONSENSE_IN_BUDGETS,
-  ...NONSENSE_IN_STEPS,
-  ...NONSENSE_IN_HOOKS,
+export const INVALID_CASES: readonly InvalidCase[] = [
+  ...INVALID_SELECTORS,
+  ...INVALID_WORKLOADS,
+  ...INVALID_BUDGETS,
+  ...INVALID_STEPS,
+  ...INVALID_HOOKS,
 ];

@@ -8,7 +8,7 @@ import { stringify } from 'yaml';
 import { toCustomResourceDefinition } from '../../../crds/definition.ts';
 import { gameDeploymentDefinition } from '../../../crds/game-deployment.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type CustomResourceServer, GENERATED, startCustomResourceServer } from './custom-resource-server.ts';
+import { type CustomResourceServer, GENERATED_CRD_DIR, startCustomResourceServer } from './custom-resource-server.ts';
 import { change, makeGameDeployment } from './objects.ts';
 
 let server: CustomResourceServer;
@@ -36,7 +36,7 @@ test('a stored invalid object stays writable, and only changed fields are valida
     const { code } = await server.kubectl(['apply', '-f', '-'], JSON.stringify(old));
     return code === 0;
   });
-  await server.kubectl(['apply', '-f', GENERATED]);
+  await server.kubectl(['apply', '-f', GENERATED_CRD_DIR]);
   await eventually('the generated CRD is in effect again', async () => {
     const { status } = await server.tryCreate(change(structuredClone(old), { 'metadata.name': 'another' }));
     return status === 422;

@@ -8,26 +8,26 @@ import {
   makeHookTemplate,
 } from './objects.ts';
 
-export interface Sense {
+export interface ValidCase {
   name: string;
   object: MakeManifest;
   set: Changes;
 }
 
-function strategy(name: string, updateStrategy: unknown): Sense {
+function strategy(name: string, updateStrategy: unknown): ValidCase {
   return { name, object: makeGameDeployment, set: { 'spec.updateStrategy': updateStrategy } };
 }
 
-function steps(name: string, ...canarySteps: unknown[]): Sense {
+function steps(name: string, ...canarySteps: unknown[]): ValidCase {
   return strategy(name, { canary: { steps: canarySteps } });
 }
 
-function metric(name: string, fields: Changes): Sense {
+function metric(name: string, fields: Changes): ValidCase {
   const set = Object.fromEntries(Object.entries(fields).map(([key, value]) => [`spec.metrics[0].${key}`, value]));
   return { name, object: makeHookTemplate, set };
 }
 
-const workloads: Sense[] = [
+const workloads: ValidCase[] = [
   { name: 'zero replicas', object: makeGameStatefulSet, set: { 'spec.replicas': 0 } },
   {
     name: 'a lifecycle hook strategy with only retry',
@@ -94,7 +94,7 @@ const workloads: Sense[] = [
   { name: 'an empty service name', object: makeGameStatefulSet, set: { 'spec.serviceName': '' } },
 ];
 
-const strategies: Sense[] = [
+const strategies: ValidCase[] = [
   strategy('no update strategy', undefined),
   strategy('a partition above the replicas', { partition: 50 }),
   strategy('a partition of 100 %', { partition: '100%' }),
@@ -107,7 +107,7 @@ const strategies: Sense[] = [
   steps('all keys in one step', { partition: '50%', pause: {}, hook: { templateName: 'drained' }, onFailure: 'abort' }),
 ];
 
-const hooks: Sense[] = [
+const hooks: ValidCase[] = [
   metric('an interval without a count', { interval: '1s', consecutiveSuccessfulLimit: 3 }),
   metric('a count of zero with limits', { count: 0, interval: '1s', failureLimit: 5 }),
   metric('a limit as large as the count', { count: 3, interval: '1s', failureLimit: 3 }),
@@ -133,4 +133,4 @@ const hooks: Sense[] = [
   { name: 'a HookRun with an unknown policy', object: makeHookRun, set: { 'spec.policy': 'Random' } },
 ];
 
-export const SENSE: readonly Sense[] = [...workloads, ...strategies, ...hooks];
+export const VALID_CASES: readonly ValidCase[] = [...workloads, ...strategies, ...hooks];

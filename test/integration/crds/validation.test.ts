@@ -1,7 +1,7 @@
 /** Runs the valid and invalid manifests against a real API server. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type CustomResourceServer, startCustomResourceServer } from './custom-resource-server.ts';
-import { NONSENSE } from './invalid.ts';
+import { INVALID_CASES } from './invalid.ts';
 import {
   type Changes,
   change,
@@ -12,7 +12,7 @@ import {
   makeHookRun,
   makeHookTemplate,
 } from './objects.ts';
-import { SENSE } from './valid.ts';
+import { VALID_CASES } from './valid.ts';
 
 let server: CustomResourceServer;
 beforeAll(async () => {
@@ -29,7 +29,7 @@ interface ErrorStatus {
 const normalizePath = (field: string): string => field.replace(/\[([^\]]*[^\]\d][^\]]*)\]/g, '.$1');
 
 describe('rejects invalid manifests with the field path', () => {
-  test.each(NONSENSE)('$name', async ({ object, set, wantPath, wantMessage = '' }) => {
+  test.each(INVALID_CASES)('$name', async ({ object, set, wantPath, wantMessage = '' }) => {
     const { status, body } = await server.tryCreate(change(object(), set));
     expect(status).toBe(422);
     const causes = (body as ErrorStatus).details?.causes?.map((cause) => ({
@@ -43,7 +43,7 @@ describe('rejects invalid manifests with the field path', () => {
 });
 
 describe('accepts valid edge cases', () => {
-  test.each(SENSE)('$name', async ({ object, set }) => {
+  test.each(VALID_CASES)('$name', async ({ object, set }) => {
     expect(await server.tryCreate(change(object(), set))).toMatchObject({ status: 201 });
   });
 });

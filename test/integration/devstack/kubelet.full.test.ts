@@ -13,8 +13,8 @@ import {
   patchPod,
   readHistory,
   readPod,
-  setGate,
   setImage,
+  setReadinessGate,
   waitForPod,
   waitUntilGone,
 } from './pods.ts';
@@ -96,20 +96,20 @@ describe('readiness gates', () => {
     );
     expect(condition(waiting, 'Ready')).toMatchObject({ status: 'False', reason: 'ReadinessGatesNotReady' });
     expect(condition(waiting, 'example.com/a')).toBeUndefined();
-    await setGate(stack, 'gated', 'example.com/a', 'True');
-    await setGate(stack, 'gated', 'example.com/b', 'True');
+    await setReadinessGate(stack, 'gated', 'example.com/a', 'True');
+    await setReadinessGate(stack, 'gated', 'example.com/b', 'True');
     await waitForPod(stack, 'gated', 'readiness', isReady);
     expect(readHistory(stack, 'gated').filter(isReady).every(hasBothGates)).toBe(true);
   });
 
   test('toggle Ready and its transition time without affecting the containers', async () => {
     await createPod(stack, 'turning', { gates: ['example.com/a'] });
-    await setGate(stack, 'turning', 'example.com/a', 'True');
+    await setReadinessGate(stack, 'turning', 'example.com/a', 'True');
     const before = await waitForPod(stack, 'turning', 'readiness', isReady);
-    await setGate(stack, 'turning', 'example.com/a', 'False');
+    await setReadinessGate(stack, 'turning', 'example.com/a', 'False');
     const closed = await waitForPod(stack, 'turning', 'end of readiness', (pod) => !isReady(pod));
     expect(condition(closed, 'ContainersReady')?.status).toBe('True');
-    await setGate(stack, 'turning', 'example.com/a', 'True');
+    await setReadinessGate(stack, 'turning', 'example.com/a', 'True');
     const after = await waitForPod(stack, 'turning', 'readiness again', isReady);
     const since = (pod: Pod) => condition(pod, 'Ready')?.lastTransitionTime;
     expect(secondsBetween(since(before), since(closed))).toBeGreaterThanOrEqual(0);

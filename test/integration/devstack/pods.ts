@@ -85,7 +85,7 @@ export function setImage(stack: Devstack, name: string, container: string, image
   return patchPod(stack, name, { spec: { containers: [{ name: container, image }] } });
 }
 
-export function setGate(stack: Devstack, name: string, gate: string, status: 'True' | 'False'): Promise<void> {
+export function setReadinessGate(stack: Devstack, name: string, gate: string, status: 'True' | 'False'): Promise<void> {
   return patchPod(stack, name, { status: { conditions: [{ type: gate, status }] } }, '/status');
 }
 

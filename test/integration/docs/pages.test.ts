@@ -37,7 +37,8 @@ test.each([
   expect(fields.filter((field) => !names.has(field))).toEqual([]);
 });
 
-const [, NOT_IMPLEMENTED = ''] = /## Not implemented\n([\s\S]*?)(\n## |$)/.exec(read('docs/reference/workloads.md')) ?? [];
+const [, NOT_IMPLEMENTED = ''] =
+  /## Not implemented\n([\s\S]*?)(\n## |$)/.exec(read('docs/reference/workloads.md')) ?? [];
 const PREWARM = 'imageloader.webhook.bkbcs.tencent.com';
 const HOOK = { hook: { templateName: 'check' } };
 
@@ -104,7 +105,9 @@ test.each(ALL)('the links in %s resolve', (path) => {
 });
 
 test.each(ALL)('the source paths in %s exist', (page) => {
-  const paths = [...namesIn(read(page))].filter((name) => /^(core|workflows|activities|workers|cli|crds|test)\/[\w./-]*$/.test(name));
+  const paths = [...namesIn(read(page))].filter((name) =>
+    /^(core|workflows|activities|workers|cli|crds|test)\/[\w./-]*$/.test(name),
+  );
   expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 

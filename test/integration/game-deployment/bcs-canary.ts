@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import { parse } from 'yaml';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { GameNamespace, imageOf, restartsOf, uidsOf } from './game-namespace.ts';
 
 const NAME = 'test-gamedeployment';
@@ -37,10 +37,10 @@ function readTemplate(url: string): HookTemplate {
 const isPausedAt = (index: number) => (workload: GameDeployment) =>
   workload.status?.currentStepIndex === index && (workload.status.pauseConditions?.length ?? 0) === 1;
 
-export const story: Stories = {
+export const bcsCanary: WorkloadScenarios = {
   'runs all steps after an image change, resumed with temporal workflow signal': async (fixture) => {
     const ns = new GameNamespace(fixture, 'default');
-    fixture.target.answer('/canary', () => ({ value: 10 }));
+    fixture.target.respond('/canary', () => ({ value: 10 }));
     const resume = (by: string) => ns.signal(ns.rolloutId(NAME), 'resume', { by, reason: 'looks good' });
     await ns.apply(readTemplate(`${fixture.target.origin}/canary`), readWorkload());
     const first = await ns.untilPods({ 'python:3.5': 5 });
@@ -74,7 +74,7 @@ export const story: Stories = {
     const last = await ns.untilPods({ 'python:3.6': 5 });
     expect(uidsOf(last)).toEqual(uidsOf(first));
     const { status } = await ns.untilReady(NAME);
-    const result = await ns.result(NAME);
+    const result = await ns.rolloutResult(NAME);
     expect(result).toMatchObject({ outcome: 'Completed', toRevision: status?.updateRevision });
     expect(result.steps.map(({ step, outcome, by }) => [step, outcome, by])).toEqual([
       [0, 'done', undefined],

@@ -1,11 +1,11 @@
 /** Rollout commands: pause, skip, abort, retry, promote and cancel. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment, hookTemplate } from './manifests.ts';
-import { pausedCanary } from './pauses.ts';
+import { createPausedCanary } from './pauses.ts';
 
-export const verbs: Stories = {
+export const commands: WorkloadScenarios = {
   'pause stops a running rollout and reports the user, and resume continues it': async (fixture) => {
     const ns = await fixture.namespace('command-pause');
     const updateStrategy = { type: 'RollingUpdate' as const, maxUnavailable: 1 };
@@ -26,35 +26,35 @@ export const verbs: Stories = {
     expect(paused.status?.updatedReplicas).toBeLessThan(3);
     await ns.signal(ns.rolloutId('lobby'), 'resume', { by: 'ana' });
     await ns.untilPods({ 'game:2': 3 });
-    const { outcome, steps } = await ns.result('lobby');
+    const { outcome, steps } = await ns.rolloutResult('lobby');
     expect(outcome).toBe('Completed');
     expect(steps).toContainEqual(expect.objectContaining({ what: 'pause by message', outcome: 'resumed', by: 'ana' }));
   },
 
   'skip ends the pause of the current step': async (fixture) => {
     const ns = await fixture.namespace('command-skip');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     const result = await ns.update(ns.rolloutId('lobby'), 'skip', { by: 'ana', step: 1 });
     expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('Skipped the pause of step 1') });
     await ns.untilPods({ 'game:2': 3 });
-    expect((await ns.result('lobby')).steps).toContainEqual(
+    expect((await ns.rolloutResult('lobby')).steps).toContainEqual(
       expect.objectContaining({ step: 1, outcome: 'skipped', by: 'ana' }),
     );
   },
 
   'promote skips all remaining steps': async (fixture) => {
     const ns = await fixture.namespace('command-promote');
-    await pausedCanary(ns, [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }, { pause: {} }]);
+    await createPausedCanary(ns, [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }, { pause: {} }]);
     await ns.signal(ns.rolloutId('lobby'), 'promote', { by: 'ana' });
     await ns.untilPods({ 'game:2': 3 });
-    const { outcome, steps } = await ns.result('lobby');
+    const { outcome, steps } = await ns.rolloutResult('lobby');
     expect(outcome).toBe('Completed');
     expect(steps).toContainEqual(expect.objectContaining({ outcome: 'promoted', by: 'ana' }));
   },
 
   'abort rolls pods back in place until retry restarts the rollout at step 0': async (fixture) => {
     const ns = await fixture.namespace('command-abort');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     const uids = uidsOf(await ns.pods());
     await ns.signal(ns.rolloutId('lobby'), 'abort', { by: 'ana', reason: 'crashes' });
     expect(uidsOf(await ns.untilPods({ 'game:1': 3 }))).toEqual(uids);
@@ -72,16 +72,16 @@ export const verbs: Stories = {
     await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
     await ns.signal(ns.rolloutId('lobby'), 'resume');
     await ns.untilPods({ 'game:2': 4 });
-    expect((await ns.result('lobby')).outcome).toBe('Completed');
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
   },
 
   'temporal workflow cancel aborts the rollout': async (fixture) => {
     const ns = await fixture.namespace('command-cancel');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     await fixture.temporal(['workflow', 'cancel', '-w', ns.rolloutId('lobby')]);
     await ns.untilReason('lobby', 'Ready', 'RolloutAborted');
     await ns.untilPods({ 'game:1': 3 });
-    expect(await ns.isOpen(ns.rolloutId('lobby'))).toBe(true);
+    expect(await ns.isRunning(ns.rolloutId('lobby'))).toBe(true);
     await ns.setImage('lobby', 'game:3');
     await ns.untilPods({ 'game:1': 2, 'game:3': 1 });
     await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
@@ -90,7 +90,7 @@ export const verbs: Stories = {
   'a failed step hook pauses the rollout, and retry reruns it': async (fixture) => {
     const ns = await fixture.namespace('command-hook');
     const path = `/${ns.name}`;
-    const setResponse = (age: number) => fixture.target.answer(path, () => ({ value: age }));
+    const setResponse = (age: number) => fixture.target.respond(path, () => ({ value: age }));
     setResponse(77);
     await ns.apply(hookTemplate('healthy', fixture.target.origin + path, { args: [] }));
     const hook = { hook: { templateName: 'healthy' } };
@@ -118,7 +118,7 @@ export const verbs: Stories = {
   'a failed step hook with onFailure: abort rolls all pods back automatically': async (fixture) => {
     const ns = await fixture.namespace('command-on-failure');
     const path = `/${ns.name}`;
-    fixture.target.answer(path, () => ({ value: 77 }));
+    fixture.target.respond(path, () => ({ value: 77 }));
     await ns.apply(hookTemplate('healthy', fixture.target.origin + path, { args: [] }));
     const steps = [{ partition: 2 }, { hook: { templateName: 'healthy' }, onFailure: 'abort' as const }];
     await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary(steps) }));
@@ -130,9 +130,9 @@ export const verbs: Stories = {
     );
     await ns.untilPods({ 'game:1': 3 });
     await ns.untilEvent('RolloutAborted');
-    fixture.target.answer(path, () => ({ value: 10 }));
+    fixture.target.respond(path, () => ({ value: 10 }));
     await ns.signal(ns.rolloutId('lobby'), 'retry', { by: 'ana' });
     await ns.untilPods({ 'game:2': 3 });
-    expect((await ns.result('lobby')).outcome).toBe('Completed');
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
   },
 };

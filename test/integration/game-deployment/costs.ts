@@ -1,9 +1,9 @@
 /** Workflow history usage: no events while a workload is idle, and a bounded number during a rollout. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
-import { pausedCanary } from './pauses.ts';
+import { createPausedCanary } from './pauses.ts';
 
 /**
  * Covers the creation and a canary of three pods: about ten waves with their observations at 12 events each, plus the
@@ -25,7 +25,7 @@ async function untilIdle(ns: GameNamespace, length: () => Promise<number>): Prom
   return last.length;
 }
 
-export const costs: Stories = {
+export const costs: WorkloadScenarios = {
   'an idle workload adds no history events when its pods are annotated': async (fixture) => {
     const ns = await fixture.namespace('idle');
     await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary([{ pause: {} }]) }));
@@ -46,7 +46,7 @@ export const costs: Stories = {
 
   'a canary adds a bounded number of history events': async (fixture) => {
     const ns = await fixture.namespace('bounded');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     await ns.signal(ns.rolloutId('lobby'), 'resume');
     await ns.untilPods({ 'game:2': 3 });
     await ns.untilReady('lobby');

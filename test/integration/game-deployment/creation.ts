@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { INDEX_ID_ANNOTATION, INDEX_ON_ANNOTATION, INDEX_RANGE_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
@@ -12,7 +12,7 @@ const getIndex = ({ metadata }: Pod) => metadata.annotations?.[INDEX_ID_ANNOTATI
 const getEnv = ({ spec }: Pod) => spec.containers.map(({ env }) => env);
 const indexesOf = (pods: Pod[]) => pods.map(getIndex).sort();
 
-export const creation: Stories = {
+export const creation: WorkloadScenarios = {
   'createBatch stops at an unready first batch and continues once the template is fixed': async (fixture) => {
     const ns = await fixture.namespace('batch');
     const scaleStrategy = { createBatch: 2 };

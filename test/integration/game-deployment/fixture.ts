@@ -17,23 +17,23 @@ import { GameNamespace } from './game-namespace.ts';
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 
 /** Runs only pods that set it as `nodeName`, so a test can stop this node without affecting concurrent tests. */
-export const LONELY_NODE = 'node-4';
+export const CORDONED_NODE = 'node-4';
 
-export interface Said {
+export interface ExecResult {
   stdout: string;
   stderr: string;
   code: number;
 }
 
 /** Test functions by title. */
-export type Stories = Record<string, (fixture: GameScene) => Promise<void>>;
+export type WorkloadScenarios = Record<string, (fixture: GameFixture) => Promise<void>>;
 
-export class GameScene {
+export class GameFixture {
   readonly stack: Devstack;
   readonly target: HookTarget;
   readonly temporalClient: Client;
   /** Commands sent to workflows, for the audit log checker. */
-  readonly words: SentCommand[] = [];
+  readonly sentCommands: SentCommand[] = [];
   #controller: ControllerProcess | undefined;
   #replacing: Promise<void> | undefined;
   #namespaceCount = 0;
@@ -44,8 +44,8 @@ export class GameScene {
     this.temporalClient = temporalClient;
   }
 
-  static async open(): Promise<GameScene> {
-    const fixture = await GameScene.install();
+  static async open(): Promise<GameFixture> {
+    const fixture = await GameFixture.install();
     try {
       await fixture.startController();
       return fixture;
@@ -56,15 +56,15 @@ export class GameScene {
   }
 
   /** Starts everything except the controller, so a test can prepare the cluster first. */
-  static async install(): Promise<GameScene> {
+  static async install(): Promise<GameFixture> {
     const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
     const [stack, target] = await Promise.all([startDevstack({ components, nodes: 4 }), HookTarget.open()]);
     try {
       const address = stack.env.TEMPORAL_ADDRESS ?? '';
       await runOrThrow(process.execPath, ['cli/main.ts', 'install', '--temporal-address', address], envOf(stack));
-      await runOrThrow(stack.binaries.kubectl, ['cordon', LONELY_NODE], envOf(stack));
+      await runOrThrow(stack.binaries.kubectl, ['cordon', CORDONED_NODE], envOf(stack));
       const client = new Client({ connection: await Connection.connect({ address }) });
-      return new GameScene(stack, target, client);
+      return new GameFixture(stack, target, client);
     } catch (error) {
       await Promise.all([stack.stop(), target.close()]);
       throw error;
@@ -109,7 +109,7 @@ export class GameScene {
     return namespace;
   }
 
-  kubectl(args: readonly string[], input?: string): Promise<Said> {
+  kubectl(args: readonly string[], input?: string): Promise<ExecResult> {
     return run(this.stack.binaries.kubectl, args, envOf(this.stack), input);
   }
 
@@ -125,25 +125,27 @@ export class GameScene {
   }
 
   /** Calls `send` and records the command with its start and end times. `workload` is `<namespace>/<name>`. */
-  async say<T>(command: Pick<SentCommand, 'workload' | 'verb' | 'pod'>, send: () => Promise<T>): Promise<T> {
+  async recordCommand<T>(command: Pick<SentCommand, 'workload' | 'verb' | 'pod'>, send: () => Promise<T>): Promise<T> {
     const sent = { ...command, fromMs: Date.now(), toMs: Number.POSITIVE_INFINITY };
-    this.words.push(sent);
+    this.sentCommands.push(sent);
     const response = await send();
     sent.toMs = Date.now();
     return response;
   }
 
   /** Runs the holdfast CLI. Every call is recorded in `sentCommands`, including read-only ones. */
-  holdfast(args: readonly string[]): Promise<Said> {
+  holdfast(args: readonly string[]): Promise<ExecResult> {
     const [verb = '', object = ''] = args;
     const option = (name: string) => args[args.indexOf(name) + 1];
     const workload = `${option('-n')}/${object.slice(object.indexOf('/') + 1)}`;
     const pod = args.includes('--pod') ? option('--pod') : undefined;
-    return this.say({ workload, verb, pod }, () => run(process.execPath, ['cli/main.ts', ...args], envOf(this.stack)));
+    return this.recordCommand({ workload, verb, pod }, () =>
+      run(process.execPath, ['cli/main.ts', ...args], envOf(this.stack)),
+    );
   }
 
   /** Runs the stock Temporal CLI. */
-  temporal(args: readonly string[]): Promise<Said> {
+  temporal(args: readonly string[]): Promise<ExecResult> {
     return run(this.stack.binaries.temporal, args, envOf(this.stack));
   }
 }
@@ -174,8 +176,8 @@ function freePort(): Promise<number> {
 
 const COMMAND_TIMEOUT_MS = 120_000;
 
-function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, input?: string): Promise<Said> {
-  const { promise, resolve } = Promise.withResolvers<Said>();
+function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, input?: string): Promise<ExecResult> {
+  const { promise, resolve } = Promise.withResolvers<ExecResult>();
   const options = { env, cwd: ROOT, timeout: COMMAND_TIMEOUT_MS, maxBuffer: 1 << 26 };
   const child = execFile(command, [...args], options, (error, stdout, stderr) => {
     const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 1;

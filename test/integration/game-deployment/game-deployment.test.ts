@@ -1,24 +1,24 @@
 /** User-visible GameDeployment behavior on real servers. All scenarios run concurrently against one controller. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkAuditLog } from '../../support/audit/checker.ts';
-import { story } from './bcs-canary.ts';
-import { verbs } from './commands.ts';
+import { bcsCanary } from './bcs-canary.ts';
+import { commands } from './commands.ts';
 import { costs } from './costs.ts';
 import { creation } from './creation.ts';
-import { GameScene } from './fixture.ts';
+import { GameFixture } from './fixture.ts';
 import { hungWebhook } from './hung-webhook.ts';
 import { inPlaceCompletion } from './in-place-completion.ts';
 import { inPlaceHooks } from './in-place-hooks.ts';
-import { brokenInput } from './invalid-input.ts';
-import { whatPeopleSee } from './kubectl-output.ts';
-import { lifetimes } from './lifecycle.ts';
-import { byHand } from './manual-updates.ts';
+import { invalidInput } from './invalid-input.ts';
+import { kubectlOutput } from './kubectl-output.ts';
+import { lifecycle } from './lifecycle.ts';
+import { manualUpdates } from './manual-updates.ts';
 import { notImplemented } from './not-implemented.ts';
 import { pauses } from './pauses.ts';
-import { healing } from './pod-replacement.ts';
-import { gates } from './pre-delete-hooks.ts';
+import { podReplacement } from './pod-replacement.ts';
+import { preDeleteHooks } from './pre-delete-hooks.ts';
 import { providers } from './providers.ts';
-import { refusedFirst } from './rejected-first-template.ts';
+import { rejectedFirstTemplate } from './rejected-first-template.ts';
 import { rollbacks } from './rollbacks.ts';
 import { rollouts } from './rollouts.ts';
 import { scaling } from './scaling.ts';
@@ -27,9 +27,9 @@ import { writePaused } from './write-paused.ts';
 
 vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
 
-let fixture: GameScene;
+let fixture: GameFixture;
 beforeAll(async () => {
-  fixture = await GameScene.open();
+  fixture = await GameFixture.open();
 });
 afterAll(() => fixture?.close());
 
@@ -37,23 +37,23 @@ afterAll(() => fixture?.close());
 const SUITES = {
   ...{
     hungWebhook,
-    bcsCanary: story,
-    preDeleteHooks: gates,
+    bcsCanary,
+    preDeleteHooks,
     inPlaceHooks,
-    podReplacement: healing,
+    podReplacement,
     updates,
     scaling,
     pauses,
-    commands: verbs,
+    commands,
     rollouts,
   },
-  ...{ manualUpdates: byHand, creation, writePaused, rollbacks, providers, inPlaceCompletion },
+  ...{ manualUpdates, creation, writePaused, rollbacks, providers, inPlaceCompletion },
   ...{
-    invalidInput: brokenInput,
-    rejectedFirstTemplate: refusedFirst,
+    invalidInput,
+    rejectedFirstTemplate,
     notImplemented,
-    lifecycle: lifetimes,
-    kubectlOutput: whatPeopleSee,
+    lifecycle,
+    kubectlOutput,
     costs,
   },
 };
@@ -63,7 +63,7 @@ describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
 });
 
 it('the audit log shows no invariant violations in any scenario', async () => {
-  const { violations, checked } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.words });
+  const { violations, checked } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.sentCommands });
   expect(violations.map(({ message }) => message)).toEqual([]);
   expect(checked.disruptions).toBeGreaterThan(50);
   expect(checked.hookRuns).toBeGreaterThan(30);

@@ -7,14 +7,14 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Condition, KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import { isStartedFrom } from '../../support/container-images.ts';
 import { eventually } from '../../support/eventually.ts';
-import type { GameScene, Said } from './fixture.ts';
+import type { ExecResult, GameFixture } from './fixture.ts';
 
 const GROUP = '/apis/tkex.tencent.com/v1alpha1';
 /** Long because many concurrent tests may share two CPU cores. */
 const WAIT_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 200;
 
-export interface SeenEvent {
+export interface EventSummary {
   reason: string;
   type: string;
   note: string;
@@ -25,36 +25,36 @@ export interface SeenEvent {
 /** Methods that take a workload name operate on workloads of kind `W`. */
 export class GameNamespace<W extends GameWorkload = GameDeployment> {
   readonly name: string;
-  readonly scene: GameScene;
+  readonly fixture: GameFixture;
   /** Lowercase, as in kubectl arguments and workflow ids. */
   readonly #kind: string;
 
-  constructor(fixture: GameScene, name: string, kind: W['kind'] = 'GameDeployment') {
-    this.scene = fixture;
+  constructor(fixture: GameFixture, name: string, kind: W['kind'] = 'GameDeployment') {
+    this.fixture = fixture;
     this.name = name;
     this.#kind = kind.toLowerCase();
   }
 
   /** The same namespace, with methods that operate on GameStatefulSets. */
-  get sets(): GameNamespace<GameStatefulSet> {
-    return new GameNamespace(this.scene, this.name, 'GameStatefulSet');
+  get statefulSets(): GameNamespace<GameStatefulSet> {
+    return new GameNamespace(this.fixture, this.name, 'GameStatefulSet');
   }
 
   /** Waits for the default service account, because the API server rejects pods until it exists. */
   async create(): Promise<void> {
-    await this.scene.stack.api('POST', '/api/v1/namespaces', { metadata: { name: this.name } });
+    await this.fixture.stack.api('POST', '/api/v1/namespaces', { metadata: { name: this.name } });
     const path = `/api/v1/namespaces/${this.name}/serviceaccounts/default`;
     await this.eventually('it has a service account', async () => (await this.#get(path)).status === 200);
   }
 
   /** @throws Error with kubectl's output if it fails. */
   async kubectl(...args: string[]): Promise<string> {
-    return stdoutOrThrow('kubectl', args, await this.scene.kubectl(['-n', this.name, ...args]));
+    return stdoutOrThrow('kubectl', args, await this.fixture.kubectl(['-n', this.name, ...args]));
   }
 
   /** Runs a kubectl command that must fail, and returns its stderr. */
-  async refusedKubectl(...args: string[]): Promise<string> {
-    const result = await this.scene.kubectl(['-n', this.name, ...args]);
+  async kubectlExpectingError(...args: string[]): Promise<string> {
+    const result = await this.fixture.kubectl(['-n', this.name, ...args]);
     if (result.code === 0) throw new Error(`kubectl ${args.join(' ')} unexpectedly succeeded: ${result.stdout}`);
     return result.stderr;
   }
@@ -64,7 +64,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
     stdoutOrThrow(
       'kubectl',
       ['apply'],
-      await this.scene.kubectl(['-n', this.name, 'apply', '-f', '-'], JSON.stringify(list)),
+      await this.fixture.kubectl(['-n', this.name, 'apply', '-f', '-'], JSON.stringify(list)),
     );
   }
 
@@ -96,31 +96,31 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
   }
 
   /** Runs `temporal workflow update execute`. The output has the response or the rejection. */
-  async update(id: string, verb: string, message?: object): Promise<Said> {
+  async update(id: string, verb: string, message?: object): Promise<ExecResult> {
     const input = message === undefined ? [] : ['--input', JSON.stringify(message)];
     return this.#sendCommand(id, verb, ['workflow', 'update', 'execute', '-w', id, '--name', verb, ...input], message);
   }
 
-  #sendCommand(id: string, verb: string, args: readonly string[], message: { pod?: string } = {}): Promise<Said> {
+  #sendCommand(id: string, verb: string, args: readonly string[], message: { pod?: string } = {}): Promise<ExecResult> {
     const [, namespace, name] = id.split('/');
     const command = { workload: `${namespace}/${name}`, verb, pod: message.pod };
-    return this.scene.say(command, () => this.scene.temporal(args));
+    return this.fixture.recordCommand(command, () => this.fixture.temporal(args));
   }
 
   /** Waits for the latest rollout to finish and returns its result. */
-  async result(name: string): Promise<RolloutResult> {
-    const handle = this.scene.temporalClient.workflow.getHandle(this.rolloutId(name));
+  async rolloutResult(name: string): Promise<RolloutResult> {
+    const handle = this.fixture.temporalClient.workflow.getHandle(this.rolloutId(name));
     return eventually(`the rollout of ${name} has finished`, () => handle.result() as Promise<RolloutResult>, {
       timeoutMs: WAIT_TIMEOUT_MS,
     });
   }
 
   async historyLength(id: string): Promise<number> {
-    return (await this.scene.temporalClient.workflow.getHandle(id).describe()).historyLength;
+    return (await this.fixture.temporalClient.workflow.getHandle(id).describe()).historyLength;
   }
 
-  async isOpen(id: string): Promise<boolean> {
-    return (await this.scene.temporalClient.workflow.getHandle(id).describe()).status.name === 'RUNNING';
+  async isRunning(id: string): Promise<boolean> {
+    return (await this.fixture.temporalClient.workflow.getHandle(id).describe()).status.name === 'RUNNING';
   }
 
   async workload(name: string): Promise<W> {
@@ -143,7 +143,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
   }
 
   /** Lists the namespace's events, optionally filtered by reason. */
-  async events(reason?: string): Promise<SeenEvent[]> {
+  async events(reason?: string): Promise<EventSummary[]> {
     const { items } = await this.#read<{ items: RawEvent[] }>(`/apis/events.k8s.io/v1/namespaces/${this.name}/events`);
     return items.map(summarizeEvent).filter((event) => reason === undefined || event.reason === reason);
   }
@@ -152,7 +152,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
    * Waits for an event with this reason. Events are written shortly after the change that they report.
    * @throws Error if the event was recorded more than once.
    */
-  async untilEvent(reason: string): Promise<SeenEvent> {
+  async untilEvent(reason: string): Promise<EventSummary> {
     const [event, ...others] = await this.eventually(`a ${reason} event exists`, async () => {
       const events = await this.events(reason);
       return events.length > 0 && events;
@@ -220,7 +220,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
   }
 
   #get(path: string) {
-    return this.scene.stack.api('GET', path);
+    return this.fixture.stack.api('GET', path);
   }
 
   async #read<T>(path: string): Promise<T> {
@@ -246,7 +246,8 @@ export const uidsOf = (pods: Pod[]): string[] => pods.map(({ metadata }) => meta
 export const restartsOf = ({ status }: Pod): number => status?.containerStatuses?.[0]?.restartCount ?? 0;
 
 /** Two results are equal if no pod was replaced or restarted in between. */
-export const livesOf = (pods: Pod[]): string[] => pods.map((pod) => `${pod.metadata.uid} ${restartsOf(pod)}`).sort();
+export const uidsAndRestartsOf = (pods: Pod[]): string[] =>
+  pods.map((pod) => `${pod.metadata.uid} ${restartsOf(pod)}`).sort();
 
 const isPodReady = ({ status }: Pod): boolean =>
   status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
@@ -283,7 +284,7 @@ interface RawEvent {
   series?: { count: number };
 }
 
-const summarizeEvent = ({ reason, type, note = '', regarding, series }: RawEvent): SeenEvent => ({
+const summarizeEvent = ({ reason, type, note = '', regarding, series }: RawEvent): EventSummary => ({
   ...{ reason, type, note, count: series?.count ?? 1 },
   regarding: `${regarding?.kind}/${regarding?.name}`,
 });
@@ -297,7 +298,7 @@ function countBy(values: string[]): Record<string, number> {
 const sameCounts = (left: Record<string, number>, right: Record<string, number>): boolean =>
   [...new Set([...Object.keys(left), ...Object.keys(right)])].every((key) => (left[key] ?? 0) === (right[key] ?? 0));
 
-function stdoutOrThrow(program: string, args: readonly string[], { code, stdout, stderr }: Said): string {
+function stdoutOrThrow(program: string, args: readonly string[], { code, stdout, stderr }: ExecResult): string {
   if (code !== 0) throw new Error(`${program} ${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
   return stdout;
 }

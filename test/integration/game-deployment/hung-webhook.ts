@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
-import { type AdmissionHold, startAdmissionHold } from '../kubernetes/blocking-webhook.ts';
-import type { GameScene, Stories } from './fixture.ts';
+import { type BlockingWebhook, startBlockingWebhook } from '../kubernetes/blocking-webhook.ts';
+import type { GameFixture, WorkloadScenarios } from './fixture.ts';
 import { type GameNamespace, imageOf, uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
@@ -28,7 +28,7 @@ const buildWorkload = (name: string, image: string, replicas = REPLICAS, partiti
   });
 
 /** Matches all pod writes except those to subresources, so kubelets can still update the status. */
-function buildPodWebhook({ configuration }: AdmissionHold, name: string): KubernetesObject {
+function buildPodWebhook({ configuration }: BlockingWebhook, name: string): KubernetesObject {
   const { webhooks, ...rest } = configuration as KubernetesObject & { webhooks: object[] };
   const rules = [
     { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE', 'UPDATE', 'DELETE'], resources: ['pods'] },
@@ -39,11 +39,11 @@ function buildPodWebhook({ configuration }: AdmissionHold, name: string): Kubern
 
 /** Blocks pod writes in the namespace while `run` executes. */
 async function withBlockedPodWrites(
-  fixture: GameScene,
+  fixture: GameFixture,
   ns: GameNamespace,
-  run: (hold: AdmissionHold) => Promise<void>,
+  run: (hold: BlockingWebhook) => Promise<void>,
 ) {
-  const hold = await startAdmissionHold(join(fixture.stack.dir, 'certs'), ns.name);
+  const hold = await startBlockingWebhook(join(fixture.stack.dir, 'certs'), ns.name);
   try {
     await fixture.stack.api('POST', WEBHOOKS, buildPodWebhook(hold, ns.name));
     await run(hold);
@@ -90,7 +90,7 @@ async function createAndUpdate(ns: GameNamespace): Promise<void> {
   for (const name of HEALTHY) await ns.untilReady(name);
 }
 
-export const hungWebhook: Stories = {
+export const hungWebhook: WorkloadScenarios = {
   'a hung webhook blocks only the workloads in its namespace': async (fixture) => {
     const [blocked, healthy] = await Promise.all([fixture.namespace('blocked'), fixture.namespace('healthy')]);
     const before = await prepare(blocked);

@@ -5,16 +5,16 @@ import { describeContainerFailure, revisionOf } from '../../../core/pods/predica
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
-import type { Stories } from './fixture.ts';
-import { conditionOf, type GameNamespace, livesOf, restartsOf, uidsOf } from './game-namespace.ts';
-import { type Changes, gameDeployment } from './manifests.ts';
+import type { WorkloadScenarios } from './fixture.ts';
+import { conditionOf, type GameNamespace, restartsOf, uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
+import { gameDeployment, type ManifestOverrides } from './manifests.ts';
 
 const PINNED = `game@sha256:${'a'.repeat(64)}`;
 const WITHOUT_OBSERVED_GENERATION = { 'holdfast.dev/kwok-observed-generation': 'false' };
 /** Longer than the test timeout, so a test fails if its update waits for the completion deadline. */
 const GRACE_SECONDS = 3_600;
 
-async function createLobby(ns: GameNamespace, changes: Changes = {}): Promise<Pod[]> {
+async function createLobby(ns: GameNamespace, changes: ManifestOverrides = {}): Promise<Pod[]> {
   const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
   const manifest = gameDeployment('lobby', { replicas: 2, updateStrategy, ...changes });
   const { template } = manifest.spec as { template: { spec: object } };
@@ -71,13 +71,13 @@ async function leaveStuck(ns: GameNamespace, pod: Pod, deadlineMs: number): Prom
   await ns.kubectl('patch', 'pod', pod.metadata.name, '--subresource=status', '-p', JSON.stringify(patch));
 }
 
-export const inPlaceCompletion: Stories = {
+export const inPlaceCompletion: WorkloadScenarios = {
   'an update and its rollback complete without a restart when admission pins the digest': async (fixture) => {
     const ns = await fixture.namespace('pinned');
     await pinImages(ns);
-    const before = livesOf(await createLobby(ns));
-    expect(livesOf(await rollOut(ns, 'game:2', PINNED))).toEqual(before);
-    expect(livesOf(await rollOut(ns, 'game:1', PINNED))).toEqual(before);
+    const before = uidsAndRestartsOf(await createLobby(ns));
+    expect(uidsAndRestartsOf(await rollOut(ns, 'game:2', PINNED))).toEqual(before);
+    expect(uidsAndRestartsOf(await rollOut(ns, 'game:1', PINNED))).toEqual(before);
   },
 
   'a new tag of the same digest completes without observedGeneration': async (fixture) => {
@@ -112,7 +112,7 @@ export const inPlaceCompletion: Stories = {
     );
     const soonMs = Date.parse(iso(Date.now() + 4_000));
     await leaveStuck(ns, before[0]!, soonMs);
-    expect(livesOf(await ns.untilPods({ [PINNED]: 2 }))).toEqual(livesOf(before));
+    expect(uidsAndRestartsOf(await ns.untilPods({ [PINNED]: 2 }))).toEqual(uidsAndRestartsOf(before));
     expect(Date.now()).toBeGreaterThanOrEqual(soonMs);
   },
 };

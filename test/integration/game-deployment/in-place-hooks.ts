@@ -1,26 +1,26 @@
 /** Hooks before and after in-place updates, and per-pod hook commands. These scenarios run for both workload kinds. */
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { GameScene, Stories } from './fixture.ts';
+import type { GameFixture, WorkloadScenarios } from './fixture.ts';
 import { type GameNamespace, imageOf } from './game-namespace.ts';
-import { type Changes, gameDeployment, hookTemplate } from './manifests.ts';
+import { gameDeployment, hookTemplate, type ManifestOverrides } from './manifests.ts';
 
 /** The manifest fields that these scenarios override. */
-export type Hooks = Pick<
-  Changes,
+export type HookOverrides = Pick<
+  ManifestOverrides,
   'preDeleteUpdateStrategy' | 'preInplaceUpdateStrategy' | 'postInplaceUpdateStrategy' | 'podAnnotations'
 >;
 export type Step = { partition: number } | { pause: object };
 
 /** Adapts the scenarios to one workload kind. */
-export interface HookedKind {
+export interface HookTestKind {
   /** The resource name for kubectl. */
-  lower: string;
-  short: string;
+  resource: string;
+  shortName: string;
   /** Creates a namespace whose methods operate on this kind. */
-  open(fixture: GameScene, prefix: string): Promise<GameNamespace<GameWorkload>>;
+  createNamespace(fixture: GameFixture, prefix: string): Promise<GameNamespace<GameWorkload>>;
   /** Builds a workload of three pods that are updated in place, one at a time. */
-  manifest(hooks: Hooks, steps: Step[]): object;
+  manifest(hooks: HookOverrides, steps: Step[]): object;
 }
 
 export const hook = (templateName: string) => ({ hook: { templateName } });
@@ -29,14 +29,14 @@ export const hook = (templateName: string) => ({ hook: { templateName } });
  * Creates a workload of three pods and the HookTemplates `leave` (pre-update) and `join` (post-update). `setResponse`
  * sets the value that each hook measures. Templates listed in `poll` retry until they succeed.
  */
-export async function hookedLobby(
+export async function createLobbyWithHooks(
   ns: GameNamespace<GameWorkload>,
-  { manifest }: HookedKind,
-  { steps = [], poll = [], ...hooks }: Hooks & { steps?: Step[]; poll?: string[] },
+  { manifest }: HookTestKind,
+  { steps = [], poll = [], ...hooks }: HookOverrides & { steps?: Step[]; poll?: string[] },
 ) {
-  const { target } = ns.scene;
+  const { target } = ns.fixture;
   const pathOf = (name: string) => `/${ns.name}/${name}`;
-  const setResponse = (name: string, age: number) => target.answer(pathOf(name), () => ({ value: age }));
+  const setResponse = (name: string, age: number) => target.respond(pathOf(name), () => ({ value: age }));
   for (const name of ['leave', 'join']) {
     setResponse(name, 10);
     const polling = poll.includes(name) ? { interval: '1s', failureLimit: 1_000, successfulLimit: 1 } : {};
@@ -46,10 +46,10 @@ export async function hookedLobby(
   await ns.apply(manifest(hooks, steps));
   await ns.untilPods({ 'game:1': 3 });
   await ns.untilReady('lobby');
-  return { setResponse, requestCount: (name: string) => target.asked(pathOf(name)) };
+  return { setResponse, requestCount: (name: string) => target.requestCount(pathOf(name)) };
 }
 
-export const marksOn = async (ns: GameNamespace<GameWorkload>) =>
+export const listMarkAnnotations = async (ns: GameNamespace<GameWorkload>) =>
   (await ns.pods()).flatMap(({ metadata: { annotations = {} } }) =>
     Object.keys(annotations).filter((key) => /^holdfast.dev.(move|updated)$|game-pod-deleting/.test(key)),
   );
@@ -58,7 +58,7 @@ export const marksOn = async (ns: GameNamespace<GameWorkload>) =>
  * Updates continue while the first post-update hook runs. The restart delay gives that hook time to fail during the
  * second pod's restart, which blocks the third.
  */
-const SLOW_RESTART_WITH_HOOK: Hooks = {
+const SLOW_RESTART_WITH_HOOK: HookOverrides = {
   podAnnotations: { 'holdfast.dev/kwok-restart-delay': '5s' },
   postInplaceUpdateStrategy: hook('join'),
 };
@@ -77,10 +77,10 @@ async function untilBlocked(ns: GameNamespace<GameWorkload>): Promise<GameWorklo
   return blocked;
 }
 
-const SCENARIOS: Record<string, (fixture: GameScene, kind: HookedKind) => Promise<void>> = {
+const SCENARIOS: Record<string, (fixture: GameFixture, kind: HookTestKind) => Promise<void>> = {
   'runs preInplace instead of preDelete before each in-place update, then cleans up': async (fixture, kind) => {
-    const ns = await kind.open(fixture, 'in-place-before');
-    const { requestCount } = await hookedLobby(ns, kind, {
+    const ns = await kind.createNamespace(fixture, 'in-place-before');
+    const { requestCount } = await createLobbyWithHooks(ns, kind, {
       preDeleteUpdateStrategy: hook('join'),
       preInplaceUpdateStrategy: hook('leave'),
     });
@@ -89,31 +89,31 @@ const SCENARIOS: Record<string, (fixture: GameScene, kind: HookedKind) => Promis
     await ns.untilReady('lobby');
     expect(requestCount('leave')).toBeGreaterThanOrEqual(3);
     expect(requestCount('join')).toBe(0);
-    expect([await ns.hookRuns(), await marksOn(ns)]).toEqual([[], []]);
+    expect([await ns.hookRuns(), await listMarkAnnotations(ns)]).toEqual([[], []]);
   },
 
   'a failed post-update hook is reported and blocks further updates until retry': async (fixture, kind) => {
-    const ns = await kind.open(fixture, 'in-place-after');
-    const { setResponse, requestCount } = await hookedLobby(ns, kind, SLOW_RESTART_WITH_HOOK);
+    const ns = await kind.createNamespace(fixture, 'in-place-after');
+    const { setResponse, requestCount } = await createLobbyWithHooks(ns, kind, SLOW_RESTART_WITH_HOOK);
     setResponse('join', 99);
     await ns.setImage('lobby', 'game:2');
     const updated = (await untilBlocked(ns)).status?.updatedReplicas ?? 0;
-    await ns.kubectl('scale', `${kind.lower}/lobby`, '--replicas=4');
+    await ns.kubectl('scale', `${kind.resource}/lobby`, '--replicas=4');
     await ns.until('it has scaled out', 'lobby', (lobby) => lobby.status?.availableReplicas === 4);
     expect((await ns.workload('lobby')).status?.updatedReplicas).toBe(updated + 1);
     setResponse('join', 10);
     await ns.signal(ns.rolloutId('lobby'), 'retry', { by: 'ana' });
     await ns.untilPods({ 'game:2': 4 });
     await ns.untilReady('lobby');
-    expect((await ns.result('lobby')).outcome).toBe('Completed');
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
     expect(requestCount('join')).toBeGreaterThanOrEqual(3);
-    expect(await marksOn(ns)).toEqual([]);
+    expect(await listMarkAnnotations(ns)).toEqual([]);
     await ns.untilEvent('PostInplaceHookFailed');
   },
 
   'a failed post-update hook blocks updates until skip, even after its pod is replaced': async (fixture, kind) => {
-    const ns = await kind.open(fixture, 'in-place-gone');
-    const { setResponse } = await hookedLobby(ns, kind, SLOW_RESTART_WITH_HOOK);
+    const ns = await kind.createNamespace(fixture, 'in-place-gone');
+    const { setResponse } = await createLobbyWithHooks(ns, kind, SLOW_RESTART_WITH_HOOK);
     setResponse('join', 99);
     await ns.setImage('lobby', 'game:2');
     await untilBlocked(ns);
@@ -127,7 +127,7 @@ const SCENARIOS: Record<string, (fixture: GameScene, kind: HookedKind) => Promis
     );
     const images = { 'game:1': 3 - updated.length, 'game:2': updated.length };
     await ns.untilPods(images);
-    expect(await marksOn(ns)).toEqual([]);
+    expect(await listMarkAnnotations(ns)).toEqual([]);
     await ns.until(
       'the replacements count as updated',
       'lobby',
@@ -136,14 +136,14 @@ const SCENARIOS: Record<string, (fixture: GameScene, kind: HookedKind) => Promis
     await ns.signal(ns.rolloutId('lobby'), 'skip', { by: 'ana' });
     await ns.untilPods({ 'game:2': 3 });
     await ns.untilReady('lobby');
-    expect((await ns.result('lobby')).outcome).toBe('Completed');
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
   },
 
   'a canary step completes only after its post-update hooks succeed': async (fixture, kind) => {
-    const ns = await kind.open(fixture, 'in-place-step');
+    const ns = await kind.createNamespace(fixture, 'in-place-step');
     const steps = [{ partition: 2 }, { pause: {} }, { partition: 0 }];
     const hooks = { postInplaceUpdateStrategy: hook('join'), poll: ['join'], steps };
-    const { setResponse, requestCount } = await hookedLobby(ns, kind, hooks);
+    const { setResponse, requestCount } = await createLobbyWithHooks(ns, kind, hooks);
     setResponse('join', 99);
     await ns.setImage('lobby', 'game:2');
     await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
@@ -159,29 +159,32 @@ const SCENARIOS: Record<string, (fixture: GameScene, kind: HookedKind) => Promis
     expect([status?.currentStepIndex, later?.currentStepIndex]).toEqual([0, 0]);
     setResponse('join', 10);
     await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    expect(await marksOn(ns)).toEqual([]);
+    expect(await listMarkAnnotations(ns)).toEqual([]);
     await ns.signal(ns.rolloutId('lobby'), 'resume', { by: 'ana' });
     await ns.untilPods({ 'game:2': 3 });
-    expect((await ns.result('lobby')).outcome).toBe('Completed');
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
   },
 
   'holdfast abort --pod fails a running hook, and skip --pod skips it': async (fixture, kind) => {
-    const ns = await kind.open(fixture, 'hook-skip-pod');
-    const { setResponse } = await hookedLobby(ns, kind, { preInplaceUpdateStrategy: hook('leave'), poll: ['leave'] });
+    const ns = await kind.createNamespace(fixture, 'hook-skip-pod');
+    const { setResponse } = await createLobbyWithHooks(ns, kind, {
+      preInplaceUpdateStrategy: hook('leave'),
+      poll: ['leave'],
+    });
     setResponse('leave', 99);
     await ns.setImage('lobby', 'game:2');
     const { status } = await ns.until('one pod waits', 'lobby', (lobby) => lobby.status?.waitingReplicas === 1);
     const [{ podName = '' } = {}] = status?.preInplaceHookCondition ?? [];
     const runCommand = (command: string) =>
-      fixture.holdfast([command, `${kind.short}/lobby`, '-n', ns.name, '--pod', podName]);
+      fixture.holdfast([command, `${kind.shortName}/lobby`, '-n', ns.name, '--pod', podName]);
     expect(await runCommand('abort')).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining(`for pod ${podName} are ended`),
+      stdout: expect.stringContaining(`of pod ${podName} will be terminated`),
     });
     await ns.untilReason('lobby', 'Degraded', 'GateFailed');
     expect(await runCommand('skip')).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining(`of pod ${podName} are passed`),
+      stdout: expect.stringContaining(`of pod ${podName} will be skipped`),
     });
     await ns.until('that pod is updated', 'lobby', (lobby) => lobby.status?.updatedReplicas === 1);
     setResponse('leave', 10);
@@ -191,13 +194,14 @@ const SCENARIOS: Record<string, (fixture: GameScene, kind: HookedKind) => Promis
 };
 
 /** Binds the scenarios to a workload kind. */
-export const inPlaceHooksOf = (kind: HookedKind): Stories =>
+export const buildInPlaceHookScenarios = (kind: HookTestKind): WorkloadScenarios =>
   Object.fromEntries(Object.entries(SCENARIOS).map(([title, run]) => [title, (fixture) => run(fixture, kind)]));
 
-export const inPlaceHooks = inPlaceHooksOf({
-  lower: 'gamedeployment',
-  short: 'gd',
-  open: async (fixture, prefix) => (await fixture.namespace(prefix)) as unknown as GameNamespace<GameWorkload>,
+export const inPlaceHooks = buildInPlaceHookScenarios({
+  resource: 'gamedeployment',
+  shortName: 'gd',
+  createNamespace: async (fixture, prefix) =>
+    (await fixture.namespace(prefix)) as unknown as GameNamespace<GameWorkload>,
   manifest: (hooks, steps) =>
     gameDeployment('lobby', {
       replicas: 3,

@@ -1,12 +1,12 @@
 /** Invalid input is reported and blocks only the operations that depend on it. They continue once it is fixed. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment, hookTemplate } from './manifests.ts';
 
 const IN_PLACE = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
 
-export const brokenInput: Stories = {
+export const invalidInput: WorkloadScenarios = {
   'a missing pre-delete HookTemplate blocks updates, but not scale-out, until it is created': async (fixture) => {
     const ns = await fixture.namespace('no-template');
     const preDeleteUpdateStrategy = { hook: { templateName: 'drained' } };
@@ -20,7 +20,7 @@ export const brokenInput: Stories = {
     await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
     await ns.until('three pods are ready', 'lobby', ({ status }) => status?.readyReplicas === 3);
     const path = `/${ns.name}`;
-    fixture.target.answer(path, () => ({ value: 10 }));
+    fixture.target.respond(path, () => ({ value: 10 }));
     await ns.apply(hookTemplate('drained', fixture.target.origin + path));
     await ns.untilPods({ 'game:2': 3 });
     await ns.untilReady('lobby');
@@ -39,7 +39,7 @@ export const brokenInput: Stories = {
     await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
     await ns.until('three pods are ready', 'lobby', ({ status }) => status?.readyReplicas === 3);
     const path = `/${ns.name}`;
-    fixture.target.answer(path, () => ({ value: 10 }));
+    fixture.target.respond(path, () => ({ value: 10 }));
     await ns.apply(hookTemplate('healthy', fixture.target.origin + path, { args: [] }));
     await ns.signal(ns.rolloutId('lobby'), 'retry');
     await ns.untilPods({ 'game:2': 3 });
@@ -49,7 +49,7 @@ export const brokenInput: Stories = {
   'reports a hook argument without a value by its field path': async (fixture) => {
     const ns = await fixture.namespace('no-argument');
     const path = `/${ns.name}`;
-    fixture.target.answer(path, () => ({ value: 10 }));
+    fixture.target.respond(path, () => ({ value: 10 }));
     await ns.apply(hookTemplate('drained', fixture.target.origin + path, { args: [{ name: 'map' }] }));
     const preDeleteUpdateStrategy = { hook: { templateName: 'drained' } };
     await ns.apply(gameDeployment('lobby', { replicas: 2, preDeleteUpdateStrategy }));
@@ -69,7 +69,7 @@ export const brokenInput: Stories = {
   'a syntax error in a step hook expression pauses the rollout, but not scaling': async (fixture) => {
     const ns = await fixture.namespace('no-parse');
     const path = `/${ns.name}`;
-    fixture.target.answer(path, () => ({ value: 10 }));
+    fixture.target.respond(path, () => ({ value: 10 }));
     const url = fixture.target.origin + path;
     await ns.apply(hookTemplate('healthy', url, { args: [], successCondition: 'asInt(result) <' }));
     const steps = [{ partition: 1 }, { hook: { templateName: 'healthy' } }];

@@ -1,13 +1,13 @@
 /** The output of kubectl wait, get --watch and describe, including events. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { canary, gameDeployment } from './manifests.ts';
-import { pausedCanary } from './pauses.ts';
+import { createPausedCanary } from './pauses.ts';
 
 /** Allows two events per move and a few for the rollout. Any more would be noise. */
 const MAX_EVENTS = 40;
 
-export const whatPeopleSee: Stories = {
+export const kubectlOutput: WorkloadScenarios = {
   'kubectl wait for Ready works after apply and after an update': async (fixture) => {
     const ns = await fixture.namespace('wait');
     const wait = () => ns.kubectl('wait', '--for=condition=Ready', 'gamedeployment/lobby', '--timeout=90s');
@@ -43,7 +43,7 @@ export const whatPeopleSee: Stories = {
 
   'kubectl describe shows the progress of a canary in a bounded number of events': async (fixture) => {
     const ns = await fixture.namespace('events');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     await ns.signal(ns.rolloutId('lobby'), 'resume');
     await ns.untilPods({ 'game:2': 3 });
     await ns.untilReady('lobby');
@@ -69,7 +69,7 @@ export const whatPeopleSee: Stories = {
 
   'the current details of a rollout workflow show what it is waiting for': async (fixture) => {
     const ns = await fixture.namespace('details');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     // Polls, because the query can time out on a busy worker.
     const untilDetailsContain = (id: string, ...fragments: string[]) =>
       ns.eventually(`the details of ${id} contain ${fragments}`, async () => {
@@ -84,7 +84,7 @@ export const whatPeopleSee: Stories = {
     const ns = await fixture.namespace('validation');
     await ns.apply(gameDeployment('lobby', { replicas: 1, ...canary([{ pause: {} }]) }));
     const patch = (spec: object) =>
-      ns.refusedKubectl('patch', 'gamedeployment', 'lobby', '--type=merge', '-p', JSON.stringify({ spec }));
+      ns.kubectlExpectingError('patch', 'gamedeployment', 'lobby', '--type=merge', '-p', JSON.stringify({ spec }));
     expect(await patch({ updateStrategy: { type: 'Sideways' } })).toContain('spec.updateStrategy.type');
     expect(await patch({ updateStrategy: { maxUnavailable: 0, maxSurge: 0 } })).toContain('spec.updateStrategy');
     expect(await patch({ updateStrategy: { maxUnavailable: 'many' } })).toContain('spec.updateStrategy.maxUnavailable');

@@ -1,24 +1,24 @@
 /** Deleting and recreating a GameDeployment, and orphaning, adopting and releasing its pods. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
-import { livesOf, uidsOf } from './game-namespace.ts';
+import type { WorkloadScenarios } from './fixture.ts';
+import { uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment, hookTemplate } from './manifests.ts';
-import { pausedCanary } from './pauses.ts';
+import { createPausedCanary } from './pauses.ts';
 
-export const lifetimes: Stories = {
+export const lifecycle: WorkloadScenarios = {
   'deleting a workload during a canary ends its workflows and deletes its pods': async (fixture) => {
     const ns = await fixture.namespace('deleted');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     await ns.kubectl('delete', 'gamedeployment', 'lobby');
-    await ns.eventually('its workflow ended', async () => !(await ns.isOpen(ns.workloadId('lobby'))));
-    await ns.eventually('its rollout ended', async () => !(await ns.isOpen(ns.rolloutId('lobby'))));
-    expect((await ns.result('lobby')).outcome).toBe('Superseded');
+    await ns.eventually('its workflow ended', async () => !(await ns.isRunning(ns.workloadId('lobby'))));
+    await ns.eventually('its rollout ended', async () => !(await ns.isRunning(ns.rolloutId('lobby'))));
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Superseded');
     await ns.untilPods({});
   },
 
   'a recreated workload does not continue the canary of the deleted one': async (fixture) => {
     const ns = await fixture.namespace('again');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     const before = uidsOf(await ns.pods());
     await ns.kubectl('delete', 'gamedeployment', 'lobby', '--wait=false');
     await ns.eventually('the workload is deleted', async () => {
@@ -42,7 +42,7 @@ export const lifetimes: Stories = {
   'an orphan delete leaves the pods ready and removes their marks': async (fixture) => {
     const ns = await fixture.namespace('orphaned');
     const url = `${fixture.target.origin}/${ns.name}`;
-    fixture.target.answer(`/${ns.name}`, () => ({ value: 99 }));
+    fixture.target.respond(`/${ns.name}`, () => ({ value: 99 }));
     await ns.apply(hookTemplate('drained', url, { interval: '1s', failureLimit: 1_000, successfulLimit: 1 }));
     const preDeleteUpdateStrategy = { hook: { templateName: 'drained' } };
     await ns.apply(gameDeployment('lobby', { replicas: 2, preDeleteUpdateStrategy }));
@@ -51,7 +51,7 @@ export const lifetimes: Stories = {
     await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=1');
     await ns.until('one pod waits for its pre-delete hook', 'lobby', ({ status }) => status?.waitingReplicas === 1);
     await ns.kubectl('delete', 'gamedeployment', 'lobby', '--cascade=orphan');
-    await ns.eventually('its workflow ended', async () => !(await ns.isOpen(ns.workloadId('lobby'))));
+    await ns.eventually('its workflow ended', async () => !(await ns.isRunning(ns.workloadId('lobby'))));
     const pods = await ns.untilPods({ 'game:1': 2 });
     expect(uidsOf(pods)).toEqual(uids);
     expect(pods.flatMap(({ metadata }) => metadata.annotations?.['holdfast.dev/move'] ?? [])).toEqual([]);
@@ -70,12 +70,12 @@ export const lifetimes: Stories = {
     const { status } = await ns.untilReady('lobby');
     await ns.untilEvent('SuccessfulCreate');
     await ns.kubectl('delete', 'gamedeployment', 'lobby', '--cascade=orphan');
-    await ns.eventually('its workflow ended', async () => !(await ns.isOpen(ns.workloadId('lobby'))));
+    await ns.eventually('its workflow ended', async () => !(await ns.isRunning(ns.workloadId('lobby'))));
     expect((await ns.pods()).flatMap(({ metadata }) => metadata.ownerReferences ?? [])).toEqual([]);
 
     await ns.apply(manifest);
     const adopted = await ns.untilOwned('lobby', 3);
-    expect(livesOf(adopted)).toEqual(livesOf(before));
+    expect(uidsAndRestartsOf(adopted)).toEqual(uidsAndRestartsOf(before));
     const recreated = await ns.untilReady('lobby');
     expect(recreated.status).toMatchObject({ replicas: 3, readyReplicas: 3, updatedReplicas: 3 });
     expect(recreated.status?.updateRevision).toBe(status?.updateRevision);
@@ -96,13 +96,13 @@ export const lifetimes: Stories = {
     const before = await ns.untilPods({ 'game:2': 3 });
     await ns.untilReady('lobby');
     await ns.kubectl('delete', 'gamedeployment', 'lobby', '--cascade=orphan');
-    await ns.eventually('its workflow ended', async () => !(await ns.isOpen(ns.workloadId('lobby'))));
+    await ns.eventually('its workflow ended', async () => !(await ns.isRunning(ns.workloadId('lobby'))));
     await ns.kubectl('delete', 'controllerrevisions', '--all');
 
     await ns.apply(
       gameDeployment('lobby', { ...{ replicas: 3, image: 'game:2' }, updateStrategy: { type: 'InplaceUpdate' } }),
     );
-    expect(livesOf(await ns.untilOwned('lobby', 3))).toEqual(livesOf(before));
+    expect(uidsAndRestartsOf(await ns.untilOwned('lobby', 3))).toEqual(uidsAndRestartsOf(before));
     const { status } = await ns.untilReady('lobby');
     expect(new Set((await ns.pods()).map(({ metadata }) => metadata.labels?.['controller-revision-hash']))).toEqual(
       new Set([status?.updateRevision]),

@@ -5,7 +5,7 @@ const API_VERSION = 'tkex.tencent.com/v1alpha1';
 
 type Spec = Omit<Partial<GameDeploymentSpec>, 'template'>;
 
-export interface Changes extends Spec {
+export interface ManifestOverrides extends Spec {
   image?: string;
   /** Annotations of the workload. */
   annotations?: Record<string, string>;
@@ -14,7 +14,7 @@ export interface Changes extends Spec {
 }
 
 /** Defaults to five pods of `game:1`, updated by recreating two at a time. */
-export function gameDeployment(name: string, overrides: Changes = {}): Record<string, unknown> {
+export function gameDeployment(name: string, overrides: ManifestOverrides = {}): Record<string, unknown> {
   const { image = 'game:1', annotations, podAnnotations, container, ...spec } = overrides;
   const labels = { app: name };
   const metadata = podAnnotations === undefined ? { labels } : { labels, annotations: podAnnotations };
@@ -41,7 +41,7 @@ export function withContainers(manifest: Record<string, unknown>, containers: ob
 /** An in-place update strategy with these canary steps and no grace period. */
 export const canary = (
   steps: NonNullable<NonNullable<GameDeploymentSpec['updateStrategy']>['canary']>['steps'],
-): Pick<Changes, 'updateStrategy'> => ({
+): Pick<ManifestOverrides, 'updateStrategy'> => ({
   updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 2, canary: { steps } },
 });
 

@@ -1,12 +1,12 @@
 /** Updates and deletions that users trigger per pod: the OnDelete strategy and `podsToDelete`. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { imageOf, uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
 const ON_DELETE = { type: 'OnDelete' as const, maxUnavailable: 1 };
 
-export const byHand: Stories = {
+export const manualUpdates: WorkloadScenarios = {
   'OnDelete updates a pod only when a user deletes it': async (fixture) => {
     const ns = await fixture.namespace('on-delete');
     await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy: ON_DELETE }));
@@ -19,10 +19,10 @@ export const byHand: Stories = {
     await ns.kubectl('delete', 'pod', first!.metadata.name, '--wait=false');
     const after = await ns.untilPods({ 'game:1': 1, 'game:2': 1 });
     expect(after.map(({ metadata }) => metadata.uid)).toContain(second!.metadata.uid);
-    expect(await ns.isOpen(ns.rolloutId('lobby'))).toBe(true);
+    expect(await ns.isRunning(ns.rolloutId('lobby'))).toBe(true);
     await ns.kubectl('delete', 'pod', second!.metadata.name, '--wait=false');
     await ns.untilPods({ 'game:2': 2 });
-    expect(await ns.result('lobby')).toMatchObject({ outcome: 'Completed' });
+    expect(await ns.rolloutResult('lobby')).toMatchObject({ outcome: 'Completed' });
     await ns.untilReady('lobby');
   },
 

@@ -1,14 +1,14 @@
 /** Unimplemented features are reported instead of silently ignored. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf } from './game-namespace.ts';
-import { type Changes, canary, gameDeployment, hookTemplate } from './manifests.ts';
+import { canary, gameDeployment, hookTemplate, type ManifestOverrides } from './manifests.ts';
 
-const UNIMPLEMENTED: [path: string, changes: Changes][] = [
+const UNIMPLEMENTED: [path: string, changes: ManifestOverrides][] = [
   ['imageloader.webhook', { annotations: { 'imageloader.webhook.bkbcs.tencent.com': 'true' } }],
 ];
 
-export const notImplemented: Stories = {
+export const notImplemented: WorkloadScenarios = {
   'reports an unimplemented feature with Ready=False, an event and the field name': async (fixture) => {
     const ns = await fixture.namespace('more');
     await ns.apply(

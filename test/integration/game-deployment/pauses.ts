@@ -1,6 +1,6 @@
 /** The ways a user can resume a paused canary. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
 
@@ -8,7 +8,10 @@ import { canary, gameDeployment } from './manifests.ts';
  * Starts a canary of three pods and waits until it pauses at step 1 with one pod updated. Returns the message of the
  * Paused condition.
  */
-export async function pausedCanary(ns: GameNamespace, steps: Parameters<typeof canary>[0] = STEPS): Promise<string> {
+export async function createPausedCanary(
+  ns: GameNamespace,
+  steps: Parameters<typeof canary>[0] = STEPS,
+): Promise<string> {
   await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary(steps) }));
   await ns.untilPods({ 'game:1': 3 });
   await ns.untilReady('lobby');
@@ -23,13 +26,13 @@ const STEPS = [{ partition: 2 }, { pause: {} }];
 const untilCompleted = async (ns: GameNamespace) => {
   await ns.untilPods({ 'game:2': 3 });
   await ns.untilReady('lobby');
-  return ns.result('lobby');
+  return ns.rolloutResult('lobby');
 };
 
-export const pauses: Stories = {
+export const pauses: WorkloadScenarios = {
   'the command in the Paused condition resumes the rollout when run verbatim': async (fixture) => {
     const ns = await fixture.namespace('pause-command');
-    const message = await pausedCanary(ns);
+    const message = await createPausedCanary(ns);
     const command = /`temporal (workflow signal [^`]+)`/.exec(message)?.[1] ?? '';
     expect(command).toContain(`--name resume --input '{"step":1}'`);
     const args = command.match(/'[^']*'|\S+/g)?.map((arg) => arg.replaceAll("'", '')) ?? [];
@@ -39,7 +42,7 @@ export const pauses: Stories = {
 
   'the resume annotation accepts the value in the Paused condition and ignores others': async (fixture) => {
     const ns = await fixture.namespace('pause-annotation');
-    const message = await pausedCanary(ns);
+    const message = await createPausedCanary(ns);
     const token = /annotation holdfast\.dev\/resume: (\S+?)\.?$/.exec(message)?.[1] ?? '';
     expect(token).toMatch(/^lobby-[^/]+\/1$/);
     const annotate = (value: string) =>
@@ -58,7 +61,7 @@ export const pauses: Stories = {
 
   'changing paused from true to false resumes, as with the BCS operators': async (fixture) => {
     const ns = await fixture.namespace('pause-spec');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     await ns.patch('lobby', { spec: { updateStrategy: { paused: true } } });
     const isOffered = async () =>
       (await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep')).includes('paused: false');
@@ -72,7 +75,7 @@ export const pauses: Stories = {
 
   'setting paused: false does not resume if it was never true': async (fixture) => {
     const ns = await fixture.namespace('pause-false');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     await ns.patch('lobby', { spec: { updateStrategy: { paused: false }, minReadySeconds: 1 } });
     await ns.until(
       'the edit is observed',
@@ -85,7 +88,7 @@ export const pauses: Stories = {
 
   'a resume update is rejected with a reason unless it names the current step': async (fixture) => {
     const ns = await fixture.namespace('pause-update');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     const wrong = await ns.update(ns.rolloutId('lobby'), 'resume', { step: 4 });
     expect(wrong.code).not.toBe(0);
     expect(wrong.stdout + wrong.stderr).toContain('The rollout is at step 1, not at step 4');
@@ -103,7 +106,7 @@ export const pauses: Stories = {
 
   'a timed pause reports its end time and can be resumed early': async (fixture) => {
     const ns = await fixture.namespace('pause-timed');
-    const message = await pausedCanary(ns, [{ partition: 2 }, { pause: { duration: 3_600 } }]);
+    const message = await createPausedCanary(ns, [{ partition: 2 }, { pause: { duration: 3_600 } }]);
     expect(message).toMatch(/until 20\d\d-.*; end it now with/);
     await ns.signal(ns.rolloutId('lobby'), 'resume');
     expect((await untilCompleted(ns)).outcome).toBe('Completed');
@@ -111,7 +114,7 @@ export const pauses: Stories = {
 
   'pause is rejected at a pause step, and resume still completes the rollout': async (fixture) => {
     const ns = await fixture.namespace('pause-message');
-    await pausedCanary(ns, [{ partition: 2 }, { pause: {} }, { partition: 1 }]);
+    await createPausedCanary(ns, [{ partition: 2 }, { pause: {} }, { partition: 1 }]);
     await ns.patch('lobby', { spec: { template: { metadata: { annotations: {} } } } });
     const before = await ns.update(ns.rolloutId('lobby'), 'pause');
     expect(before.stdout + before.stderr).toContain('Already paused');

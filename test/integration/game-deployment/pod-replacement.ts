@@ -1,11 +1,11 @@
 /** Pods that are evicted, deleted, failed or on an unreachable node. */
 import { expect } from 'vitest';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
-import { LONELY_NODE, type Stories } from './fixture.ts';
+import { CORDONED_NODE, type WorkloadScenarios } from './fixture.ts';
 import { uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
-export const healing: Stories = {
+export const podReplacement: WorkloadScenarios = {
   'an evicted pod is replaced': async (fixture) => {
     const ns = await fixture.namespace('evicted');
     await ns.apply(gameDeployment('lobby', { replicas: 2 }));
@@ -50,18 +50,18 @@ export const healing: Stories = {
     const ns = await fixture.namespace('node');
     const { api } = fixture.stack;
     const lobby = gameDeployment('lobby', { replicas: 2 }) as { spec: { template: { spec: { nodeName?: string } } } };
-    lobby.spec.template.spec.nodeName = LONELY_NODE;
+    lobby.spec.template.spec.nodeName = CORDONED_NODE;
     await ns.apply(lobby);
     const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
     await ns.untilReady('lobby');
-    await stopNode(api, LONELY_NODE);
+    await stopNode(api, CORDONED_NODE);
     const { status } = await ns.until('it is not Ready', 'lobby', (workload) => workload.status?.readyReplicas === 0);
     expect(status).toMatchObject({ replicas: 2, availableReplicas: 0 });
     await ns.setImage('lobby', 'game:2');
     const message = await ns.untilReason('lobby', 'Ready', 'PodsNotReady');
-    expect(message).toContain(`its node ${LONELY_NODE} is not Ready`);
+    expect(message).toContain(`its node ${CORDONED_NODE} is not Ready`);
     expect(uidsOf(await ns.pods())).toEqual(before);
-    await resumeNode(api, LONELY_NODE);
+    await resumeNode(api, CORDONED_NODE);
     await ns.untilPods({ 'game:2': 2 });
     await ns.untilReady('lobby');
   },

@@ -2,10 +2,10 @@
 import { expect } from 'vitest';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { uidsOf } from './game-namespace.ts';
-import { type Changes, gameDeployment, hookTemplate } from './manifests.ts';
+import { gameDeployment, hookTemplate, type ManifestOverrides } from './manifests.ts';
 
 const PRE_DELETE_HOOK = { preDeleteUpdateStrategy: { hook: { templateName: 'drained' } } };
 
@@ -17,19 +17,19 @@ const isUnmarked = ({ metadata: { annotations = {} } }: Pod): boolean =>
 const phasesOf = (runs: HookRun[]): string[] => runs.map(({ status }) => status?.phase ?? 'Pending').sort();
 
 /** Creates three pods with a pre-delete hook, which fails until `setResponse` sets a value below 30. */
-async function createLobby(ns: GameNamespace, overrides: Changes = {}, metric: Record<string, unknown> = {}) {
-  const { target } = ns.scene;
+async function createLobby(ns: GameNamespace, overrides: ManifestOverrides = {}, metric: Record<string, unknown> = {}) {
+  const { target } = ns.fixture;
   const path = `/${ns.name}`;
-  const setResponse = (age: number) => target.answer(path, () => ({ value: age }));
+  const setResponse = (age: number) => target.respond(path, () => ({ value: age }));
   setResponse(99);
   await ns.apply(hookTemplate('drained', target.origin + path, metric));
   await ns.apply(gameDeployment('lobby', { replicas: 3, ...PRE_DELETE_HOOK, ...overrides }));
   await ns.untilPods({ 'game:1': 3 });
   await ns.untilReady('lobby');
-  return { setResponse, requestCount: () => target.asked(path) };
+  return { setResponse, requestCount: () => target.requestCount(path) };
 }
 
-export const gates: Stories = {
+export const preDeleteHooks: WorkloadScenarios = {
   'a failed hook is reported and blocks scale-in until retry': async (fixture) => {
     const ns = await fixture.namespace('hook-scale-in');
     const { setResponse } = await createLobby(ns);

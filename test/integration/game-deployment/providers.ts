@@ -1,12 +1,12 @@
 /** Lifecycle hooks and step hooks with providers other than `web`. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { canary, gameDeployment, hookTemplate } from './manifests.ts';
 
 const fields = [{ path: 'metadata.annotations.game.example/drained', value: 'yes' }];
 const PRE_DELETE_HOOK = { preDeleteUpdateStrategy: { hook: { templateName: 'drained' } } };
 
-export const providers: Stories = {
+export const providers: WorkloadScenarios = {
   'a pre-delete hook with the kubernetes provider succeeds once the pod is annotated': async (fixture) => {
     const ns = await fixture.namespace('provider-kubernetes');
     const polled = { interval: '1s', successfulLimit: 1, successCondition: undefined };

@@ -1,6 +1,6 @@
 /** An admission policy rejects the pods or revisions of a valid template. The workload recovers once it is removed. */
 import { expect } from 'vitest';
-import type { GameScene, Stories } from './fixture.ts';
+import type { GameFixture, WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
@@ -27,13 +27,13 @@ const REVISIONS: PolicyTarget = {
 const untilPolicyApplied = (ns: GameNamespace, { resource, probe }: PolicyTarget, isDenied: boolean) =>
   ns.eventually(`${resource} are ${isDenied ? 'denied' : 'admitted'}`, async () => {
     const args = ['-n', ns.name, 'create', '--dry-run=server', '-o', 'name', '-f', '-'];
-    const { code } = await ns.scene.kubectl(args, JSON.stringify(probe));
+    const { code } = await ns.fixture.kubectl(args, JSON.stringify(probe));
     return (code !== 0) === isDenied;
   });
 
 const policyName = (ns: GameNamespace, { resource }: PolicyTarget): string => `no-${resource}-${ns.name}`;
 
-async function createDenyPolicy(fixture: GameScene, ns: GameNamespace, target: PolicyTarget): Promise<void> {
+async function createDenyPolicy(fixture: GameFixture, ns: GameNamespace, target: PolicyTarget): Promise<void> {
   const { apiGroup, resource } = target;
   const policy = policyName(ns, target);
   const resourceRules = [{ apiGroups: [apiGroup], apiVersions: ['v1'], operations: ['CREATE'], resources: [resource] }];
@@ -51,13 +51,13 @@ async function createDenyPolicy(fixture: GameScene, ns: GameNamespace, target: P
   await untilPolicyApplied(ns, target, true);
 }
 
-async function deleteDenyPolicy(fixture: GameScene, ns: GameNamespace, target: PolicyTarget): Promise<void> {
+async function deleteDenyPolicy(fixture: GameFixture, ns: GameNamespace, target: PolicyTarget): Promise<void> {
   for (const kind of ['validatingadmissionpolicybinding', 'validatingadmissionpolicy'])
     await fixture.kubectl(['delete', kind, policyName(ns, target)]);
   await untilPolicyApplied(ns, target, false);
 }
 
-export const refusedFirst: Stories = {
+export const rejectedFirstTemplate: WorkloadScenarios = {
   'creates pods on the next spec edit after the policy is removed': async (fixture) => {
     const ns = await fixture.namespace('rejected-first');
     await createDenyPolicy(fixture, ns, PODS);

@@ -2,12 +2,12 @@
 import { expect } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { startFaultProxy } from '../../support/faults/proxy.ts';
-import type { Said, Stories } from './fixture.ts';
-import { type GameNamespace, livesOf, uidsOf } from './game-namespace.ts';
+import type { ExecResult, WorkloadScenarios } from './fixture.ts';
+import { type GameNamespace, uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
-import { pausedCanary } from './pauses.ts';
+import { createPausedCanary } from './pauses.ts';
 
-const holdfast = ({ scene: fixture, name }: GameNamespace, ...args: string[]): Promise<Said> =>
+const holdfast = ({ fixture, name }: GameNamespace, ...args: string[]): Promise<ExecResult> =>
   fixture.holdfast([...args, '-n', name]);
 
 /** Runs a holdfast command that must succeed, and returns its stdout. */
@@ -33,11 +33,11 @@ async function getHistoryRows(ns: GameNamespace): Promise<string[]> {
   return rows.map((row) => row.replace(/^(\d+) +\S+ +\S+ +/, '$1 ').replaceAll(/ {2,}/g, ' | '));
 }
 
-export const rollbacks: Stories = {
+export const rollbacks: WorkloadScenarios = {
   'rolls a canary back to the stable revision without steps and records the outcome': async (fixture) => {
     const ns = await fixture.namespace('rollback-canary');
-    await pausedCanary(ns);
-    const before = livesOf(await ns.pods());
+    await createPausedCanary(ns);
+    const before = uidsAndRestartsOf(await ns.pods());
     expect(await getHistoryRows(ns)).toEqual(['1 2 | 2 | stable', '2 1 | 1 | update | Paused at step 1 of 2']);
     const generation = await generationOf(ns);
     const dryRunOutput = await expectSuccess(ns, 'rollback', 'gd/lobby', '--dry-run');
@@ -79,7 +79,7 @@ export const rollbacks: Stories = {
     await ns.untilPods({ 'game:3': 2, 'game:1': 1 });
     await expectSuccess(ns, 'resume', 'gd/lobby', '--step', '1', '--by', 'ana');
     await ns.untilPods({ 'game:1': 3 });
-    expect((await ns.result('lobby')).outcome).toBe('Completed');
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
     await ns.untilReady('lobby');
     await ns.eventually('the history shows the completed rollout', async () => {
       const rows = await getHistoryRows(ns);
@@ -106,7 +106,7 @@ export const rollbacks: Stories = {
 
   'does not overwrite a concurrent edit': async (fixture) => {
     const ns = await fixture.namespace('rollback-race');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     const proxy = await startFaultProxy({ target: { kubeconfigPath: fixture.stack.kubeconfig } });
     try {
       const held = proxy.holdWrite(({ method, resource }) => method === 'PATCH' && resource === 'gamedeployments');

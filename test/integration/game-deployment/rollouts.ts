@@ -1,13 +1,13 @@
 /** Spec edits during a canary. */
 import { expect } from 'vitest';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf, uidsOf } from './game-namespace.ts';
-import { pausedCanary } from './pauses.ts';
+import { createPausedCanary } from './pauses.ts';
 
-export const rollouts: Stories = {
+export const rollouts: WorkloadScenarios = {
   'restoring the old template during a canary rolls back in place without steps': async (fixture) => {
     const ns = await fixture.namespace('rollback');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     const uids = uidsOf(await ns.pods());
     const { status } = await ns.workload('lobby');
     await ns.setImage('lobby', 'game:1');
@@ -17,7 +17,7 @@ export const rollouts: Stories = {
       updateRevision: status?.currentRevision,
       currentRevision: status?.currentRevision,
     });
-    const result = await ns.result('lobby');
+    const result = await ns.rolloutResult('lobby');
     expect(result.toRevision).toBe(status?.currentRevision);
     expect(result.steps.filter(({ what }) => what.startsWith('pause'))).toEqual([]);
     const { metadata } = await ns.revision(status?.updateRevision ?? '');
@@ -28,7 +28,7 @@ export const rollouts: Stories = {
 
   'a third revision supersedes the canary, starts at step 0 and updates the canary pod first': async (fixture) => {
     const ns = await fixture.namespace('third');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     const { status } = await ns.workload('lobby');
     const canaryPod = (await ns.pods()).find(({ spec }) => spec.containers[0]?.image === 'game:2');
     await ns.setImage('lobby', 'game:3');
@@ -42,7 +42,7 @@ export const rollouts: Stories = {
     });
     await ns.signal(ns.rolloutId('lobby'), 'resume');
     await ns.untilPods({ 'game:3': 3 });
-    expect(await ns.result('lobby')).toMatchObject({
+    expect(await ns.rolloutResult('lobby')).toMatchObject({
       outcome: 'Completed',
       fromRevision: status?.currentRevision,
     });
@@ -50,7 +50,7 @@ export const rollouts: Stories = {
 
   'continues at the first changed step when steps are edited during a pause': async (fixture) => {
     const ns = await fixture.namespace('edited');
-    await pausedCanary(ns, [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }]);
+    await createPausedCanary(ns, [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }]);
     const steps = [{ partition: 2 }, { partition: 1 }, { pause: {} }];
     await ns.patch('lobby', { spec: { updateStrategy: { canary: { steps } } } });
     await ns.untilPods({ 'game:1': 1, 'game:2': 2 });
@@ -75,12 +75,12 @@ export const rollouts: Stories = {
     );
     await ns.signal(ns.rolloutId('lobby'), 'resume', { step: 3 });
     await ns.untilPods({ 'game:2': 3 });
-    expect((await ns.result('lobby')).outcome).toBe('Completed');
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
   },
 
   'all rollouts of a workload share one workflow id': async (fixture) => {
     const ns = await fixture.namespace('runs');
-    await pausedCanary(ns);
+    await createPausedCanary(ns);
     await ns.signal(ns.rolloutId('lobby'), 'promote');
     await ns.untilReady('lobby');
     await ns.setImage('lobby', 'game:3');

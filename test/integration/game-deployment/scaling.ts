@@ -1,7 +1,7 @@
 /** Scaling out and in with `kubectl scale`. */
 import { expect } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { imageOf, uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
 
@@ -23,7 +23,7 @@ const isOnNode =
   ({ spec }: Pod): boolean =>
     spec.nodeName === node;
 
-export const scaling: Stories = {
+export const scaling: WorkloadScenarios = {
   'kubectl scale adds and removes pods without replacing the others': async (fixture) => {
     const ns = await fixture.namespace('scale');
     await ns.apply(gameDeployment('lobby', { replicas: 2 }));

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { gameStatefulSet } from '../game-stateful-set/manifests.ts';
-import { GameScene } from './fixture.ts';
+import { GameFixture } from './fixture.ts';
 import { type GameNamespace, uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
@@ -14,9 +14,9 @@ vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const GROUP = 'tkex.tencent.com';
 
-let fixture: GameScene;
+let fixture: GameFixture;
 beforeAll(async () => {
-  fixture = await GameScene.install();
+  fixture = await GameFixture.install();
   for (const plural of ['gamedeployments', 'gamestatefulsets']) await removeValidationRules(`${plural}.${GROUP}`);
   await eventually('the validation rules are removed', async () => (await dryRunInvalidWorkload()).status === 201);
   await fixture.startController();
@@ -146,11 +146,11 @@ describe.concurrent('a GameStatefulSet', () => {
     async (_name, prefix, spec, want) => {
       const ns = await fixture.namespace(prefix);
       await ns.apply(withSpec(gameStatefulSet('lobby', { replicas: 1 }), spec));
-      await ns.sets.untilReason('lobby', 'Ready', 'InvalidTemplate');
-      expect(await ns.sets.untilReason('lobby', 'Progressing', 'InvalidTemplate')).toContain(want);
+      await ns.statefulSets.untilReason('lobby', 'Ready', 'InvalidTemplate');
+      expect(await ns.statefulSets.untilReason('lobby', 'Progressing', 'InvalidTemplate')).toContain(want);
       await ns.apply(gameStatefulSet('lobby', { replicas: 1 }));
       await ns.untilPods({ 'game:1': 1 });
-      await ns.sets.untilReady('lobby');
+      await ns.statefulSets.untilReady('lobby');
     },
   );
 });

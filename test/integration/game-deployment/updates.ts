@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { HOT_PATCH_ANNOTATION, REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { signalsSent } from '../rollout/rollout-history.ts';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf, imageOf, isCurrent, restartsOf, uidsOf } from './game-namespace.ts';
 import { gameDeployment, withContainers } from './manifests.ts';
 
@@ -11,7 +11,7 @@ const createdAtMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp
 const readyAtMs = ({ status }: Pod) =>
   Date.parse(status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
 
-export const updates: Stories = {
+export const updates: WorkloadScenarios = {
   'RollingUpdate with maxSurge replaces every pod and never goes below replicas': async (fixture) => {
     const ns = await fixture.namespace('surge');
     const updateStrategy = { type: 'RollingUpdate' as const, maxUnavailable: 0, maxSurge: 1 };
@@ -58,10 +58,10 @@ export const updates: Stories = {
     const message = await ns.untilReason('lobby', 'Ready', 'PartitionReached');
     expect(message).toContain('spec.updateStrategy.partition');
     await ns.untilPods({ 'game:1': 3, 'game:2': 2 });
-    expect(await ns.isOpen(ns.rolloutId('lobby'))).toBe(true);
+    expect(await ns.isRunning(ns.rolloutId('lobby'))).toBe(true);
     await ns.patch('lobby', { spec: { updateStrategy: { partition: 0 } } });
     await ns.untilPods({ 'game:2': 5 });
-    expect(await ns.result('lobby')).toMatchObject({ outcome: 'Completed' });
+    expect(await ns.rolloutResult('lobby')).toMatchObject({ outcome: 'Completed' });
     await ns.untilReady('lobby');
   },
 
@@ -181,7 +181,7 @@ export const updates: Stories = {
     const pods = await ns.untilPods({ 'game:2': 3 });
     expect(uidsOf(pods)).toEqual(before);
     for (const { metadata } of pods) expect(metadata.annotations?.[HOT_PATCH_ANNOTATION]).toBe('true');
-    expect(await ns.result('lobby')).toMatchObject({ outcome: 'Completed' });
+    expect(await ns.rolloutResult('lobby')).toMatchObject({ outcome: 'Completed' });
     await ns.untilReady('lobby');
     await ns.eventually(
       'the event is recorded',

@@ -5,22 +5,22 @@
 import { expect } from 'vitest';
 import { PAUSED_AT_ANNOTATION, WRITE_PAUSED_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Stories } from './fixture.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
-import { type Changes, canary, gameDeployment } from './manifests.ts';
+import { canary, gameDeployment, type ManifestOverrides } from './manifests.ts';
 
 const PAUSE = { pause: {} };
 const PAUSED = 'PausedByCanaryPauseStep';
-export const asksForIt = { [WRITE_PAUSED_ANNOTATION]: 'true' };
+export const WRITE_PAUSED_OPT_IN = { [WRITE_PAUSED_ANNOTATION]: 'true' };
 
 /** Returns `spec.updateStrategy.paused`, and whether `PAUSED_AT_ANNOTATION` marks it as set by the controller. */
-export const pauseInSpec = ({ metadata, spec }: GameWorkload): [boolean | undefined, boolean] => [
+export const getSpecPause = ({ metadata, spec }: GameWorkload): [boolean | undefined, boolean] => [
   spec.updateStrategy?.paused,
   PAUSED_AT_ANNOTATION in (metadata.annotations ?? {}),
 ];
 
 /** Acts like a BCS script: waits for `paused: true` and sets it to false, `times` times. */
-export async function answerPauses(ns: GameNamespace<GameWorkload>, kind: string, times: number): Promise<void> {
+export async function resumePausesViaSpec(ns: GameNamespace<GameWorkload>, kind: string, times: number): Promise<void> {
   for (let time = 0; time < times; time += 1) {
     await ns.kubectl('wait', `${kind}/lobby`, '--for=jsonpath={.spec.updateStrategy.paused}=true', '--timeout=90s');
     await clearPaused(ns);
@@ -34,9 +34,11 @@ const clearPaused = (ns: GameNamespace<GameWorkload>) =>
 async function startCanary(
   ns: GameNamespace,
   steps: Parameters<typeof canary>[0],
-  overrides: Changes = {},
+  overrides: ManifestOverrides = {},
 ): Promise<void> {
-  await ns.apply(gameDeployment('lobby', { replicas: 3, annotations: asksForIt, ...canary(steps), ...overrides }));
+  await ns.apply(
+    gameDeployment('lobby', { replicas: 3, annotations: WRITE_PAUSED_OPT_IN, ...canary(steps), ...overrides }),
+  );
   await ns.untilPods({ 'game:1': 3 });
   await ns.untilReady('lobby');
   await ns.setImage('lobby', 'game:2');
@@ -46,17 +48,17 @@ const untilPaused = (ns: GameNamespace) => ns.untilReason('lobby', 'Paused', PAU
 
 const untilSpecPause = (ns: GameNamespace, want: [boolean, boolean]) =>
   ns.until(`paused and the presence of its annotation are ${want}`, 'lobby', (workload) => {
-    const [paused = false, isMarked] = pauseInSpec(workload);
+    const [paused = false, isMarked] = getSpecPause(workload);
     return paused === want[0] && isMarked === want[1];
   });
 
 const untilCompleted = async (ns: GameNamespace) => {
   await ns.untilPods({ 'game:2': 3 });
   await ns.untilReady('lobby');
-  return ns.result('lobby');
+  return ns.rolloutResult('lobby');
 };
 
-export const writePaused: Stories = {
+export const writePaused: WorkloadScenarios = {
   'a script that sets paused: false at every pause completes the canary': async (fixture) => {
     const ns = await fixture.namespace('script');
     const outputFormat =
@@ -64,7 +66,7 @@ export const writePaused: Stories = {
     await startCanary(ns, [{ partition: 2 }, PAUSE, { partition: 1 }, PAUSE, PAUSE]);
     const watching = fixture.follow(['-n', ns.name, 'get', 'gamedeployment/lobby', '-w', '-o', outputFormat]);
     await ns.eventually('the watch has started', () => watching.lines.length > 0);
-    await answerPauses(ns, 'gamedeployment', 3);
+    await resumePausesViaSpec(ns, 'gamedeployment', 3);
     const { outcome, steps } = await untilCompleted(ns);
     expect(outcome).toBe('Completed');
     const pauses = steps.filter(({ what }) => what === 'pause until resumed');
@@ -116,7 +118,7 @@ export const writePaused: Stories = {
     await ns.until('the status has an update revision', 'lobby', ({ status }) => status?.updateRevision !== undefined);
     await ns.signal(ns.rolloutId('lobby'), 'resume', { step: 1, by: 'ana' });
     expect(await ns.untilReason('lobby', 'Paused', 'PausedByUser')).toContain('spec.updateStrategy.paused: true');
-    expect(pauseInSpec(await ns.workload('lobby'))).toEqual([true, false]);
+    expect(getSpecPause(await ns.workload('lobby'))).toEqual([true, false]);
     await clearPaused(ns);
     await untilCompleted(ns);
   },
@@ -129,7 +131,7 @@ export const writePaused: Stories = {
     await untilSpecPause(ns, [false, false]);
     await ns.untilPods({ 'game:1': 3 });
     await ns.signal(ns.rolloutId('lobby'), 'retry', { by: 'ana' });
-    await answerPauses(ns, 'gamedeployment', 1);
+    await resumePausesViaSpec(ns, 'gamedeployment', 1);
     expect((await untilCompleted(ns)).outcome).toBe('Completed');
   },
 

@@ -1,17 +1,22 @@
 /** In-place update hooks of a GameStatefulSet: the scenarios shared with GameDeployment, plus ordering. */
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Stories } from '../game-deployment/fixture.ts';
+import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { type GameNamespace, restartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
-import { type HookedKind, hook, hookedLobby, inPlaceHooksOf } from '../game-deployment/in-place-hooks.ts';
+import {
+  buildInPlaceHookScenarios,
+  createLobbyWithHooks,
+  type HookTestKind,
+  hook,
+} from '../game-deployment/in-place-hooks.ts';
 import { gameStatefulSet } from './manifests.ts';
-import { placesOf } from './ordinals.ts';
+import { namesAndImagesOf } from './ordinals.ts';
 
-const STATEFUL_SET_KIND: HookedKind = {
-  lower: 'gamestatefulset',
-  short: 'gsts',
-  open: async (fixture, prefix) =>
-    (await fixture.namespace(`set-${prefix}`)).sets as unknown as GameNamespace<GameWorkload>,
+const STATEFUL_SET_KIND: HookTestKind = {
+  resource: 'gamestatefulset',
+  shortName: 'gsts',
+  createNamespace: async (fixture, prefix) =>
+    (await fixture.namespace(`set-${prefix}`)).statefulSets as unknown as GameNamespace<GameWorkload>,
   manifest: (hooks, steps) => {
     const rollingUpdate = { maxUnavailable: 1 };
     return gameStatefulSet('lobby', {
@@ -21,12 +26,12 @@ const STATEFUL_SET_KIND: HookedKind = {
   },
 };
 
-export const inPlaceHooks: Stories = {
-  ...inPlaceHooksOf(STATEFUL_SET_KIND),
+export const inPlaceHooks: WorkloadScenarios = {
+  ...buildInPlaceHookScenarios(STATEFUL_SET_KIND),
 
   'OrderedReady runs the pre-update hook of the highest ordinal first, on its own': async (fixture) => {
-    const ns = await STATEFUL_SET_KIND.open(fixture, 'in-place-order');
-    const { setResponse, requestCount } = await hookedLobby(ns, STATEFUL_SET_KIND, {
+    const ns = await STATEFUL_SET_KIND.createNamespace(fixture, 'in-place-order');
+    const { setResponse, requestCount } = await createLobbyWithHooks(ns, STATEFUL_SET_KIND, {
       preInplaceUpdateStrategy: hook('leave'),
       postInplaceUpdateStrategy: hook('join'),
       poll: ['leave', 'join'],
@@ -44,7 +49,7 @@ export const inPlaceHooks: Stories = {
     expect([requestCount('join'), beforeUpdate.status?.waitingReplicas]).toEqual([0, 1]);
     setResponse('leave', 10);
     // Running post-update hooks do not block the updates of other pods.
-    expect(placesOf(await ns.untilPods({ 'game:2': 3 }))).toEqual([
+    expect(namesAndImagesOf(await ns.untilPods({ 'game:2': 3 }))).toEqual([
       ...['lobby-0 game:2', 'lobby-1 game:2', 'lobby-2 game:2'],
     ]);
     const afterUpdate = await ns.until(

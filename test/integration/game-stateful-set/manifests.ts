@@ -1,12 +1,12 @@
 /** Builders for GameStatefulSet manifests and their PersistentVolumes. */
 import type { GameStatefulSetSpec } from '../../../crds/game-stateful-set.ts';
 import type { GameNamespace } from '../game-deployment/game-namespace.ts';
-import { type Changes, gameDeployment } from '../game-deployment/manifests.ts';
+import { gameDeployment, type ManifestOverrides } from '../game-deployment/manifests.ts';
 
 type StatefulSetField = 'updateStrategy' | 'podManagementPolicy' | 'volumeClaimTemplates' | 'reserveOrders';
 type SharedField = 'annotations' | 'image' | 'replicas' | 'container' | 'podAnnotations' | HookField;
 type HookField = 'preDeleteUpdateStrategy' | 'preInplaceUpdateStrategy' | 'postInplaceUpdateStrategy';
-type StatefulSetOverrides = Pick<Changes, SharedField> & Partial<Pick<GameStatefulSetSpec, StatefulSetField>>;
+type StatefulSetOverrides = Pick<ManifestOverrides, SharedField> & Partial<Pick<GameStatefulSetSpec, StatefulSetField>>;
 
 /** Defaults to three pods of `game:1`, created in order and updated by recreation. */
 export function gameStatefulSet(name: string, overrides: StatefulSetOverrides = {}): Record<string, unknown> {
@@ -25,7 +25,9 @@ export function gameStatefulSet(name: string, overrides: StatefulSetOverrides = 
 }
 
 /** Gives each pod a `data` volume whose storage class is named after the namespace. */
-export const withData = (ns: GameNamespace): Pick<StatefulSetOverrides, 'volumeClaimTemplates' | 'container'> => ({
+export const withDataVolume = (
+  ns: GameNamespace,
+): Pick<StatefulSetOverrides, 'volumeClaimTemplates' | 'container'> => ({
   container: { volumeMounts: [{ name: 'data', mountPath: '/data' }] },
   volumeClaimTemplates: [
     {
@@ -40,7 +42,7 @@ export const withData = (ns: GameNamespace): Pick<StatefulSetOverrides, 'volumeC
 });
 
 /** Builds statically provisioned volumes for the claims of `withDataVolume`. */
-export const volumes = (ns: GameNamespace, count: number): object[] =>
+export const persistentVolumes = (ns: GameNamespace, count: number): object[] =>
   Array.from({ length: count }, (_, index) => ({
     apiVersion: 'v1',
     kind: 'PersistentVolume',

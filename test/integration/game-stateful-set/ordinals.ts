@@ -2,29 +2,29 @@
 import { expect } from 'vitest';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
-import { LONELY_NODE, type Stories } from '../game-deployment/fixture.ts';
+import { CORDONED_NODE, type WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { conditionOf, type GameNamespace, imageOf } from '../game-deployment/game-namespace.ts';
-import { gameStatefulSet, volumes, withData } from './manifests.ts';
+import { gameStatefulSet, persistentVolumes, withDataVolume } from './manifests.ts';
 
 export const namesOf = (pods: Pod[]): string[] => pods.map(({ metadata }) => metadata.name);
 
 /** Formats each pod like `lobby-0 game:1`. */
-export const placesOf = (pods: Pod[]): string[] => pods.map((pod) => `${pod.metadata.name} ${imageOf(pod)}`);
+export const namesAndImagesOf = (pods: Pod[]): string[] => pods.map((pod) => `${pod.metadata.name} ${imageOf(pod)}`);
 
 const createdAtMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
 const readyAtMs = ({ status }: Pod) =>
   Date.parse(status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
 
 /** Returns the UIDs of the namespace's PersistentVolumeClaims by name. */
-export async function claimsIn(ns: GameNamespace): Promise<Record<string, string | undefined>> {
+export async function getClaimUids(ns: GameNamespace): Promise<Record<string, string | undefined>> {
   const { items } = JSON.parse(await ns.kubectl('get', 'pvc', '-o', 'json')) as { items: KubernetesObject[] };
   return Object.fromEntries(items.map(({ metadata }) => [metadata.name, metadata.uid]));
 }
 
-export const ordinals: Stories = {
+export const ordinals: WorkloadScenarios = {
   'OrderedReady creates pods in order, each with its labels, hostname and claim': async (fixture) => {
     const ns = await fixture.namespace('ordered');
-    await ns.apply(...volumes(ns, 3), gameStatefulSet('lobby', withData(ns)));
+    await ns.apply(...persistentVolumes(ns, 3), gameStatefulSet('lobby', withDataVolume(ns)));
     const pods = await ns.untilPods({ 'game:1': 3 });
     expect(namesOf(pods)).toEqual(['lobby-0', 'lobby-1', 'lobby-2']);
     for (const [ordinal, { metadata, spec }] of pods.entries()) {
@@ -38,8 +38,8 @@ export const ordinals: Stories = {
     }
     for (const [index, pod] of pods.slice(1).entries())
       expect(createdAtMs(pod)).toBeGreaterThanOrEqual(readyAtMs(pods[index]!));
-    expect(Object.keys(await claimsIn(ns))).toEqual(['data-lobby-0', 'data-lobby-1', 'data-lobby-2']);
-    const { status } = await ns.sets.untilReady('lobby');
+    expect(Object.keys(await getClaimUids(ns))).toEqual(['data-lobby-0', 'data-lobby-1', 'data-lobby-2']);
+    const { status } = await ns.statefulSets.untilReady('lobby');
     expect(status).toMatchObject({ replicas: 3, readyReplicas: 3, currentReplicas: 3, updatedReplicas: 3 });
     const [head, line] = (await ns.kubectl('get', 'gamestatefulset', 'lobby')).split('\n');
     expect(head?.split(/\s+/).slice(0, 3)).toEqual(['NAME', 'REPLICAS', 'READY_REPLICAS']);
@@ -55,27 +55,27 @@ export const ordinals: Stories = {
     const all = ['ordered-0', 'parallel-0', 'parallel-2', 'parallel-3'];
     await ns.eventually('the expected pods exist', async () => (await ns.pods()).length >= all.length);
     await ns.eventually('the Ready condition names the blocking pod', async () =>
-      conditionOf(await ns.sets.workload('ordered'), 'Ready')?.message?.includes('ordered-0'),
+      conditionOf(await ns.statefulSets.workload('ordered'), 'Ready')?.message?.includes('ordered-0'),
     );
     expect(namesOf(await ns.pods())).toEqual(all);
-    await ns.sets.setImage('ordered', 'game:1');
-    await ns.sets.untilReady('ordered');
+    await ns.statefulSets.setImage('ordered', 'game:1');
+    await ns.statefulSets.untilReady('ordered');
     expect(namesOf(await ns.pods()).filter((name) => name.startsWith('ordered'))).toHaveLength(3);
   },
 
   'scales in from the highest ordinal and keeps the claims for reuse': async (fixture) => {
     const ns = await fixture.namespace('scale-in');
-    await ns.apply(...volumes(ns, 3), gameStatefulSet('lobby', withData(ns)));
+    await ns.apply(...persistentVolumes(ns, 3), gameStatefulSet('lobby', withDataVolume(ns)));
     await ns.untilPods({ 'game:1': 3 });
-    const claims = await claimsIn(ns);
+    const claims = await getClaimUids(ns);
     await ns.kubectl('scale', 'gamestatefulset/lobby', '--replicas=1');
     expect(namesOf(await ns.untilPods({ 'game:1': 1 }))).toEqual(['lobby-0']);
-    await ns.sets.untilReady('lobby');
-    expect(await claimsIn(ns)).toEqual(claims);
+    await ns.statefulSets.untilReady('lobby');
+    expect(await getClaimUids(ns)).toEqual(claims);
     await ns.kubectl('scale', 'gamestatefulset/lobby', '--replicas=3');
     await ns.untilPods({ 'game:1': 3 });
-    await ns.sets.untilReady('lobby');
-    expect(await claimsIn(ns)).toEqual(claims);
+    await ns.statefulSets.untilReady('lobby');
+    expect(await getClaimUids(ns)).toEqual(claims);
     await ns.eventually('the event is recorded', async () =>
       (await ns.events('SuccessfulDelete')).some(({ regarding }) => regarding === 'GameStatefulSet/lobby'),
     );
@@ -85,16 +85,16 @@ export const ordinals: Stories = {
     const ns = await fixture.namespace('reserved');
     await ns.apply(gameStatefulSet('lobby', { podManagementPolicy: 'Parallel' }));
     await ns.untilPods({ 'game:1': 3 });
-    await ns.sets.untilReady('lobby');
+    await ns.statefulSets.untilReady('lobby');
     const untilPodNames = async (names: string[]) => {
       await ns.eventually(`the pods are ${names}`, async () => namesOf(await ns.pods()).join() === names.join());
-      await ns.sets.untilReady('lobby');
+      await ns.statefulSets.untilReady('lobby');
     };
-    await ns.sets.patch('lobby', { spec: { reserveOrders: [1] } });
+    await ns.statefulSets.patch('lobby', { spec: { reserveOrders: [1] } });
     await untilPodNames(['lobby-0', 'lobby-2', 'lobby-3']);
     await ns.kubectl('scale', 'gamestatefulset/lobby', '--replicas=2');
     await untilPodNames(['lobby-0', 'lobby-2']);
-    await ns.sets.patch('lobby', { spec: { reserveOrders: null } });
+    await ns.statefulSets.patch('lobby', { spec: { reserveOrders: null } });
     await untilPodNames(['lobby-0', 'lobby-1']);
   },
 
@@ -103,8 +103,8 @@ export const ordinals: Stories = {
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2 } } as const;
     await ns.apply(gameStatefulSet('lobby', { updateStrategy }));
     await ns.untilPods({ 'game:1': 3 });
-    await ns.sets.untilReady('lobby');
-    await ns.sets.setImage('lobby', 'game:2');
+    await ns.statefulSets.untilReady('lobby');
+    await ns.statefulSets.setImage('lobby', 'game:2');
     const before = await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
     await ns.kubectl('delete', 'pod', 'lobby-0', 'lobby-2', '--wait=false');
     const uids = new Set(before.map(({ metadata }) => metadata.uid));
@@ -113,22 +113,22 @@ export const ordinals: Stories = {
       return pods.length === 3 && pods.filter(({ metadata }) => !uids.has(metadata.uid)).length === 2;
     });
     const after = await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
-    expect(placesOf(after)).toEqual(['lobby-0 game:1', 'lobby-1 game:1', 'lobby-2 game:2']);
+    expect(namesAndImagesOf(after)).toEqual(['lobby-0 game:1', 'lobby-1 game:1', 'lobby-2 game:2']);
   },
 
   'replaces a pod on an unreachable node only after a user allows force deletion': async (fixture) => {
     const ns = await fixture.namespace('lost-node');
     const { api } = fixture.stack;
     const lobby = gameStatefulSet('lobby', { replicas: 1 }) as { spec: { template: { spec: object } } };
-    Object.assign(lobby.spec.template.spec, { nodeName: LONELY_NODE, terminationGracePeriodSeconds: 1 });
+    Object.assign(lobby.spec.template.spec, { nodeName: CORDONED_NODE, terminationGracePeriodSeconds: 1 });
     await ns.apply(lobby);
     const [pod] = await ns.untilPods({ 'game:1': 1 });
-    await ns.sets.untilReady('lobby');
-    await stopNode(api, LONELY_NODE);
+    await ns.statefulSets.untilReady('lobby');
+    await stopNode(api, CORDONED_NODE);
     await ns.kubectl('delete', 'pod', 'lobby-0', '--wait=false');
     await ns.eventually('the Ready condition names the stuck pod and its node', async () =>
       /lobby-0 has been stuck terminating.*node-4 is not Ready/.test(
-        conditionOf(await ns.sets.workload('lobby'), 'Ready')?.message ?? '',
+        conditionOf(await ns.statefulSets.workload('lobby'), 'Ready')?.message ?? '',
       ),
     );
     expect(await ns.pods()).toEqual([]);
@@ -140,7 +140,7 @@ export const ordinals: Stories = {
     expect(next?.metadata.name).toBe('lobby-0');
     await ns.untilEvent('SuccessfulForce Delete');
     expect(next?.metadata.uid).not.toBe(pod?.metadata.uid);
-    await resumeNode(api, LONELY_NODE);
-    await ns.sets.untilReady('lobby');
+    await resumeNode(api, CORDONED_NODE);
+    await ns.statefulSets.untilReady('lobby');
   },
 };

@@ -1,6 +1,6 @@
 /** A GameDeployment and a GameStatefulSet with the same namespace, name, labels and template must stay independent. */
 import { expect } from 'vitest';
-import type { Stories } from '../game-deployment/fixture.ts';
+import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { type GameNamespace, uidsOf } from '../game-deployment/game-namespace.ts';
 import { gameDeployment } from '../game-deployment/manifests.ts';
 import { gameStatefulSet } from './manifests.ts';
@@ -11,7 +11,7 @@ async function podsOf(ns: GameNamespace, kind: 'GameDeployment' | 'GameStatefulS
   return pods.filter(({ metadata }) => metadata.ownerReferences?.[0]?.kind === kind);
 }
 
-export const namesakes: Stories = {
+export const sameName: WorkloadScenarios = {
   'workloads of both kinds with the same name keep separate pods and revisions': async (fixture) => {
     const ns = await fixture.namespace('same-name');
     const strategy = { type: 'InplaceUpdate' } as const;
@@ -21,7 +21,7 @@ export const namesakes: Stories = {
     );
     await ns.untilPods({ 'game:1': 4 });
     const deployment = await ns.untilReady('lobby');
-    const statefulSet = await ns.sets.untilReady('lobby');
+    const statefulSet = await ns.statefulSets.untilReady('lobby');
     expect(deployment.status).toMatchObject({ replicas: 2, updatedReplicas: 2 });
     expect(statefulSet.status).toMatchObject({ replicas: 2, updatedReplicas: 2, currentReplicas: 2 });
     expect(statefulSet.status?.updateRevision).not.toBe(deployment.status?.updateRevision);
@@ -29,21 +29,21 @@ export const namesakes: Stories = {
     expect(collisions.sort()).toEqual([0, 1]);
     const deploymentPodUids = uidsOf(await podsOf(ns, 'GameDeployment'));
 
-    await ns.sets.setImage('lobby', 'game:2');
+    await ns.statefulSets.setImage('lobby', 'game:2');
     await ns.untilPods({ 'game:1': 2, 'game:2': 2 });
-    await ns.sets.untilReady('lobby');
+    await ns.statefulSets.untilReady('lobby');
     expect(namesOf(await podsOf(ns, 'GameStatefulSet'))).toEqual(['lobby-0', 'lobby-1']);
     await ns.setImage('lobby', 'game:3');
     await ns.untilPods({ 'game:2': 2, 'game:3': 2 });
     await ns.untilReady('lobby');
     expect(uidsOf(await podsOf(ns, 'GameDeployment'))).toEqual(deploymentPodUids);
-    expect(await ns.result('lobby')).toMatchObject({ outcome: 'Completed', number: 1 });
-    expect(await ns.sets.result('lobby')).toMatchObject({ outcome: 'Completed', number: 1 });
+    expect(await ns.rolloutResult('lobby')).toMatchObject({ outcome: 'Completed', number: 1 });
+    expect(await ns.statefulSets.rolloutResult('lobby')).toMatchObject({ outcome: 'Completed', number: 1 });
 
     await ns.kubectl('delete', 'gamedeployment', 'lobby');
     expect(namesOf(await ns.untilPods({ 'game:2': 2 }))).toEqual(['lobby-0', 'lobby-1']);
-    await ns.sets.setImage('lobby', 'game:4');
+    await ns.statefulSets.setImage('lobby', 'game:4');
     await ns.untilPods({ 'game:4': 2 });
-    await ns.sets.untilReady('lobby');
+    await ns.statefulSets.untilReady('lobby');
   },
 };

@@ -10,19 +10,19 @@ import type { HookRun, HookRunSpec } from '../../../crds/hook-run.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import type { MetricProvider } from '../../../crds/provider.ts';
 import { eventually } from '../../support/eventually.ts';
-import { BAD_AUTHORITY, BAD_WAYS, BadServers, type BadWay } from './bad-servers.ts';
-import { type HookRunHandle, HookScene } from './fixture.ts';
-import { textsIn } from './history-text.ts';
+import { BadServers, EXPIRED_CERTIFICATE_CA, SERVER_FAULTS, type ServerFault } from './bad-servers.ts';
+import { HookFixture, type HookRunHandle } from './fixture.ts';
+import { extractHistoryText } from './history-text.ts';
 
 const TOKEN = 'hunter2-hunter2';
 /** The longest acceptable gap between polls at a 100 ms interval, with slack for a busy machine. */
 const MAX_POLL_GAP_MS = 3_000;
 
-let fixture: HookScene;
+let fixture: HookFixture;
 let servers: BadServers;
 
 beforeAll(async () => {
-  [fixture, servers] = await Promise.all([HookScene.open(), BadServers.open()]);
+  [fixture, servers] = await Promise.all([HookFixture.open(), BadServers.open()]);
   await fixture.kubectl('create', 'secret', 'generic', 'game', `--from-literal=token=${TOKEN}`);
 });
 
@@ -33,13 +33,16 @@ afterAll(async () => {
 
 const token = { name: 'game', key: 'token' };
 /** Only the timeout cases get a short timeout, because any response can take a second on a busy machine. */
-const timeoutFor = ({ clause }: BadWay) => ({ timeoutSeconds: clause === 'no response within 1 s' ? 1 : 20 });
-const tlsFor = ({ name }: BadWay) => (name === 'with an expired certificate' ? { tls: { ca: BAD_AUTHORITY } } : {});
+const timeoutFor = ({ errorText }: ServerFault) => ({
+  timeoutSeconds: errorText === 'no response within 1 s' ? 1 : 20,
+});
+const tlsFor = ({ name }: ServerFault) =>
+  name === 'with an expired certificate' ? { tls: { ca: EXPIRED_CERTIFICATE_CA } } : {};
 
 /** The providers that send HTTP requests. */
 const HTTP_PROVIDERS: {
   provider: string;
-  build: (origin: string, fault: BadWay) => MetricProvider;
+  build: (origin: string, fault: ServerFault) => MetricProvider;
   errorPrefix: (origin: string) => string;
 }[] = [
   {
@@ -60,7 +63,7 @@ const HTTP_PROVIDERS: {
   },
 ];
 
-const CASES = HTTP_PROVIDERS.flatMap((provider) => BAD_WAYS.map((fault) => ({ ...provider, fault })));
+const CASES = HTTP_PROVIDERS.flatMap((provider) => SERVER_FAULTS.map((fault) => ({ ...provider, fault })));
 const runNameOf = ({ provider, fault }: (typeof CASES)[number]) =>
   `${provider}-${fault.name.replaceAll(' ', '-').toLowerCase()}`;
 
@@ -72,7 +75,7 @@ class BackgroundPoll {
   #startedAt = 0;
 
   constructor() {
-    fixture.target.answer('/background', () => {
+    fixture.target.respond('/background', () => {
       this.#times.push(performance.now());
       return { value: 12 };
     });
@@ -120,7 +123,7 @@ describe('a misbehaving server', () => {
     const events = await eventually('all events are recorded', () => fixture.kubectl('get', 'events', '-o', 'yaml'), {
       until: (text) => CASES.every((testCase) => text.includes(`name: ${runNameOf(testCase)}\n`)),
     });
-    const histories = await Promise.all(handles.map(async (handle) => textsIn(await handle.fetchHistory())));
+    const histories = await Promise.all(handles.map(async (handle) => extractHistoryText(await handle.fetchHistory())));
     outputs = [JSON.stringify([...ended.values()]), events, ...histories, fixture.workerOutput.join('')];
     await goodHandle.terminate();
   });
@@ -132,7 +135,7 @@ describe('a misbehaving server', () => {
       expect(phase).toBe('Error');
       const measurementMessage = metricResults?.[0]?.measurements?.[0]?.message ?? '';
       expect(measurementMessage.startsWith(testCase.errorPrefix(servers.originOf(testCase.fault)))).toBe(true);
-      expect(measurementMessage).toContain(testCase.fault.clause);
+      expect(measurementMessage).toContain(testCase.fault.errorText);
       expect(message).toBe(`metric m could not be measured: ${measurementMessage}`);
     },
   );
@@ -196,7 +199,7 @@ describe('an invalid spec', () => {
     const handle = await fixture.start(name, { metrics: [{ name: 'm', provider: web({}), ...metric }], ...fields });
     expect(await handle.result()).toMatchObject({ phase: 'Error', message });
     expect((await fixture.read(name)).status).toMatchObject({ phase: 'Error', message });
-    expect(fixture.target.asked('/invalid')).toBe(0);
+    expect(fixture.target.requestCount('/invalid')).toBe(0);
   });
 });
 

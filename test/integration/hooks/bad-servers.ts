@@ -10,27 +10,27 @@ import { type AddressInfo, createServer as createTcpServer, type Server } from '
 import { makeCertificate } from '../../support/certificates.ts';
 
 /** One way for a server to misbehave, and the error text that the hook should report. */
-export interface BadWay {
+export interface ServerFault {
   name: string;
-  clause: string;
+  errorText: string;
   serve: (respond: RequestListener) => Server;
   /** The server stops listening before the first request. */
-  isGone?: boolean;
-  answer?: (response: ServerResponse, token: string) => void;
+  isClosed?: boolean;
+  respond?: (response: ServerResponse, token: string) => void;
 }
 
 const http = (respond: RequestListener): Server => createHttpServer(respond);
 const authority = makeCertificate({ name: 'bad authority' });
 
 /** Builds a fault in the headers or body of a plain HTTP response. */
-const responseFault = (name: string, errorText: string, respond: BadWay['answer']): BadWay => ({
+const responseFault = (name: string, errorText: string, respond: ServerFault['respond']): ServerFault => ({
   name,
-  clause: errorText,
+  errorText,
   serve: http,
-  answer: respond,
+  respond,
 });
 
-const RESPONSE_FAULTS: BadWay[] = [
+const RESPONSE_FAULTS: ServerFault[] = [
   responseFault('slow', 'no response within 1 s', () => {}),
   responseFault('endless', 'no response within 1 s', (response, token) => {
     const timer = setInterval(() => response.write(`${token} `), 5);
@@ -61,11 +61,11 @@ const RESPONSE_FAULTS: BadWay[] = [
   responseFault('without a content type', '(no content type)', (response, token) => response.end(token)),
 ];
 
-const CONNECTION_FAULTS: BadWay[] = [
-  { name: 'not listening', clause: 'the connection is refused', serve: http, isGone: true },
+const CONNECTION_FAULTS: ServerFault[] = [
+  { name: 'not listening', errorText: 'the connection is refused', serve: http, isClosed: true },
   {
     name: 'not HTTP',
-    clause: 'the response is not HTTP',
+    errorText: 'the response is not HTTP',
     serve: () =>
       createTcpServer((socket) =>
         socket
@@ -76,7 +76,7 @@ const CONNECTION_FAULTS: BadWay[] = [
   },
   {
     name: 'with an expired certificate',
-    clause: 'the certificate has expired',
+    errorText: 'the certificate has expired',
     serve: (respond) =>
       createHttpsServer(
         makeCertificate({ name: 'old', issuer: authority, notAfter: new Date(Date.now() - 60_000) }),
@@ -85,45 +85,45 @@ const CONNECTION_FAULTS: BadWay[] = [
   },
   {
     name: 'with an untrusted certificate',
-    clause: 'the certificate is not trusted',
+    errorText: 'the certificate is not trusted',
     serve: (respond) => createHttpsServer(makeCertificate({ name: 'unknown' }), respond),
   },
 ];
 
-export const BAD_WAYS: readonly BadWay[] = [...RESPONSE_FAULTS, ...CONNECTION_FAULTS];
+export const SERVER_FAULTS: readonly ServerFault[] = [...RESPONSE_FAULTS, ...CONNECTION_FAULTS];
 
 /** The CA of the expired certificate. Trusting it makes expiry the only TLS error. */
-export const BAD_AUTHORITY = authority.cert;
+export const EXPIRED_CERTIFICATE_CA = authority.cert;
 
 /** Runs one server per fault. */
 export class BadServers {
-  readonly #servers = new Map<BadWay, Server>();
-  readonly #ports = new Map<BadWay, number>();
+  readonly #servers = new Map<ServerFault, Server>();
+  readonly #ports = new Map<ServerFault, number>();
   /** Tokens received in `x-token` or `authorization`, in order of arrival. */
   readonly received: string[] = [];
 
   static async open(): Promise<BadServers> {
     const servers = new BadServers();
-    await Promise.all(BAD_WAYS.map((fault) => servers.#start(fault)));
+    await Promise.all(SERVER_FAULTS.map((fault) => servers.#start(fault)));
     return servers;
   }
 
-  async #start(fault: BadWay): Promise<void> {
+  async #start(fault: ServerFault): Promise<void> {
     const server = fault.serve((request, response) => {
       const token = getToken(request);
       this.received.push(token);
       response.on('error', () => {});
-      fault.answer?.(response, token);
+      fault.respond?.(response, token);
     });
     server.on('error', () => {});
     this.#servers.set(fault, server);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     this.#ports.set(fault, (server.address() as AddressInfo).port);
-    if (fault.isGone) await new Promise((resolve) => server.close(resolve));
+    if (fault.isClosed) await new Promise((resolve) => server.close(resolve));
   }
 
-  originOf(fault: BadWay): string {
-    return `${fault.clause.includes('certificate') ? 'https' : 'http'}://127.0.0.1:${this.#ports.get(fault)}`;
+  originOf(fault: ServerFault): string {
+    return `${fault.errorText.includes('certificate') ? 'https' : 'http'}://127.0.0.1:${this.#ports.get(fault)}`;
   }
 
   async close(): Promise<void> {

@@ -19,19 +19,19 @@ import { WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
+import { fakeRollout } from './fake-rollout.ts';
 import { HookTarget } from './hook-target.ts';
-import { rolloutDouble } from './rollout-double.ts';
 
 const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
-const ENTRY = fileURLToPath(new URL('./rollout-double.ts', import.meta.url));
+const ENTRY = fileURLToPath(new URL('./fake-rollout.ts', import.meta.url));
 const WORKER = fileURLToPath(new URL('hook-worker.ts', import.meta.url));
 const HOOK_RUNS = '/apis/tkex.tencent.com/v1alpha1/namespaces/default/hookruns';
 const execute = promisify(execFile);
 
 export type HookRunHandle = WorkflowHandle<typeof hookRun>;
-export type RungHookRun = WorkflowHandleWithSignaledRunId<typeof hookRun>;
+export type SignaledHookRun = WorkflowHandleWithSignaledRunId<typeof hookRun>;
 
-export class HookScene {
+export class HookFixture {
   readonly stack: Devstack;
   readonly target: HookTarget;
   readonly client: Client;
@@ -60,7 +60,7 @@ export class HookScene {
     this.#running = parts.worker.run();
   }
 
-  static async open(): Promise<HookScene> {
+  static async open(): Promise<HookFixture> {
     const logger = new DefaultLogger('ERROR');
     Runtime.install({ logger });
     const [stack, bundle, target] = await Promise.all([
@@ -78,7 +78,7 @@ export class HookScene {
       ...{ workflowBundle: bundle, taskQueue: WORKFLOW_QUEUE },
     });
     const client = new Client({ connection, identity: TEST_IDENTITY });
-    const fixture = new HookScene({ stack, target, client, connections: [connection, native], bundle, worker });
+    const fixture = new HookFixture({ stack, target, client, connections: [connection, native], bundle, worker });
     await fixture.kubectl('apply', '-f', GENERATED);
     await fixture.kubectl('wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
     await fixture.startHookWorker();
@@ -88,7 +88,7 @@ export class HookScene {
   async close(): Promise<void> {
     this.#worker.shutdown();
     await this.#running;
-    await this.endHookWorker('SIGTERM');
+    await this.stopHookWorker('SIGTERM');
     for (const connection of this.#connections) await connection.close();
     await this.target.close();
     await this.stack.stop();
@@ -114,7 +114,7 @@ export class HookScene {
     this.#hookWorker = child;
   }
 
-  async endHookWorker(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+  async stopHookWorker(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     const child = this.#hookWorker;
     this.#hookWorker = undefined;
     if (child === undefined || child.exitCode !== null) return;
@@ -128,9 +128,9 @@ export class HookScene {
     spec: HookRunSpec,
     labels: Record<string, string> = {},
     input: Partial<HookRunInput> = {},
-  ): Promise<RungHookRun> {
+  ): Promise<SignaledHookRun> {
     await this.create(name, spec, labels);
-    return this.ring(name, 'added', undefined, input);
+    return this.wake(name, 'added', undefined, input);
   }
 
   async create(name: string, spec: HookRunSpec, labels: Record<string, string> = {}): Promise<void> {
@@ -145,12 +145,12 @@ export class HookScene {
   }
 
   /** Sends a reconcile request with signal-with-start, as a watcher does. */
-  async ring(
+  async wake(
     name: string,
     reason: string,
     known?: KubernetesObject,
     input: Partial<HookRunInput> = {},
-  ): Promise<RungHookRun> {
+  ): Promise<SignaledHookRun> {
     const { metadata } = known ?? (await this.read(name));
     const { uid = '', generation } = metadata;
     const start = hookRunStart({ namespace: 'default', name, uid, generation, ...input });
@@ -168,17 +168,17 @@ export class HookScene {
   }
 
   /** Waits until the HookRun satisfies `until`. */
-  seen(name: string, description: string, until: (run: HookRun) => boolean): Promise<HookRun> {
+  waitFor(name: string, description: string, until: (run: HookRun) => boolean): Promise<HookRun> {
     return eventually(`HookRun ${name} ${description}`, () => this.read(name), { until, timeoutMs: 60_000 });
   }
 
-  async startRollout(): Promise<WorkflowHandle<typeof rolloutDouble>> {
+  async startRollout(): Promise<WorkflowHandle<typeof fakeRollout>> {
     const workflowId = rolloutId({ kind: 'GameDeployment', namespace: 'default', name: 'lobby' });
-    return this.client.workflow.start(rolloutDouble, { workflowId, taskQueue: WORKFLOW_QUEUE });
+    return this.client.workflow.start(fakeRollout, { workflowId, taskQueue: WORKFLOW_QUEUE });
   }
 
   /** Returns the run ids of the continue-as-new chain, oldest first. */
-  async runIdsOf({ workflowId, signaledRunId }: RungHookRun): Promise<string[]> {
+  async runIdsOf({ workflowId, signaledRunId }: SignaledHookRun): Promise<string[]> {
     const ids: string[] = [];
     for (let runId: string | undefined = signaledRunId; runId; ) {
       ids.push(runId);

@@ -4,12 +4,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
-import { HookScene } from './fixture.ts';
+import { HookFixture } from './fixture.ts';
 
-let fixture: HookScene;
+let fixture: HookFixture;
 
 beforeAll(async () => {
-  fixture = await HookScene.open();
+  fixture = await HookFixture.open();
 });
 
 afterAll(() => fixture.close());
@@ -26,7 +26,7 @@ const metric = (path: string, fields: Partial<Metric> = {}): Metric => ({
 
 describe('the result of a HookRun', () => {
   test('reaches the rollout of a canary step and appears in the status, columns, events and history', async () => {
-    fixture.target.answer('/succeeds', (requestNumber) => (requestNumber < 3 ? { value: 12 } : { value: 45 }));
+    fixture.target.respond('/succeeds', (requestNumber) => (requestNumber < 3 ? { value: 12 } : { value: 45 }));
     const rollout = await fixture.startRollout();
     const handle = await fixture.start(
       'succeeds',
@@ -54,7 +54,7 @@ describe('the result of a HookRun', () => {
   });
 
   test('is Failed in both the object and the workflow if a metric fails', async () => {
-    fixture.target.answer('/fails', () => ({ value: 12 }));
+    fixture.target.respond('/fails', () => ({ value: 12 }));
     const handle = await fixture.start('fails', { metrics: [metric('/fails')] });
     expect(await handle.result()).toMatchObject({
       phase: 'Failed',
@@ -73,22 +73,22 @@ describe('the result of a HookRun', () => {
   });
 
   test('does not change on a resync', async () => {
-    fixture.target.answer('/again', () => ({ value: 45 }));
+    fixture.target.respond('/again', () => ({ value: 45 }));
     await (await fixture.start('again', { metrics: [metric('/again')] })).result();
     const before = await fixture.read('again');
-    expect(await (await fixture.ring('again', 'resync')).result()).toMatchObject({ phase: 'Successful' });
+    expect(await (await fixture.wake('again', 'resync')).result()).toMatchObject({ phase: 'Successful' });
     expect((await fixture.read('again')).metadata.resourceVersion).toBe(before.metadata.resourceVersion);
-    expect(fixture.target.asked('/again')).toBe(1);
+    expect(fixture.target.requestCount('/again')).toBe(1);
   });
 });
 
 describe('user actions', () => {
   const waiting = (path: string) => ({ metrics: [metric(path, { interval: '1h', successfulLimit: 1 })] });
   const waitForMeasurement = (name: string) =>
-    fixture.seen(name, 'is measured', ({ status }) => status?.metricResults?.[0]?.count === 1);
+    fixture.waitFor(name, 'is measured', ({ status }) => status?.metricResults?.[0]?.count === 1);
 
   test('shows the next measurement during a one-hour interval, and terminates immediately', async () => {
-    fixture.target.answer('/hour', () => ({ value: 12 }));
+    fixture.target.respond('/hour', () => ({ value: 12 }));
     const handle = await fixture.start('hour', waiting('/hour'));
     await waitForMeasurement('hour');
     const described = await eventually(
@@ -104,28 +104,28 @@ describe('user actions', () => {
     expect(Date.parse(line?.[1] ?? '')).toBeGreaterThan(Date.now() + 3_000_000);
     const patch = '{"spec":{"terminate":true}}';
     await fixture.kubectl('patch', 'hookrun', 'hour', '--type', 'merge', '-p', patch);
-    await fixture.ring('hour', 'changed');
+    await fixture.wake('hour', 'changed');
     expect(await handle.result()).toMatchObject({ phase: 'Terminated' });
     expect((await fixture.read('hour')).status?.metricResults?.[0]?.phase).toBe('Terminated');
     await fixture.replay(handle);
   });
 
   test('ends the workflow when a waiting HookRun is deleted', async () => {
-    fixture.target.answer('/deleted', () => ({ value: 12 }));
+    fixture.target.respond('/deleted', () => ({ value: 12 }));
     const handle = await fixture.start('deleted', waiting('/deleted'));
     const run = await waitForMeasurement('deleted');
     await fixture.kubectl('delete', 'hookrun', 'deleted');
-    await fixture.ring('deleted', 'deleted', run);
+    await fixture.wake('deleted', 'deleted', run);
     expect(await handle.result()).toEqual({ phase: 'Gone' });
   });
 
   test('signals the rollout when the HookRun of a canary step is deleted', async () => {
-    fixture.target.answer('/gone', () => ({ value: 12 }));
+    fixture.target.respond('/gone', () => ({ value: 12 }));
     const rollout = await fixture.startRollout();
     const handle = await fixture.start('gone', waiting('/gone'), CANARY, { step: STEP });
     const run = await waitForMeasurement('gone');
     await fixture.kubectl('delete', 'hookrun', 'gone');
-    await fixture.ring('gone', 'deleted', run);
+    await fixture.wake('gone', 'deleted', run);
     const message = 'it was deleted before it finished';
     expect(await rollout.result()).toEqual([{ hookRun: 'gone', phase: 'Gone', message }]);
     expect(await handle.result()).toEqual({ phase: 'Gone' });
@@ -134,42 +134,42 @@ describe('user actions', () => {
 
   test('signals the rollout when the HookRun of a canary step was deleted before its workflow started', async () => {
     const rollout = await fixture.startRollout();
-    const handle = await fixture.ring('unseen', 'deleted', { metadata: { name: 'unseen', uid: '' } }, { step: STEP });
+    const handle = await fixture.wake('unseen', 'deleted', { metadata: { name: 'unseen', uid: '' } }, { step: STEP });
     expect(await rollout.result()).toMatchObject([{ hookRun: 'unseen', phase: 'Gone' }]);
     expect(await handle.result()).toEqual({ phase: 'Gone' });
   });
 
   test('signals Gone to the rollout when the HookRun of a canary step is recreated', async () => {
-    fixture.target.answer('/first', () => ({ value: 12 }));
-    fixture.target.answer('/other', () => ({ value: 45 }));
+    fixture.target.respond('/first', () => ({ value: 12 }));
+    fixture.target.respond('/other', () => ({ value: 45 }));
     const rollout = await fixture.startRollout();
     const handle = await fixture.start('renamed', waiting('/first'), CANARY, { step: STEP });
     await waitForMeasurement('renamed');
     await fixture.kubectl('delete', 'hookrun', 'renamed');
     await fixture.create('renamed', { metrics: [metric('/other')] });
-    await fixture.ring('renamed', 'added');
+    await fixture.wake('renamed', 'added');
     expect(await rollout.result()).toMatchObject([{ hookRun: 'renamed', phase: 'Gone' }]);
     expect(await handle.result()).toMatchObject({ phase: 'Successful' });
   });
 
   test('measures a HookRun that is recreated with the same name', async () => {
-    fixture.target.answer('/twice', () => ({ value: 12 }));
-    fixture.target.answer('/second', () => ({ value: 45 }));
+    fixture.target.respond('/twice', () => ({ value: 12 }));
+    fixture.target.respond('/second', () => ({ value: 45 }));
     const first = await fixture.start('twice', waiting('/twice'));
     const old = await waitForMeasurement('twice');
     await fixture.kubectl('delete', 'hookrun', 'twice');
     await fixture.create('twice', { metrics: [metric('/second')] });
-    await fixture.ring('twice', 'added');
+    await fixture.wake('twice', 'added');
     expect(await first.result()).toMatchObject({ phase: 'Successful', name: 'twice' });
     expect((await fixture.read('twice')).metadata.uid).not.toBe(old.metadata.uid);
-    expect(fixture.target.asked('/second')).toBe(1);
+    expect(fixture.target.requestCount('/second')).toBe(1);
   });
 
   test('keeps waiting without measuring again when a reconcile request changes nothing', async () => {
-    fixture.target.answer('/resyncs', () => ({ value: 12 }));
+    fixture.target.respond('/resyncs', () => ({ value: 12 }));
     const handle = await fixture.start('resyncs', waiting('/resyncs'));
     await waitForMeasurement('resyncs');
-    for (let sent = 0; sent < 5; sent += 1) await fixture.ring('resyncs', 'resync');
+    for (let sent = 0; sent < 5; sent += 1) await fixture.wake('resyncs', 'resync');
     await eventually('all signals are in the history', () => handle.fetchHistory(), {
       until: ({ events = [] }) =>
         (events ?? []).filter((event) => event.workflowExecutionSignaledEventAttributes).length === 6,
@@ -182,16 +182,16 @@ describe('user actions', () => {
         until: (text) => text.includes('was measured 1 times'),
       },
     );
-    expect(fixture.target.asked('/resyncs')).toBe(1);
+    expect(fixture.target.requestCount('/resyncs')).toBe(1);
     await handle.terminate();
   });
 });
 
 describe('ttlSecondsAfterFinished', () => {
   test('deletes the HookRun after the TTL and keeps the result in the workflow', async () => {
-    fixture.target.answer('/brief', () => ({ value: 45 }));
+    fixture.target.respond('/brief', () => ({ value: 45 }));
     const handle = await fixture.start('brief', { metrics: [metric('/brief')], ttlSecondsAfterFinished: 5 });
-    const run = await fixture.seen('brief', 'has finished', ({ status }) => status?.phase === 'Successful');
+    const run = await fixture.waitFor('brief', 'has finished', ({ status }) => status?.phase === 'Successful');
     expect(await handle.result()).toMatchObject({ phase: 'Successful', deleteAt: expect.any(String) });
     expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(run.status?.finishedAt ?? '') + 5_000);
     await expect(fixture.read('brief')).rejects.toThrow('404');
@@ -199,19 +199,19 @@ describe('ttlSecondsAfterFinished', () => {
   });
 
   test('keeps the result if a user deletes the HookRun before the TTL expires', async () => {
-    fixture.target.answer('/early', () => ({ value: 12 }));
+    fixture.target.respond('/early', () => ({ value: 12 }));
     const handle = await fixture.start('early', { metrics: [metric('/early')], ttlSecondsAfterFinished: 3600 });
-    const run = await fixture.seen('early', 'has finished', ({ status }) => status?.phase === 'Failed');
+    const run = await fixture.waitFor('early', 'has finished', ({ status }) => status?.phase === 'Failed');
     await fixture.kubectl('delete', 'hookrun', 'early');
-    await fixture.ring('early', 'deleted', run);
+    await fixture.wake('early', 'deleted', run);
     expect(await handle.result()).toMatchObject({ phase: 'Failed' });
     await fixture.replay(handle);
   });
 
   test('keeps the HookRun if a user removes the TTL', async () => {
-    fixture.target.answer('/longer', () => ({ value: 45 }));
+    fixture.target.respond('/longer', () => ({ value: 45 }));
     const handle = await fixture.start('longer', { metrics: [metric('/longer')], ttlSecondsAfterFinished: 3600 });
-    await fixture.seen('longer', 'has finished', ({ status }) => status?.phase === 'Successful');
+    await fixture.waitFor('longer', 'has finished', ({ status }) => status?.phase === 'Successful');
     const described = await eventually(
       'the pending activity shows the deletion time',
       () => fixture.temporal('workflow', 'describe', '-w', handle.workflowId),
@@ -220,7 +220,7 @@ describe('ttlSecondsAfterFinished', () => {
     expect(described).toContain('expireHookRun');
     const patch = '{"spec":{"ttlSecondsAfterFinished":null}}';
     await fixture.kubectl('patch', 'hookrun', 'longer', '--type', 'merge', '-p', patch);
-    await fixture.ring('longer', 'changed');
+    await fixture.wake('longer', 'changed');
     expect(await handle.result()).toMatchObject({ phase: 'Successful' });
     expect((await fixture.read('longer')).status?.phase).toBe('Successful');
     await fixture.replay(handle);
@@ -234,41 +234,41 @@ describe('crashes and restarts', () => {
   });
 
   test('counts nothing twice and repeats few requests when a polling worker is killed', async () => {
-    fixture.target.answer('/killed', () => ({ value: 12 }));
+    fixture.target.respond('/killed', () => ({ value: 12 }));
     const handle = await fixture.start('killed', counting('/killed'));
-    await eventually('polling has started', () => fixture.target.asked('/killed') >= 4);
-    await fixture.endHookWorker('SIGKILL');
+    await eventually('polling has started', () => fixture.target.requestCount('/killed') >= 4);
+    await fixture.stopHookWorker('SIGKILL');
     await fixture.startHookWorker();
     expect(await handle.result()).toMatchObject({ phase: 'Failed' });
     const result = (await fixture.read('killed')).status?.metricResults?.[0];
     expect(result).toMatchObject({ count: 30, failed: 30 });
-    expect(fixture.target.asked('/killed')).toBeGreaterThanOrEqual(30);
+    expect(fixture.target.requestCount('/killed')).toBeGreaterThanOrEqual(30);
     // Measurements not yet saved in a heartbeat (at most every 8 s) or in the status (every 10 s) are repeated.
-    expect(fixture.target.asked('/killed')).toBeLessThanOrEqual(30 + 20);
+    expect(fixture.target.requestCount('/killed')).toBeLessThanOrEqual(30 + 20);
   });
 
   test('keeps all measurements when a worker shuts down gracefully', async () => {
-    fixture.target.answer('/stopped', () => ({ value: 12 }));
+    fixture.target.respond('/stopped', () => ({ value: 12 }));
     const handle = await fixture.start('stopped', counting('/stopped'));
-    await eventually('polling has started', () => fixture.target.asked('/stopped') >= 4);
-    await fixture.endHookWorker('SIGTERM');
+    await eventually('polling has started', () => fixture.target.requestCount('/stopped') >= 4);
+    await fixture.stopHookWorker('SIGTERM');
     await fixture.startHookWorker();
     expect(await handle.result()).toMatchObject({ phase: 'Failed' });
-    expect(fixture.target.asked('/stopped')).toBeLessThanOrEqual(31);
+    expect(fixture.target.requestCount('/stopped')).toBeLessThanOrEqual(31);
   });
 
   test('keeps polling while the API server is down', async () => {
-    fixture.target.answer('/outage', (requestNumber) => (requestNumber < 8 ? { value: 12 } : { value: 45 }));
+    fixture.target.respond('/outage', (requestNumber) => (requestNumber < 8 ? { value: 12 } : { value: 45 }));
     const spec = { metrics: [metric('/outage', { interval: '500ms', successfulLimit: 1 })] };
     const handle = await fixture.start('outage', spec);
-    await eventually('polling has started', () => fixture.target.asked('/outage') >= 2);
+    await eventually('polling has started', () => fixture.target.requestCount('/outage') >= 2);
     await fixture.stack.process('kube-apiserver').kill();
     // This happens before the next status write is due, 10 s after the last. From then on, polling backs off.
-    await eventually('the success was measured', () => fixture.target.asked('/outage') >= 8);
+    await eventually('the success was measured', () => fixture.target.requestCount('/outage') >= 8);
     await fixture.stack.process('kube-apiserver').start();
     expect(await handle.result()).toMatchObject({ phase: 'Successful' });
     expect(await fixture.read('outage')).toMatchObject({ status: { phase: 'Successful' } });
     // The result was reached before it could be written, and is not measured again.
-    expect(fixture.target.asked('/outage')).toBe(8);
+    expect(fixture.target.requestCount('/outage')).toBe(8);
   });
 });

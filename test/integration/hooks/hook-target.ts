@@ -12,7 +12,7 @@ export class HookTarget {
   private constructor() {
     this.#server = createServer((request, response) => {
       const path = request.url ?? '/';
-      const requestNumber = this.asked(path) + 1;
+      const requestNumber = this.requestCount(path) + 1;
       this.#requestCounts.set(path, requestNumber);
       const reply = this.#replies.get(path)?.(requestNumber) ?? { status: 404 };
       if ('status' in reply) response.writeHead(reply.status).end();
@@ -31,11 +31,11 @@ export class HookTarget {
   }
 
   /** Sets the response for `path`. Request numbers start at 1. */
-  answer(path: string, reply: (requestNumber: number) => Reply): void {
+  respond(path: string, reply: (requestNumber: number) => Reply): void {
     this.#replies.set(path, reply);
   }
 
-  asked(path: string): number {
+  requestCount(path: string): number {
     return this.#requestCounts.get(path) ?? 0;
   }
 

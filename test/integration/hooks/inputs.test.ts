@@ -4,14 +4,14 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { HookRun } from '../../../crds/hook-run.ts';
-import { HookScene } from './fixture.ts';
+import { HookFixture } from './fixture.ts';
 
 const fileOf = (name: string) => fileURLToPath(new URL(`inputs/${name}`, import.meta.url));
 
-let fixture: HookScene;
+let fixture: HookFixture;
 
 beforeAll(async () => {
-  fixture = await HookScene.open();
+  fixture = await HookFixture.open();
 });
 
 afterAll(() => fixture.close());
@@ -26,12 +26,12 @@ test('terminates a HookRun with spec.terminate without measuring, and keeps the 
   const manifest = parse(readFileSync(fileOf('hookrun.yaml'), 'utf8')) as HookRun;
   const { name } = manifest.metadata;
   await fixture.kubectl('apply', '-f', fileOf('hookrun.yaml'));
-  expect(await (await fixture.ring(name, 'added')).result()).toMatchObject({ phase: 'Terminated' });
+  expect(await (await fixture.wake(name, 'added')).result()).toMatchObject({ phase: 'Terminated' });
   expect((await fixture.read(name)).status?.metricResults).toMatchObject([{ name: 'webtest', phase: 'Skipped' }]);
   // Restore the status that the BCS operator wrote.
   const path = `/apis/tkex.tencent.com/v1alpha1/namespaces/default/hookruns/${name}/status`;
   const status = { finishedAt: null, message: null, metric: null, ...manifest.status };
   const { body } = await fixture.stack.api('PATCH', path, { status });
-  expect(await (await fixture.ring(name, 'resync')).result()).toMatchObject({ phase: 'Failed' });
+  expect(await (await fixture.wake(name, 'resync')).result()).toMatchObject({ phase: 'Failed' });
   expect(await fixture.read(name)).toEqual(body);
 });

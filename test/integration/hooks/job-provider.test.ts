@@ -7,7 +7,7 @@ import type { JobProvider } from '../../../crds/provider.ts';
 import { jobs, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { LogServer } from './log-server.ts';
-import { type Asking, ProviderCluster } from './provider-cluster.ts';
+import { type MeasureOptions, ProviderCluster } from './provider-cluster.ts';
 
 const JOBS = jobs as ResourceType<Job>;
 const PODS = pods as unknown as ResourceType<KubernetesObject>;
@@ -60,14 +60,14 @@ async function endPod({ metadata }: KubernetesObject, exitCode: number): Promise
   await cluster.client.patch(PODS, metadata, patch, { subresource: 'status' });
 }
 
-const measureUntilFinished = (provider: { job: JobProvider }, options: Asking) =>
+const measureUntilFinished = (provider: { job: JobProvider }, options: MeasureOptions) =>
   eventually('the measurement has ended', () => cluster.measure(provider, options), {
     until: ({ phase }) => phase !== 'Running',
   });
 
 describe('a Job', () => {
   test('is deleted, with the RBAC permissions of the controller, once its measurement drops out of the status', async () => {
-    const run = await cluster.run('poll');
+    const run = await cluster.createRun('poll');
     const idle = migration({ suspend: true });
     for (const number of [1, 2, 11]) await cluster.measure(idle, { run, number });
     expect(await jobsOf('poll')).toHaveLength(3);
@@ -80,7 +80,7 @@ describe('a Job', () => {
   });
 
   test('is created once with the arguments, is owned by its HookRun, and is Successful when it completes', async () => {
-    const run = await cluster.run('migrate');
+    const run = await cluster.createRun('migrate');
     const provider = migration(
       {},
       { args: ['--room', '{{ args.room }}'], env: [{ name: 'R', value: '{{ args.room }}' }] },
@@ -113,11 +113,11 @@ describe('a Job', () => {
       value: job?.metadata.name,
       startedAt: job?.metadata.creationTimestamp,
     });
-    expect(logs.asked.at(-1)).toContain('tailLines=5');
+    expect(logs.requestedPaths.at(-1)).toContain('tailLines=5');
   });
 
   test('that fails is Failed, with its exit code and a log tail with Secrets redacted', async () => {
-    const run = await cluster.run('broken');
+    const run = await cluster.createRun('broken');
     const valueFrom = { secretKeyRef: { name: 'database', key: 'password' } };
     const provider = migration({}, { env: [{ name: 'PASSWORD', valueFrom }] });
     await cluster.measure(provider, { run });
@@ -132,10 +132,10 @@ describe('a Job', () => {
   });
 
   test('is created suspended, so a create that commits after the HookRun ends starts no pods', async () => {
-    const run = await cluster.run('late');
+    const run = await cluster.createRun('late');
     await cluster.measure(migration(), { run });
     const [job] = await jobsOf('late');
-    await cluster.endJobs(run);
+    await cluster.deleteActiveJobs(run);
     await eventually('the Job is deleted', async () => (await jobsOf('late')).length === 0);
     // Simulate the measurement's create request committing late.
     const { name, namespace, labels, ownerReferences } = job!.metadata;
@@ -149,7 +149,7 @@ describe('a Job', () => {
   });
 
   test('that a user suspends stays suspended', async () => {
-    const run = await cluster.run('held');
+    const run = await cluster.createRun('held');
     await cluster.measure(migration(), { run });
     const [job] = await jobsOf('held');
     expect(job?.spec.suspend).toBe(false);
@@ -159,7 +159,7 @@ describe('a Job', () => {
   });
 
   test('reports that its log is unavailable', async () => {
-    const run = await cluster.run('silent');
+    const run = await cluster.createRun('silent');
     await cluster.measure(migration(), { run });
     const pod = await podOf('silent');
     await endPod(pod, 0);
@@ -169,27 +169,27 @@ describe('a Job', () => {
   });
 
   test('is created for each measurement', async () => {
-    const run = await cluster.run('twice');
+    const run = await cluster.createRun('twice');
     await cluster.measure(migration(), { run, number: 1 });
     await cluster.measure(migration(), { run, number: 2 });
     await eventually('two Jobs exist', async () => (await jobsOf('twice')).length === 2);
   });
 
   test('is deleted when its HookRun ends, unless it has finished', async () => {
-    const run = await cluster.run('over');
+    const run = await cluster.createRun('over');
     await cluster.measure(migration(), { run, number: 1 });
     await endPod(await podOf('over'), 0);
     await measureUntilFinished(migration(), { run, number: 1 });
     await cluster.measure(migration(), { run, number: 2 });
     expect(await jobsOf('over')).toHaveLength(2);
-    await cluster.endJobs(run);
+    await cluster.deleteActiveJobs(run);
     await eventually('one Job is left', async () => (await jobsOf('over')).length === 1);
-    await cluster.endJobs(run);
+    await cluster.deleteActiveJobs(run);
     expect((await jobsOf('over'))[0]?.status).toMatchObject({ succeeded: 1 });
   });
 
   test('is garbage collected with its HookRun', async () => {
-    const run = await cluster.run('collected');
+    const run = await cluster.createRun('collected');
     await cluster.measure(migration(), { run });
     await cluster.kubectl('delete', 'hookrun', 'collected');
     // The garbage collector discovers new kinds, such as HookRun, only every 30 s.
@@ -200,7 +200,7 @@ describe('a Job', () => {
 
 describe('errors', () => {
   test('does not recreate a deleted Job', async () => {
-    const run = await cluster.run('deleted');
+    const run = await cluster.createRun('deleted');
     const started = await cluster.measure(migration(), { run });
     await cluster.kubectl('delete', 'job', '-l', `holdfast.dev/hook-run-uid=${run.uid}`);
     const measurement = await cluster.measure(migration(), { run, begunAt: started.startedAt });
@@ -212,7 +212,7 @@ describe('errors', () => {
   });
 
   test('rejects an existing Job that the HookRun does not own', async () => {
-    const run = await cluster.run('taken');
+    const run = await cluster.createRun('taken');
     await cluster.measure(migration(), { run });
     const [job] = await jobsOf('taken');
     const patch = { kind: 'merge', body: { metadata: { ownerReferences: null } } } as const;
@@ -228,7 +228,7 @@ describe('errors', () => {
     ['reports an invalid spec', { parallelism: -1 }, 'the Job was rejected: spec.parallelism: '],
     ['reports a wrong field type', { backoffLimit: 'many' }, 'the Job was rejected: '],
   ])('%s', async (name, spec, message) => {
-    const run = await cluster.run(name.replaceAll(' ', '-'));
+    const run = await cluster.createRun(name.replaceAll(' ', '-'));
     const measurement = await cluster.measure(migration(spec), { run });
     expect(measurement).toMatchObject({ phase: 'Error', message: expect.stringContaining(`provider.job: ${message}`) });
   });

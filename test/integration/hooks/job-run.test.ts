@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
-import { HookScene } from './fixture.ts';
+import { HookFixture } from './fixture.ts';
 
 const JOBS = '/apis/batch/v1/namespaces/default/jobs';
 
@@ -10,10 +10,10 @@ interface Job {
   metadata: { name: string; uid: string; annotations?: Record<string, string> };
 }
 
-let fixture: HookScene;
+let fixture: HookFixture;
 
 beforeAll(async () => {
-  fixture = await HookScene.open();
+  fixture = await HookFixture.open();
 });
 
 afterAll(() => fixture.close());
@@ -45,7 +45,7 @@ async function complete({ metadata }: Job): Promise<void> {
 }
 
 const waitForJobInStatus = (run: string) =>
-  fixture.seen(
+  fixture.waitFor(
     run,
     'is waiting for its Job',
     ({ status }) => status?.message?.includes('metric migrate is waiting for Job') === true,
@@ -55,7 +55,7 @@ test('waits for the same Job after a worker is killed', async () => {
   const handle = await fixture.start('killed-job', { metrics: [migrate] });
   const job = await waitForJob('killed-job');
   await waitForJobInStatus('killed-job');
-  await fixture.endHookWorker('SIGKILL');
+  await fixture.stopHookWorker('SIGKILL');
   await complete(job);
   await fixture.startHookWorker();
   expect(await handle.result()).toMatchObject({ phase: 'Successful' });
@@ -73,7 +73,7 @@ test('does not recreate a Job that was deleted while the worker was down', async
   const handle = await fixture.start('deleted-job', { metrics: [once] });
   const job = await waitForJob('deleted-job');
   await waitForJobInStatus('deleted-job');
-  await fixture.endHookWorker('SIGKILL');
+  await fixture.stopHookWorker('SIGKILL');
   await fixture.stack.api('DELETE', `${JOBS}/${job.metadata.name}?propagationPolicy=Background`);
   await fixture.startHookWorker();
   expect(await handle.result()).toMatchObject({
@@ -89,14 +89,14 @@ test('deletes the Job when the HookRun is terminated', async () => {
   await waitForJobInStatus('terminated-job');
   const patch = '{"spec":{"terminate":true}}';
   await fixture.kubectl('patch', 'hookrun', 'terminated-job', '--type', 'merge', '-p', patch);
-  await fixture.ring('terminated-job', 'changed');
+  await fixture.wake('terminated-job', 'changed');
   expect(await handle.result()).toMatchObject({ phase: 'Terminated' });
   expect(await jobsOf('terminated-job')).toEqual([]);
   expect((await fixture.read('terminated-job')).status?.metricResults?.[0]).toMatchObject({ phase: 'Terminated' });
 });
 
 test('polls another metric while the Job runs, and deletes the Job when that metric fails', async () => {
-  fixture.target.answer('/parallel', (requestNumber) => ({ value: requestNumber < 4 ? 45 : 12 }));
+  fixture.target.respond('/parallel', (requestNumber) => ({ value: requestNumber < 4 ? 45 : 12 }));
   const url = `${fixture.target.origin}/parallel`;
   const poll: Metric = {
     ...{ name: 'players', interval: '500ms', failureLimit: 1, successCondition: 'asInt(result) > 30' },
@@ -109,5 +109,5 @@ test('polls another metric while the Job runs, and deletes the Job when that met
     message: expect.stringContaining('metric players failed'),
   });
   expect(await jobsOf('parallel-job')).toEqual([]);
-  expect(fixture.target.asked('/parallel')).toBe(5);
+  expect(fixture.target.requestCount('/parallel')).toBe(5);
 });

@@ -8,12 +8,12 @@ export class LogServer {
   readonly nodeName = 'logs-1';
   /** Logs by pod name. Requests for other pods fail. */
   readonly logs = new Map<string, string>();
-  readonly asked: string[] = [];
+  readonly requestedPaths: string[] = [];
   readonly #server: Server;
 
   private constructor() {
     this.#server = createServer(makeCertificate({ name: 'kubelet' }), (request, response) => {
-      this.asked.push(request.url ?? '');
+      this.requestedPaths.push(request.url ?? '');
       const [, , , pod = ''] = (request.url ?? '').split('/');
       const log = this.logs.get(pod);
       if (log === undefined) response.writeHead(500).end('no such container');

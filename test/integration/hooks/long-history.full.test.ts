@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
-import { HookScene, type RungHookRun } from './fixture.ts';
+import { HookFixture, type SignaledHookRun } from './fixture.ts';
 
-let fixture: HookScene;
+let fixture: HookFixture;
 
 beforeAll(async () => {
-  fixture = await HookScene.open();
+  fixture = await HookFixture.open();
 });
 
 afterAll(() => fixture.close());
@@ -22,7 +22,7 @@ const failing = (name: string, path: string, fields: Partial<Metric>): Metric =>
  * Replays every run and returns their event counts. The first run is replayed last, so that the saved history ends in
  * continue-as-new.
  */
-async function replayAllRuns(run: RungHookRun): Promise<number[]> {
+async function replayAllRuns(run: SignaledHookRun): Promise<number[]> {
   const lengths: number[] = [];
   for (const runId of (await fixture.runIdsOf(run)).toReversed()) lengths.push(await fixture.replay(run, runId));
   return lengths;
@@ -30,7 +30,7 @@ async function replayAllRuns(run: RungHookRun): Promise<number[]> {
 
 test('sends and counts each request once, across reconcile requests and ordered metrics', async () => {
   const maxHistoryEvents = 10;
-  for (const path of ['/first', '/second']) fixture.target.answer(path, () => ({ value: 12 }));
+  for (const path of ['/first', '/second']) fixture.target.respond(path, () => ({ value: 12 }));
   const metrics = [
     failing('first', '/first', { count: 60, failureLimit: 60 }),
     failing('second', '/second', { count: 60, failureLimit: 60 }),
@@ -40,24 +40,24 @@ test('sends and counts each request once, across reconcile requests and ordered 
   const end = handle.result();
   for (let requests = 20; requests < 120; requests += 20) {
     await eventually(`the target has received ${requests} requests`, () => totalRequests() >= requests);
-    await fixture.ring('long', 'resync');
+    await fixture.wake('long', 'resync');
   }
   expect(await end).toMatchObject({ phase: 'Successful' });
   expect((await fixture.read('long')).status?.metricResults).toMatchObject([
     { name: 'first', count: 60, failed: 60 },
     { name: 'second', count: 60, failed: 60 },
   ]);
-  expect([fixture.target.asked('/first'), fixture.target.asked('/second')]).toEqual([60, 60]);
+  expect([fixture.target.requestCount('/first'), fixture.target.requestCount('/second')]).toEqual([60, 60]);
   const lengths = await replayAllRuns(handle);
   expect(lengths.length).toBeGreaterThan(2);
   expect(Math.max(...lengths)).toBeLessThanOrEqual(2 * maxHistoryEvents + 6);
 });
 
-const totalRequests = () => fixture.target.asked('/first') + fixture.target.asked('/second');
+const totalRequests = () => fixture.target.requestCount('/first') + fixture.target.requestCount('/second');
 
 test('finishes under constant reconcile requests and counts no measurement twice', async () => {
   const maxHistoryEvents = 10;
-  fixture.target.answer('/signaled', (requestNumber) => ({ value: requestNumber < 40 ? 12 : 45 }));
+  fixture.target.respond('/signaled', (requestNumber) => ({ value: requestNumber < 40 ? 12 : 45 }));
   const spec = { metrics: [failing('signaled', '/signaled', { successfulLimit: 1 })] };
   const handle = await fixture.start('signaled', spec, {}, { maxHistoryEvents });
   const end = handle.result();
@@ -67,12 +67,12 @@ test('finishes under constant reconcile requests and counts no measurement twice
   });
   let signalCount = 0;
   while (!isFinished) {
-    await fixture.ring('signaled', 'resync').catch(() => undefined);
+    await fixture.wake('signaled', 'resync').catch(() => undefined);
     signalCount += 1;
   }
   expect(await end).toMatchObject({ phase: 'Successful' });
   expect(signalCount).toBeGreaterThan(10);
   const result = (await fixture.read('signaled')).status?.metricResults?.[0];
   expect(result).toMatchObject({ phase: 'Successful', successful: 1 });
-  expect(result?.count).toBeLessThanOrEqual(fixture.target.asked('/signaled'));
+  expect(result?.count).toBeLessThanOrEqual(fixture.target.requestCount('/signaled'));
 });

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type Asking, ProviderCluster } from './provider-cluster.ts';
+import { type MeasureOptions, ProviderCluster } from './provider-cluster.ts';
 
 let cluster: ProviderCluster;
 
@@ -15,7 +15,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-const measure = (query: string, options: Asking = {}, fields: Partial<PrometheusProvider> = {}) =>
+const measure = (query: string, options: MeasureOptions = {}, fields: Partial<PrometheusProvider> = {}) =>
   cluster.measure({ prometheus: { address: cluster.stack.env.PROMETHEUS_URL, query, ...fields } }, options);
 
 describe('query results', () => {

@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
 import { makeCertificate } from '../../support/certificates.ts';
-import { type Asking, ProviderCluster } from './provider-cluster.ts';
+import { type MeasureOptions, ProviderCluster } from './provider-cluster.ts';
 import { PASSWORD, SecurePrometheus, TOKEN, USER } from './secure-prometheus.ts';
 
 let cluster: ProviderCluster;
@@ -30,7 +30,7 @@ const key = (name: string) => ({ name: 'prometheus', key: name });
 const ca = { caSecret: key('ca.crt') };
 const basicAuth = (password = 'password') => ({ username: key('user'), password: key(password) });
 
-const measure = (fields: Partial<PrometheusProvider>, options: Asking = {}) =>
+const measure = (fields: Partial<PrometheusProvider>, options: MeasureOptions = {}) =>
   cluster.measure({ prometheus: { address: prometheus.address, query: 'vector(1)', ...fields } }, options);
 
 const good = { successCondition: 'result[0] == 1' };
@@ -90,7 +90,7 @@ describe('returns Error without leaking Secrets', () => {
 });
 
 describe('warnings and timeouts', () => {
-  const measure = (query: string, options: Asking = {}, fields: Partial<PrometheusProvider> = {}) => {
+  const measure = (query: string, options: MeasureOptions = {}, fields: Partial<PrometheusProvider> = {}) => {
     const [address, tls] = [prometheus.proxyAddress, { ca: prometheus.ca }];
     return cluster.measure(
       { prometheus: { address, tls, bearerTokenSecret: key('token'), query, ...fields } },

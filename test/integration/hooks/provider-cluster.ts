@@ -19,7 +19,7 @@ import { runKubectl } from './kubectl.ts';
 
 const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 
-export type Asking = Partial<MeasurementInput> &
+export type MeasureOptions = Partial<MeasurementInput> &
   Partial<Omit<Metric, 'provider'>> & { arguments?: Record<string, string> };
 
 export class ProviderCluster {
@@ -61,7 +61,7 @@ export class ProviderCluster {
   }
 
   /** Creates a HookRun to own the objects that its measurements create. */
-  async run(name: string): Promise<MeasurementInput['run']> {
+  async createRun(name: string): Promise<MeasurementInput['run']> {
     const metrics = [{ name: 'm', provider: { web: { url: 'http://nobody' } } }];
     const object = {
       apiVersion: 'tkex.tencent.com/v1alpha1',
@@ -75,11 +75,14 @@ export class ProviderCluster {
     return { namespace: 'default', name, uid: created.metadata.uid ?? '', podUid: undefined };
   }
 
-  endJobs(run: MeasurementInput['run']): Promise<void> {
+  deleteActiveJobs(run: MeasurementInput['run']): Promise<void> {
     return deleteActiveJobs(this.#controller, run);
   }
 
-  async measure(provider: MetricProvider, options: Asking = {}): Promise<FinishedMeasurement | RunningMeasurement> {
+  async measure(
+    provider: MetricProvider,
+    options: MeasureOptions = {},
+  ): Promise<FinishedMeasurement | RunningMeasurement> {
     const { arguments: argumentValues = {}, run, args, number = 1, begunAt, ...metric } = options;
     const input = {
       run: run ?? { namespace: 'default', name: 'run', uid: 'u', podUid: undefined },

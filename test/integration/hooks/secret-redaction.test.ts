@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
-import { HookScene } from './fixture.ts';
-import { textsIn } from './history-text.ts';
+import { HookFixture } from './fixture.ts';
+import { extractHistoryText } from './history-text.ts';
 
 const TOKEN = 'hunter2-"quoted"-hunter2';
 const PASSWORD = 'p4ssw0rd-p4ssw0rd';
@@ -16,14 +16,14 @@ const SECRET_ENCODINGS = [TOKEN, PASSWORD, `ana:${PASSWORD}`].flatMap((secret) =
   JSON.stringify(secret).slice(1, -1),
 ]);
 
-let fixture: HookScene;
+let fixture: HookFixture;
 let server: Server;
 /** The `x-token` and `authorization` headers received, to verify that the Secrets were sent. */
 const received: string[] = [];
 
 /** The server echoes the credentials, as debugging servers do. */
 beforeAll(async () => {
-  fixture = await HookScene.open();
+  fixture = await HookFixture.open();
   server = createServer((request, response) => {
     const echo = [request.headers['x-token'], request.headers.authorization].join(' ');
     received.push(echo);
@@ -69,7 +69,7 @@ test('reveals Secret values only to the target server', async () => {
     until: (text) => text.includes('hook run: Failed'),
   });
   const described = await fixture.temporal('workflow', 'describe', '-w', handle.workflowId);
-  const history = textsIn(await handle.fetchHistory());
+  const history = extractHistoryText(await handle.fetchHistory());
   const outputs = [run, events, described, history, fixture.workerOutput.join('')];
   // Guard against a vacuous pass: the echo must be present in redacted form.
   expect(run).toContain('***');

@@ -6,10 +6,10 @@ import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { describeWith, MICROMAMBA } from '../../support/prerequisites.ts';
 import { IS_FULL } from '../../support/tier.ts';
-import { collectionOf } from '../crds/custom-resource-server.ts';
-import { NONSENSE } from '../crds/invalid.ts';
+import { getCollectionPath } from '../crds/custom-resource-server.ts';
+import { INVALID_CASES } from '../crds/invalid.ts';
 import { change } from '../crds/objects.ts';
-import { SENSE } from '../crds/valid.ts';
+import { VALID_CASES } from '../crds/valid.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 import { runCanary } from './canary.ts';
 
@@ -62,12 +62,16 @@ for (const kubernetes of IS_FULL ? KUBERNETES_VERSIONS : [OLDEST_KUBERNETES, NEW
 
     test('the CRDs accept and reject the same manifests', async () => {
       for (const [cases, want] of [
-        [SENSE, 201],
-        [NONSENSE, 422],
+        [VALID_CASES, 201],
+        [INVALID_CASES, 422],
       ] as const) {
         for (const { name, object, set } of cases) {
           const manifest = change(object(), set);
-          const { status } = await installation.stack.api('POST', `${collectionOf(manifest)}?dryRun=All`, manifest);
+          const { status } = await installation.stack.api(
+            'POST',
+            `${getCollectionPath(manifest)}?dryRun=All`,
+            manifest,
+          );
           expect.soft(status, name).toBe(want);
         }
       }

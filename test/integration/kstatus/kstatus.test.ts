@@ -11,7 +11,7 @@ import type { Condition } from '../../../crds/kubernetes.ts';
 import { SCENARIOS } from '../../model/scenarios/all.ts';
 import { InOrderRunner } from '../../model/scenarios/run-in-order.ts';
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../support/fixtures/status.ts';
-import { buildKstatus, type Reading, readStatuses } from './kstatus.ts';
+import { buildKstatus, type KstatusResult, runKstatus } from './kstatus.ts';
 
 beforeAll(async () => void (await buildKstatus()), 180_000);
 
@@ -24,7 +24,7 @@ const pausedByUser = { spec: { updateStrategy: { paused: true } } };
 const notImplemented = { reason: 'NotImplemented', message: 'This version does not implement it.' };
 
 /** Title, status input, expected result, reason of the condition whose message kstatus returns, and overrides. */
-type Row = [string, StatusInput, Reading['status'], string, Partial<WorkloadAssessment>?];
+type Row = [string, StatusInput, KstatusResult['status'], string, Partial<WorkloadAssessment>?];
 
 const ROWS: Row[] = [
   ['ready', makeInput(), 'Current', 'AllPodsAvailable'],
@@ -108,8 +108,8 @@ const buildConditions = (
   );
 };
 
-async function getKstatus(object: object): Promise<Reading | undefined> {
-  return (await readStatuses([object]))[0];
+async function getKstatus(object: object): Promise<KstatusResult | undefined> {
+  return (await runKstatus([object]))[0];
 }
 
 describe.each(KINDS)('%s', (kind) => {
@@ -120,7 +120,7 @@ describe.each(KINDS)('%s', (kind) => {
     );
     const { status: actual, message } = (await getKstatus(
       buildObject(kind, { observedGeneration: GENERATION, conditions }),
-    )) as Reading;
+    )) as KstatusResult;
     expect([actual, message]).toEqual([status, status === 'Current' ? 'Resource is Ready' : source?.message]);
   });
 
@@ -156,7 +156,7 @@ describe.each(KINDS)('%s', (kind) => {
 describe('at each checkpoint of the golden scenarios', () => {
   it.each(SCENARIOS)('$name: Current exactly when done, and Failed when a user must intervene', async (scenario) => {
     const { checkpoints } = new InOrderRunner(scenario).run();
-    const actual = await readStatuses(checkpoints.map(({ workload }) => workload));
+    const actual = await runKstatus(checkpoints.map(({ workload }) => workload));
     const want = checkpoints.map(({ workload, isDone }) => {
       const isStalled = workload.status?.conditions?.some(({ type }) => type === 'Stalled');
       return isStalled ? 'Failed' : isDone ? 'Current' : 'InProgress';

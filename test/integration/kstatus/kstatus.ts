@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { buildModule, type Log } from '../../../devstack/build.ts';
 
-export interface Reading {
+export interface KstatusResult {
   status: 'InProgress' | 'Current' | 'Failed' | 'Terminating' | 'Unknown';
   message: string;
 }
@@ -14,7 +14,7 @@ export const buildKstatus = (log: Log = () => {}): Promise<string> =>
   buildModule('kstatus', join(import.meta.dirname, 'program'), log);
 
 /** Returns one result per object. @throws Error with the wrapper's stderr. */
-export async function readStatuses(objects: readonly object[]): Promise<Reading[]> {
+export async function runKstatus(objects: readonly object[]): Promise<KstatusResult[]> {
   const child = spawn(await buildKstatus(), { stdio: ['pipe', 'pipe', 'pipe'] });
   child.stdin.end(objects.map((object) => JSON.stringify(object)).join('\n'));
   const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr)]);
@@ -22,5 +22,5 @@ export async function readStatuses(objects: readonly object[]): Promise<Reading[
   return stdout
     .trim()
     .split('\n')
-    .map((line) => JSON.parse(line) as Reading);
+    .map((line) => JSON.parse(line) as KstatusResult);
 }

@@ -8,7 +8,7 @@ import { createServer } from 'node:https';
 import { join } from 'node:path';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 
-export interface AdmissionHold {
+export interface BlockingWebhook {
   /** The ValidatingWebhookConfiguration to create. */
   configuration: KubernetesObject;
   /** The number of requests currently blocked. */
@@ -19,7 +19,7 @@ export interface AdmissionHold {
 }
 
 /** Blocks the creation of ConfigMaps in `namespace`. */
-export async function startAdmissionHold(certDir: string, namespace: string): Promise<AdmissionHold> {
+export async function startBlockingWebhook(certDir: string, namespace: string): Promise<BlockingWebhook> {
   const certificate = readFileSync(join(certDir, 'apiserver.crt'));
   let waiting: (() => void)[] = [];
   const key = readFileSync(join(certDir, 'apiserver.key'));

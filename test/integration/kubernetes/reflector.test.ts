@@ -14,11 +14,11 @@ import { eventually } from '../../support/eventually.ts';
 import { startFaultProxy } from '../../support/faults/proxy.ts';
 import { type ApiServer, copyKubeconfig, startApiServer } from './api-server.ts';
 import { createNamespace, failureOf, makePod } from './objects.ts';
-import { startTcpGate, type TcpGate } from './tcp-relay.ts';
+import { startTcpRelay, type TcpRelay } from './tcp-relay.ts';
 
 let server: ApiServer;
 let stack: Devstack;
-let relay: TcpGate;
+let relay: TcpRelay;
 let relayKubeconfig: string;
 /** Bypasses the relay, so it works during network faults. */
 let directClient: KubernetesClient;
@@ -33,7 +33,7 @@ let count = 0;
 beforeAll(async () => {
   server = await startApiServer();
   ({ stack, client: directClient } = server);
-  relay = await startTcpGate(stack.ports.apiserver);
+  relay = await startTcpRelay(stack.ports.apiserver);
   relayKubeconfig = copyKubeconfig(stack, 'relay', ({ cluster }) => ({
     cluster: { ...cluster, server: `https://127.0.0.1:${relay.port}` },
   }));
@@ -144,14 +144,14 @@ test('relists and reports missed deletions if etcd was compacted during a networ
   const kept = await createPod('kept');
   start();
   await waitUntilFresh();
-  relay.shut();
+  relay.block();
   await eventually('the store is stale', () => !store.isFresh());
   await directClient.delete(pods, lost.metadata, { gracePeriodSeconds: 0 });
   const late = await createPod('late');
   await compact(late.metadata.resourceVersion!);
   // Restart to clear the server's watch cache, which would survive the compaction.
   await stack.process('kube-apiserver').restart('SIGKILL');
-  relay.open();
+  relay.unblock();
   await waitUntilFresh();
   expect(errors.map((error) => error.reason)).toContain('expired');
   expect(describeChanges().sort()).toEqual(['added kept', 'added late', 'added lost', 'deleted lost']);
@@ -210,7 +210,7 @@ test('detects a frozen API server over HTTP/1.1, which has no ping', async () =>
 test('replaces a silently dropped connection to a healthy server', async () => {
   start();
   await waitUntilFresh();
-  relay.strandOpenConnections();
+  relay.blackholeOpenConnections();
   const blackholedAt = performance.now();
   const missed = await createPod('missed');
   await eventually('the missed pod arrived', () => store.getByUid(missed.metadata.uid!), { intervalMs: 20 });

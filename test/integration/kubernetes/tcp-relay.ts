@@ -3,13 +3,13 @@
  */
 import { connect, createServer, type Socket } from 'node:net';
 
-export interface TcpGate {
+export interface TcpRelay {
   port: number;
   /** Closes all connections and rejects new ones until `unblock`. */
-  shut(): void;
-  open(): void;
+  block(): void;
+  unblock(): void;
   /** Stops forwarding on existing connections without closing them. New connections work. */
-  strandOpenConnections(): void;
+  blackholeOpenConnections(): void;
   close(): Promise<void>;
 }
 
@@ -18,7 +18,7 @@ interface SocketPair {
   server: Socket;
 }
 
-export async function startTcpGate(targetPort: number): Promise<TcpGate> {
+export async function startTcpRelay(targetPort: number): Promise<TcpRelay> {
   const pairs = new Set<SocketPair>();
   let isBlocked = false;
   const listener = createServer((client) => {
@@ -37,11 +37,11 @@ export async function startTcpGate(targetPort: number): Promise<TcpGate> {
   };
   return {
     port: address.port,
-    shut: block,
-    open: () => {
+    block,
+    unblock: () => {
       isBlocked = false;
     },
-    strandOpenConnections: () => {
+    blackholeOpenConnections: () => {
       for (const { client, server } of pairs) {
         client.unpipe(server).pause();
         server.unpipe(client).pause();

@@ -9,7 +9,7 @@ import { createKubernetesClient, type KubernetesClient } from '../../../kubernet
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type ApiServer, copyKubeconfig, startApiServer } from './api-server.ts';
-import { type AdmissionHold, startAdmissionHold } from './blocking-webhook.ts';
+import { type BlockingWebhook, startBlockingWebhook } from './blocking-webhook.ts';
 import { createNamespace, failureOf, makePod } from './objects.ts';
 
 const FLOW_CONTROL = 'flowcontrol.apiserver.k8s.io';
@@ -27,7 +27,7 @@ let server: ApiServer;
 let admin: KubernetesClient;
 /** Impersonates a user who is not exempt from priority and fairness. */
 let limited: KubernetesClient;
-let webhook: AdmissionHold;
+let webhook: BlockingWebhook;
 let throttled: number[] = [];
 let blockedRequest: Promise<unknown>;
 let count = 0;
@@ -38,7 +38,7 @@ beforeAll(async () => {
   const kubeconfigPath = copyKubeconfig(server.stack, 'limited', ({ user }) => ({ user: { ...user, as: 'limited' } }));
   const onThrottle = (event: { waitedMs: number }) => throttled.push(event.waitedMs);
   limited = createKubernetesClient({ kubeconfigPath, onThrottle });
-  webhook = await startAdmissionHold(join(server.stack.dir, 'certs'), 'crowded');
+  webhook = await startBlockingWebhook(join(server.stack.dir, 'certs'), 'crowded');
   await createNamespace(admin, 'crowded');
   await admin.create(roleBindings, roleBinding());
   await admin.create(priorityLevels, priorityLevel());

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import type { GameNamespace } from '../game-deployment/game-namespace.ts';
-import type { Here, Kind, Tell } from './kinds.ts';
+import type { KindAdapter, KindScenario, ScenarioContext } from './kinds.ts';
 
 const REQUEST_MILLICORES = 100;
 const TARGET_PERCENT = 50;
@@ -12,7 +12,7 @@ const container = { resources: { requests: { cpu: `${REQUEST_MILLICORES}m` } } }
 const loadFor = (pods: number) => pods * REQUEST_MILLICORES * (TARGET_PERCENT / 100);
 
 /** Scales between two and ten pods, without a stabilization window in either direction. */
-function autoscaler(name: string, { kind }: Kind): object {
+function autoscaler(name: string, { kind }: KindAdapter): object {
   const immediate = { stabilizationWindowSeconds: 0, policies: [{ type: 'Pods', value: 10, periodSeconds: 15 }] };
   const target = { type: 'Utilization', averageUtilization: TARGET_PERCENT };
   return {
@@ -29,8 +29,12 @@ function autoscaler(name: string, { kind }: Kind): object {
 }
 
 /** Pauses a canary with two of four pods updated, then adds an HPA that scales it to six. */
-async function autoscalePausedCanary({ scene: fixture, metrics }: Here, kind: Kind, partitions: (number | string)[]) {
-  const ns = await kind.open(fixture, `hpa-${String(partitions[0]).replace('%', '-percent')}`);
+async function autoscalePausedCanary(
+  { fixture, metrics }: ScenarioContext,
+  kind: KindAdapter,
+  partitions: (number | string)[],
+) {
+  const ns = await kind.createNamespace(fixture, `hpa-${String(partitions[0]).replace('%', '-percent')}`);
   const steps = partitions.flatMap((partition) => [{ partition }, { pause: {} }]);
   metrics.setLoad(ns.name, loadFor(6));
   await ns.apply(kind.manifest('lobby', { replicas: 4, container, steps }));
@@ -50,9 +54,9 @@ async function resumeToNextPause(ns: GameNamespace<GameWorkload>, images: Record
   await ns.until('it is paused at step 3', 'lobby', ({ status }) => status?.currentStepIndex === 3);
 }
 
-export const autoscaling: Record<string, Tell> = {
-  'an HPA scales out and in with the load, using status.labelSelector': async ({ scene: fixture, metrics }, kind) => {
-    const ns = await kind.open(fixture, 'hpa');
+export const autoscaling: Record<string, KindScenario> = {
+  'an HPA scales out and in with the load, using status.labelSelector': async ({ fixture, metrics }, kind) => {
+    const ns = await kind.createNamespace(fixture, 'hpa');
     metrics.setLoad(ns.name, loadFor(6));
     await ns.apply(kind.manifest('lobby', { replicas: 2, container }), autoscaler('lobby', kind));
     await ns.untilPods({ 'game:1': 6 });
@@ -69,12 +73,12 @@ export const autoscaling: Record<string, Tell> = {
     });
   },
 
-  'kubectl autoscale creates a working HPA': async ({ scene: fixture, metrics }, kind) => {
-    const ns = await kind.open(fixture, 'kubectl-autoscale');
+  'kubectl autoscale creates a working HPA': async ({ fixture, metrics }, kind) => {
+    const ns = await kind.createNamespace(fixture, 'kubectl-autoscale');
     metrics.setLoad(ns.name, loadFor(4));
     await ns.apply(kind.manifest('lobby', { replicas: 1, container }));
     await ns.untilReady('lobby');
-    await ns.kubectl('autoscale', `${kind.lower}/lobby`, '--min=2', '--max=9', `--cpu=${TARGET_PERCENT}%`);
+    await ns.kubectl('autoscale', `${kind.resource}/lobby`, '--min=2', '--max=9', `--cpu=${TARGET_PERCENT}%`);
     await ns.untilPods({ 'game:1': 4 });
     const { spec } = JSON.parse(await ns.kubectl('get', 'hpa', 'lobby', '-o', 'json'));
     expect(spec).toMatchObject({ minReplicas: 2, maxReplicas: 9, scaleTargetRef: { kind: kind.kind, name: 'lobby' } });

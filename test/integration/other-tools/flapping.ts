@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { GameNamespace } from '../game-deployment/game-namespace.ts';
-import type { Tell } from './kinds.ts';
+import type { KindScenario } from './kinds.ts';
 
 /** A custom readiness gate, which lets the test control the pod's Ready condition. */
 const CUSTOM_READINESS_GATE = 'example.com/serves';
@@ -16,11 +16,7 @@ function withReadinessGate(manifest: object): object {
   return manifest;
 }
 
-async function setServing(
-  { scene: fixture }: GameNamespace<GameWorkload>,
-  { metadata }: Pod,
-  serves: boolean,
-): Promise<void> {
+async function setServing({ fixture }: GameNamespace<GameWorkload>, { metadata }: Pod, serves: boolean): Promise<void> {
   const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/status`;
   const conditions = [{ type: CUSTOM_READINESS_GATE, status: serves ? 'True' : 'False' }];
   await fixture.stack.api('PATCH', path, { status: { conditions } }, 'application/strategic-merge-patch+json');
@@ -31,7 +27,7 @@ const isReady = ({ status }: Pod) =>
 
 /** Counts the activities that the workload's workflow has scheduled. */
 async function countActivities(ns: GameNamespace<GameWorkload>): Promise<number> {
-  const handle = ns.scene.temporalClient.workflow.getHandle(ns.workloadId('lobby'));
+  const handle = ns.fixture.temporalClient.workflow.getHandle(ns.workloadId('lobby'));
   const { events = [] } = await handle.fetchHistory();
   return (events ?? []).filter((event) => event.activityTaskScheduledEventAttributes != null).length;
 }
@@ -46,12 +42,9 @@ async function flip(ns: GameNamespace<GameWorkload>, pod: Pod, serves: boolean):
   });
 }
 
-export const flapping: Record<string, Tell> = {
-  'a pod whose readiness flips every second costs less than one activity per flip': async (
-    { scene: fixture },
-    kind,
-  ) => {
-    const ns = await kind.open(fixture, 'flips');
+export const flapping: Record<string, KindScenario> = {
+  'a pod whose readiness flips every second costs less than one activity per flip': async ({ fixture }, kind) => {
+    const ns = await kind.createNamespace(fixture, 'flips');
     await ns.apply(withReadinessGate(kind.manifest('lobby', { replicas: PODS })));
     await ns.eventually('all pods exist', async () => (await ns.pods()).length === PODS);
     const pods = await ns.pods();

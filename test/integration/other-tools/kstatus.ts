@@ -3,26 +3,30 @@ import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { GameNamespace } from '../game-deployment/game-namespace.ts';
-import { type Reading, readStatuses } from '../kstatus/kstatus.ts';
-import type { Tell } from './kinds.ts';
+import { type KstatusResult, runKstatus } from '../kstatus/kstatus.ts';
+import type { KindScenario } from './kinds.ts';
 
 const KEEP = 'example.com/kept';
 
-async function getKstatus(ns: GameNamespace<GameWorkload>, name: string): Promise<Reading> {
-  const [result] = await readStatuses([await ns.workload(name)]);
+async function getKstatus(ns: GameNamespace<GameWorkload>, name: string): Promise<KstatusResult> {
+  const [result] = await runKstatus([await ns.workload(name)]);
   return result!;
 }
 
 /** Polls like `helm --wait` until kstatus returns `status` with a message that contains `fragment`. */
-async function untilKstatus(ns: GameNamespace<GameWorkload>, status: Reading['status'], fragment = ''): Promise<void> {
-  const until = (result: Reading) => result.status === status && result.message.includes(fragment);
+async function untilKstatus(
+  ns: GameNamespace<GameWorkload>,
+  status: KstatusResult['status'],
+  fragment = '',
+): Promise<void> {
+  const until = (result: KstatusResult) => result.status === status && result.message.includes(fragment);
   const description = `${ns.name} is ${status} ${fragment}`;
   await eventually(description, () => getKstatus(ns, 'lobby'), { timeoutMs: 90_000, intervalMs: 200, until });
 }
 
-export const readings: Record<string, Tell> = {
-  'kstatus classifies each state of a live workload correctly': async ({ scene: fixture }, kind) => {
-    const ns = await kind.open(fixture, 'read');
+export const kstatusScenarios: Record<string, KindScenario> = {
+  'kstatus classifies each state of a live workload correctly': async ({ fixture }, kind) => {
+    const ns = await kind.createNamespace(fixture, 'read');
     await ns.apply(kind.manifest('lobby', { replicas: 3, steps: [{ partition: 2 }, { pause: {} }] }));
     await untilKstatus(ns, 'Current');
 
@@ -47,21 +51,26 @@ export const readings: Record<string, Tell> = {
     await untilKstatus(ns, 'Current');
 
     await ns.patch('lobby', { metadata: { finalizers: [KEEP] } });
-    await ns.kubectl('delete', kind.lower, 'lobby', '--wait=false');
+    await ns.kubectl('delete', kind.resource, 'lobby', '--wait=false');
     expect((await getKstatus(ns, 'lobby')).status).toBe('Terminating');
     await ns.patch('lobby', { metadata: { finalizers: null } });
-    await ns.kubectl('wait', '--for=delete', `${kind.lower}/lobby`, '--timeout=60s');
+    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=60s');
   },
 };
 
 /** An unobserved workload must not count as ready, or Helm would report success before any pod exists. */
-export const readingWithoutController: Tell = async ({ scene: fixture }, kind) => {
-  const ns = await kind.open(fixture, 'unseen');
+export const expectNotReadyWithoutController: KindScenario = async ({ fixture }, kind) => {
+  const ns = await kind.createNamespace(fixture, 'unseen');
   await ns.apply(kind.manifest('lobby'));
   expect(await getKstatus(ns, 'lobby')).toMatchObject({
     status: 'InProgress',
     message: `${kind.kind} generation is 1, but latest observed generation is -1`,
   });
-  const stderr = await ns.refusedKubectl('wait', '--for=condition=Ready', `${kind.lower}/lobby`, '--timeout=1s');
+  const stderr = await ns.kubectlExpectingError(
+    'wait',
+    '--for=condition=Ready',
+    `${kind.resource}/lobby`,
+    '--timeout=1s',
+  );
   expect(stderr).toContain('timed out waiting for the condition');
 };

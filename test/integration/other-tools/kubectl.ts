@@ -2,9 +2,9 @@
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { type AuditEvent, readAudit } from '../devstack/pods.ts';
-import type { GameScene } from '../game-deployment/fixture.ts';
+import type { GameFixture } from '../game-deployment/fixture.ts';
 import type { GameNamespace } from '../game-deployment/game-namespace.ts';
-import type { Kind, Tell } from './kinds.ts';
+import type { KindAdapter, KindScenario } from './kinds.ts';
 
 const STEPS = [{ partition: 2 }, { pause: {} }, { partition: 1 }];
 const PODS = 3;
@@ -12,11 +12,11 @@ const PODS = 3;
 const MAX_STATUS_WRITES = 20;
 
 async function createReadyWorkload(
-  fixture: GameScene,
-  kind: Kind,
+  fixture: GameFixture,
+  kind: KindAdapter,
   prefix: string,
 ): Promise<GameNamespace<GameWorkload>> {
-  const ns = await kind.open(fixture, prefix);
+  const ns = await kind.createNamespace(fixture, prefix);
   await ns.apply(kind.manifest('lobby', { replicas: PODS, steps: STEPS }));
   await ns.untilReady('lobby');
   return ns;
@@ -28,7 +28,7 @@ async function rollOutToPause(ns: GameNamespace<GameWorkload>): Promise<void> {
 }
 
 /** Counts the namespace's workload status writes in the audit log. */
-function countStatusWrites({ scene: fixture, name }: GameNamespace<GameWorkload>): number {
+function countStatusWrites({ fixture, name }: GameNamespace<GameWorkload>): number {
   const isStatus = ({ objectRef: { namespace, resource, subresource } }: AuditEvent) =>
     namespace === name && resource.startsWith('game') && subresource === 'status';
   return readAudit(fixture.stack).filter(isStatus).length;
@@ -43,12 +43,12 @@ function parseEventReasons(described: string): string[] {
   return rows.map((row) => row.trim().split(/\s+/)[1] ?? '');
 }
 
-export const people: Record<string, Tell> = {
-  'kubectl wait supports every condition, status fields and deletion': async ({ scene: fixture }, kind) => {
-    const ns = await kind.open(fixture, 'wait');
+export const kubectlScenarios: Record<string, KindScenario> = {
+  'kubectl wait supports every condition, status fields and deletion': async ({ fixture }, kind) => {
+    const ns = await kind.createNamespace(fixture, 'wait');
     const wait = async (...conditions: string[]) => {
       for (const each of conditions)
-        expect(await ns.kubectl('wait', `--for=${each}`, `${kind.lower}/lobby`, '--timeout=90s')).toContain('met');
+        expect(await ns.kubectl('wait', `--for=${each}`, `${kind.resource}/lobby`, '--timeout=90s')).toContain('met');
     };
     await ns.apply(kind.manifest('lobby', { replicas: PODS, steps: STEPS }));
     await wait('condition=Ready', 'condition=Available', 'condition=Progressing');
@@ -59,11 +59,11 @@ export const people: Record<string, Tell> = {
     await ns.signal(ns.rolloutId('lobby'), 'resume');
     await wait('condition=Paused=False', 'condition=Ready', `jsonpath={.status.updatedReadyReplicas}=${PODS}`);
     await ns.untilPods({ 'game:2': PODS });
-    await ns.kubectl('delete', kind.lower, 'lobby', '--wait=false');
-    await ns.kubectl('wait', '--for=delete', `${kind.lower}/lobby`, '--timeout=60s');
+    await ns.kubectl('delete', kind.resource, 'lobby', '--wait=false');
+    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=60s');
   },
 
-  'kubectl describe lists Ready first and events in chronological order': async ({ scene: fixture }, kind) => {
+  'kubectl describe lists Ready first and events in chronological order': async ({ fixture }, kind) => {
     const ns = await createReadyWorkload(fixture, kind, 'describe');
     await rollOutToPause(ns);
     await ns.signal(ns.rolloutId('lobby'), 'resume');
@@ -76,7 +76,7 @@ export const people: Record<string, Tell> = {
       'RolloutCompleted',
     ];
     const actualReasons = await ns.eventually('all events are written', async () => {
-      const reasons = parseEventReasons(await ns.kubectl('describe', kind.lower, 'lobby'));
+      const reasons = parseEventReasons(await ns.kubectl('describe', kind.resource, 'lobby'));
       return expectedReasons.every((reason) => reasons.includes(reason)) && reasons;
     });
     expect([...new Set(actualReasons)].filter((reason) => expectedReasons.includes(reason))).toEqual(expectedReasons);
@@ -84,12 +84,12 @@ export const people: Record<string, Tell> = {
     expect(conditions).toEqual(['Ready', 'Available', 'Progressing', 'Paused', 'Degraded']);
   },
 
-  'kubectl get -w shows steady counts with few status writes': async ({ scene: fixture }, kind) => {
+  'kubectl get -w shows steady counts with few status writes': async ({ fixture }, kind) => {
     const ns = await createReadyWorkload(fixture, kind, 'watch');
     const before = countStatusWrites(ns);
     const columns = 'UPDATED:.status.updatedReplicas,READY:.status.readyReplicas';
     const watch = fixture.follow([
-      ...['-n', ns.name, 'get', kind.lower, 'lobby', '--watch', '--no-headers', '-o', `custom-columns=${columns}`],
+      ...['-n', ns.name, 'get', kind.resource, 'lobby', '--watch', '--no-headers', '-o', `custom-columns=${columns}`],
     ]);
     await ns.eventually('the watch has started', () => watch.lines.length > 0);
     await rollOutToPause(ns);
@@ -106,35 +106,39 @@ export const people: Record<string, Tell> = {
     expect(countStatusWrites(ns) - before).toBeLessThan(MAX_STATUS_WRITES);
   },
 
-  'kubectl get -o wide shows the rollout state': async ({ scene: fixture }, kind) => {
+  'kubectl get -o wide shows the rollout state': async ({ fixture }, kind) => {
     const ns = await createReadyWorkload(fixture, kind, 'wide');
     await rollOutToPause(ns);
-    const wide = await ns.kubectl('get', kind.lower, 'lobby', '-o', 'wide');
+    const wide = await ns.kubectl('get', kind.resource, 'lobby', '-o', 'wide');
     expect(wide).toMatch(/AVAILABLE +STEP +STATE +MESSAGE/);
     expect(wide).toMatch(/ 3 +1 +PausedByCanaryPauseStep +Step 1 of 3 is paused since/);
-    const narrow = await ns.kubectl('get', kind.lower, 'lobby');
+    const narrow = await ns.kubectl('get', kind.resource, 'lobby');
     expect(narrow).not.toContain('STATE');
   },
 
-  'the scale subresource has the selector, and a wrong --current-replicas is rejected': async (
-    { scene: fixture },
-    kind,
-  ) => {
+  'the scale subresource has the selector, and a wrong --current-replicas is rejected': async ({ fixture }, kind) => {
     const ns = await createReadyWorkload(fixture, kind, 'scale');
-    const scale = JSON.parse(await ns.kubectl('get', kind.lower, 'lobby', '--subresource=scale', '-o', 'json'));
+    const scale = JSON.parse(await ns.kubectl('get', kind.resource, 'lobby', '--subresource=scale', '-o', 'json'));
     expect(scale).toMatchObject({ spec: { replicas: PODS }, status: { replicas: PODS, selector: 'app=lobby' } });
-    const wrong = await ns.refusedKubectl('scale', `${kind.lower}/lobby`, '--current-replicas=7', '--replicas=1');
+    const wrong = await ns.kubectlExpectingError(
+      'scale',
+      `${kind.resource}/lobby`,
+      '--current-replicas=7',
+      '--replicas=1',
+    );
     expect(wrong).toContain('Expected replicas to be 7');
-    await ns.kubectl('scale', `${kind.lower}/lobby`, '--current-replicas=3', '--replicas=1', '--timeout=90s');
+    await ns.kubectl('scale', `${kind.resource}/lobby`, '--current-replicas=3', '--replicas=1', '--timeout=90s');
     await ns.untilPods({ 'game:1': 1 });
   },
 
-  'kubectl rollout and kubectl set image support only built-in kinds': async ({ scene: fixture }, kind) => {
+  'kubectl rollout and kubectl set image support only built-in kinds': async ({ fixture }, kind) => {
     const ns = await createReadyWorkload(fixture, kind, 'rollout');
-    const target = `${kind.lower}/lobby`;
+    const target = `${kind.resource}/lobby`;
     for (const subcommand of ['status', 'history', 'restart', 'pause', 'undo'])
-      expect(await ns.refusedKubectl('rollout', subcommand, target)).toContain(`no kind "${kind.kind}" is registered`);
-    expect(await ns.refusedKubectl('set', 'image', target, 'game=game:2')).toContain('no kind');
+      expect(await ns.kubectlExpectingError('rollout', subcommand, target)).toContain(
+        `no kind "${kind.kind}" is registered`,
+      );
+    expect(await ns.kubectlExpectingError('set', 'image', target, 'game=game:2')).toContain('no kind');
     await ns.untilPods({ 'game:1': PODS });
   },
 };

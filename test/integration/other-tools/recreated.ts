@@ -1,17 +1,21 @@
 /** A workload that is deleted during an update and recreated with the same name. */
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { GameScene } from '../game-deployment/fixture.ts';
+import type { GameFixture } from '../game-deployment/fixture.ts';
 import { type GameNamespace, imageOf, restartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
-import type { Kind, Tell } from './kinds.ts';
+import type { KindAdapter, KindScenario } from './kinds.ts';
 
 const PODS = 4;
 /** Slows pod restarts so that the test can act during the update. */
 const SLOW_RESTART = { 'holdfast.dev/kwok-restart-delay': '3000', 'holdfast.dev/kwok-ready-delay': '3000' };
 
 /** Starts an update and waits until pods with the old and the new image both exist. */
-async function startUpdate(fixture: GameScene, kind: Kind, prefix: string): Promise<GameNamespace<GameWorkload>> {
-  const ns = await kind.open(fixture, prefix);
+async function startUpdate(
+  fixture: GameFixture,
+  kind: KindAdapter,
+  prefix: string,
+): Promise<GameNamespace<GameWorkload>> {
+  const ns = await kind.createNamespace(fixture, prefix);
   await ns.apply(kind.manifest('lobby', { replicas: PODS, podAnnotations: SLOW_RESTART }));
   await ns.untilReady('lobby');
   await ns.setImage('lobby', 'game:2');
@@ -22,12 +26,12 @@ async function startUpdate(fixture: GameScene, kind: Kind, prefix: string): Prom
   return ns;
 }
 
-export const recreated: Record<string, Tell> = {
-  'deleting and recreating a workload during an update leaves only the new pods': async ({ scene: fixture }, kind) => {
+export const recreated: Record<string, KindScenario> = {
+  'deleting and recreating a workload during an update leaves only the new pods': async ({ fixture }, kind) => {
     const ns = await startUpdate(fixture, kind, 'again');
     const before = uidsOf(await ns.pods());
-    await ns.kubectl('delete', kind.lower, 'lobby', '--wait=false');
-    await ns.kubectl('wait', '--for=delete', `${kind.lower}/lobby`, '--timeout=60s');
+    await ns.kubectl('delete', kind.resource, 'lobby', '--wait=false');
+    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=60s');
     await ns.apply(kind.manifest('lobby', { replicas: 2, image: 'game:7' }));
     const pods = await ns.untilPods({ 'game:7': 2 });
     expect(uidsOf(pods).filter((uid) => before.includes(uid))).toEqual([]);
@@ -37,13 +41,10 @@ export const recreated: Record<string, Tell> = {
     expect(status?.updateRevision).toBe(status?.currentRevision);
   },
 
-  'orphaning and recreating a workload during an update restarts each pod only once': async (
-    { scene: fixture },
-    kind,
-  ) => {
+  'orphaning and recreating a workload during an update restarts each pod only once': async ({ fixture }, kind) => {
     const ns = await startUpdate(fixture, kind, 'orphaned');
     const before = uidsOf(await ns.pods());
-    await ns.kubectl('delete', kind.lower, 'lobby', '--cascade=orphan');
+    await ns.kubectl('delete', kind.resource, 'lobby', '--cascade=orphan');
     await ns.apply(kind.manifest('lobby', { replicas: PODS, image: 'game:2', podAnnotations: SLOW_RESTART }));
     // The workflow releases the previous workload's pods, with its own timeout, before it observes the new workload.
     await ns.until('it is observed', 'lobby', ({ status }) => status?.updateRevision !== undefined);

@@ -20,7 +20,7 @@ import { rolloutArgs, rolloutSummary } from '../../../workflows/rollout/start.ts
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startTemporal, TEST_IDENTITY, type TemporalServer } from '../../support/temporal.ts';
-import { type DoubleArgs, heardQuery, leaveSignal, workloadDouble } from './workload-double.ts';
+import { type FakeWorkloadArgs, fakeWorkload, receivedQuery, stopSignal } from './fake-workload.ts';
 
 /** Runs whose histories every later release must replay. Regenerate them with EXPORT_HISTORIES=1. */
 const SAVED_HISTORIES: ReadonlySet<string> = new Set([
@@ -32,16 +32,16 @@ const SAVED_HISTORIES: ReadonlySet<string> = new Set([
   'alone',
   'full',
 ]);
-const ENTRY = fileURLToPath(new URL('./workload-double.ts', import.meta.url));
+const ENTRY = fileURLToPath(new URL('./fake-workload.ts', import.meta.url));
 
 type RolloutHandle = WorkflowHandle<typeof rollout>;
 
-export class RolloutScene {
+export class RolloutFixture {
   readonly created: StepHookRequest[] = [];
   readonly terminated: string[] = [];
   readonly closed: CloseRolloutRequest[] = [];
   /** The mock implementation of `createStepHookRun`. Tests may replace it. */
-  hookAnswer: RolloutActivities['createStepHookRun'] = async ({ stepIndex, attempt }) => ({
+  createHookRun: RolloutActivities['createStepHookRun'] = async ({ stepIndex, attempt }) => ({
     hookRun: `run-${stepIndex}-${attempt}`,
   });
   readonly #server: TemporalServer;
@@ -53,10 +53,10 @@ export class RolloutScene {
     this.#bundle = bundle;
   }
 
-  static async open(): Promise<RolloutScene> {
+  static async open(): Promise<RolloutFixture> {
     Runtime.install({ logger: new DefaultLogger('ERROR') });
     const [server, bundle] = await Promise.all([startTemporal(), bundleWorkflows(ENTRY, new DefaultLogger('ERROR'))]);
-    const fixture = new RolloutScene(server, bundle);
+    const fixture = new RolloutFixture(server, bundle);
     await fixture.startWorkers();
     return fixture;
   }
@@ -75,7 +75,7 @@ export class RolloutScene {
     const activities: Omit<RolloutActivities, 'startRollout'> = {
       createStepHookRun: (request) => {
         this.created.push(request);
-        return this.hookAnswer(request);
+        return this.createHookRun(request);
       },
       cancelStepHookRun: async ({ hookRun }) => void this.terminated.push(hookRun),
       closeRollout: async (request) => void this.closed.push(request),
@@ -114,7 +114,7 @@ export class RolloutScene {
     name: string,
     steps: Step[],
     options: Partial<StartRolloutRequest> & { alone?: boolean } = {},
-  ): Promise<RolloutPlay> {
+  ): Promise<TestRollout> {
     const { alone = false, ...request } = options;
     const key = { kind: 'GameDeployment' as const, namespace: 'default', name };
     const args = rolloutArgs({
@@ -129,7 +129,7 @@ export class RolloutScene {
       spec: { steps, stepsHash: JSON.stringify(steps), pausedByUser: false, retryGates: false },
       ...request,
     });
-    const testRollout = new RolloutPlay(
+    const testRollout = new TestRollout(
       this,
       this.client.workflow.getHandle<typeof rollout>(rolloutId(key)),
       workloadId(key),
@@ -143,7 +143,7 @@ export class RolloutScene {
   }
 
   /** Replays the run against the current code. Saves the history if EXPORT_HISTORIES is set. */
-  async replay(testRollout: RolloutPlay, name = testRollout.name): Promise<void> {
+  async replay(testRollout: TestRollout, name = testRollout.name): Promise<void> {
     const history = await testRollout.handle.fetchHistory();
     await Worker.runReplayHistory({ workflowBundle: this.#bundle }, history, testRollout.id);
     if (process.env.EXPORT_HISTORIES === undefined || !SAVED_HISTORIES.has(name)) return;
@@ -153,13 +153,13 @@ export class RolloutScene {
 }
 
 /** A rollout workflow and its fake workload. */
-export class RolloutPlay {
+export class TestRollout {
   readonly handle: RolloutHandle;
   readonly name: string;
-  readonly #fixture: RolloutScene;
+  readonly #fixture: RolloutFixture;
   readonly #workload: string;
 
-  constructor(fixture: RolloutScene, handle: RolloutHandle, workload: string) {
+  constructor(fixture: RolloutFixture, handle: RolloutHandle, workload: string) {
     this.handle = handle;
     this.name = workload.split('/').at(-1)!;
     this.#fixture = fixture;
@@ -170,13 +170,13 @@ export class RolloutPlay {
     return this.handle.workflowId;
   }
 
-  get workload(): WorkflowHandle<typeof workloadDouble> {
-    return this.#fixture.client.workflow.getHandle<typeof workloadDouble>(this.#workload);
+  get workload(): WorkflowHandle<typeof fakeWorkload> {
+    return this.#fixture.client.workflow.getHandle<typeof fakeWorkload>(this.#workload);
   }
 
   async startWorkload(specPartition = 0): Promise<void> {
-    const args: DoubleArgs = { rolloutId: this.id, specPartition };
-    await this.#fixture.client.workflow.start(workloadDouble, {
+    const args: FakeWorkloadArgs = { rolloutId: this.id, specPartition };
+    await this.#fixture.client.workflow.start(fakeWorkload, {
       ...{ workflowId: this.#workload, taskQueue: WORKFLOW_QUEUE, args: [args] },
     });
   }
@@ -186,23 +186,23 @@ export class RolloutPlay {
   }
 
   /** Executes an update and returns its result. @throws WorkflowUpdateFailedError if it is rejected. */
-  ask(command: RolloutCommand, message: CommandInput = {}): Promise<string> {
+  executeUpdate(command: RolloutCommand, message: CommandInput = {}): Promise<string> {
     return this.handle.executeUpdate<string, [CommandInput]>(command, { args: [message] });
   }
 
   /** Waits until the rollout is at `stepIndex` in `phase`. */
-  async isAt(stepIndex: number, phase = 'Paused'): Promise<RolloutReport> {
+  async waitForStep(stepIndex: number, phase = 'Paused'): Promise<RolloutReport> {
     return await eventually(`${this.name} is ${phase} at step ${stepIndex}`, () => this.report(), {
       until: ({ view }) => view.stepIndex === stepIndex && view.phase === phase,
     });
   }
 
   /** Returns the signals that the workload has received. */
-  async heard() {
-    return await this.workload.query(heardQuery);
+  async receivedSignals() {
+    return await this.workload.query(receivedQuery);
   }
 
-  async leave(): Promise<void> {
-    await this.workload.signal(leaveSignal);
+  async stopWorkload(): Promise<void> {
+    await this.workload.signal(stopSignal);
   }
 }

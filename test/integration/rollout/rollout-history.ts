@@ -3,10 +3,10 @@ import type { WorkflowHandle } from '@temporalio/client';
 
 type History = Awaited<ReturnType<WorkflowHandle['fetchHistory']>>;
 
-export const eventsOf = ({ events }: History): number => events?.length ?? 0;
+export const countHistoryEvents = ({ events }: History): number => events?.length ?? 0;
 
 /** Summaries of the timers, in the order in which they were started. */
-export function timersOf({ events }: History): string[] {
+export function timerSummaries({ events }: History): string[] {
   const timers = (events ?? []).filter((event) => event.timerStartedEventAttributes);
   return timers.map(({ userMetadata }) =>
     JSON.parse(Buffer.from(userMetadata?.summary?.data ?? []).toString() || '""'),

@@ -3,18 +3,18 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Step } from '../../../core/rollout/types.ts';
 import { blocked, commandSignal, finished, revise, supersede } from '../../../workflows/messages.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type RolloutPlay, RolloutScene } from './fixture.ts';
-import { acceptedUpdates, eventsOf, timersOf } from './rollout-history.ts';
-import { editSignal } from './workload-double.ts';
+import { editSignal } from './fake-workload.ts';
+import { RolloutFixture, type TestRollout } from './fixture.ts';
+import { acceptedUpdates, countHistoryEvents, timerSummaries } from './rollout-history.ts';
 
 const hook = { templateName: 'check' };
 const CANARY: Step[] = [{ partition: 3 }, { pause: {} }, { partition: 1 }, { pause: { durationSeconds: 1 } }, { hook }];
 
-let fixture: RolloutScene;
-let rollouts: RolloutPlay[] = [];
+let fixture: RolloutFixture;
+let rollouts: TestRollout[] = [];
 
 beforeAll(async () => {
-  fixture = await RolloutScene.open();
+  fixture = await RolloutFixture.open();
 });
 
 afterEach(async () => {
@@ -24,7 +24,7 @@ afterEach(async () => {
 
 afterAll(() => fixture.close());
 
-const start = async (...args: Parameters<RolloutScene['start']>): Promise<RolloutPlay> => {
+const start = async (...args: Parameters<RolloutFixture['start']>): Promise<TestRollout> => {
   const rollout = await fixture.start(...args);
   rollouts.push(rollout);
   return rollout;
@@ -33,14 +33,17 @@ const start = async (...args: Parameters<RolloutScene['start']>): Promise<Rollou
 describe('a canary', () => {
   test('is resumed from the temporal CLI, retries its hook and completes', async () => {
     const rollout = await start('canary', CANARY);
-    const { view } = await rollout.isAt(1);
+    const { view } = await rollout.waitForStep(1);
     expect(view.message).toContain(`temporal workflow signal -w ${rollout.id} --name resume --input '{"step":1}'`);
     const signal = ['workflow', 'signal', '-w', rollout.id, '--name', 'resume'];
     await fixture.cli(...signal, '--input', '{"step":1}', '--identity', 'ana');
-    const running = await eventually('the hook runs', async () => (await rollout.isAt(4, 'Progressing')).view.hookRun);
+    const running = await eventually(
+      'the hook runs',
+      async () => (await rollout.waitForStep(4, 'Progressing')).view.hookRun,
+    );
     await rollout.handle.signal(finished, { hookRun: running, phase: 'Failed', message: 'error rate 7 %' });
-    expect((await rollout.isAt(4)).view.message).toContain('run-4-1 is Failed: error rate 7 %');
-    const response = await rollout.ask('retry', { by: 'ana', step: 4 });
+    expect((await rollout.waitForStep(4)).view.message).toContain('run-4-1 is Failed: error rate 7 %');
+    const response = await rollout.executeUpdate('retry', { by: 'ana', step: 4 });
     expect(response).toContain('Retrying hook check of step 4, attempt 2');
     await eventually('the second HookRun is reported', async () => (await rollout.report()).view.hookRun === 'run-4-2');
     await rollout.handle.signal(finished, { hookRun: 'run-4-2', phase: 'Successful' });
@@ -58,31 +61,31 @@ describe('a canary', () => {
     ]);
     // Use the last call, because a late signal makes the final workflow task run again.
     expect(fixture.closed.findLast(({ uid }) => uid === 'uid-canary')?.result).toEqual(result);
-    expect((await rollout.heard()).allows.at(-1)?.view.phase).toBe('Completed');
+    expect((await rollout.receivedSignals()).allows.at(-1)?.view.phase).toBe('Completed');
   });
 });
 
 describe('the Temporal UI', () => {
   test('shows a short history with one timer per step', async () => {
     const rollout = await start('timeline', CANARY.slice(0, 4));
-    await rollout.isAt(1);
+    await rollout.waitForStep(1);
     await rollout.handle.signal(commandSignal('resume'));
     await rollout.handle.result();
     const history = await rollout.handle.fetchHistory();
     // Each step is one bar in the timeline, regardless of signal timing.
-    expect(timersOf(history)).toEqual([
+    expect(timerSummaries(history)).toEqual([
       'step 0: partition 3',
       'step 1: paused until resumed',
       'step 2: partition 1',
       'step 3: pause 1 s',
       'all pods',
     ]);
-    expect(eventsOf(history)).toBeLessThan(110);
+    expect(countHistoryEvents(history)).toBeLessThan(110);
   });
 
   test('finds a rollout by its search attributes', async () => {
     const rollout = await start('search', [{ partition: 3 }, { pause: {} }]);
-    await rollout.isAt(1);
+    await rollout.waitForStep(1);
     const phase = "HoldfastPhase='Paused' and HoldfastPaused=true and HoldfastStep=1";
     const query = `${phase} and HoldfastWorkload='gamedeployment/default/search'`;
     await eventually('the rollout is listed', async () => {
@@ -97,7 +100,7 @@ describe('the Temporal UI', () => {
 describe('user commands', () => {
   test('a rejected update returns the reason and is not recorded in history', async () => {
     const rollout = await start('rejection', [{ partition: 3 }, { pause: {} }]);
-    await rollout.isAt(1);
+    await rollout.waitForStep(1);
     const update = ['workflow', 'update', 'execute', '-w', rollout.id, '--name', 'resume'];
     expect(await fixture.cli(...update, '--input', '{"step":0}')).toContain('The rollout is at step 1, not at step 0');
     expect(await fixture.cli(...update, '--input', '"now"')).toContain('The message must be an object');
@@ -111,7 +114,7 @@ describe('user commands', () => {
 
   test('the current details show ignored signals and the exact resume command', async () => {
     const rollout = await start('details', [{ partition: 3 }, { pause: {} }]);
-    await rollout.isAt(1);
+    await rollout.waitForStep(1);
     await fixture.cli('workflow', 'signal', '-w', rollout.id, '--name', 'rezume');
     await rollout.handle.signal(commandSignal('retry'));
     await rollout.handle.signal('reached', 'nonsense');
@@ -139,18 +142,18 @@ describe('user commands', () => {
 describe('concurrent commands', () => {
   test('two resumes end only one pause', async () => {
     const rollout = await start('twice', [{ pause: {} }, { pause: {} }]);
-    await rollout.isAt(0);
+    await rollout.waitForStep(0);
     await fixture.stopWorkers();
     await rollout.handle.signal(commandSignal('resume'), { by: 'ana' });
     await rollout.handle.signal(commandSignal('resume'), { by: 'bob' });
     await fixture.startWorkers();
-    const { log, notices } = await rollout.isAt(1);
+    const { log, notices } = await rollout.waitForStep(1);
     expect(log.map(({ by, outcome }) => [by, outcome])).toEqual([
       ['ana', 'resumed'],
       [undefined, undefined],
     ]);
     expect(notices.at(-1)?.text).toContain('signal resume was rejected');
-    await rollout.ask('resume', { step: 1 });
+    await rollout.executeUpdate('resume', { step: 1 });
     await rollout.handle.result();
   });
 });
@@ -158,19 +161,19 @@ describe('concurrent commands', () => {
 describe('temporal workflow cancel', () => {
   test('aborts the rollout; retry starts it again', async () => {
     const rollout = await start('cancel', [{ partition: 3 }, { pause: {} }]);
-    await rollout.isAt(1);
+    await rollout.waitForStep(1);
     await fixture.cli('workflow', 'cancel', '-w', rollout.id);
-    await rollout.isAt(1, 'Aborted');
-    const { allows } = await eventually('the allowance returns to the old revision', () => rollout.heard(), {
+    await rollout.waitForStep(1, 'Aborted');
+    const { allows } = await eventually('the allowance returns to the old revision', () => rollout.receivedSignals(), {
       until: (received) => received.allows.at(-1)?.allowance.revision === 'cancel-old',
     });
     expect(allows.at(-1)?.allowance).toEqual({ revision: 'cancel-old', partition: 0, paused: false });
-    await expect(rollout.ask('resume')).rejects.toMatchObject({
+    await expect(rollout.executeUpdate('resume')).rejects.toMatchObject({
       cause: { message: expect.stringContaining('send retry to start it again') },
     });
-    await rollout.ask('retry');
-    await rollout.isAt(1);
-    await rollout.ask('promote');
+    await rollout.executeUpdate('retry');
+    await rollout.waitForStep(1);
+    await rollout.executeUpdate('promote');
     expect((await rollout.handle.result()).outcome).toBe('Completed');
   });
 });
@@ -196,7 +199,7 @@ describe('other workflows', () => {
 
   test('applies edited steps and a resume annotation', async () => {
     const rollout = await start('revise', CANARY);
-    await rollout.isAt(1);
+    await rollout.waitForStep(1);
     const steps: Step[] = [...CANARY.slice(0, 2), { pause: {} }];
     await rollout.handle.signal(revise, {
       steps,
@@ -204,7 +207,7 @@ describe('other workflows', () => {
       pausedByUser: false,
       resumeToken: 'revise-new/1',
     });
-    const { view } = await rollout.isAt(2);
+    const { view } = await rollout.waitForStep(2);
     expect(view).toMatchObject({ stepCount: 3, stepsHash: 'edited', consumedResume: ['revise-new/1'] });
     await rollout.handle.signal(revise, { pausedByUser: false, pauseLifted: true });
     await rollout.handle.result();
@@ -221,7 +224,7 @@ describe('other workflows', () => {
       until: ({ view }) => view.blocked === undefined,
     });
     await rollout.startWorkload();
-    await rollout.ask('promote');
+    await rollout.executeUpdate('promote');
     await rollout.handle.result();
   });
 
@@ -231,16 +234,19 @@ describe('other workflows', () => {
       (await fetchTimerSummaries(rollout)).some((summary) => summary.includes('retry the signal')),
     );
     await rollout.startWorkload();
-    await rollout.isAt(1);
+    await rollout.waitForStep(1);
     await rollout.handle.signal(commandSignal('promote'));
     await rollout.handle.result();
   });
 
   test('pauses with the reason if a HookRun cannot be created, and continues on skip', async () => {
-    fixture.hookAnswer = async () => ({ blocked: 'HookTemplateMissing', message: 'HookTemplate check does not exist' });
+    fixture.createHookRun = async () => ({
+      blocked: 'HookTemplateMissing',
+      message: 'HookTemplate check does not exist',
+    });
     const rollout = await start('missing', [{ hook }]);
-    expect((await rollout.isAt(0)).view.message).toContain('HookTemplate check does not exist');
-    await rollout.ask('skip', { by: 'ana' });
+    expect((await rollout.waitForStep(0)).view.message).toContain('HookTemplate check does not exist');
+    await rollout.executeUpdate('skip', { by: 'ana' });
     await rollout.handle.result();
   });
 });
@@ -248,14 +254,14 @@ describe('other workflows', () => {
 describe('interruptions', () => {
   test('handles commands while HookRun creation hangs, and terminates the HookRun if it is created later', async () => {
     let finishCreation = (_: { hookRun: string }) => {};
-    fixture.hookAnswer = () =>
+    fixture.createHookRun = () =>
       new Promise((resolve) => {
         finishCreation = resolve;
       });
     const rollout = await start('api-down', [{ hook }]);
     await eventually('the creation has started', () => fixture.created.some(({ uid }) => uid === 'uid-api-down'));
-    await rollout.ask('abort', { by: 'ana' });
-    await eventually('the allowance returns to the old revision', () => rollout.heard(), {
+    await rollout.executeUpdate('abort', { by: 'ana' });
+    await eventually('the allowance returns to the old revision', () => rollout.receivedSignals(), {
       until: ({ allows }) => allows.at(-1)?.allowance.revision === 'api-down-old',
     });
     finishCreation({ hookRun: 'run-late' });
@@ -266,19 +272,19 @@ describe('interruptions', () => {
 
   test('a pause survives worker and server restarts', async () => {
     const rollout = await start('outage', [{ partition: 3 }, { pause: {} }, { partition: 1 }]);
-    await rollout.isAt(1);
+    await rollout.waitForStep(1);
     await fixture.replay(rollout, 'paused');
     await fixture.stopWorkers();
     await fixture.restartServer();
     await fixture.startWorkers();
-    await rollout.isAt(1);
-    await rollout.ask('resume', { step: 1 });
+    await rollout.waitForStep(1);
+    await rollout.executeUpdate('resume', { step: 1 });
     expect((await rollout.handle.result()).outcome).toBe('Completed');
   });
 
   test('continues as new after many signals and keeps its state', async () => {
     const rollout = await start('full', [{ partition: 3 }, { pause: {} }]);
-    const before = await rollout.isAt(1);
+    const before = await rollout.waitForStep(1);
     const first = (await rollout.handle.describe()).runId;
     const message = { number: 1, sequence: 1, observedGeneration: 1, reason: 'PodsNotReady', message: 'lobby-1' };
     for (let sent = 0; sent < 1_010; sent += 101) {
@@ -288,11 +294,11 @@ describe('interruptions', () => {
       until: ({ runId }) => runId !== first,
     });
     expect(described.memo).toEqual({ number: 1 });
-    const after = await rollout.isAt(1);
+    const after = await rollout.waitForStep(1);
     expect(after.view.pause).toEqual(before.view.pause);
-    await rollout.ask('resume', { step: 1 });
+    await rollout.executeUpdate('resume', { step: 1 });
     expect((await rollout.handle.result()).steps).toHaveLength(3);
   });
 });
 
-const fetchTimerSummaries = async (rollout: RolloutPlay) => timersOf(await rollout.handle.fetchHistory());
+const fetchTimerSummaries = async (rollout: TestRollout) => timerSummaries(await rollout.handle.fetchHistory());

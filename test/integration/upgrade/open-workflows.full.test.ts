@@ -3,24 +3,24 @@
  * histories, as the release left them, for test/replay.
  */
 import { expect, onTestFinished, test } from 'vitest';
-import { assertWalked, resumeWhenPaused, walkCanary } from '../../chaos/canary.ts';
-import { ChaosScene, isOf, type Operator } from '../../chaos/fixture.ts';
-import type { GameVariant } from '../../chaos/manifests.ts';
-import type { Game } from '../../chaos/workload.ts';
+import { assertUpdatedInPlace, resumeWhenPaused, runCanary } from '../../chaos/canary.ts';
+import { belongsTo, ChaosFixture, type Operator } from '../../chaos/fixture.ts';
+import type { WorkloadVariant } from '../../chaos/manifests.ts';
+import type { ChaosWorkload } from '../../chaos/workload.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkOutRelease, RELEASE } from './release.ts';
 
 const WAIT = { timeoutMs: 120_000 };
 
-async function startCanary(fixture: ChaosScene, name: string, variant: GameVariant = {}) {
-  const workload = await fixture.startGame(variant, name);
+async function startCanary(fixture: ChaosFixture, name: string, variant: WorkloadVariant = {}) {
+  const workload = await fixture.startWorkload(variant, name);
   const pods = await workload.pods();
   await workload.setImage(2);
   return { workload, pods };
 }
 
 /** Signals count toward a run's continue-as-new threshold, even if they change nothing. */
-async function forceContinueAsNew({ client }: ChaosScene, workflowId: string, signal: string) {
+async function forceContinueAsNew({ client }: ChaosFixture, workflowId: string, signal: string) {
   const handle = client.workflow.getHandle(workflowId);
   const { runId } = await handle.describe();
   const probe = async () => {
@@ -32,10 +32,10 @@ async function forceContinueAsNew({ client }: ChaosScene, workflowId: string, si
 }
 
 /** Starts a rollout and resolves while its first pod write is waiting in the proxy. */
-async function stopInWave({ proxy }: Operator, workload: Game) {
+async function stopInWave({ proxy }: Operator, workload: ChaosWorkload) {
   const isHeld = Promise.withResolvers<void>();
   proxy.holdWrite((write) => {
-    const isMatch = write.method === 'PATCH' && write.resource.startsWith('pods') && isOf(write, workload);
+    const isMatch = write.method === 'PATCH' && write.resource.startsWith('pods') && belongsTo(write, workload);
     if (isMatch) isHeld.resolve();
     return isMatch;
   });
@@ -45,24 +45,24 @@ async function stopInWave({ proxy }: Operator, workload: Game) {
 
 test(`rollouts started by ${RELEASE} finish with each step and each restart done once`, async () => {
   const release = await checkOutRelease();
-  const fixture = await ChaosScene.open(release);
+  const fixture = await ChaosFixture.open(release);
   onTestFinished(() => fixture.close());
-  const oldOperator = await fixture.hire(release);
+  const oldOperator = await fixture.startOperator(release);
   let players = 50;
-  fixture.target.answer('/players', () => ({ value: players }));
+  fixture.target.respond('/players', () => ({ value: players }));
   const web = { url: `${fixture.target.origin}/players`, jsonPath: '{$.age}' };
   const metric = { count: 900, interval: '1s', failureLimit: 900, successfulLimit: 1, provider: { web } };
 
   const [settled, midWave, paused, continued, stepHook, podHook] = await Promise.all([
-    fixture.startGame({}, 'settled'),
-    fixture.startGame({}, 'mid-wave'),
+    fixture.startWorkload({}, 'settled'),
+    fixture.startWorkload({}, 'mid-wave'),
     startCanary(fixture, 'paused'),
     startCanary(fixture, 'continued', { kind: 'GameStatefulSet' }),
     startCanary(fixture, 'step-hook', { metric }),
-    startCanary(fixture, 'pod-hook', { metric, gated: true }),
+    startCanary(fixture, 'pod-hook', { metric, hasPreDeleteHook: true }),
   ]);
-  await paused.workload.isPausedAt(1);
-  await continued.workload.isPausedAt(1);
+  await paused.workload.waitForPause(1);
+  await continued.workload.waitForPause(1);
   await resumeWhenPaused(stepHook.workload);
   await forceContinueAsNew(fixture, continued.workload.workloadId, 'wake');
   await forceContinueAsNew(fixture, continued.workload.rolloutId, 'reached');
@@ -74,11 +74,11 @@ test(`rollouts started by ${RELEASE} finish with each step and each restart done
   await stopInWave(oldOperator, midWave);
 
   const open = [{ workload: midWave, pods: midWavePods }, paused, continued, stepHook, podHook];
-  await fixture.keepHistory(settled.workloadId, 'workload-settled');
+  await fixture.exportHistory(settled.workloadId, 'workload-settled');
   for (const { workload } of open) {
     const name = workload.namespace.replace(/-\d+$/, '');
-    await fixture.keepHistory(workload.workloadId, `workload-open-${name}`);
-    await fixture.keepHistory(workload.rolloutId, `rollout-open-${name}`);
+    await fixture.exportHistory(workload.workloadId, `workload-open-${name}`);
+    await fixture.exportHistory(workload.rolloutId, `rollout-open-${name}`);
   }
   const rolloutRunIds = () =>
     Promise.all(
@@ -86,18 +86,18 @@ test(`rollouts started by ${RELEASE} finish with each step and each restart done
     );
   const runIds = await rolloutRunIds();
 
-  await fixture.dismiss(oldOperator);
+  await fixture.stopOperator(oldOperator);
   await fixture.install();
-  await fixture.hire();
+  await fixture.startOperator();
   players = 0;
 
   await Promise.all([
-    walkCanary(settled),
+    runCanary(settled),
     ...open.map(async ({ workload, pods }) => {
       if (workload !== stepHook.workload) await resumeWhenPaused(workload);
-      await assertWalked(workload, pods);
+      await assertUpdatedInPlace(workload, pods);
     }),
   ]);
   expect(await rolloutRunIds()).toEqual(runIds);
-  await fixture.assertKept();
+  await fixture.assertInvariants();
 }, 600_000);

@@ -8,8 +8,8 @@ import { makeCertificate } from '../../support/certificates.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { gameDeployment, Installation } from './installation.ts';
-import { changedKubeconfig, kubeconfigOfServiceAccount } from './kubeconfigs.ts';
-import { playSet } from './rbac.ts';
+import { writeModifiedKubeconfig, writeServiceAccountKubeconfig } from './kubeconfigs.ts';
+import { exerciseGameStatefulSet } from './rbac.ts';
 
 let installation: Installation;
 const running: ControllerProcess[] = [];
@@ -56,7 +56,7 @@ describe('startup errors', () => {
   test('no kubeconfig', () =>
     expectExit([], { KUBECONFIG: '/does/not/exist' }, 1, /^holdfast: The Kubernetes API server cannot/));
   test('an untrusted API server certificate', async () => {
-    const KUBECONFIG = await changedKubeconfig(installation, 'foreign', ({ clusters: [{ cluster }] }) => {
+    const KUBECONFIG = await writeModifiedKubeconfig(installation, 'foreign', ({ clusters: [{ cluster }] }) => {
       delete cluster['certificate-authority'];
       cluster['certificate-authority-data'] = Buffer.from(makeCertificate({ name: 'foreign' }).cert).toString('base64');
     });
@@ -152,10 +152,10 @@ const waitForReadyzMessage = (url: string, want: string) =>
   });
 
 test('waits for an unavailable API server, reports it on /readyz, and stops cleanly', async () => {
-  const KUBECONFIG = await changedKubeconfig(installation, 'away', ({ clusters }) => {
+  const KUBECONFIG = await writeModifiedKubeconfig(installation, 'away', ({ clusters }) => {
     clusters[0].cluster.server = 'https://127.0.0.1:1';
   });
-  const controller = await installation.begin({ KUBECONFIG });
+  const controller = await installation.spawnController({ KUBECONFIG });
   running.push(controller);
   await waitForReadyzMessage(controller.url, 'The Kubernetes API server cannot be used');
   expect(await controller.stop()).toEqual({ code: 0, signal: null });
@@ -168,7 +168,7 @@ describe('while Temporal is unavailable', () => {
   });
 
   test('waits, reports the cause on /readyz, and stops cleanly', async () => {
-    const controller = await installation.begin({ TEMPORAL_ADDRESS: '127.0.0.1:1' });
+    const controller = await installation.spawnController({ TEMPORAL_ADDRESS: '127.0.0.1:1' });
     running.push(controller);
     await waitForReadyzMessage(controller.url, 'Cannot connect to Temporal at 127.0.0.1:1 (set TEMPORAL_ADDRESS)');
     expect(await fetchText(`${controller.url}/healthz`)).toBe('ok\n');
@@ -193,7 +193,7 @@ describe('while Temporal is unavailable', () => {
     const isRestarted = (text: string) => text.includes('game:2');
     await eventually('its container is restarted', () => imagesOf(status), { ...WAIT, until: isRestarted });
     expect(await readyPods('calm')).toBe(2);
-    const second = await installation.begin();
+    const second = await installation.spawnController();
     running.push(second);
     await eventually('the pod is ready again', () => readyPods('calm'), { ...WAIT, until: (ready) => ready === 3 });
     await waitForReadyzMessage(second.url, 'Cannot connect to Temporal');
@@ -239,7 +239,7 @@ describe('once it is installed', () => {
   });
 
   test('deploy/rbac.yaml suffices to create, update and delete pods', async () => {
-    const controller = await start({ KUBECONFIG: await kubeconfigOfServiceAccount(installation) });
+    const controller = await start({ KUBECONFIG: await writeServiceAccountKubeconfig(installation) });
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('rights', 'game:1'));
     await eventually('three pods are ready', () => readyPods('rights'), { ...WAIT, until: (ready) => ready === 3 });
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('rights', 'game:2'));
@@ -260,8 +260,8 @@ describe('once it is installed', () => {
   });
 
   test('deploy/rbac.yaml suffices for the claims, in-place updates and force deletes of a GameStatefulSet', async () => {
-    const controller = await start({ KUBECONFIG: await kubeconfigOfServiceAccount(installation) });
-    await playSet(installation);
+    const controller = await start({ KUBECONFIG: await writeServiceAccountKubeconfig(installation) });
+    await exerciseGameStatefulSet(installation);
     expect(controller.lines.filter((line) => /forbidden|is not allowed/i.test(line))).toEqual([]);
   });
 

@@ -10,7 +10,7 @@ import { type ControllerOptions, ControllerProcess, startController } from '../.
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
 
-export interface Said {
+export interface ExecResult {
   stdout: string;
   stderr: string;
   code: number;
@@ -31,7 +31,7 @@ export class Installation {
     return this.stack.stop();
   }
 
-  holdfast(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Said> {
+  holdfast(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<ExecResult> {
     return run(process.execPath, ['cli/main.ts', ...args], { ...this.#env, ...env });
   }
 
@@ -59,7 +59,7 @@ export class Installation {
   }
 
   /** Starts a controller without waiting for readiness. */
-  async begin(env: Record<string, string> = {}): Promise<ControllerProcess & { url: string }> {
+  async spawnController(env: Record<string, string> = {}): Promise<ControllerProcess & { url: string }> {
     const { url, ...options } = await this.#options(env);
     return Object.assign(new ControllerProcess(options), { url });
   }
@@ -111,7 +111,7 @@ export class WatchedCommand {
   }
 }
 
-function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, input?: string): Promise<Said> {
+function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, input?: string): Promise<ExecResult> {
   return new Promise((resolve) => {
     const child = execFile(
       command,

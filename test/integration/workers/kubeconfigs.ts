@@ -11,16 +11,16 @@ interface Kubeconfig {
 }
 
 /** Writes a kubeconfig that has only the permissions in deploy/rbac.yaml, and returns its path. */
-export async function kubeconfigOfServiceAccount(installation: Installation): Promise<string> {
+export async function writeServiceAccountKubeconfig(installation: Installation): Promise<string> {
   const token = (await installation.kubectl(['create', 'token', 'holdfast', '-n', 'holdfast-system'])).trim();
-  return await changedKubeconfig(installation, 'service-account', (admin) => {
+  return await writeModifiedKubeconfig(installation, 'service-account', (admin) => {
     admin.users = [{ name: 'holdfast', user: { token } }];
     admin.contexts[0].context.user = 'holdfast';
   });
 }
 
 /** Writes a modified copy of the admin kubeconfig, and returns its path. */
-export async function changedKubeconfig(
+export async function writeModifiedKubeconfig(
   installation: Installation,
   name: string,
   change: (config: Kubeconfig) => void,

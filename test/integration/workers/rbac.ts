@@ -96,7 +96,7 @@ async function forceDeleteOnUnreachableNode(
 }
 
 /** Creates a GameStatefulSet with claims, updates it in place, has one pod force-deleted and scales it in. */
-export async function playSet(installation: Installation): Promise<void> {
+export async function exerciseGameStatefulSet(installation: Installation): Promise<void> {
   await createNodes(installation.stack.api, 2);
   await installation.kubectl(['cordon', NODE]);
   for (let index = 0; index < REPLICAS; index += 1) await installation.kubectl(['apply', '-f', '-'], volume(index));

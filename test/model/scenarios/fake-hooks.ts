@@ -9,7 +9,7 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { iso } from '../../support/fixtures/pods.ts';
-import type { RolloutStory } from '../../support/fixtures/rollout.ts';
+import type { RolloutScenario } from '../../support/fixtures/rollout.ts';
 import { REVISIONS } from '../fixtures.ts';
 import type { Scenario } from './types.ts';
 
@@ -46,13 +46,13 @@ export class ScriptedHooks {
   }
 
   /** Finishes the runs that are due. */
-  advanceTo(nowMs: number, rollout: RolloutStory | undefined): void {
+  advanceTo(nowMs: number, rollout: RolloutScenario | undefined): void {
     this.runs = this.runs.map((run, index) => this.#finishIfDue(run, index + 1, nowMs));
     const hook = rollout?.state.hook;
     if (hook?.status !== 'running' || hook.hookRun === undefined) return;
     const sinceMs = this.#stepRuns.get(hook.hookRun) ?? nowMs;
     this.#stepRuns.set(hook.hookRun, sinceMs);
-    if (sinceMs + DURATION_MS <= nowMs) rollout?.hookEnds(this.#scenario.stepHook?.(hook.attempt) ?? 'Successful');
+    if (sinceMs + DURATION_MS <= nowMs) rollout?.finishHook(this.#scenario.stepHook?.(hook.attempt) ?? 'Successful');
   }
 
   #finishIfDue(run: HookRun, number: number, nowMs: number): HookRun {

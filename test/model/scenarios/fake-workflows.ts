@@ -22,7 +22,7 @@ import { newWorkloadState, type WorkloadState } from '../../../core/workload/sta
 import { increaseBackoffs, recordAllowance, resetBackoffs } from '../../../core/workload/state-updates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
-import { RolloutStory } from '../../support/fixtures/rollout.ts';
+import { RolloutScenario } from '../../support/fixtures/rollout.ts';
 
 const UID = 'lobby';
 
@@ -37,7 +37,7 @@ export interface ScenarioObservation {
 
 export class FakeWorkflows {
   readonly state: WorkloadState;
-  rollout: RolloutStory | undefined;
+  rollout: RolloutScenario | undefined;
   #delivered = 0;
   #forwarded = 0;
 
@@ -73,7 +73,7 @@ export class FakeWorkflows {
     state.pausedByUser = observation.spec.updateStrategy?.paused === true;
   }
 
-  #rolloutAt(nowMs: number): RolloutStory | undefined {
+  #rolloutAt(nowMs: number): RolloutScenario | undefined {
     if (this.rollout !== undefined) this.rollout.nowMs = nowMs;
     return this.rollout;
   }
@@ -99,7 +99,7 @@ export class FakeWorkflows {
     state.sent = { ...state.sent, reached: '', blocked: '', spec: '' };
     const { stepsHash, pausedByUser, progressDeadlineSeconds } = specOf(spec);
     const start = { number, ...choice, stepsHash, pausedByUser, progressDeadlineSeconds };
-    this.rollout = new RolloutStory(toSteps(spec), start, nowMs);
+    this.rollout = new RolloutScenario(toSteps(spec), start, nowMs);
     this.#delivered = 0;
     this.#forwarded = 0;
   }
@@ -111,7 +111,7 @@ export class FakeWorkflows {
 
   /** Advances the rollout's clock and delivers its queued signals. */
   deliver(nowMs: number): void {
-    const rollout = this.#rolloutAt(nowMs)?.pass(0);
+    const rollout = this.#rolloutAt(nowMs)?.advanceTime(0);
     if (rollout === undefined) return;
     const { number } = rollout.state;
     for (const message of rollout.sent.slice(this.#delivered))
@@ -128,7 +128,7 @@ export class FakeWorkflows {
   }
 
   sendCommand(command: RolloutCommand, nowMs: number, message: CommandInput = {}): string {
-    return this.#rolloutAt(nowMs)?.say(command, { by: 'ann', ...message }) ?? 'rejected: there is no rollout';
+    return this.#rolloutAt(nowMs)?.send(command, { by: 'ann', ...message }) ?? 'rejected: there is no rollout';
   }
 }
 

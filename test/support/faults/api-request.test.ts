@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readApiRequest } from './api-request.ts';
+import { parseApiRequest } from './api-request.ts';
 
 const POD = '/api/v1/namespaces/games/pods/lobby-a1';
 
@@ -21,5 +21,5 @@ test.each([
   ["a namespace's status", 'PUT', '/api/v1/namespaces/games/status', { resource: 'namespaces/status', name: 'games' }],
   ['a non-resource URL', 'GET', '/readyz', { resource: '', name: undefined, kind: 'read' }],
 ])('parses %s', (_, method, url, want) => {
-  expect(readApiRequest(method, url)).toMatchObject(want);
+  expect(parseApiRequest(method, url)).toMatchObject(want);
 });

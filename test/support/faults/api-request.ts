@@ -15,7 +15,7 @@ export interface ApiRequest {
 const WRITING_METHODS: ReadonlySet<string> = new Set(['POST', 'PUT', 'PATCH', 'DELETE']);
 
 /** Parses the request line. `dryRun` requests count as reads because they change nothing. */
-export function readApiRequest(method: string, url: string): ApiRequest {
+export function parseApiRequest(method: string, url: string): ApiRequest {
   const { pathname, searchParams } = new URL(url, 'http://apiserver');
   const target = parsePath(pathname);
   return { method, path: pathname, query: searchParams, ...target, kind: classify(method, searchParams) };

@@ -35,7 +35,7 @@ function createPod(name: string, signal?: AbortSignal): Promise<Pod> {
 }
 
 test('a dropped response is an unknown outcome, and a GET finds the written object', async () => {
-  proxy.dropAnswer(1);
+  proxy.dropResponse(1);
   const failure = await createPod('unknown-1').catch((error: unknown) => error);
   expect(isOutcomeUnknown(failure)).toBe(true);
   const found = await client.get(pods, { namespace: 'default', name: 'unknown-1' });

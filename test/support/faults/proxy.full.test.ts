@@ -74,7 +74,7 @@ function watchPods() {
 
 describe('a lost response', () => {
   test('drops the response to a committed write', async () => {
-    proxy.dropAnswer(2);
+    proxy.dropResponse(2);
     expect((await call('POST', PODS, buildPod('kept-1'))).status).toBe(201);
     await expect(call('POST', PODS, buildPod('dropped-2'))).rejects.toThrow();
     expect((await call('POST', PODS, buildPod('kept-3'))).status).toBe(201);

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ApiRequest, readApiRequest } from './api-request.ts';
+import { type ApiRequest, parseApiRequest } from './api-request.ts';
 import {
   createUpstream,
   readUpstreamTarget,
@@ -41,7 +41,7 @@ export interface FaultProxy {
   /** After the selected write commits, awaits `act` and drops the response. Fires once. A number counts commits. */
   afterCommit(selector: WriteSelector, act: (write: WriteRecord) => void | Promise<void>): void;
   /** Commits the selected write, then resets its connection without a response. Fires once. A number counts commits. */
-  dropAnswer(selector: WriteSelector): void;
+  dropResponse(selector: WriteSelector): void;
   /** Holds the selected write until `release` or `releaseAfterMs`. Fires once. A number counts arrivals. */
   holdWrite(selector: WriteSelector, options?: { releaseAfterMs?: number }): HeldWrite;
   /** Delays every matching request before forwarding it, until `reset`. */
@@ -99,7 +99,7 @@ function exposeProxy(core: ProxyCore, endpoint: Pick<FaultProxy, 'url' | 'kubeco
       return writes.records.filter((write) => write.commit !== undefined).length;
     },
     afterCommit: (selector, act) => writes.armCommit(selector, act),
-    dropAnswer: (selector) => writes.armCommit(selector, () => undefined),
+    dropResponse: (selector) => writes.armCommit(selector, () => undefined),
     holdWrite: (selector, options) => writes.armHold(selector, options?.releaseAfterMs),
     delay: (delayMs, matches = () => true) => core.delays.push({ delayMs, matches }),
     stopWatch: (resource, mode = 'withhold') => watches.stop(resource, mode),
@@ -137,7 +137,7 @@ class ProxyCore {
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     response.on('error', () => undefined);
     try {
-      await this.#route(readApiRequest(request.method ?? 'GET', request.url ?? '/'), request, response);
+      await this.#route(parseApiRequest(request.method ?? 'GET', request.url ?? '/'), request, response);
     } catch {
       resetConnection(response);
     }
@@ -169,9 +169,9 @@ class ProxyCore {
   /** Buffers the whole body before forwarding, so a client killed while sending writes nothing. */
   async #serveWrite(apiRequest: ApiRequest, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = await buffer(request);
-    const write = this.writes.arrive(apiRequest, request.headers['user-agent'] ?? '');
+    const write = this.writes.recordArrival(apiRequest, request.headers['user-agent'] ?? '');
     await this.#applyDelays(apiRequest);
-    if ((await this.writes.passArrival(write)) === 'discard') {
+    if ((await this.writes.waitIfHeld(write)) === 'discard') {
       write.outcome = 'discarded';
       return resetConnection(response);
     }
@@ -190,7 +190,7 @@ class ProxyCore {
     try {
       const upstreamResponse = await this.#forward(request, body);
       const received = await buffer(upstreamResponse);
-      this.writes.answer(write, upstreamResponse.statusCode ?? 502);
+      this.writes.recordResponse(write, upstreamResponse.statusCode ?? 502);
       return {
         status: upstreamResponse.statusCode ?? 502,
         headers: endToEndHeaders(upstreamResponse.headers),

@@ -19,7 +19,7 @@ export interface WriteRecord {
   status?: number;
   /** Milliseconds since the epoch. */
   arrivedAt: number;
-  answeredAt?: number;
+  respondedAt?: number;
   /** `discarded`: never reached the API server. `unreachable`: the connection to the API server failed. */
   outcome: 'pending' | 'held' | 'responded' | 'dropped' | 'discarded' | 'unreachable';
 }
@@ -69,7 +69,7 @@ export class WriteFaults {
     this.#triggeredHolds = [];
   }
 
-  arrive(request: ApiRequest, userAgent: string): WriteRecord {
+  recordArrival(request: ApiRequest, userAgent: string): WriteRecord {
     const { method, path, resource, name } = request;
     const n = this.#records.length + 1;
     const arrivedAt = Date.now();
@@ -79,9 +79,9 @@ export class WriteFaults {
   }
 
   /** Records the API server's response, and assigns a commit number if the write was accepted. */
-  answer(write: WriteRecord, status: number): void {
+  recordResponse(write: WriteRecord, status: number): void {
     write.status = status;
-    write.answeredAt = Date.now();
+    write.respondedAt = Date.now();
     // A write that arrived before the last reset is not counted.
     if (status < 300 && this.#records.includes(write)) write.commit = ++this.#commits;
   }
@@ -112,7 +112,7 @@ export class WriteFaults {
   }
 
   /** Waits while the write is held. Returns `discard` if it was discarded or the proxy was reset. */
-  async passArrival(write: WriteRecord): Promise<'deliver' | 'discard'> {
+  async waitIfHeld(write: WriteRecord): Promise<'deliver' | 'discard'> {
     const hold = takeFirst(this.#holds, (fault) => selects(fault.selector, write, write.n));
     if (!hold) return 'deliver';
     this.#triggeredHolds.push(hold);

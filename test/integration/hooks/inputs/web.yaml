@@ -15,5 +15,5 @@ spec:
       successCondition: "asInt(result) < 30"
       provider:
         web:
-          url: http://1.1.1.1:9091
+          url: http://127.0.0.1:9091
           jsonPath: "{$.age}"

@@ -7,7 +7,7 @@ import { type Finished, finished } from '../../../workflows/messages.ts';
 
 export { hookRun } from '../../../workflows/hooks/hook-run.ts';
 
-export async function rolloutDouble(): Promise<Finished[]> {
+export async function fakeRollout(): Promise<Finished[]> {
   const received: Finished[] = [];
   setHandler(finished, (message) => void received.push(message));
   await condition(() => received.length > 0);

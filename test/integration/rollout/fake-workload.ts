@@ -8,7 +8,7 @@ import { allow, commandSignal, reached } from '../../../workflows/messages.ts';
 
 export { rollout } from '../../../workflows/rollout/rollout.ts';
 
-export interface DoubleArgs {
+export interface FakeWorkloadArgs {
   rolloutId: string;
   /** The value that `partition: 'spec'` and percentages resolve to. */
   specPartition: number;
@@ -17,12 +17,12 @@ export interface DoubleArgs {
 /** A user command that the rollout forwarded. */
 type ForwardedCommand = CommandInput & { command: RolloutCommand };
 
-export const heardQuery = defineQuery<{ allows: Allow[]; commands: ForwardedCommand[] }>('received');
+export const receivedQuery = defineQuery<{ allows: Allow[]; commands: ForwardedCommand[] }>('received');
 /** Sets the partition of the spec, as an edit would. */
 export const editSignal = defineSignal<[number]>('edit');
-export const leaveSignal = defineSignal('stop');
+export const stopSignal = defineSignal('stop');
 
-export async function workloadDouble({ rolloutId, specPartition }: DoubleArgs): Promise<void> {
+export async function fakeWorkload({ rolloutId, specPartition }: FakeWorkloadArgs): Promise<void> {
   const allows: Allow[] = [];
   const commands: ForwardedCommand[] = [];
   let partition = specPartition;
@@ -35,10 +35,10 @@ export async function workloadDouble({ rolloutId, specPartition }: DoubleArgs): 
   setHandler(editSignal, (value) => {
     partition = value;
   });
-  setHandler(leaveSignal, () => {
+  setHandler(stopSignal, () => {
     isStopped = true;
   });
-  setHandler(heardQuery, () => ({ allows, commands }));
+  setHandler(receivedQuery, () => ({ allows, commands }));
   for (;;) {
     await condition(() => isStopped || (allows.length > 0 && currentKey() !== reportedKey));
     if (isStopped) return;
