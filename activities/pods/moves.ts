@@ -1,31 +1,17 @@
-/**
- * Implements the move activities. Each runs up to 200 planned moves concurrently and records an outcome for every move
- * (docs/architecture.md#write-protocol). This module may drop a planned move, but never chooses one.
- */
-import { newPod } from '../../core/pods/new-pod.ts';
-import { withIndex } from '../../core/pods/pod-index.ts';
 import { isUnsafeWhenStale } from '../../core/workload/plan/disruption.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
-import { pods as podType } from '../../kubernetes/resource-types.ts';
 import { type Attempt, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
-import type { ObservedState } from '../workload/plan-input.ts';
 import { readWorkload } from '../workload/sources.ts';
 import { createPodWatchWaiter, joinFences } from '../workload/store-fence.ts';
-import { confirmNodeUnreachable } from './lost-nodes.ts';
-import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import { buildMoveQueue, type MoveQueue, possiblySent } from './move-queue.ts';
 import { MoveResultCollector } from './move-results.ts';
-import { resolveNameConflict } from './name-conflicts.ts';
 import { NewPodGates } from './new-pod-gates.ts';
-import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
+import { type MoveContext, tryPerform } from './perform-move.ts';
 import type { MoveRequest, MoveResult } from './types.ts';
-import { createClaims } from './volume-claims.ts';
 import { WriteFence } from './write-fence.ts';
-import type { WriteOutcome } from './write-outcome.ts';
-import { createPod, deletePod, type PodPatch, patchPod, type WriteTools } from './writes.ts';
+import type { WriteTools } from './writes.ts';
 
 /** Running or queued moves per attempt. Lower than the process-wide limit, to leave slots for other attempts. */
 const CONCURRENCY = 12;
@@ -51,21 +37,6 @@ export async function runMoves(ports: Ports, request: MoveRequest, attempt: Atte
   } finally {
     fence.close();
   }
-}
-
-interface MoveContext {
-  ports: Ports;
-  tools: WriteTools;
-  namespace: string;
-  observed: ObservedState;
-  results: MoveResultCollector;
-  /** Opens the readiness gates of created pods. The attempt waits for them at its end, so they do not delay moves. */
-  gates: NewPodGates;
-  isPlanStale: () => boolean;
-  /** Waits a bounded time for the pod watch to become fresh. */
-  waitForPodWatch: () => Promise<void>;
-  /** Whether the workload exists and is not terminating. Makes at most one consistent read per attempt. */
-  canAdopt: () => Promise<boolean>;
 }
 
 /** The part of the context that all rounds of an attempt share. */
@@ -189,137 +160,8 @@ async function runAndRecord(planned: Move, context: MoveContext): Promise<void> 
   context.ports.metrics.moveEnded(item.act, outcome.result);
 }
 
-/** If a `close-gate` move went on to its image patch, `item` is that patch and not the original move. */
-interface MoveOutcome {
-  item: Move;
-  outcome: WriteOutcome;
-}
-
-/** An unexpected error gives an unknown outcome, so the move counts against the budget until it is resolved. */
-async function tryPerform(item: Move, context: MoveContext): Promise<MoveOutcome> {
-  try {
-    return await perform(item, context);
-  } catch (error) {
-    if (error instanceof RevisionMissing) return { item, outcome: { result: 'refused', message: error.message } };
-    context.ports.log.warn({ err: error, act: item.act, pod: item.pod }, 'move failed unexpectedly');
-    return { item, outcome: { result: 'unknown' } };
-  }
-}
-
-async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
-  if (item.act === 'create') return { item, outcome: await performCreate(item, context) };
-  if (item.act === 'delete') return { item, outcome: await performDelete(item, context) };
-  if (!context.tools.fence.isOpen(false)) return { item, outcome: { result: 'moved' } };
-  if (item.act === 'end-hook') {
-    const hookRun = findPodHookRun(item.hookRun, item.uid, context.observed.input.hookRuns);
-    if (hookRun === undefined) return { item, outcome: { result: 'moved' } };
-    return { item, outcome: await terminateHookRun(context.tools, hookRun, context.results) };
-  }
-  if (item.act === 'adopt' && !(await context.canAdopt())) return { item, outcome: { result: 'moved' } };
-  const patch = buildMovePatch(item, patchContext(context));
-  const target = await getPodForPatch(item, patch, context);
-  if ('result' in target) return { item, outcome: target };
-  if (item.act === 'close-gate') return closeGate(item, { ...context, patch, pod: target.pod });
-  return { item, outcome: await performPatch(item, { ...context, patch, pod: target.pod }) };
-}
-
 /** Checked before adoption, so that a deleted workload cannot take pods from its successor. */
 async function isWorkloadLive(ports: Ports, { key, uid }: MoveRequest): Promise<boolean> {
   const workload = await readWorkload(ports, key);
   return workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;
-}
-
-async function performCreate(item: Extract<Move, { act: 'create' }>, context: MoveContext): Promise<WriteOutcome> {
-  const { workload, input } = context.observed;
-  const revision = input.revisions.find(({ name }) => name === item.revision);
-  if (revision === undefined) throw new RevisionMissing(`Revision ${item.revision} is not recorded.`);
-  const claimFailure =
-    item.claims === undefined ? undefined : await createClaims(item.claims, item.pod, { ...context, workload });
-  const outcome =
-    claimFailure ?? (await createPod(context.tools, withIndex(newPod(workload, revision, item.pod), item)));
-  if (outcome.result === 'done' && outcome.pod !== undefined) context.gates.add(outcome.pod);
-  return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;
-}
-
-/**
- * Checks the node with a consistent read right before a force delete, because the store may have missed its recovery.
- */
-async function performDelete(item: Extract<Move, { act: 'delete' }>, context: MoveContext): Promise<WriteOutcome> {
-  const { tools, namespace, ports } = context;
-  if (item.force === true) {
-    const pod = ports.stores.pods.getByUid(item.uid);
-    if (pod === undefined || !(await confirmNodeUnreachable(ports.client, pod))) return { result: 'moved' };
-  }
-  const before = ports.stores.pods.getByUid(item.uid);
-  const outcome = await deletePod(tools, { ...item, namespace });
-  if (outcome.result === 'done') await deleteConsumedHookRuns(context, before);
-  return outcome;
-}
-
-interface PodPatchContext extends MoveContext {
-  patch: PodPatch;
-  /** The version of the pod that the patch applies to. */
-  pod: Pod;
-}
-
-async function performPatch(item: PatchMove, context: PodPatchContext): Promise<WriteOutcome> {
-  const { tools, pod, patch } = context;
-  const outcome = item.act === 'mark' ? await markPod({ ...context, item }) : await patchPod(tools, pod, patch);
-  if (outcome.result === 'done') await deleteConsumedHookRuns(context, pod, outcome.pod);
-  return outcome;
-}
-
-/** Sends the readiness-gate-off patch. With `thenPatch`, the image patch follows on the resulting resourceVersion. */
-async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: PodPatchContext): Promise<MoveOutcome> {
-  const { tools, pod, patch, results } = context;
-  const closed = await patchPod(tools, pod, patch);
-  if (!item.thenPatch || closed.result !== 'done' || closed.pod === undefined) return { item, outcome: closed };
-  results.recordVersion('pods', closed.pod);
-  const { uid, revision, reason } = item;
-  const resourceVersion = closed.pod.metadata.resourceVersion ?? '';
-  const next: Move = { act: 'patch-images', pod: item.pod, uid, resourceVersion, reason, revision, spends: false };
-  return {
-    item: next,
-    outcome: await performPatch(next, {
-      ...context,
-      pod: closed.pod,
-      patch: buildMovePatch(next, patchContext(context)),
-    }),
-  };
-}
-
-const patchContext = ({ observed, tools, ports }: MoveContext): PatchContext => ({
-  workload: observed.workload,
-  revisions: observed.input.revisions,
-  policy: observed.workload.spec.updateStrategy?.inPlaceUpdateStrategy?.policy,
-  nowMs: tools.nowMs,
-  newSeed: ports.newSeed,
-});
-
-/**
- * Gets the pod at the planned resourceVersion from the store, or else from the API server. Accepts a newer version only
- * if the move is non-disruptive and still needed.
- */
-async function getPodForPatch(
-  item: PatchMove,
-  patch: PodPatch,
-  context: MoveContext,
-): Promise<WriteOutcome | { pod: Pod }> {
-  const stored = context.ports.stores.pods.getByUid(item.uid);
-  if (stored?.metadata.resourceVersion === item.resourceVersion) return { pod: stored };
-  const pod = await readPod(item, context);
-  if (pod === 'unreadable') return { result: 'moved' };
-  if (pod === undefined || pod.metadata.uid !== item.uid) return { result: 'gone' };
-  if (pod.metadata.resourceVersion === item.resourceVersion) return { pod };
-  // A pod that is already marked may still lack its HookRun.
-  if (patch.isDone(pod)) return item.act === 'mark' ? { pod } : { result: 'done', pod };
-  return !patch.isDisruptive && patch.isStillWanted(pod) ? { pod } : { result: 'moved', pod };
-}
-
-async function readPod(item: PatchMove, { ports, namespace }: MoveContext): Promise<Pod | undefined | 'unreadable'> {
-  try {
-    return await ports.client.get(podType, { namespace, name: item.pod });
-  } catch (error) {
-    return isApiError(error, 'notFound') ? undefined : 'unreadable';
-  }
 }

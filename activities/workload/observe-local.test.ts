@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { hashTriggerAnnotations, observe, observeLocal } from './observe.ts';
+import { hashTriggerAnnotations } from './observation.ts';
+import { observe, observeLocal } from './observe.ts';
 import type { ObserveRequest } from './types.ts';
 
 const requestOf = (fixture: PodActivityFixture, changes: Partial<ObserveRequest> = {}) =>

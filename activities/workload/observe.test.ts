@@ -4,7 +4,8 @@ import { eventually } from '../../test/support/eventually.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, type FakeAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { hashTriggerAnnotations, observe } from './observe.ts';
+import { hashTriggerAnnotations } from './observation.ts';
+import { observe } from './observe.ts';
 import type { Observation, ObserveRequest } from './types.ts';
 
 const runObserve = (

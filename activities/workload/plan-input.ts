@@ -149,7 +149,7 @@ function buildObservedState(
   sources: StateSources,
 ): ObservedState {
   const { workload, related, asOfMs, fence } = sources;
-  const { pods, orphans, strays, controllerRevisions, hookRuns, claims } = related;
+  const { pods, orphans, unselected, controllerRevisions, hookRuns, claims } = related;
   const revisions = toRevisions(controllerRevisions);
   const namesInUse = getReferencedRevisionNames(workload.status, context.stableRevision);
   const update = findEqualRevision(revisions, workload.spec.template, namesInUse);
@@ -167,7 +167,7 @@ function buildObservedState(
     allowance: context.allowance,
     pods,
     orphans,
-    strays,
+    unselected,
     takenNames: findTakenNames(ports.stores, workload, related),
     nodes: summarizeNodes(ports.stores, pods),
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),

@@ -25,7 +25,7 @@ export interface RelatedObjects {
   pods: Pod[];
   orphans: Pod[];
   /** Pods to release, because they no longer match the selector. Not included in `pods`. */
-  strays: Pod[];
+  unselected: Pod[];
   controllerRevisions: ControllerRevision[];
   hookRuns: HookRun[];
   claims: KubernetesObject[];
@@ -79,11 +79,11 @@ function classifyPods(
   workload: GameWorkload,
   revisions: KnownRevisions,
   { controlled, uncontrolled }: FoundPods,
-): Pick<RelatedObjects, 'pods' | 'orphans' | 'strays'> {
+): Pick<RelatedObjects, 'pods' | 'orphans' | 'unselected'> {
   const orphans = uncontrolled.filter((pod) => isAdoptable(workload, pod, revisions));
-  const strays = controlled.filter((pod) => shouldReleasePod(workload, pod));
-  const own = strays.length === 0 ? controlled : controlled.filter((pod) => !strays.includes(pod));
-  return { pods: [...own, ...orphans], orphans, strays };
+  const unselected = controlled.filter((pod) => shouldReleasePod(workload, pod));
+  const own = unselected.length === 0 ? controlled : controlled.filter((pod) => !unselected.includes(pod));
+  return { pods: [...own, ...orphans], orphans, unselected };
 }
 
 /**
@@ -119,11 +119,11 @@ export async function listRelatedObjects(
  * Returns the GameStatefulSet pod names that are held by pods without a controller or by pods to be released. Reads the
  * store, because the workload's own pod list omits them.
  */
-export function findTakenNames(stores: Stores, workload: GameWorkload, { pods, strays }: RelatedObjects): string[] {
+export function findTakenNames(stores: Stores, workload: GameWorkload, { pods, unselected }: RelatedObjects): string[] {
   if (!isGameStatefulSet(workload)) return [];
   const { namespace = '', name: workloadName } = workload.metadata;
   const own = new Set(pods.map(({ metadata }) => metadata.name));
-  const others = [...strays, ...stores.pods.byIndex(ORPHAN_INDEX, namespace)].map(({ metadata }) => metadata.name);
+  const others = [...unselected, ...stores.pods.byIndex(ORPHAN_INDEX, namespace)].map(({ metadata }) => metadata.name);
   return others.filter((name) => !own.has(name) && ordinalOf(workloadName, name) !== undefined);
 }
 

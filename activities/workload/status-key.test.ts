@@ -3,7 +3,8 @@ import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { hashTriggerAnnotations, observe } from './observe.ts';
+import { hashTriggerAnnotations } from './observation.ts';
+import { observe } from './observe.ts';
 import type { Observation, ObserveRequest } from './types.ts';
 
 const API_VERSION = 'tkex.tencent.com/v1alpha1';

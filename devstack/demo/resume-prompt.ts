@@ -27,7 +27,7 @@ export function formatResumePrompt(
   const { TEMPORAL_ADDRESS: address = '', TEMPORAL_NAMESPACE: namespace = '', TEMPORAL_UI: ui } = env;
   const envPrefix = buildEnvPrefix(inherited, env.TEMPORAL_CONFIG_FILE ?? '');
   const temporalCommand = [
-    ...[binaries.temporal, ...buildResumeSignalArgs(workload, getLocalUserName() ?? 'somebody')],
+    ...[binaries.temporal, ...buildResumeSignalArgs(workload, getLocalUserName() ?? 'user')],
     ...['--address', address, '--namespace', namespace],
   ];
   const holdfastCommand = [

@@ -11,5 +11,5 @@ const buildMove = (act: 'adopt' | 'release', { metadata }: Pod, reason: string):
 export const planAdoptions = ({ orphans = [] }: PlanInput<GameWorkload>): Move[] =>
   orphans.map((pod) => buildMove('adopt', pod, 'it has no controller and matches the selector'));
 
-export const planReleases = ({ strays = [] }: PlanInput<GameWorkload>): Move[] =>
-  strays.map((pod) => buildMove('release', pod, 'it no longer matches the selector'));
+export const planReleases = ({ unselected = [] }: PlanInput<GameWorkload>): Move[] =>
+  unselected.map((pod) => buildMove('release', pod, 'it no longer matches the selector'));

@@ -174,7 +174,7 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   /** The subset of `pods` without a controller. They are adopted before any other move. */
   orphans?: Pod[];
   /** Owned pods that no longer match the selector and must be released. Not included in `pods`. */
-  strays?: Pod[];
+  unselected?: Pod[];
   /** Names that a GameStatefulSet needs, but that are taken by pods it does not own. */
   takenNames?: string[];
   nodes: Record<string, NodeSummary>;

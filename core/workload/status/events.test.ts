@@ -6,7 +6,7 @@ import { computeStatusEvents } from './events.ts';
 import { computeStatus } from './status.ts';
 
 const steps = { updateStrategy: { canary: { steps: [{ partition: 3 }, { pause: {} }] } } };
-const due = { spec: steps, facts: { stableRevision: 'lobby-old' } };
+const due = { spec: steps, planInput: { stableRevision: 'lobby-old' } };
 const pause = { reason: 'PausedByCanaryPauseStep' as const, startedAtMs: NOW_MS };
 const stepTwo = makeInput(due, { view: makeView({ stepIndex: 1, pause }) });
 
@@ -27,7 +27,7 @@ describe('computeStatusEvents', () => {
     ['an unchanged status emits no event', makeInput(), makeInput(), []],
     [
       'a rollout starts',
-      makeInput({ facts: { updateRevision: 'lobby-old', stableRevision: 'lobby-old' } }),
+      makeInput({ planInput: { updateRevision: 'lobby-old', stableRevision: 'lobby-old' } }),
       makeInput(due, { view: makeView() }),
       ['Normal RolloutStarted', 'Normal SetStepIndex'],
     ],
@@ -91,7 +91,7 @@ describe('computeStatusEvents', () => {
   });
 
   describe('for a rollout that finished between two status writes', () => {
-    const before = makeInput({ facts: { updateRevision: 'lobby-old', stableRevision: 'lobby-old' } });
+    const before = makeInput({ planInput: { updateRevision: 'lobby-old', stableRevision: 'lobby-old' } });
     const after = makeInput();
     const { updateRevision } = after.planInput;
 

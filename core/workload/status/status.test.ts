@@ -12,7 +12,7 @@ import { computeStatus, equalStatus } from './status.ts';
 
 const steps = [{ partition: 3 }, { pause: {} }];
 const canary = { updateStrategy: { canary: { steps } } };
-const due = { facts: { stableRevision: 'lobby-old' } };
+const due = { planInput: { stableRevision: 'lobby-old' } };
 
 describe('computeStatus', () => {
   it('computes a full status that matches the schema', () => {
@@ -47,7 +47,7 @@ describe('computeStatus', () => {
 
   it('is unchanged when recomputed later, so that no write is needed', () => {
     const first = computeStatus(makeInput());
-    const later = makeInput({ status: first, facts: { nowMs: NOW_MS + 60_000 } });
+    const later = makeInput({ status: first, planInput: { nowMs: NOW_MS + 60_000 } });
     expect(equalStatus(first, computeStatus(later))).toBe(true);
     expect(equalStatus(undefined, first)).toBe(false);
   });
@@ -135,8 +135,8 @@ describe('rollout status', () => {
 });
 
 describe('a GameStatefulSet', () => {
-  const statefulSetInput = (facts: object = {}) => {
-    const input = makeInput({ facts: { stableRevision: 'lobby-old', ...facts } });
+  const statefulSetInput = (planInput: object = {}) => {
+    const input = makeInput({ planInput: { stableRevision: 'lobby-old', ...planInput } });
     const workload = { ...input.planInput.workload, kind: 'GameStatefulSet' };
     return { ...input, planInput: { ...input.planInput, workload } } as StatusInput;
   };

@@ -6,14 +6,6 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { readAuditLog } from '../../support/audit/audit-log.ts';
 import { checkAuditLog, isHoldfast } from '../../support/audit/checker.ts';
-import {
-  heldByFailedHook,
-  heldByPartition,
-  inGrace,
-  pausedInMidCanary,
-  scalingIn,
-  settled,
-} from '../../taking-over/workloads.ts';
 import { GameFixture } from '../game-deployment/fixture.ts';
 import { conditionOf, type GameNamespace, restartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
 import { hookTemplate } from '../game-deployment/manifests.ts';
@@ -24,6 +16,7 @@ import {
   listRevisions,
   startBcsGracePeriod,
 } from './bcs-objects.ts';
+import { heldByFailedHook, heldByPartition, inGrace, pausedInMidCanary, scalingIn, settled } from './workloads.ts';
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 

@@ -178,11 +178,11 @@ describe('while Temporal is unavailable', () => {
   test('a new controller sets the readiness gate of an updated pod, and continues once Temporal is back', async () => {
     const first = await start();
     const annotations = { 'holdfast.dev/kwok-restart-delay': '5s' };
-    await installation.kubectl(['apply', '-f', '-'], gameDeployment('calm', 'game:1', {}, annotations));
-    await eventually('three pods are ready', () => readyPods('calm'), { ...WAIT, until: (ready) => ready === 3 });
-    await installation.kubectl(['apply', '-f', '-'], gameDeployment('calm', 'game:2', {}, annotations));
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:1', {}, annotations));
+    await eventually('three pods are ready', () => readyPods('outage'), { ...WAIT, until: (ready) => ready === 3 });
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:2', {}, annotations));
     const imagesOf = (path: string) =>
-      installation.kubectl(['get', 'pods', '-l', 'app=calm', '-o', `jsonpath={${path}}`]);
+      installation.kubectl(['get', 'pods', '-l', 'app=outage', '-o', `jsonpath={${path}}`]);
     const spec = '.items[*].spec.containers[0].image';
     await eventually('a pod has the new image in its spec', () => imagesOf(spec), {
       timeoutMs: WAIT.timeoutMs,
@@ -192,10 +192,10 @@ describe('while Temporal is unavailable', () => {
     const status = '.items[*].status.containerStatuses[0].image';
     const isRestarted = (text: string) => text.includes('game:2');
     await eventually('its container is restarted', () => imagesOf(status), { ...WAIT, until: isRestarted });
-    expect(await readyPods('calm')).toBe(2);
+    expect(await readyPods('outage')).toBe(2);
     const second = await installation.spawnController();
     running.push(second);
-    await eventually('the pod is ready again', () => readyPods('calm'), { ...WAIT, until: (ready) => ready === 3 });
+    await eventually('the pod is ready again', () => readyPods('outage'), { ...WAIT, until: (ready) => ready === 3 });
     await waitForReadyzMessage(second.url, 'Cannot connect to Temporal');
     await installation.stack.process('temporal').restart();
     await second.whenReady();
@@ -240,13 +240,13 @@ describe('once it is installed', () => {
 
   test('deploy/rbac.yaml suffices to create, update and delete pods', async () => {
     const controller = await start({ KUBECONFIG: await writeServiceAccountKubeconfig(installation) });
-    await installation.kubectl(['apply', '-f', '-'], gameDeployment('rights', 'game:1'));
-    await eventually('three pods are ready', () => readyPods('rights'), { ...WAIT, until: (ready) => ready === 3 });
-    await installation.kubectl(['apply', '-f', '-'], gameDeployment('rights', 'game:2'));
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('rbac', 'game:1'));
+    await eventually('three pods are ready', () => readyPods('rbac'), { ...WAIT, until: (ready) => ready === 3 });
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('rbac', 'game:2'));
     const updated = () =>
       installation.kubectl([
         'get',
-        'gamedeployment/rights',
+        'gamedeployment/rbac',
         '-o',
         'jsonpath={.status.updatedReadyReplicas}/{.status.currentRevision}/{.status.updateRevision}',
       ]);
@@ -254,8 +254,8 @@ describe('once it is installed', () => {
       ...WAIT,
       until: (text) => /^3\/(.+)\/\1$/.test(text),
     });
-    await installation.kubectl(['scale', 'gamedeployment/rights', '--replicas=1']);
-    await eventually('one pod is left', () => readyPods('rights'), { ...WAIT, until: (ready) => ready === 1 });
+    await installation.kubectl(['scale', 'gamedeployment/rbac', '--replicas=1']);
+    await eventually('one pod is left', () => readyPods('rbac'), { ...WAIT, until: (ready) => ready === 1 });
     expect(controller.lines.filter((line) => line.includes('forbidden'))).toEqual([]);
   });
 

@@ -26,7 +26,7 @@ beforeAll(async () => {
 afterAll(() => fixture?.close());
 
 test('pauses and suggests --write-paused without the permission, and writes the pause once it is granted', async () => {
-  const ns = await fixture.namespace('rights');
+  const ns = await fixture.namespace('rbac');
   const steps = [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }];
   await ns.apply(gameDeployment('lobby', { replicas: 3, annotations: WRITE_PAUSED_OPT_IN, ...canary(steps) }));
   await ns.untilPods({ 'game:1': 3 });

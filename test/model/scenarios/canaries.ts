@@ -125,7 +125,7 @@ export const CANARIES: Scenario[] = [
     ],
   }),
   deployment({
-    name: 'gd-canary-share',
+    name: 'gd-canary-percent',
     title: 'With a percentage partition, scale-out during a pause adds canaries in proportion; scale-in keeps one',
     spec: { replicas: 4, updateStrategy: steps([{ partition: '50%' }, { pause: {} }]) },
     isUndisturbed: true,

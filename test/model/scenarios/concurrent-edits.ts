@@ -58,7 +58,7 @@ const DEPLOYMENTS: Scenario[] = [
     ],
   }),
   deployment({
-    name: 'gd-share-at-one',
+    name: 'gd-percent-at-one',
     title: 'A 50% partition keeps no old pod at one replica, and two again at four replicas',
     spec: { replicas: 4, updateStrategy: { ...RECREATE, partition: '50%' } },
     script: [
@@ -80,7 +80,7 @@ const DEPLOYMENTS: Scenario[] = [
     script: [template('r6'), pods(2, 'r6'), sendCommand('abort'), rolledBack],
   }),
   deployment({
-    name: 'gd-first-batch-mended',
+    name: 'gd-first-batch-fixed',
     title: 'A first batch that never became ready is replaced regardless of the partition',
     pods: 0,
     spec: {
@@ -126,7 +126,7 @@ const DEPLOYMENTS: Scenario[] = [
     ],
   }),
   deployment({
-    name: 'gd-first-creation-mended',
+    name: 'gd-first-creation-fixed',
     title: 'Template changes skip the steps as long as no pod has ever been ready',
     pods: 0,
     spec: {
@@ -166,7 +166,7 @@ const STATEFUL_SETS: Scenario[] = [
     script: [failNode('n2'), wait(15), template('r2'), wait(30), recoverNode('n2'), completed],
   }),
   statefulSet({
-    name: 'gsts-heals-beside-scale-in',
+    name: 'gsts-replaces-during-scale-in',
     title: 'Pod replacement and updates continue while surplus pods wait for their hooks',
     isUndisturbed: true,
     spec: { ...parallel({ maxUnavailable: 1 }), replicas: 5, preDeleteUpdateStrategy: DRAIN },
@@ -174,7 +174,7 @@ const STATEFUL_SETS: Scenario[] = [
     script: [scale(3), wait(5), evict(0), wait(10), template('r2'), pods(3, 'r2'), retryHooks, completed],
   }),
   statefulSet({
-    name: 'gsts-heals-in-order',
+    name: 'gsts-replaces-in-order',
     title: 'OrderedReady replaces an evicted pod before the second surplus pod has started its hook',
     isUndisturbed: true,
     spec: { replicas: 5, preDeleteUpdateStrategy: DRAIN },
@@ -203,7 +203,7 @@ const STATEFUL_SETS: Scenario[] = [
     ],
   }),
   statefulSet({
-    name: 'gsts-steps-while-it-goes',
+    name: 'gsts-steps-while-terminating',
     title: 'Steps are not skipped when the only pod is terminating',
     isUndisturbed: true,
     spec: { replicas: 1, updateStrategy: { canary: { steps: [{ pause: {} }] } } },

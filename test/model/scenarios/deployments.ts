@@ -193,7 +193,7 @@ const FAILURES: Scenario[] = [
     script: [rejectCreates, scale(4), wait(45), admitCreates, steadyState],
   }),
   deployment({
-    name: 'gd-surge-refused',
+    name: 'gd-surge-rejected',
     title: 'Rejected surge creates are retried with backoff even though no replica is missing',
     spec: { replicas: 3, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 0, maxSurge: 1 } },
     script: [rejectCreates, template('r2'), wait(120), admitCreates, completed],

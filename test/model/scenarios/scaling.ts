@@ -84,7 +84,7 @@ export const SCALING: Scenario[] = [
     ],
   }),
   deployment({
-    name: 'gd-index-twins',
+    name: 'gd-duplicate-indexes',
     title: 'If a late create duplicates an index while another pod is deleted, the newer duplicate is replaced',
     spec: { replicas: 3, updateStrategy: RECREATE },
     annotations: { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: '{"podStartIndex":0,"podEndIndex":5}' },
@@ -93,14 +93,14 @@ export const SCALING: Scenario[] = [
     script: [steadyState, kubectlDelete(1), createDuplicateIndex(0), steadyState, uniqueIndexes],
   }),
   deployment({
-    name: 'gd-gate-scale-in',
+    name: 'gd-pre-delete-scale-in',
     title: 'Scale-in runs the pre-delete hook of the chosen pod; a scale-out cancels the deletion',
     spec: { replicas: 3, updateStrategy: RECREATE, preDeleteUpdateStrategy: DRAIN },
     isUndisturbed: true,
     script: [scale(2), wait(2), scale(3), steadyState, scale(2), steadyState],
   }),
   deployment({
-    name: 'gd-gate-retried',
+    name: 'gd-pre-delete-retried',
     title: 'A failed pre-delete hook protects its pod until a user retries it',
     spec: { replicas: 2, updateStrategy: IN_PLACE, preDeleteUpdateStrategy: DRAIN },
     lifecycleHook: (run) => (run === 1 ? 'Failed' : 'Successful'),
@@ -108,7 +108,7 @@ export const SCALING: Scenario[] = [
     script: [template('r2'), blocked('GateFailed'), wait(20), retryHooks, completed],
   }),
   deployment({
-    name: 'gd-gate-skipped',
+    name: 'gd-pre-delete-skipped',
     title: 'Skipping a failed pre-delete hook still runs the hook for the next pod',
     spec: { replicas: 2, updateStrategy: RECREATE, preDeleteUpdateStrategy: DRAIN },
     lifecycleHook: (run) => (run === 1 ? 'Failed' : 'Successful'),
@@ -160,7 +160,7 @@ export const SCALING: Scenario[] = [
     ],
   }),
   deployment({
-    name: 'gd-suspended-consent',
+    name: 'gd-suspended-after-hook',
     title: 'A hook that succeeds while the workload is suspended runs again afterward',
     spec: { replicas: 2, updateStrategy: IN_PLACE, preDeleteUpdateStrategy: DRAIN },
     isUndisturbed: true,

@@ -119,7 +119,7 @@ const FAILURES: Scenario[] = [
     script: [template('r3'), wait(30), template('r2'), completed],
   }),
   statefulSet({
-    name: 'gsts-first-creation-mended',
+    name: 'gsts-first-creation-fixed',
     title: 'A new template unblocks a stuck initial creation despite the partition; available pods stay old',
     spec: { replicas: 4, updateStrategy: { rollingUpdate: { partition: 3 } } },
     pods: 0,
@@ -169,7 +169,7 @@ const FAILURES: Scenario[] = [
     script: [allowForceDelete(1), failNode('n2', true), kubectlDelete(1), steadyState, recoverNode('n2'), steadyState],
   }),
   statefulSet({
-    name: 'gsts-gate-retried',
+    name: 'gsts-pre-delete-retried',
     title: 'A failed pre-delete hook blocks an ordered update until a user retries it',
     spec: { replicas: 2, preDeleteUpdateStrategy: DRAIN },
     lifecycleHook: (run) => (run === 1 ? 'Failed' : 'Successful'),
@@ -201,7 +201,7 @@ const SCALE: Scenario[] = [
     script: [scale(3), steadyState, scale(1), steadyState, scale(2), steadyState],
   }),
   statefulSet({
-    name: 'gsts-gate-scale-in',
+    name: 'gsts-pre-delete-scale-in',
     title: 'Scale-in runs the pre-delete hook of the highest ordinal; a scale-out cancels the deletion',
     spec: { replicas: 3, preDeleteUpdateStrategy: DRAIN },
     isUndisturbed: true,

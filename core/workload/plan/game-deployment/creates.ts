@@ -14,7 +14,7 @@ import type { DeploymentSnapshot } from './types.ts';
  * replacement. A pod to be released counts until the release, because the pod limit covers all owned pods.
  */
 function countOccupied({ active, terminal, input }: DeploymentSnapshot): number {
-  return active.length + input.issued.length + terminal.length + (input.strays ?? []).filter(isActive).length;
+  return active.length + input.issued.length + terminal.length + (input.unselected ?? []).filter(isActive).length;
 }
 
 /** Returns the number of pods to create, which is negative if there is a surplus. */

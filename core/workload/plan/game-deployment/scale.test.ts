@@ -93,10 +93,10 @@ describe('GameDeployment scaling', () => {
     const leaving = aReadyPod('r2');
     const failed = aPod('r2').phase('Failed').build();
     const given = { spec: { replicas: 2 }, pods: [aReadyPod('r2')] };
-    const first = plan({ ...given, strays: [leaving] });
+    const first = plan({ ...given, unselected: [leaving] });
     expect(first.moves.map(({ act, pod }) => [act, pod])).toEqual([['release', leaving.metadata.name]]);
     expect(createdRevisions(plan(given))).toEqual(['r2']);
-    expect(createdRevisions(plan({ ...given, strays: [failed] }))).toEqual(['r2']);
+    expect(createdRevisions(plan({ ...given, unselected: [failed] }))).toEqual(['r2']);
   });
 
   it('refills the partition before it creates updated pods', () => {

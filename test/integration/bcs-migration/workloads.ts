@@ -1,11 +1,11 @@
-/** How the workloads stand that the existing operators leave, each with what its status says (game-workloads §2). */
+/** Workloads in the states that the BCS operators can leave them in. */
 
-import { type BcsWorkloadOptions, withDefaults } from '../integration/bcs-migration/bcs-objects.ts';
-import { canary, gameDeployment } from '../integration/game-deployment/manifests.ts';
-import { gameStatefulSet } from '../integration/game-stateful-set/manifests.ts';
+import { canary, gameDeployment } from '../game-deployment/manifests.ts';
+import { gameStatefulSet } from '../game-stateful-set/manifests.ts';
+import { type BcsWorkloadOptions, withDefaults } from './bcs-objects.ts';
 
 const annotations = { 'example.com/team': 'arcade' };
-/** Paused for a person at step index 3, two of four pods updated. Their operator wrote `paused: true` itself. */
+/** Paused at step 3 with two of four pods updated. The BCS operator wrote `paused: true`. */
 export function pausedInMidCanary(): BcsWorkloadOptions {
   const { updateStrategy } = canary([
     { partition: 3 },
@@ -36,7 +36,7 @@ export function pausedInMidCanary(): BcsWorkloadOptions {
   };
 }
 
-/** Nothing is under way; its last update is in the history. */
+/** The last rollout is complete. */
 export const settled: BcsWorkloadOptions = {
   manifest: gameDeployment('lobby', { replicas: 3, image: 'game:2', annotations }),
   images: ['game:1', 'game:2'],
@@ -60,7 +60,7 @@ export const heldByPartition: BcsWorkloadOptions = {
   transformTemplate: withDefaults,
 };
 
-/** An update in place; the grace of its first pod has begun. */
+/** An in-place update whose first pod is in its grace period. */
 export const inGrace: BcsWorkloadOptions = {
   manifest: gameDeployment('match', {
     ...{ replicas: 3, image: 'game:2' },
@@ -74,7 +74,7 @@ export const inGrace: BcsWorkloadOptions = {
   status: () => ({ availableReplicas: 2, canary: {} }),
 };
 
-/** Two steps of a canary, then a hook that failed: paused for a person. */
+/** Paused because the hook of step 1 failed. */
 export function heldByFailedHook(): BcsWorkloadOptions {
   const { updateStrategy } = canary([{ partition: 2 }, { hook: { templateName: 'drained' } }]);
   const manifest = { replicas: 3, image: 'game:2', updateStrategy: { ...updateStrategy!, paused: true } };
@@ -96,7 +96,7 @@ export function heldByFailedHook(): BcsWorkloadOptions {
   };
 }
 
-/** One pod too many, chosen and waiting for its hook; by its cost another one would be the first to go. */
+/** The surplus pod is waiting for its pre-delete hook. By deletion cost, another pod would be chosen. */
 export const scalingIn: BcsWorkloadOptions = {
   manifest: gameDeployment('queue', {
     ...{ replicas: 2, image: 'game:2' },
