@@ -98,7 +98,9 @@ export interface RolloutState {
   /** Set while signals to the workload workflow fail. */
   delivery?: { failures: number; retryAtMs: number };
 
+  /** Set by a pause step or a failed step hook. */
   pause?: StepPause;
+  /** Set by the `pause` command or a lost run. */
   hold?: Hold;
   /** When `spec.updateStrategy.paused` became true. It stops pod updates in the planner, but not step timers. */
   userPausedSinceMs?: number;

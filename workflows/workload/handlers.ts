@@ -116,6 +116,7 @@ function reconcileNow(context: WorkloadContext): void {
   context.interrupt?.();
 }
 
+/** `text` becomes a notice. Before rewording one, see notice-migration.ts. */
 function ignoreMessage(context: WorkloadContext, text: string): void {
   log.warn(text);
   addWorkloadNotice(context.state, text);

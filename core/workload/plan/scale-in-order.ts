@@ -21,7 +21,7 @@ interface CostSources {
 /**
  * Returns the pods in deletion order. Each rule breaks the ties left by the previous one:
  *
- * 1. Higher `getPriority` first. The caller uses it to keep its earlier choices.
+ * 1. Higher `getPriority` first. game-deployment/scale-in.ts uses it to keep its earlier choices.
  * 2. Unscheduled before scheduled.
  * 3. Pending before running.
  * 4. Not ready before ready.
