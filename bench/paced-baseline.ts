@@ -51,7 +51,8 @@ async function openReadinessGates(client: KubernetesClient, count: number, isUp:
 /** Watches until `onPod` returns false or the server closes the watch. */
 async function watchPods(client: KubernetesClient, onPod: (pod: Pod) => boolean): Promise<void> {
   const { signal } = new AbortController();
-  const events = client.watch(podType, { ...BASELINE_PODS, sendInitialEvents: true, timeoutSeconds: 300, signal });
+  // Version 0 starts with the existing pods. Unlike a watch-list, it works on every devstack.
+  const events = client.watch(podType, { ...BASELINE_PODS, resourceVersion: '0', timeoutSeconds: 300, signal });
   for await (const event of events)
     if ((event.type === 'ADDED' || event.type === 'MODIFIED') && !onPod(event.object)) return;
 }
