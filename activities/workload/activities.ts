@@ -1,14 +1,15 @@
 /** Temporal entry points of the activities that write a workload's revisions, status, events and `paused` field. */
 import { currentAttempt, withHeartbeat } from '../attempt.ts';
+import type { RecorderPorts } from '../ports.ts';
 import { recordAndObserve } from '../revisions/record-and-observe.ts';
 import type { RevisionActivities } from '../revisions/types.ts';
-import { type ReportPorts, report } from './report.ts';
+import { report } from './report.ts';
 import type { WorkloadActivities } from './types.ts';
 import { writePaused } from './write-paused.ts';
 
 /** These activities belong to the move task queue. */
 export function createBookkeepingActivities(
-  ports: ReportPorts,
+  ports: RecorderPorts,
 ): Pick<WorkloadActivities, 'report' | 'writePaused'> & RevisionActivities {
   return {
     async report(request) {

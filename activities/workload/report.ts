@@ -24,8 +24,6 @@ import type { EventNote, ReportRequest, ReportResult } from './types.ts';
 const MAX_ROUNDS = 4;
 const EVENT_ACTION = 'Report';
 
-export type ReportPorts = RecorderPorts;
-
 /** The observed workload and its next status. `status` is null if the workflow has not seen this template yet. */
 interface StatusDraft {
   workload: GameWorkload;
@@ -43,7 +41,7 @@ interface StatusDraft {
  * @throws ApiError if the API server is unreachable or the write keeps conflicting.
  */
 export async function report(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   request: ReportRequest,
   attempt: Attempt,
 ): Promise<ReportResult | undefined> {
@@ -66,7 +64,7 @@ export async function report(
 
 /** Returns null if the workload is gone, terminating or recreated. */
 async function buildDraft(
-  ports: ReportPorts,
+  ports: RecorderPorts,
   request: ReportRequest,
   quorum: boolean,
   signal: AbortSignal,
@@ -100,7 +98,7 @@ function withHandledGeneration(workload: GameWorkload, handled = 0): GameWorkloa
 }
 
 /** Also keeps the revisions of creates that may still be committed. */
-async function pruneRevisions(ports: ReportPorts, draft: StatusDraft, request: ReportRequest, signal: AbortSignal) {
+async function pruneRevisions(ports: RecorderPorts, draft: StatusDraft, request: ReportRequest, signal: AbortSignal) {
   const { workload, status, revisions } = draft;
   if (status === null) return;
   const issued = request.context.issued.map(({ revision }) => revision);
@@ -126,7 +124,7 @@ function buildStatus(input: ObservedState['input'], plan: Plan, request: ReportR
 
 /** Returns the events for the status transitions, or none if nothing was written. */
 async function writeDraft(
-  { client }: ReportPorts,
+  { client }: RecorderPorts,
   { workload, status }: StatusDraft,
   { rolledTo }: ReportRequest,
   signal: AbortSignal,
@@ -139,7 +137,7 @@ async function writeDraft(
   return computeStatusEvents(previous, status, rolledTo);
 }
 
-function recordEvents({ recorder }: ReportPorts, workload: GameWorkload, notes: EventNote[]): void {
+function recordEvents({ recorder }: RecorderPorts, workload: GameWorkload, notes: EventNote[]): void {
   const regarding = referenceTo(workload);
   for (const { type, reason, message } of notes)
     recorder.record({ regarding, type, reason, action: EVENT_ACTION, note: formatStatusMessage(message) });

@@ -3,10 +3,10 @@ import { type NativeConnection, Worker, type WorkerOptions } from '@temporalio/w
 import { createHookActivities } from '../../activities/hooks/activities.ts';
 import type { HookPorts } from '../../activities/hooks/measure-run.ts';
 import { createPodActivities } from '../../activities/pods/activities.ts';
+import type { RecorderPorts } from '../../activities/ports.ts';
 import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
 import { createSignalActivities, type WorkflowSignaler } from '../../activities/signal-workflow.ts';
 import { createBookkeepingActivities } from '../../activities/workload/activities.ts';
-import type { ReportPorts } from '../../activities/workload/report.ts';
 import { DISPATCHER_QUEUE, HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
 
@@ -15,7 +15,7 @@ export interface TaskWorkersOptions {
   namespace: string;
   bundlePath: string;
   config: Pick<ControllerConfig, 'identity' | 'slots' | 'cachedWorkflows'>;
-  ports: RolloutPorts & ReportPorts & HookPorts & { messenger: WorkflowSignaler };
+  ports: RolloutPorts & RecorderPorts & HookPorts & { messenger: WorkflowSignaler };
   /** The leader election activity. It is registered under the activity type `doorbell`. */
   leaderActivity: () => Promise<void>;
 }

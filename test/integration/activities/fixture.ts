@@ -5,8 +5,8 @@ import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Attempt } from '../../../activities/attempt.ts';
 import { WriteLimiter } from '../../../activities/pods/write-limiter.ts';
+import type { RecorderPorts } from '../../../activities/ports.ts';
 import { controllerIndex, namespaceIndex, podIndexes, type Stores } from '../../../activities/ports.ts';
-import type { ReportPorts } from '../../../activities/workload/report.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { startDevstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
@@ -31,7 +31,7 @@ const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 const execute = promisify(execFile);
 
 export interface ActivityFixture {
-  ports: ReportPorts;
+  ports: RecorderPorts;
   /** Events recorded so far. Tests may clear the array. */
   events: EventNote[];
   kubectl(...args: string[]): Promise<string>;
@@ -64,7 +64,7 @@ export async function startActivityFixture(): Promise<ActivityFixture> {
   const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig });
   const { stores, stop } = await startStores(client);
   const notes: EventNote[] = [];
-  const ports: ReportPorts = {
+  const ports: RecorderPorts = {
     client,
     stores,
     nowMs: Date.now,
