@@ -1,5 +1,6 @@
-/** The API group and kinds, shared with the BCS operators, and the Kubernetes syntax of names and labels. */
+/** The API groups and kinds, and the Kubernetes syntax of names and labels. */
 
+/** The group of the game workloads, shared with the BCS operators. */
 export const API_GROUP = 'tkex.tencent.com';
 export const API_VERSION_NAME = 'v1alpha1';
 export const API_VERSION = `${API_GROUP}/${API_VERSION_NAME}` as const;
@@ -16,6 +17,15 @@ export const GAME_STATEFUL_SET = {
 } as const;
 export const HOOK_TEMPLATE = { kind: 'HookTemplate', plural: 'hooktemplates', singular: 'hooktemplate' } as const;
 export const HOOK_RUN = { kind: 'HookRun', plural: 'hookruns', singular: 'hookrun' } as const;
+
+export const COMPUTE_GROUP = 'compute.holdfast.dev';
+export const COMPUTE_API_VERSION = `${COMPUTE_GROUP}/${API_VERSION_NAME}` as const;
+export const COMPUTE_NODE = { kind: 'ComputeNode', plural: 'computenodes', singular: 'computenode' } as const;
+export const COMPUTE_CLUSTER = {
+  kind: 'ComputeCluster',
+  plural: 'computeclusters',
+  singular: 'computecluster',
+} as const;
 
 const NAME = '[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?';
 const DNS_LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';

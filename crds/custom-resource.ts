@@ -4,8 +4,8 @@ import type { API_VERSION } from './api.ts';
 import type { ObjectMeta } from './kubernetes.ts';
 
 /** A custom resource as the API server returns it. */
-export interface CustomResource<Kind extends string, Spec, Status> {
-  apiVersion: typeof API_VERSION;
+export interface CustomResource<Kind extends string, Spec, Status, ApiVersion extends string = typeof API_VERSION> {
+  apiVersion: ApiVersion;
   kind: Kind;
   metadata: ObjectMeta;
   spec: Spec;
@@ -23,9 +23,14 @@ export interface PrinterColumn {
 
 /** The source of one CustomResourceDefinition. */
 export interface KindDefinition {
+  group: string;
   kind: string;
   plural: string;
   singular: string;
+  /** Defaults to `Namespaced`. */
+  scope?: 'Namespaced' | 'Cluster';
+  /** A limit on `metadata.name` below the API server's own. */
+  maxNameLength?: number;
   /** Shown by `kubectl explain`. */
   description: string;
   spec: z.ZodType;

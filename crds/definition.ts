@@ -1,5 +1,7 @@
 /** Assembles the CustomResourceDefinition of a kind. The API server's own fields (apiVersion, kind, metadata) are added here. */
-import { API_GROUP, API_VERSION_NAME } from './api.ts';
+import { API_VERSION_NAME } from './api.ts';
+import { computeClusterDefinition } from './compute/compute-cluster.ts';
+import { computeNodeDefinition } from './compute/compute-node.ts';
 import type { KindDefinition } from './custom-resource.ts';
 import { gameDeploymentDefinition } from './game-deployment.ts';
 import { gameStatefulSetDefinition } from './game-stateful-set.ts';
@@ -13,6 +15,8 @@ export const KIND_DEFINITIONS: readonly KindDefinition[] = [
   gameStatefulSetDefinition,
   hookTemplateDefinition,
   hookRunDefinition,
+  computeNodeDefinition,
+  computeClusterDefinition,
 ];
 
 /** A CustomResourceDefinition as plain JSON. Only the fields that callers read are typed. */
@@ -24,15 +28,15 @@ export interface CustomResourceDefinition {
 }
 
 export function toCustomResourceDefinition(definition: KindDefinition): CustomResourceDefinition {
-  const { kind, plural, singular } = definition;
+  const { group, kind, plural, singular, scope = 'Namespaced' } = definition;
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${API_GROUP}` },
+    metadata: { name: `${plural}.${group}` },
     spec: {
-      group: API_GROUP,
+      group,
       names: { kind, listKind: `${kind}List`, plural, singular },
-      scope: 'Namespaced',
+      scope,
       versions: [toVersion(definition)],
     },
   };
@@ -57,7 +61,8 @@ const SCALE = {
 
 const STATUS_DESCRIPTION = 'Most recently observed state. Written by the controller.';
 
-function toRootSchema({ kind, spec, status, description }: KindDefinition): StructuralSchema {
+function toRootSchema({ kind, spec, status, description, maxNameLength }: KindDefinition): StructuralSchema {
+  const name = { type: 'string', maxLength: maxNameLength };
   return {
     description,
     type: 'object',
@@ -65,7 +70,7 @@ function toRootSchema({ kind, spec, status, description }: KindDefinition): Stru
     properties: {
       apiVersion: { type: 'string' },
       kind: { type: 'string' },
-      metadata: { type: 'object' },
+      metadata: { type: 'object', ...(maxNameLength === undefined ? {} : { properties: { name } }) },
       spec: { description: `Specification of the ${kind}.`, ...toStructural(spec) },
       ...(status === undefined ? {} : { status: { description: STATUS_DESCRIPTION, ...toStructural(status) } }),
     },

@@ -1,6 +1,6 @@
 /** The GameDeployment schema. */
 import { z } from 'zod';
-import { GAME_DEPLOYMENT } from './api.ts';
+import { API_GROUP, GAME_DEPLOYMENT } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { count, intOrCappedPercent, intOrPercent } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
@@ -101,6 +101,7 @@ export type GameDeployment = CustomResource<typeof GAME_DEPLOYMENT.kind, GameDep
 
 export const gameDeploymentDefinition: KindDefinition = {
   ...GAME_DEPLOYMENT,
+  group: API_GROUP,
   description: 'GameDeployment manages interchangeable pods, with in-place updates, canary steps and lifecycle hooks.',
   spec: gameDeploymentSpecSchema,
   status: gameDeploymentStatusSchema.default(UNOBSERVED_STATUS),

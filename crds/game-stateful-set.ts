@@ -1,6 +1,6 @@
 /** The GameStatefulSet schema. */
 import { z } from 'zod';
-import { GAME_STATEFUL_SET } from './api.ts';
+import { API_GROUP, GAME_STATEFUL_SET } from './api.ts';
 import { claimTemplateNamesImmutable, claimTemplatesSchema } from './claim-template.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { count, intOrCappedPercent, intOrPercent, isDnsLabel, isDnsLabelInCel } from './primitives.ts';
@@ -124,6 +124,7 @@ export type GameStatefulSet = CustomResource<typeof GAME_STATEFUL_SET.kind, Game
 
 export const gameStatefulSetDefinition: KindDefinition = {
   ...GAME_STATEFUL_SET,
+  group: API_GROUP,
   description:
     'GameStatefulSet manages pods that have stable names and storage, with in-place updates, canary steps and lifecycle hooks.',
   spec: gameStatefulSetSpecSchema,

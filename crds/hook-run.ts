@@ -1,6 +1,6 @@
 /** The HookRun schema. */
 import { z } from 'zod';
-import { HOOK_RUN } from './api.ts';
+import { API_GROUP, HOOK_RUN } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { hookPhaseSchema } from './hook-phase.ts';
 import { hookArgumentSchema, hookLimitFields } from './hook-template.ts';
@@ -110,6 +110,7 @@ export type HookRun = CustomResource<typeof HOOK_RUN.kind, HookRunSpec, HookRunS
 
 export const hookRunDefinition: KindDefinition = {
   ...HOOK_RUN,
+  group: API_GROUP,
   description: 'HookRun is one execution of a HookTemplate. Its status holds the measurements and the result.',
   spec: hookRunSpecSchema,
   status: hookRunStatusSchema,

@@ -1,6 +1,6 @@
 /** The HookTemplate schema. The kind has no status. */
 import { z } from 'zod';
-import { HOOK_TEMPLATE } from './api.ts';
+import { API_GROUP, HOOK_TEMPLATE } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { metricListSchema } from './metric.ts';
 import { count } from './primitives.ts';
@@ -61,6 +61,7 @@ export type HookTemplate = CustomResource<typeof HOOK_TEMPLATE.kind, HookTemplat
 
 export const hookTemplateDefinition: KindDefinition = {
   ...HOOK_TEMPLATE,
+  group: API_GROUP,
   description:
     'HookTemplate defines checks that must succeed before a canary step, pod deletion or in-place update proceeds.',
   spec: hookTemplateSpecSchema,

@@ -84,7 +84,7 @@ export interface PodTemplateSpec {
 export interface ContainerState {
   waiting?: { reason?: string; message?: string };
   running?: { startedAt?: string };
-  terminated?: { reason?: string; exitCode?: number; finishedAt?: string };
+  terminated?: { reason?: string; message?: string; exitCode?: number; finishedAt?: string };
 }
 
 export interface ContainerStatus {
@@ -110,6 +110,7 @@ export interface PodStatus {
   startTime?: string;
   observedGeneration?: number;
   conditions?: Condition[];
+  initContainerStatuses?: ContainerStatus[];
   containerStatuses?: ContainerStatus[];
 }
 
@@ -118,8 +119,20 @@ export interface Pod extends KubernetesObject {
   status?: PodStatus;
 }
 
+export interface Taint {
+  key: string;
+  value?: string;
+  effect: string;
+}
+
 export interface Node extends KubernetesObject {
-  status?: { conditions?: Condition[] };
+  spec?: { unschedulable?: boolean; taints?: Taint[] };
+  status?: { conditions?: Condition[]; allocatable?: Record<string, string> };
+}
+
+export interface Secret extends KubernetesObject {
+  /** Values are base64. */
+  data?: Record<string, string>;
 }
 
 export interface ControllerRevision extends KubernetesObject {

@@ -26,7 +26,7 @@ const requirement = withRules(requirementShape, [
   },
 ]);
 
-const selectorShape = z.object({
+export const selectorShape = z.object({
   matchLabels: labelMap.optional().describe('Labels that a pod must have, with exactly these values.'),
   matchExpressions: z
     .array(requirement)

@@ -3,23 +3,10 @@
  * fields are optional, because an object may have a status written by a BCS operator, or none.
  */
 import { z } from 'zod';
+import { conditionSchema } from './condition.ts';
 import type { PrinterColumn } from './custom-resource.ts';
 import { hookPhaseSchema } from './hook-phase.ts';
-import type { Condition } from './kubernetes.ts';
 import { count, listByKey, timestamp } from './primitives.ts';
-
-const conditionSchema: z.ZodType<Condition> = z.object({
-  type: z.string().min(1).max(316).describe('Type of the condition, such as `Ready`.'),
-  status: z.enum(['True', 'False', 'Unknown']).describe('`True`, `False` or `Unknown`.'),
-  reason: z.string().max(1024).optional().describe('Machine-readable reason for the status, in CamelCase.'),
-  message: z.string().max(32_768).optional().describe('Human-readable explanation of the status.'),
-  lastTransitionTime: timestamp.optional().describe('Time at which the condition last changed its status.'),
-  observedGeneration: z
-    .int()
-    .min(0)
-    .optional()
-    .describe('The `metadata.generation` that the condition was computed from.'),
-});
 
 const PAUSE_REASONS = [
   'PausedByUser',

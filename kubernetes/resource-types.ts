@@ -2,16 +2,21 @@
 import {
   API_GROUP,
   API_VERSION_NAME,
+  COMPUTE_CLUSTER,
+  COMPUTE_GROUP,
+  COMPUTE_NODE,
   GAME_DEPLOYMENT,
   GAME_STATEFUL_SET,
   HOOK_RUN,
   HOOK_TEMPLATE,
 } from '../crds/api.ts';
+import type { ComputeCluster } from '../crds/compute/compute-cluster.ts';
+import type { ComputeNode } from '../crds/compute/compute-node.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { HookTemplate } from '../crds/hook-template.ts';
-import type { ControllerRevision, KubernetesObject, Node, Pod } from '../crds/kubernetes.ts';
+import type { ControllerRevision, KubernetesObject, Node, Pod, Secret } from '../crds/kubernetes.ts';
 
 /** A GroupVersionResource with its kind and scope. `T` is the object type, used only at compile time. */
 export interface ResourceType<T extends KubernetesObject = KubernetesObject> {
@@ -38,7 +43,7 @@ export const nodes: ResourceType<Node> = core('nodes', 'Node', false);
 /** Untyped, because the controller only creates claims and never reads their fields. */
 export const persistentVolumeClaims: ResourceType = core('persistentvolumeclaims', 'PersistentVolumeClaim', true);
 export const namespaces: ResourceType = core('namespaces', 'Namespace', false);
-export const secrets: ResourceType = core('secrets', 'Secret', true);
+export const secrets: ResourceType<Secret> = core('secrets', 'Secret', true);
 export const controllerRevisions: ResourceType<ControllerRevision> = {
   group: 'apps',
   version: 'v1',
@@ -59,6 +64,33 @@ export const gameDeployments: ResourceType<GameDeployment> = tkex(GAME_DEPLOYMEN
 export const gameStatefulSets: ResourceType<GameStatefulSet> = tkex(GAME_STATEFUL_SET);
 export const hookTemplates: ResourceType<HookTemplate> = tkex(HOOK_TEMPLATE);
 export const hookRuns: ResourceType<HookRun> = tkex(HOOK_RUN);
+export const computeNodes: ResourceType<ComputeNode> = {
+  ...COMPUTE_NODE,
+  group: COMPUTE_GROUP,
+  version: API_VERSION_NAME,
+  namespaced: true,
+};
+export const computeClusters: ResourceType<ComputeCluster> = {
+  ...COMPUTE_CLUSTER,
+  group: COMPUTE_GROUP,
+  version: API_VERSION_NAME,
+  namespaced: false,
+};
+export const serviceAccounts: ResourceType = core('serviceaccounts', 'ServiceAccount', true);
+export const roleBindings: ResourceType = {
+  group: 'rbac.authorization.k8s.io',
+  version: 'v1',
+  plural: 'rolebindings',
+  kind: 'RoleBinding',
+  namespaced: true,
+};
+export const podDisruptionBudgets: ResourceType = {
+  group: 'policy',
+  version: 'v1',
+  plural: 'poddisruptionbudgets',
+  kind: 'PodDisruptionBudget',
+  namespaced: true,
+};
 
 /** Returns the `apiVersion`, such as `apps/v1`, or `v1` for the core group. */
 export function apiVersionOf(type: ResourceType): string {

@@ -12,3 +12,6 @@ export const workloadId = ({ kind, namespace, name }: ObjectKey) => `${kind.toLo
 export const rolloutId = (key: ObjectKey) => `${workloadId(key)}/rollout`;
 /** `hookrun/default/canary-lobby-6f7-1-drain` */
 export const hookRunId = (namespace: string, name: string) => `hookrun/${namespace}/${name}`;
+/** `computenode/default/db-1` */
+export const computeNodeId = ({ namespace, name }: { namespace?: string; name: string }): string =>
+  `computenode/${namespace}/${name}`;

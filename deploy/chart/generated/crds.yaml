@@ -3206,3 +3206,1191 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                         format: int32
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: computenodes.compute.holdfast.dev
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: compute.holdfast.dev
+  names:
+    kind: ComputeNode
+    listKind: ComputeNodeList
+    plural: computenodes
+    singular: computenode
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: PHASE
+          type: string
+          jsonPath: .status.phase
+        - name: REASON
+          type: string
+          jsonPath: .status.reason
+        - name: ADDRESS
+          type: string
+          jsonPath: .status.address
+        - name: CLUSTER
+          type: string
+          jsonPath: .status.placement.cluster
+        - name: NODE
+          type: string
+          jsonPath: .status.placement.node
+        - name: BOOTS
+          type: integer
+          jsonPath: .status.bootCount
+          priority: 1
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: ComputeNode is a virtual machine. It runs as a pod, and its disk lasts until the ComputeNode is deleted.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+              properties:
+                name:
+                  type: string
+                  maxLength: 50
+            spec:
+              description: Specification of the ComputeNode.
+              type: object
+              required:
+                - image
+                - resources
+              x-kubernetes-validations:
+                - rule: "has(self.image) ? has(oldSelf.image) && self.image == oldSelf.image : !has(oldSelf.image)"
+                  message: The field image is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .image
+                - rule: "has(self.resources) ? has(oldSelf.resources) && self.resources == oldSelf.resources : !has(oldSelf.resources)"
+                  message: The field resources is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .resources
+                - rule: "has(self.availabilityZone) ? has(oldSelf.availabilityZone) && self.availabilityZone == oldSelf.availabilityZone : !has(oldSelf.availabilityZone)"
+                  message: The field availabilityZone is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .availabilityZone
+                - rule: "has(self.root) ? has(oldSelf.root) && self.root == oldSelf.root : !has(oldSelf.root)"
+                  message: The field root is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .root
+                - rule: "has(self.network) ? has(oldSelf.network) && self.network == oldSelf.network : !has(oldSelf.network)"
+                  message: The field network is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .network
+                - rule: "has(self.numa) ? has(oldSelf.numa) && self.numa == oldSelf.numa : !has(oldSelf.numa)"
+                  message: The field numa is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .numa
+                - rule: "has(self.uuid) ? has(oldSelf.uuid) && self.uuid == oldSelf.uuid : !has(oldSelf.uuid)"
+                  message: The field uuid is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .uuid
+                - rule: "has(self.hostname) ? has(oldSelf.hostname) && self.hostname == oldSelf.hostname : !has(oldSelf.hostname)"
+                  message: The field hostname is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .hostname
+                - rule: "has(self.sshKeys) ? has(oldSelf.sshKeys) && self.sshKeys == oldSelf.sshKeys : !has(oldSelf.sshKeys)"
+                  message: The field sshKeys is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .sshKeys
+                - rule: "has(self.userDataSecretRef) ? has(oldSelf.userDataSecretRef) && self.userDataSecretRef == oldSelf.userDataSecretRef : !has(oldSelf.userDataSecretRef)"
+                  message: The field userDataSecretRef is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .userDataSecretRef
+                - rule: "has(self.metadata) ? has(oldSelf.metadata) && self.metadata == oldSelf.metadata : !has(oldSelf.metadata)"
+                  message: The field metadata is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .metadata
+              properties:
+                image:
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: has(self.containerDisk) != has(self.url)
+                      message: Exactly one of containerDisk and url must be set.
+                      reason: FieldValueInvalid
+                    - rule: "!has(self.url) || has(self.sha256)"
+                      message: An image from a URL must have a sha256.
+                      reason: FieldValueRequired
+                      fieldPath: .sha256
+                  description: Initial content of the root disk. Immutable.
+                  properties:
+                    containerDisk:
+                      description: OCI image with one qcow2 or raw disk file in `/disk`, as KubeVirt uses.
+                      type: string
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[!-~]+$')
+                          message: The image reference must not be empty or contain spaces.
+                          reason: FieldValueInvalid
+                    pullSecretName:
+                      description: Image pull Secret for `containerDisk`. It must exist in the VM's namespace in the cluster that runs it.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
+                          reason: FieldValueInvalid
+                    url:
+                      description: URL of a qcow2 file. The VM's pod downloads it once.
+                      type: string
+                      maxLength: 2048
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^https?://[!-~]+$')
+                          message: The URL must start with http:// or https:// and contain no spaces.
+                          reason: FieldValueInvalid
+                    sha256:
+                      description: SHA-256 of the disk file. Required with `url`.
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[0-9a-f]{64}$')
+                          message: The checksum must be 64 lower case hexadecimal digits.
+                          reason: FieldValueInvalid
+                resources:
+                  type: object
+                  required:
+                    - vcpus
+                    - memoryMiB
+                  description: Size of the VM. Immutable.
+                  properties:
+                    vcpus:
+                      type: integer
+                      description: Number of virtual CPUs.
+                      minimum: 1
+                      maximum: 255
+                      format: int32
+                    memoryMiB:
+                      type: integer
+                      description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                      minimum: 64
+                      maximum: 4194304
+                      format: int32
+                availabilityZone:
+                  description: Only ComputeClusters in this zone are considered. Defaults to all. Immutable.
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+                root:
+                  default:
+                    storage: NodeLocal
+                  description: The root disk. Immutable.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: self.storage == 'NodeLocal' || has(self.sizeGiB)
+                      message: A disk on a PersistentVolumeClaim must have a sizeGiB.
+                      reason: FieldValueRequired
+                      fieldPath: .sizeGiB
+                    - rule: self.storage != 'NodeLocal' || !has(self.storageClassName)
+                      message: A storageClassName requires storage PersistentVolumeClaim.
+                      reason: FieldValueInvalid
+                      fieldPath: .storageClassName
+                  properties:
+                    storage:
+                      default: NodeLocal
+                      description: "`NodeLocal` keeps the disk in a directory of the node, and `PersistentVolumeClaim` in a new claim."
+                      type: string
+                      enum:
+                        - NodeLocal
+                        - PersistentVolumeClaim
+                    sizeGiB:
+                      description: Size of the disk in GiB, at least the image's virtual size. Defaults to that size. Required for a claim.
+                      type: integer
+                      minimum: 1
+                      maximum: 65536
+                      format: int32
+                    storageClassName:
+                      description: StorageClass of the claim. Defaults to the cluster's default.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
+                          reason: FieldValueInvalid
+                network:
+                  default:
+                    mode: Bridge
+                    addressing: DHCP
+                  description: The network interface. Immutable.
+                  type: object
+                  properties:
+                    mode:
+                      default: Bridge
+                      description: "`Bridge` gives the guest the pod's address through a TAP device. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`."
+                      type: string
+                      enum:
+                        - Bridge
+                        - User
+                    addressing:
+                      default: DHCP
+                      description: How the config drive configures the interface. cloud-init applies a `Static` address only at the first boot, so in Bridge mode it needs a fixed pod address.
+                      type: string
+                      enum:
+                        - DHCP
+                        - Static
+                    mac:
+                      description: MAC address of the guest. Defaults to a generated one.
+                      type: string
+                      maxLength: 17
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$')
+                          message: The address must be a lower case unicast MAC address, such as fa:16:3e:00:00:01.
+                          reason: FieldValueInvalid
+                    ports:
+                      description: Ports forwarded to the guest in User mode. Bridge mode needs no list.
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - port
+                        - protocol
+                      items:
+                        type: object
+                        required:
+                          - port
+                        properties:
+                          port:
+                            type: integer
+                            description: Port number, the same on the pod and in the guest.
+                            minimum: 1
+                            maximum: 65535
+                            format: int32
+                          protocol:
+                            default: TCP
+                            description: "`TCP` or `UDP`."
+                            type: string
+                            enum:
+                              - TCP
+                              - UDP
+                    podAnnotations:
+                      description: Pod annotations that request a fixed address from the CNI plugin. The controller's `--vm-pod-annotations` lists the allowed keys.
+                      type: object
+                      maxProperties: 8
+                      additionalProperties:
+                        type: string
+                        maxLength: 1024
+                numa:
+                  default:
+                    policy: None
+                    pinCPUs: false
+                  description: NUMA placement. Immutable.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: "!self.pinCPUs || self.policy == 'SingleNode'"
+                      message: CPU pinning requires policy SingleNode.
+                      reason: FieldValueInvalid
+                      fieldPath: .pinCPUs
+                  properties:
+                    policy:
+                      default: None
+                      description: "`SingleNode` binds the VM's threads and memory to one NUMA node."
+                      type: string
+                      enum:
+                        - None
+                        - SingleNode
+                    pinCPUs:
+                      default: false
+                      description: If true, each vCPU is pinned to a host CPU that no other VM is pinned to, and is not overcommitted.
+                      type: boolean
+                uuid:
+                  description: SMBIOS UUID and cloud-init instance ID. Defaults to `metadata.uid`. Immutable.
+                  type: string
+                  maxLength: 36
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$')
+                      message: The value must be a lower case UUID.
+                      reason: FieldValueInvalid
+                hostname:
+                  description: Host name on the config drive. Defaults to `metadata.name`. Immutable.
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
+                      reason: FieldValueInvalid
+                sshKeys:
+                  description: Public SSH keys on the config drive. Immutable.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 4096
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[^\r\n]+\n?$')
+                        message: An SSH key must be one line.
+                        reason: FieldValueInvalid
+                userDataSecretRef:
+                  description: User data on the config drive. It is copied when the VM is provisioned. Immutable.
+                  type: object
+                  required:
+                    - name
+                  properties:
+                    name:
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
+                          reason: FieldValueInvalid
+                      description: Name of a Secret in the ComputeNode's namespace.
+                    key:
+                      default: userdata
+                      description: Key in the Secret. Its value may have at most 49,149 bytes.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[-._a-zA-Z0-9]+$')
+                          message: The key must contain only letters, digits, -, _ and dots.
+                          reason: FieldValueInvalid
+                metadata:
+                  description: Key-value pairs under `meta` in the config drive's `meta_data.json`. Immutable.
+                  type: object
+                  maxProperties: 128
+                  x-kubernetes-validations:
+                    - rule: self.all(key, key != 'dsmode' && size(key) <= 255)
+                      message: A key must have at most 255 characters and must not be dsmode, which cloud-init reserves.
+                      reason: FieldValueInvalid
+                  additionalProperties:
+                    type: string
+                    maxLength: 255
+                placement:
+                  description: Constraints on the cluster and node. Only `nodeName` can move a VM that is already placed.
+                  type: object
+                  properties:
+                    clusterSelector:
+                      description: Selects ComputeClusters by their labels.
+                      type: object
+                      properties:
+                        matchLabels:
+                          description: Labels that a pod must have, with exactly these values.
+                          type: object
+                          maxProperties: 64
+                          x-kubernetes-validations:
+                            - rule: self.all(key, key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && key.indexOf('/') <= 253)
+                              message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                              reason: FieldValueInvalid
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                                message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                                reason: FieldValueInvalid
+                        matchExpressions:
+                          description: Label requirements that a pod must all meet, in addition to `matchLabels`.
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - key
+                              - operator
+                            x-kubernetes-validations:
+                              - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                                message: In and NotIn need values; Exists and DoesNotExist take none.
+                                reason: FieldValueInvalid
+                                fieldPath: .values
+                            properties:
+                              key:
+                                type: string
+                                minLength: 1
+                                maxLength: 317
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253
+                                    message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                                    reason: FieldValueInvalid
+                                description: The label key that the requirement applies to.
+                              operator:
+                                type: string
+                                enum:
+                                  - In
+                                  - NotIn
+                                  - Exists
+                                  - DoesNotExist
+                                description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
+                              values:
+                                description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
+                                maxItems: 256
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 63
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                                      message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                                      reason: FieldValueInvalid
+                    nodeSelector:
+                      description: Labels that the node must have.
+                      type: object
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && key.indexOf('/') <= 253)
+                          message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                          reason: FieldValueInvalid
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                            message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                            reason: FieldValueInvalid
+                    nodeName:
+                      description: The only node to consider. Changing it moves a stopped VM within its cluster, if the disk is on a claim.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
+                          reason: FieldValueInvalid
+                    tolerations:
+                      description: Taints of ComputeClusters and nodes that the VM tolerates.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - key
+                        properties:
+                          key:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253
+                                message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                                reason: FieldValueInvalid
+                            description: Key of the taint.
+                          value:
+                            description: Value of the taint. If absent, every value is tolerated.
+                            type: string
+                            maxLength: 63
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                                message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                                reason: FieldValueInvalid
+                    antiAffinityGroup:
+                      description: VMs of one group and namespace never share a node, and prefer different clusters.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                          message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
+                          reason: FieldValueInvalid
+                podLabels:
+                  description: Additional labels of the pod, for Services and NetworkPolicies.
+                  type: object
+                  maxProperties: 64
+                  x-kubernetes-validations:
+                    - rule: self.all(key, key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && key.indexOf('/') <= 253)
+                      message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                      reason: FieldValueInvalid
+                  additionalProperties:
+                    type: string
+                    maxLength: 63
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                        message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                        reason: FieldValueInvalid
+                powerState:
+                  default: Running
+                  description: Changing it starts or stops the VM. A later `start` or `stop` command overrides it until it changes again.
+                  type: string
+                  enum:
+                    - Running
+                    - Stopped
+                restart:
+                  description: Requests a restart.
+                  type: object
+                  required:
+                    - id
+                  properties:
+                    id:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      description: Any text. Each change restarts the VM once.
+                    mode:
+                      default: Soft
+                      description: "`Soft` shuts the guest down through ACPI first. `Hard` cuts the power."
+                      type: string
+                      enum:
+                        - Soft
+                        - Hard
+                    gracePeriodSeconds:
+                      description: How long a soft restart waits for the guest. Defaults to `terminationGracePeriodSeconds`.
+                      type: integer
+                      minimum: 0
+                      maximum: 3600
+                      format: int32
+                    fallback:
+                      default: Hard
+                      description: "What happens when the grace period ends: `Hard` cuts the power, and `None` leaves the guest running."
+                      type: string
+                      enum:
+                        - Hard
+                        - None
+                    notAfter:
+                      description: The restart expires if it has not reached the pod by this time. Defaults to one hour after it was observed.
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                onGuestShutdown:
+                  default: Stop
+                  description: What happens when the guest powers itself off.
+                  type: string
+                  enum:
+                    - Stop
+                    - Restart
+                onCrash:
+                  default: Restart
+                  description: What happens when qemu exits unexpectedly or the guest panics. Restarts back off to 5 minutes.
+                  type: string
+                  enum:
+                    - Restart
+                    - Stop
+                recoveryPolicy:
+                  default: Reattach
+                  description: What happens when the pod is lost. `Reattach` creates a new pod on the same disk. `Manual` waits for a power command or a change of this field.
+                  type: string
+                  enum:
+                    - Reattach
+                    - Manual
+                deletionPolicy:
+                  default: Delete
+                  description: What happens to the disk when the ComputeNode is deleted.
+                  type: string
+                  enum:
+                    - Delete
+                    - Retain
+                terminationGracePeriodSeconds:
+                  default: 60
+                  description: How long the guest has to shut down before its power is cut.
+                  type: integer
+                  minimum: 0
+                  maximum: 3600
+                  format: int32
+            status:
+              description: Most recently observed state. Written by the controller.
+              default:
+                observedGeneration: -1
+                phase: Pending
+                reason: WaitingForController
+                message: Waiting for a controller that runs with --vms (chart value vm.enabled)
+              type: object
+              properties:
+                observedGeneration:
+                  description: The `metadata.generation` that this status reflects.
+                  type: integer
+                  minimum: -1
+                  format: int64
+                phase:
+                  description: Summary of the state of the VM.
+                  type: string
+                  enum:
+                    - Pending
+                    - Provisioning
+                    - Starting
+                    - Running
+                    - Stopping
+                    - Stopped
+                    - Restarting
+                    - Failed
+                    - Lost
+                    - Unknown
+                    - Terminating
+                reason:
+                  description: Machine-readable cause of the phase, in CamelCase.
+                  type: string
+                  maxLength: 253
+                message:
+                  description: Human-readable cause of the phase.
+                  type: string
+                  maxLength: 4096
+                openstackStatus:
+                  description: The phase as a Nova server status, such as `ACTIVE` or `SHUTOFF`.
+                  type: string
+                  maxLength: 253
+                uuid:
+                  description: SMBIOS UUID and cloud-init instance ID. Never changes.
+                  type: string
+                  maxLength: 253
+                mac:
+                  description: MAC address of the guest. Never changes.
+                  type: string
+                  maxLength: 253
+                address:
+                  description: "IP address at which the guest is reached: that of its pod."
+                  type: string
+                  maxLength: 253
+                podName:
+                  description: Name of the pod, in the same namespace of the VM's cluster.
+                  type: string
+                  maxLength: 253
+                bootCount:
+                  description: Number of times that the VM has booted.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                crashCount:
+                  description: Number of consecutive crashes.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                configDriveSha256:
+                  description: SHA-256 of the config drive of the latest boot.
+                  type: string
+                  maxLength: 253
+                power:
+                  description: The power request in effect.
+                  type: object
+                  required:
+                    - state
+                    - source
+                    - sequence
+                    - mode
+                    - gracePeriodSeconds
+                    - specState
+                  properties:
+                    state:
+                      type: string
+                      enum:
+                        - Running
+                        - Stopped
+                      description: The desired power state, from the latest spec change or command.
+                    source:
+                      type: string
+                      enum:
+                        - Spec
+                        - Command
+                      description: Where the latest request came from.
+                    sequence:
+                      type: integer
+                      description: Increases with each request.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    observedSequence:
+                      description: The latest request that `phase` reflects.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    mode:
+                      type: string
+                      enum:
+                        - Soft
+                        - Hard
+                      description: "`Soft` or `Hard`."
+                    gracePeriodSeconds:
+                      type: integer
+                      description: How long the guest has to shut down.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    restart:
+                      description: The latest restart request.
+                      type: object
+                      required:
+                        - sequence
+                        - mode
+                        - gracePeriodSeconds
+                        - fallback
+                        - notAfter
+                        - result
+                      properties:
+                        sequence:
+                          type: integer
+                          description: The `power.sequence` that requested the restart.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        mode:
+                          type: string
+                          enum:
+                            - Soft
+                            - Hard
+                          description: "`Soft` or `Hard`."
+                        gracePeriodSeconds:
+                          type: integer
+                          description: How long the guest has to shut down.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        fallback:
+                          type: string
+                          enum:
+                            - Hard
+                            - None
+                          description: "`Hard` or `None`."
+                        notAfter:
+                          type: string
+                          maxLength: 64
+                          format: date-time
+                          description: Time at which the restart expires.
+                        result:
+                          type: string
+                          enum:
+                            - Pending
+                            - Completed
+                            - GuestIgnored
+                            - NotRunning
+                            - Superseded
+                            - Expired
+                          description: "`Pending` until the restart has a result."
+                    specState:
+                      type: string
+                      enum:
+                        - Running
+                        - Stopped
+                      description: The last observed `spec.powerState`.
+                    specRestartId:
+                      description: The last observed `spec.restart.id`.
+                      type: string
+                      maxLength: 253
+                    lastCommandAt:
+                      description: Time of the latest command. Earlier commands are not applied again.
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                placement:
+                  description: Where the VM runs. The resources stay reserved while it is stopped.
+                  type: object
+                  required:
+                    - cluster
+                    - clusterUid
+                    - node
+                    - cpuMillis
+                    - memoryMiB
+                    - instanceId
+                    - state
+                    - placedAt
+                  properties:
+                    cluster:
+                      type: string
+                      maxLength: 253
+                      description: Name of the ComputeCluster, or `local`.
+                    clusterUid:
+                      type: string
+                      maxLength: 253
+                      description: UID of that cluster's `kube-system` namespace.
+                    node:
+                      type: string
+                      maxLength: 253
+                      description: Name of the node.
+                    numaNode:
+                      description: ID of the NUMA node, with policy SingleNode.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    pinnedCPUs:
+                      description: The host CPU of each vCPU, with `pinCPUs`.
+                      maxItems: 255
+                      type: array
+                      items:
+                        type: integer
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                    cpuMillis:
+                      type: integer
+                      description: Reserved host CPU in millicores, after overcommit.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    memoryMiB:
+                      type: integer
+                      description: Reserved memory in MiB, including the overhead.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    instanceId:
+                      type: string
+                      maxLength: 253
+                      description: Identifies the disk and the objects that belong to this placement.
+                    state:
+                      type: string
+                      enum:
+                        - Reserved
+                        - Bound
+                        - Releasing
+                      description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                    placedAt:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: Time of the decision.
+                proposedPlacement:
+                  description: A placement that is being checked against concurrent ones.
+                  type: object
+                  required:
+                    - cluster
+                    - clusterUid
+                    - node
+                    - cpuMillis
+                    - memoryMiB
+                  properties:
+                    cluster:
+                      type: string
+                      maxLength: 253
+                      description: Name of the ComputeCluster, or `local`.
+                    clusterUid:
+                      type: string
+                      maxLength: 253
+                      description: UID of that cluster's `kube-system` namespace.
+                    node:
+                      type: string
+                      maxLength: 253
+                      description: Name of the node.
+                    numaNode:
+                      description: ID of the NUMA node, with policy SingleNode.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    pinnedCPUs:
+                      description: The host CPU of each vCPU, with `pinCPUs`.
+                      maxItems: 255
+                      type: array
+                      items:
+                        type: integer
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                    cpuMillis:
+                      type: integer
+                      description: Reserved host CPU in millicores, after overcommit.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    memoryMiB:
+                      type: integer
+                      description: Reserved memory in MiB, including the overhead.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                candidates:
+                  description: The clusters considered in the latest placement, best first.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - cluster
+                      - reason
+                      - message
+                    properties:
+                      cluster:
+                        type: string
+                        maxLength: 253
+                        description: Name of the cluster.
+                      score:
+                        description: Score of the cluster; the highest wins. Absent if it was filtered out.
+                        type: integer
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      reason:
+                        type: string
+                        maxLength: 253
+                        description: "`Selected`, `LowerScore`, or the filter that excluded the cluster."
+                      message:
+                        type: string
+                        maxLength: 4096
+                        description: Details of the score or the filter.
+                failedNodes:
+                  description: Nodes, as `cluster/node`, on which the pod could not be scheduled. Placement tries them last.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 507
+                stepError:
+                  description: Why the next step cannot complete.
+                  type: object
+                  required:
+                    - step
+                    - reason
+                    - message
+                  properties:
+                    step:
+                      type: string
+                      maxLength: 253
+                      description: The step that is being retried.
+                    reason:
+                      type: string
+                      maxLength: 253
+                      description: Machine-readable cause, in CamelCase.
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: Human-readable cause.
+                conditions:
+                  description: Conditions of the VM, such as `Ready`.
+                  maxItems: 16
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        type: string
+                        minLength: 1
+                        maxLength: 316
+                        description: Type of the condition, such as `Ready`.
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        description: "`True`, `False` or `Unknown`."
+                      reason:
+                        description: Machine-readable reason for the status, in CamelCase.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: Human-readable explanation of the status.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: Time at which the condition last changed its status.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition was computed from.
+                        type: integer
+                        minimum: 0
+                        format: int64
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: computeclusters.compute.holdfast.dev
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: compute.holdfast.dev
+  names:
+    kind: ComputeCluster
+    listKind: ComputeClusterList
+    plural: computeclusters
+    singular: computecluster
+  scope: Cluster
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: ZONE
+          type: string
+          jsonPath: .spec.availabilityZone
+        - name: STATUS
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: CORDONED
+          type: boolean
+          jsonPath: .spec.cordoned
+        - name: NODES
+          type: integer
+          jsonPath: .status.nodes
+        - name: VMS
+          type: integer
+          jsonPath: .status.computeNodes
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: ComputeCluster is a cluster that runs ComputeNodes. If there is none, they run in the controller's own cluster.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Specification of the ComputeCluster.
+              type: object
+              required:
+                - availabilityZone
+              properties:
+                availabilityZone:
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+                  description: The zone that the cluster belongs to.
+                kubeconfigSecretRef:
+                  description: "A kubeconfig with inline credentials: no exec plugin and no file path. Defaults to the controller's own cluster."
+                  type: object
+                  required:
+                    - namespace
+                    - name
+                  properties:
+                    namespace:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                          message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
+                          reason: FieldValueInvalid
+                      description: Namespace of the Secret.
+                    name:
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
+                          reason: FieldValueInvalid
+                      description: Name of the Secret.
+                    key:
+                      default: kubeconfig
+                      description: Key in the Secret.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[-._a-zA-Z0-9]+$')
+                          message: The key must contain only letters, digits, -, _ and dots.
+                          reason: FieldValueInvalid
+                cordoned:
+                  default: false
+                  description: If true, no new VM is placed here. Existing VMs are not affected.
+                  type: boolean
+                taints:
+                  description: Only VMs that tolerate every taint are placed here. Existing VMs are not affected.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - key
+                    properties:
+                      key:
+                        type: string
+                        minLength: 1
+                        maxLength: 317
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253
+                            message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                            reason: FieldValueInvalid
+                        description: Key of the taint.
+                      value:
+                        description: Value of the taint.
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                            message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                            reason: FieldValueInvalid
+                weight:
+                  default: 50
+                  description: Added to the cluster's placement score.
+                  type: integer
+                  minimum: 0
+                  maximum: 100
+                  format: int32
+            status:
+              description: Most recently observed state. Written by the controller.
+              type: object
+              properties:
+                observedGeneration:
+                  description: The `metadata.generation` that this status reflects.
+                  type: integer
+                  minimum: 0
+                  format: int64
+                nodes:
+                  description: Number of nodes whose node agent has reported.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                computeNodes:
+                  description: Number of VMs placed here.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                conditions:
+                  description: "`Ready` is True if the cluster is reachable and has nodes for VMs."
+                  maxItems: 8
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        type: string
+                        minLength: 1
+                        maxLength: 316
+                        description: Type of the condition, such as `Ready`.
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        description: "`True`, `False` or `Unknown`."
+                      reason:
+                        description: Machine-readable reason for the status, in CamelCase.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: Human-readable explanation of the status.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: Time at which the condition last changed its status.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition was computed from.
+                        type: integer
+                        minimum: 0
+                        format: int64

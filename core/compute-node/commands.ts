@@ -1,0 +1,45 @@
+/** The power commands, and the validation of their input. Any Temporal client can send any payload. */
+import type { PowerMode } from './protocol.ts';
+
+export const POWER_COMMANDS = ['start', 'stop', 'restart'] as const;
+export type PowerCommandName = (typeof POWER_COMMANDS)[number];
+
+export interface PowerCommandInput {
+  /** Defaults to `Soft`. */
+  mode?: PowerMode;
+  /** Defaults to `spec.terminationGracePeriodSeconds`. */
+  gracePeriodSeconds?: number;
+  by?: string;
+  reason?: string;
+}
+
+export interface PowerCommand extends PowerCommandInput {
+  name: PowerCommandName;
+  /** Strictly increasing within a workflow, so it also identifies the command. */
+  atMs: number;
+}
+
+/** An accepted command is carried out once `status.power.observedSequence` reaches `sequence` and the phase settles. */
+export type PowerCommandResult = { accepted: true; sequence: number } | { accepted: false; message: string };
+
+export const MAX_GRACE_SECONDS = 3600;
+const MAX_TEXT_LENGTH = 200;
+
+/** Returns the input, or an error message. Unknown fields are errors, so that a typo cannot change how a VM stops. */
+export function parsePowerCommandInput(value: unknown): PowerCommandInput | string {
+  if (value === undefined || value === null) return {};
+  if (typeof value !== 'object' || Array.isArray(value)) return 'The input must be an object such as {"mode":"Hard"}';
+  const { mode, gracePeriodSeconds, by, reason, ...rest } = value as Record<string, unknown>;
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) return `Unknown field "${toText(unknown)}": use mode, gracePeriodSeconds, by or reason`;
+  if (mode !== undefined && mode !== 'Soft' && mode !== 'Hard') return 'mode must be Soft or Hard';
+  if (gracePeriodSeconds !== undefined && !isGracePeriod(gracePeriodSeconds))
+    return `gracePeriodSeconds must be a whole number from 0 to ${MAX_GRACE_SECONDS}`;
+  return { mode, gracePeriodSeconds, by: toText(by), reason: toText(reason) };
+}
+
+const isGracePeriod = (value: unknown): value is number =>
+  Number.isInteger(value) && Number(value) >= 0 && Number(value) <= MAX_GRACE_SECONDS;
+
+const toText = (value: unknown): string | undefined =>
+  typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : undefined;

@@ -1,0 +1,41 @@
+/** Names, labels and annotations of the objects behind a ComputeNode. They are stored in clusters and must not change. */
+
+export const KEY_PREFIX = 'compute.holdfast.dev/';
+
+export const FINALIZER = `${KEY_PREFIX}vm-protection`;
+/** "true" on a ComputeNode that is being deleted removes the finalizer and leaves the pod and the disk behind. */
+export const ABANDON_ANNOTATION = `${KEY_PREFIX}abandon`;
+
+/** The name of the ComputeNode, on all its objects. Services can select it. */
+export const NAME_LABEL = `${KEY_PREFIX}name`;
+/** `status.placement.instanceId`, on all objects of a ComputeNode. */
+export const INSTANCE_LABEL = `${KEY_PREFIX}instance`;
+/** "true" on the pods of the node agent DaemonSet. */
+export const NODE_AGENT_LABEL = `${KEY_PREFIX}node-agent`;
+
+/** Pod annotations with the JSON messages of protocol.ts. */
+export const DEFINITION_ANNOTATION = `${KEY_PREFIX}vm-definition`;
+export const POWER_REQUEST_ANNOTATION = `${KEY_PREFIX}power-request`;
+export const POWER_STATUS_ANNOTATION = `${KEY_PREFIX}power-status`;
+export const NODE_REPORT_ANNOTATION = `${KEY_PREFIX}node-report`;
+
+/** Holds the node agents and the disk cleanup pods in every cluster that runs VMs. */
+export const SYSTEM_NAMESPACE = 'holdfast-vm-system';
+/** The name of the agents' ClusterRole, and of their ServiceAccount and RoleBinding in each namespace. */
+export const AGENT_ACCOUNT = 'holdfast-vm-agent';
+
+/** Containers with the agent image and the qemu image. VM pods and node agent pods have both. */
+export const AGENT_CONTAINER = 'agent';
+export const VM_CONTAINER = 'vm';
+
+/** The node agent's device plugin resource. It provides /dev/net/tun, and /dev/kvm and /dev/vhost-net if in use. */
+export const DEVICES_RESOURCE = `${KEY_PREFIX}devices`;
+/** A node-local disk is in the directory `<DISK_ROOT>/<instance ID>` of its node. */
+export const DISK_ROOT = '/var/lib/holdfast/disks';
+
+/** Keys of a VM's Secret: `GuestConfig` as JSON, and the user data if there is any. */
+export const GUEST_CONFIG_KEY = 'guest.json';
+export const USER_DATA_KEY = 'user-data';
+
+/** The name of a VM's pod, Secret, PodDisruptionBudget and PersistentVolumeClaim. */
+export const instanceName = (name: string, instanceId: string): string => `vm-${name}-${instanceId.slice(0, 8)}`;

@@ -1,0 +1,60 @@
+/** The input and the result of placement. */
+import type { ComputeClusterSpec } from '../../../crds/compute/compute-cluster.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Allocation, Candidate } from '../../../crds/compute/compute-node-status.ts';
+import type { Taint } from '../../../crds/kubernetes.ts';
+import type { NumaNode } from '../protocol.ts';
+
+export interface Resources {
+  cpuMillis: number;
+  memoryMiB: number;
+  pods: number;
+}
+
+/** A node whose node agent has reported. */
+export interface NodeInventory {
+  name: string;
+  labels: Record<string, string>;
+  taints: Taint[];
+  /** Ready and not cordoned. */
+  isSchedulable: boolean;
+  allocatable: Resources;
+  /** Requests of the pods that no ComputeNode's placement accounts for. */
+  otherPods: Resources;
+  numaNodes: NumaNode[];
+}
+
+export interface ClusterInventory extends Pick<ComputeClusterSpec, 'cordoned' | 'taints' | 'weight'> {
+  name: string;
+  /** Allocations are matched by UID, because two ComputeClusters can refer to one cluster. */
+  uid: string;
+  /** Absent for the implicit local cluster, which is in every zone. */
+  availabilityZone?: string;
+  labels: Record<string, string>;
+  isReachable: boolean;
+  nodes: NodeInventory[];
+}
+
+export interface PlacementPolicy {
+  /** vCPUs per host CPU. Memory is never overcommitted. */
+  cpuOvercommit: number;
+  /** The share of a NUMA node's CPU and memory that VMs may use. */
+  numaThresholdPercent: number;
+  /** Among equally balanced choices, `pack` takes the fullest and `spread` the emptiest. */
+  tieBreak: 'pack' | 'spread';
+}
+
+export interface PlacementInput {
+  /** If it already has a placement, only that cluster is considered, because its claim is there. */
+  vm: ComputeNode;
+  clusters: ClusterInventory[];
+  /** All other ComputeNodes. Both `placement` and `proposedPlacement` hold resources. */
+  others: readonly ComputeNode[];
+  policy: PlacementPolicy;
+}
+
+/** `message` names the spec field that could not be satisfied. */
+export type PlacementResult = { candidates: Candidate[] } & (
+  | { allocation: Allocation }
+  | { reason: 'NoCapacity' | 'NoMatchingCluster'; message: string }
+);

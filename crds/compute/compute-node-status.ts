@@ -1,0 +1,130 @@
+/** The ComputeNode status. It is also the controller's durable record of the VM's identity, placement and power. */
+import { z } from 'zod';
+import { conditionSchema } from '../condition.ts';
+import { count, listByKey, timestamp } from '../primitives.ts';
+
+const name = z.string().max(253);
+const message = z.string().max(4096);
+const mode = z.enum(['Soft', 'Hard']).describe('`Soft` or `Hard`.');
+const gracePeriodSeconds = count.describe('How long the guest has to shut down.');
+
+const allocationSchema = z.object({
+  cluster: name.describe('Name of the ComputeCluster, or `local`.'),
+  clusterUid: name.describe("UID of that cluster's `kube-system` namespace."),
+  node: name.describe('Name of the node.'),
+  numaNode: count.optional().describe('ID of the NUMA node, with policy SingleNode.'),
+  pinnedCPUs: z.array(count).max(255).optional().describe('The host CPU of each vCPU, with `pinCPUs`.'),
+  cpuMillis: count.describe('Reserved host CPU in millicores, after overcommit.'),
+  memoryMiB: count.describe('Reserved memory in MiB, including the overhead.'),
+});
+
+const placementSchema = allocationSchema.extend({
+  instanceId: name.describe('Identifies the disk and the objects that belong to this placement.'),
+  state: z
+    .enum(['Reserved', 'Bound', 'Releasing'])
+    .describe('`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled.'),
+  placedAt: timestamp.describe('Time of the decision.'),
+});
+
+const candidateSchema = z.object({
+  cluster: name.describe('Name of the cluster.'),
+  score: count.optional().describe('Score of the cluster; the highest wins. Absent if it was filtered out.'),
+  reason: name.describe('`Selected`, `LowerScore`, or the filter that excluded the cluster.'),
+  message: message.describe('Details of the score or the filter.'),
+});
+
+const restartSchema = z.object({
+  sequence: count.describe('The `power.sequence` that requested the restart.'),
+  mode,
+  gracePeriodSeconds,
+  fallback: z.enum(['Hard', 'None']).describe('`Hard` or `None`.'),
+  notAfter: timestamp.describe('Time at which the restart expires.'),
+  result: z
+    .enum(['Pending', 'Completed', 'GuestIgnored', 'NotRunning', 'Superseded', 'Expired'])
+    .describe('`Pending` until the restart has a result.'),
+});
+
+const powerSchema = z.object({
+  state: z.enum(['Running', 'Stopped']).describe('The desired power state, from the latest spec change or command.'),
+  source: z.enum(['Spec', 'Command']).describe('Where the latest request came from.'),
+  sequence: count.describe('Increases with each request.'),
+  observedSequence: count.optional().describe('The latest request that `phase` reflects.'),
+  mode,
+  gracePeriodSeconds,
+  restart: restartSchema.optional().describe('The latest restart request.'),
+  specState: z.enum(['Running', 'Stopped']).describe('The last observed `spec.powerState`.'),
+  specRestartId: name.optional().describe('The last observed `spec.restart.id`.'),
+  lastCommandAt: timestamp.optional().describe('Time of the latest command. Earlier commands are not applied again.'),
+});
+
+const stepErrorSchema = z.object({
+  step: name.describe('The step that is being retried.'),
+  reason: name.describe('Machine-readable cause, in CamelCase.'),
+  message: message.describe('Human-readable cause.'),
+});
+
+const PHASES = [
+  'Pending',
+  'Provisioning',
+  'Starting',
+  'Running',
+  'Stopping',
+  'Stopped',
+  'Restarting',
+  'Failed',
+  'Lost',
+  'Unknown',
+  'Terminating',
+] as const;
+
+export const computeNodeStatusSchema = z
+  .object({
+    observedGeneration: z.int().min(-1).optional().describe('The `metadata.generation` that this status reflects.'),
+    phase: z.enum(PHASES).optional().describe('Summary of the state of the VM.'),
+    reason: name.optional().describe('Machine-readable cause of the phase, in CamelCase.'),
+    message: message.optional().describe('Human-readable cause of the phase.'),
+    openstackStatus: name.optional().describe('The phase as a Nova server status, such as `ACTIVE` or `SHUTOFF`.'),
+    uuid: name.optional().describe('SMBIOS UUID and cloud-init instance ID. Never changes.'),
+    mac: name.optional().describe('MAC address of the guest. Never changes.'),
+    address: name.optional().describe('IP address at which the guest is reached: that of its pod.'),
+    podName: name.optional().describe("Name of the pod, in the same namespace of the VM's cluster."),
+    bootCount: count.optional().describe('Number of times that the VM has booted.'),
+    crashCount: count.optional().describe('Number of consecutive crashes.'),
+    configDriveSha256: name.optional().describe('SHA-256 of the config drive of the latest boot.'),
+    power: powerSchema.optional().describe('The power request in effect.'),
+    placement: placementSchema
+      .optional()
+      .describe('Where the VM runs. The resources stay reserved while it is stopped.'),
+    proposedPlacement: allocationSchema
+      .optional()
+      .describe('A placement that is being checked against concurrent ones.'),
+    candidates: z
+      .array(candidateSchema)
+      .max(32)
+      .optional()
+      .describe('The clusters considered in the latest placement, best first.'),
+    failedNodes: z
+      .array(z.string().max(507))
+      .max(16)
+      .optional()
+      .describe('Nodes, as `cluster/node`, on which the pod could not be scheduled. Placement tries them last.'),
+    stepError: stepErrorSchema.optional().describe('Why the next step cannot complete.'),
+    conditions: listByKey(conditionSchema, 'type')
+      .max(16)
+      .optional()
+      .describe('Conditions of the VM, such as `Ready`.'),
+  })
+  .default({
+    observedGeneration: -1,
+    phase: 'Pending',
+    reason: 'WaitingForController',
+    message: 'Waiting for a controller that runs with --vms (chart value vm.enabled)',
+  });
+
+export type ComputeNodeStatus = z.infer<typeof computeNodeStatusSchema>;
+export type VmPhase = (typeof PHASES)[number];
+export type Allocation = z.infer<typeof allocationSchema>;
+export type Placement = z.infer<typeof placementSchema>;
+export type Candidate = z.infer<typeof candidateSchema>;
+export type Power = z.infer<typeof powerSchema>;
+export type Restart = z.infer<typeof restartSchema>;

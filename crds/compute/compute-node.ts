@@ -1,0 +1,164 @@
+/** The ComputeNode schema. */
+import { z } from 'zod';
+import { type COMPUTE_API_VERSION, COMPUTE_GROUP, COMPUTE_NODE } from '../api.ts';
+import type { CustomResource, KindDefinition } from '../custom-resource.ts';
+import { labelKey, labelMap, labelValue } from '../label.ts';
+import { dnsLabel, timestamp } from '../primitives.ts';
+import { withRules } from '../rule.ts';
+import { selectorShape } from '../selector.ts';
+import { type ComputeNodeStatus, computeNodeStatusSchema } from './compute-node-status.ts';
+import { imageSchema, networkSchema, numaSchema, resourcesSchema, rootSchema } from './machine.ts';
+import { dnsName, immutable, matching, secretKey } from './rules.ts';
+
+const graceSeconds = z.int32().min(0).max(3600);
+
+const tolerationSchema = z.object({
+  key: labelKey.describe('Key of the taint.'),
+  value: labelValue.optional().describe('Value of the taint. If absent, every value is tolerated.'),
+});
+
+const placementSchema = z.object({
+  clusterSelector: selectorShape.optional().describe('Selects ComputeClusters by their labels.'),
+  nodeSelector: labelMap.optional().describe('Labels that the node must have.'),
+  nodeName: dnsName
+    .optional()
+    .describe(
+      'The only node to consider. Changing it moves a stopped VM within its cluster, if the disk is on a claim.',
+    ),
+  tolerations: z
+    .array(tolerationSchema)
+    .max(16)
+    .optional()
+    .describe('Taints of ComputeClusters and nodes that the VM tolerates.'),
+  antiAffinityGroup: dnsLabel
+    .optional()
+    .describe('VMs of one group and namespace never share a node, and prefer different clusters.'),
+});
+
+const restartSchema = z.object({
+  id: z.string().min(1).max(63).describe('Any text. Each change restarts the VM once.'),
+  mode: z
+    .enum(['Soft', 'Hard'])
+    .default('Soft')
+    .describe('`Soft` shuts the guest down through ACPI first. `Hard` cuts the power.'),
+  gracePeriodSeconds: graceSeconds
+    .optional()
+    .describe('How long a soft restart waits for the guest. Defaults to `terminationGracePeriodSeconds`.'),
+  fallback: z
+    .enum(['Hard', 'None'])
+    .default('Hard')
+    .describe('What happens when the grace period ends: `Hard` cuts the power, and `None` leaves the guest running.'),
+  notAfter: timestamp
+    .optional()
+    .describe(
+      'The restart expires if it has not reached the pod by this time. Defaults to one hour after it was observed.',
+    ),
+});
+
+const userDataSchema = z.object({
+  name: dnsName.describe("Name of a Secret in the ComputeNode's namespace."),
+  key: secretKey.default('userdata').describe('Key in the Secret. Its value may have at most 49,149 bytes.'),
+});
+
+const metadataSchema = withRules(z.record(z.string(), z.string().max(255)).meta({ maxProperties: 128 }), [
+  {
+    cel: "self.all(key, key != 'dsmode' && size(key) <= 255)",
+    message: 'A key must have at most 255 characters and must not be dsmode, which cloud-init reserves.',
+    reason: 'FieldValueInvalid',
+    isValid: (metadata) => Object.keys(metadata).every((key) => key !== 'dsmode' && key.length <= 255),
+  },
+]);
+
+const immutableFields = {
+  image: imageSchema.describe('Initial content of the root disk. Immutable.'),
+  resources: resourcesSchema.describe('Size of the VM. Immutable.'),
+  availabilityZone: dnsName
+    .optional()
+    .describe('Only ComputeClusters in this zone are considered. Defaults to all. Immutable.'),
+  root: rootSchema.default({ storage: 'NodeLocal' }).describe('The root disk. Immutable.'),
+  network: networkSchema.default({ mode: 'Bridge', addressing: 'DHCP' }).describe('The network interface. Immutable.'),
+  numa: numaSchema.default({ policy: 'None', pinCPUs: false }).describe('NUMA placement. Immutable.'),
+  uuid: matching('^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', 36, 'The value must be a lower case UUID.')
+    .optional()
+    .describe('SMBIOS UUID and cloud-init instance ID. Defaults to `metadata.uid`. Immutable.'),
+  hostname: dnsLabel.optional().describe('Host name on the config drive. Defaults to `metadata.name`. Immutable.'),
+  sshKeys: z
+    .array(matching(String.raw`^[^\r\n]+\n?$`, 4096, 'An SSH key must be one line.'))
+    .max(32)
+    .optional()
+    .describe('Public SSH keys on the config drive. Immutable.'),
+  userDataSecretRef: userDataSchema
+    .optional()
+    .describe('User data on the config drive. It is copied when the VM is provisioned. Immutable.'),
+  metadata: metadataSchema
+    .optional()
+    .describe("Key-value pairs under `meta` in the config drive's `meta_data.json`. Immutable."),
+};
+
+const computeNodeSpecSchema = withRules(
+  z.object({
+    ...immutableFields,
+    placement: placementSchema
+      .optional()
+      .describe('Constraints on the cluster and node. Only `nodeName` can move a VM that is already placed.'),
+    podLabels: labelMap.optional().describe('Additional labels of the pod, for Services and NetworkPolicies.'),
+    powerState: z
+      .enum(['Running', 'Stopped'])
+      .default('Running')
+      .describe(
+        'Changing it starts or stops the VM. A later `start` or `stop` command overrides it until it changes again.',
+      ),
+    restart: restartSchema.optional().describe('Requests a restart.'),
+    onGuestShutdown: z
+      .enum(['Stop', 'Restart'])
+      .default('Stop')
+      .describe('What happens when the guest powers itself off.'),
+    onCrash: z
+      .enum(['Restart', 'Stop'])
+      .default('Restart')
+      .describe('What happens when qemu exits unexpectedly or the guest panics. Restarts back off to 5 minutes.'),
+    recoveryPolicy: z
+      .enum(['Reattach', 'Manual'])
+      .default('Reattach')
+      .describe(
+        'What happens when the pod is lost. `Reattach` creates a new pod on the same disk. `Manual` waits for a power command or a change of this field.',
+      ),
+    deletionPolicy: z
+      .enum(['Delete', 'Retain'])
+      .default('Delete')
+      .describe('What happens to the disk when the ComputeNode is deleted.'),
+    terminationGracePeriodSeconds: graceSeconds
+      .default(60)
+      .describe('How long the guest has to shut down before its power is cut.'),
+  }),
+  Object.keys(immutableFields).map(immutable),
+);
+
+export type ComputeNodeSpec = z.infer<typeof computeNodeSpecSchema>;
+export type ComputeNode = CustomResource<
+  typeof COMPUTE_NODE.kind,
+  ComputeNodeSpec,
+  ComputeNodeStatus,
+  typeof COMPUTE_API_VERSION
+>;
+
+export const computeNodeDefinition: KindDefinition = {
+  ...COMPUTE_NODE,
+  group: COMPUTE_GROUP,
+  description:
+    'ComputeNode is a virtual machine. It runs as a pod, and its disk lasts until the ComputeNode is deleted.',
+  // The pod name adds 13 characters, and must fit in a host name.
+  maxNameLength: 50,
+  spec: computeNodeSpecSchema,
+  status: computeNodeStatusSchema,
+  hasScale: false,
+  columns: [
+    { name: 'PHASE', type: 'string', jsonPath: '.status.phase' },
+    { name: 'REASON', type: 'string', jsonPath: '.status.reason' },
+    { name: 'ADDRESS', type: 'string', jsonPath: '.status.address' },
+    { name: 'CLUSTER', type: 'string', jsonPath: '.status.placement.cluster' },
+    { name: 'NODE', type: 'string', jsonPath: '.status.placement.node' },
+    { name: 'BOOTS', type: 'integer', jsonPath: '.status.bootCount', priority: 1 },
+    { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+  ],
+};
