@@ -1,0 +1,107 @@
+/** Assembles the test guest's disk from Debian packages. Nothing is mounted, so root is not needed. */
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, join } from 'node:path';
+import { unpackDebianPackages } from '../debian.ts';
+import { run } from '../run.ts';
+import { withScratch } from '../scratch.ts';
+
+const PACKAGES = ['linux-image-cloud-amd64', 'busybox-static', 'ethtool', 'syslinux', 'syslinux-common', 'e2fsprogs'];
+
+/** In the order in which they are loaded. */
+const MODULES = [
+  ...['button', 'evdev', 'pvpanic', 'pvpanic-mmio', 'pvpanic-pci'],
+  ...['virtio_ring', 'virtio', 'virtio_pci_legacy_dev', 'virtio_pci_modern_dev', 'virtio_pci', 'virtio_blk'],
+  ...['failover', 'net_failover', 'virtio_net', 'fat', 'vfat', 'nls_cp437', 'nls_ascii'],
+];
+
+/** Paths in the initramfs, and in the unpacked packages. The libraries are for ethtool. */
+const PROGRAMS = {
+  'bin/busybox': 'bin/busybox',
+  'bin/ethtool': 'sbin/ethtool',
+  'lib64/ld-linux-x86-64.so.2': 'lib/x86_64-linux-gnu/ld-linux-x86-64.so.2',
+  'lib/libc.so.6': 'lib/x86_64-linux-gnu/libc.so.6',
+  'lib/libm.so.6': 'lib/x86_64-linux-gnu/libm.so.6',
+  'lib/libmnl.so.0': 'lib/x86_64-linux-gnu/libmnl.so.0',
+};
+
+const KERNEL_ARGUMENTS = [
+  'console=ttyS0 quiet',
+  // The timer checks can fail when qemu gets little CPU time.
+  'no_timer_check tsc=reliable',
+  // The rest skips work that is slow under TCG.
+  'mitigations=off nokaslr noreplace-smp init_on_alloc=0 cryptomgr.notests rodata=off audit=0 lsm=capability',
+  'initcall_blacklist=tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions,init_kprobe_trace,slab_sysfs_init',
+];
+
+const MIB = 1024 * 1024;
+const SECTOR = 512;
+const BOOT = { offset: MIB, size: 31 * MIB, status: 0x80, type: 0x0e };
+const DATA = { offset: 32 * MIB, size: 480 * MIB, status: 0, type: 0x83 };
+
+export function writeGuestDisk(output: string, signal?: AbortSignal): Promise<void> {
+  return withScratch(async (scratch) => {
+    const debian = join(scratch, 'debian');
+    for (const folder of ['bin', 'sbin', 'lib']) {
+      mkdirSync(join(debian, 'usr', folder), { recursive: true });
+      symlinkSync(join('usr', folder), join(debian, folder));
+    }
+    await unpackDebianPackages(PACKAGES, debian, signal);
+    const disk = join(scratch, 'disk.raw');
+    writeFileSync(disk, masterBootRecord(readFileSync(join(debian, 'lib/syslinux/mbr/mbr.bin'))));
+    truncateSync(disk, DATA.offset + DATA.size);
+    await writeBootPartition(disk, debian, await writeInitramfs(debian, join(scratch, 'initramfs')));
+    const options = ['-t', 'ext4', '-b', '4096', '-L', 'data', '-E', `offset=${DATA.offset},lazy_itable_init=0`];
+    await run(join(debian, 'sbin/mke2fs'), ['-F', ...options, disk, `${DATA.size / MIB}M`], {
+      env: { LD_LIBRARY_PATH: join(debian, 'lib/x86_64-linux-gnu'), MKE2FS_CONFIG: join(debian, 'etc/mke2fs.conf') },
+    });
+    await run('qemu-img', ['convert', '-f', 'raw', '-O', 'qcow2', disk, output], { signal });
+  });
+}
+
+function masterBootRecord(bootCode: Buffer): Buffer {
+  const sector = Buffer.alloc(SECTOR);
+  bootCode.copy(sector);
+  for (const [index, { status, type, offset, size }] of [BOOT, DATA].entries()) {
+    const entry = sector.subarray(446 + 16 * index);
+    entry.writeUInt8(status, 0);
+    entry.writeUInt8(type, 4);
+    entry.writeUInt32LE(offset / SECTOR, 8);
+    entry.writeUInt32LE(size / SECTOR, 12);
+  }
+  sector.writeUInt16LE(0xaa55, 510);
+  return sector;
+}
+
+/** Returns the path of the archive. It is not compressed, because reading is faster than decompressing under TCG. */
+async function writeInitramfs(debian: string, root: string): Promise<string> {
+  cpSync(join(import.meta.dirname, 'guest'), root, { recursive: true });
+  for (const [target, source] of Object.entries(PROGRAMS))
+    cpSync(realpathSync(join(debian, source)), join(root, target));
+  // A module without a file is built into the kernel.
+  const modules = MODULES.flatMap((name) => globSync(`usr/lib/modules/*/kernel/**/${name}.ko*`, { cwd: debian }));
+  for (const [index, path] of modules.entries())
+    cpSync(join(debian, path), join(root, 'modules', `${String(index).padStart(2, '0')}-${basename(path)}`));
+  const archive = `${root}.cpio`;
+  await run('sh', ['-c', 'find . | bin/busybox cpio -o -H newc -R 0:0 >"$1"', 'sh', archive], { cwd: root });
+  return archive;
+}
+
+async function writeBootPartition(disk: string, debian: string, initramfs: string): Promise<void> {
+  const partition = ['-i', `${disk}@@${BOOT.offset}`];
+  const [kernel = 'boot/vmlinuz'] = globSync('boot/vmlinuz-*', { cwd: debian });
+  const config = `DEFAULT linux initrd=initrd ${KERNEL_ARGUMENTS.join(' ')}\n`;
+  await run('mformat', [...partition, '-T', `${BOOT.size / SECTOR}`, '-H', `${BOOT.offset / SECTOR}`, '-c', '8', '::']);
+  await run('mcopy', [...partition, join(debian, kernel), '::linux']);
+  await run('mcopy', [...partition, initramfs, '::initrd']);
+  await run('mcopy', [...partition, '-', '::syslinux.cfg'], { input: config });
+  await run(join(debian, 'bin/syslinux'), ['--install', '--offset', `${BOOT.offset}`, disk]);
+}

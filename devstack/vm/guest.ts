@@ -1,0 +1,67 @@
+/**
+ * A small Linux guest for tests, the demo and the benchmarks: Debian's cloud kernel and busybox on a 512 MiB disk. It
+ * needs a BIOS, virtio-blk, virtio-net and 128 MiB. Its shells have no authentication.
+ *
+ * - `/data` is ext4 on the root disk, and `/config` is the config drive if there is one. Everything else is in memory.
+ * - `eth0` uses DHCP, and the lease is in `/run/lease`. `ethtool` is installed.
+ * - The serial port prints `GUEST_READY`, then runs a shell with the prompt `guest# `.
+ * - `runInGuest` runs a command over the network. `GUEST_PORTS.echo` sends back what it receives over TCP.
+ * - The power button appends the boot ID to `/data/clean-shutdowns` and powers off, unless `/run/ignore-acpi` exists.
+ * - `poweroff -f` and `reboot -f` work, and `echo c >/proc/sysrq-trigger` causes a panic that pvpanic reports.
+ */
+import { spawnSync } from 'node:child_process';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ImageDefinition } from '../../deploy/images/build.ts';
+import { onPath, type Prerequisite } from '../prerequisites.ts';
+import { run } from '../run.ts';
+import { cachedBuild, fingerprintSources } from './cached-build.ts';
+import { writeGuestDisk } from './guest-disk.ts';
+
+export const GUEST_READY = 'guest is ready';
+export const GUEST_MEMORY_MIB = 128;
+export const GUEST_PORTS = { http: 7080, echo: 7007 } as const;
+
+const neededFor = 'the VM guest';
+
+export const GUEST_PREREQUISITES: readonly Prerequisite[] = [
+  {
+    name: 'Debian on x86-64',
+    neededFor,
+    isMet: () => process.arch === 'x64' && spawnSync('grep', ['-qx', 'ID=debian', '/etc/os-release']).status === 0,
+  },
+  onPath('qemu-img', neededFor, 'Debian package qemu-utils'),
+  onPath('mcopy', neededFor, 'Debian package mtools'),
+  onPath('curl', neededFor, 'Debian package curl'),
+];
+
+/** Returns the path of the cached qcow2 file. Boot a copy of it, or use `snapshot=on`. */
+export function buildGuestDisk(signal?: AbortSignal): Promise<string> {
+  const key = fingerprintSources('devstack/vm/guest-disk.ts', 'devstack/vm/guest/**');
+  return cachedBuild(`guest-${key}.qcow2`, (output) => writeGuestDisk(output, signal), signal);
+}
+
+/** The guest as a containerDisk. The image contains no program. */
+export const guestImage: ImageDefinition = {
+  addFiles: async (root, signal) => cpSync(await buildGuestDisk(signal), join(root, 'disk', 'guest.qcow2')),
+  entrypoint: [],
+};
+
+export interface GuestEndpoint {
+  host: string;
+  /** The port that leads to `GUEST_PORTS.http`, if it is another. */
+  port?: number;
+  /** A command prefix that enters the network in which `host` is reachable. */
+  enter?: readonly string[];
+}
+
+/** Runs a shell script in the guest, and returns its trimmed output. @throws Error if it fails or cannot be sent. */
+export async function runInGuest(endpoint: GuestEndpoint, script: string, timeoutSeconds = 60): Promise<string> {
+  const { host, port = GUEST_PORTS.http, enter = [] } = endpoint;
+  const [command = '', ...args] = [
+    ...enter,
+    ...['curl', '--silent', '--show-error', '--fail-with-body', '--noproxy', '*', '--data-binary', '@-'],
+    ...['--connect-timeout', '3', '--max-time', String(timeoutSeconds), `http://${host}:${port}/cgi-bin/run`],
+  ];
+  return (await run(command, args, { input: script })).trim();
+}
