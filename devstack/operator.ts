@@ -1,8 +1,9 @@
 /**
  * Runs the operator on a devstack as a user would: `holdfast install`, then `holdfast controller` as a child process.
- * Used by the demo and the benchmarks.
+ * Used by the demo, the benchmarks and the VM tests.
  */
 import { execFile } from 'node:child_process';
+import { copyFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Client } from '@temporalio/client';
@@ -12,6 +13,7 @@ import type { Log } from './build.ts';
 import { childEnvironment } from './child-environment.ts';
 import { findPorts } from './ports.ts';
 import { type CrashListener, ServerProcess } from './process.ts';
+import { run } from './run.ts';
 import { type Devstack, type DevstackOptions, startDevstack } from './stack.ts';
 import { startWatchdog } from './watchdog.ts';
 
@@ -24,7 +26,17 @@ export interface Operator {
   temporal: Client;
 }
 
-interface OperatorOptions extends Pick<DevstackOptions, 'components' | 'nodes' | 'audit'> {
+/** Additional flags of the two commands. */
+export interface OperatorFlags {
+  install?: readonly string[];
+  controller?: readonly string[];
+}
+
+export interface OperatorOptions extends Pick<DevstackOptions, 'components' | 'nodes' | 'realNodes' | 'audit'> {
+  /** Runs before `holdfast install`. */
+  prepare?: (stack: Devstack) => Promise<OperatorFlags>;
+  /** Runs the controller with the permissions that `holdfast install` grants, instead of as admin. */
+  useServiceAccount?: boolean;
   log: Log;
   /** Identifies the writes of `Operator.cluster` in the audit log. */
   userAgent: string;
@@ -37,9 +49,10 @@ interface OperatorOptions extends Pick<DevstackOptions, 'components' | 'nodes' |
  * @throws the error from `use`, or an Error with the last log lines of a crashed server.
  */
 export async function withOperator(
-  { log, userAgent, signal, ...options }: OperatorOptions,
+  options: OperatorOptions,
   use: (operator: Operator) => Promise<void>,
 ): Promise<void> {
+  const { log, userAgent, signal } = options;
   const cleanups: Cleanup[] = [];
   const failure = Promise.withResolvers<never>();
   signal.addEventListener('abort', () => failure.reject(signal.reason));
@@ -47,10 +60,10 @@ export async function withOperator(
   const onCrash: CrashListener = (server) =>
     failure.reject(new Error(`${server.name} exited unexpectedly; last log lines:\n${server.tail()}`));
   try {
-    const stack = await startDevstack({ ...options, log, onCrash, signal });
+    const stack = await startDevstack({ ...options, onCrash });
     cleanups.unshift(() => stack.stop());
     log('starting the operator');
-    const controller = await Promise.race([startController(stack, cleanups, onCrash), failure.promise]);
+    const controller = await Promise.race([startController(stack, options, cleanups, onCrash), failure.promise]);
     const cluster = createKubernetesClient({ kubeconfigPath: stack.kubeconfig, userAgent });
     cleanups.unshift(() => cluster.close());
     const temporal = await connectTemporal({ ...getTemporalOptions(stack), identity: userAgent });
@@ -70,19 +83,27 @@ const getTemporalOptions = ({ env }: Devstack) => ({
   ignoresEnvironment: true,
 });
 
-async function startController(stack: Devstack, cleanups: Cleanup[], onCrash: CrashListener): Promise<ServerProcess> {
+async function startController(
+  stack: Devstack,
+  { prepare, useServiceAccount }: OperatorOptions,
+  cleanups: Cleanup[],
+  onCrash: CrashListener,
+): Promise<ServerProcess> {
   const { temporalAddress, temporalNamespace } = getTemporalOptions(stack);
   const temporal = ['--temporal-address', temporalAddress, '--temporal-namespace', temporalNamespace];
-  const connection = ['--kubeconfig', stack.kubeconfig, ...temporal];
+  const flags = await prepare?.(stack);
+  const install = ['install', '--kubeconfig', stack.kubeconfig, ...temporal, ...(flags?.install ?? [])];
   const env = childEnvironment(stack.env);
-  await promisify(execFile)(process.execPath, ['--', ENTRY, 'install', ...connection], { env });
+  await promisify(execFile)(process.execPath, ['--', ENTRY, ...install], { env });
+  const kubeconfig = useServiceAccount ? await writeControllerKubeconfig(stack) : stack.kubeconfig;
+  const connection = ['--kubeconfig', kubeconfig, ...temporal];
   const { metrics } = await findPorts(['metrics']);
   const listen = `127.0.0.1:${metrics}`;
   const spec = {
     name: 'controller',
     command: process.execPath,
     env: stack.env,
-    args: ['--', ENTRY, 'controller', ...connection, '--listen', listen],
+    args: ['--', ENTRY, 'controller', ...connection, '--listen', listen, ...(flags?.controller ?? [])],
     logPath: join(stack.dir, 'logs', 'controller.log'),
     isReady: async () => (await fetch(`http://${listen}/readyz`)).ok,
   };
@@ -92,4 +113,14 @@ async function startController(stack: Devstack, cleanups: Cleanup[], onCrash: Cr
   cleanups.unshift(() => controller.stop(15_000));
   await controller.start();
   return controller;
+}
+
+async function writeControllerKubeconfig({ binaries, dir, env, kubeconfig }: Devstack): Promise<string> {
+  const path = join(dir, 'controller.kubeconfig');
+  copyFileSync(kubeconfig, path);
+  const kubectl = (...args: string[]) =>
+    run(binaries.kubectl, ['--kubeconfig', path, ...args], { env: childEnvironment(env) });
+  const token = await kubectl('create', 'token', 'holdfast', '--namespace=holdfast-system', '--duration=24h');
+  await kubectl('config', 'set-credentials', 'devstack', `--token=${token.trim()}`);
+  return path;
 }

@@ -68,8 +68,10 @@ export interface Devstack {
   /** Sends a raw API server request as admin, independently of the client under test. */
   api: ApiCall;
   /** Returns a server to stop, kill, freeze or restart. @throws Error if the stack does not include it. */
-  process(name: ComponentName): ServerProcess;
+  process(name: ComponentName | `real-${number}-${'kubelet' | 'containerd' | 'kube-proxy'}`): ServerProcess;
   running(): ServerProcess[];
+  /** Simulates a power cycle of a real node. It keeps `/var/lib`, `/var/log` and its volumes. */
+  rebootNode(name: string): Promise<void>;
   /** Stops every server and removes the temporary directory. */
   stop(): Promise<void>;
 }
@@ -100,8 +102,9 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
   };
   writeConfigurations(dir, ports, options.audit ?? 'bodies');
   const watchdog = startWatchdog();
-  const cluster =
-    realNodes > 0 ? new RealCluster(context, (spec) => new ServerProcess(spec, watchdog, onCrash)) : undefined;
+  const cluster = realNodes
+    ? new RealCluster(context, (spec) => new ServerProcess(spec, watchdog, onCrash))
+    : undefined;
   const processes = makeProcesses(context, watchdog, onCrash, cluster);
   const isTemporary = options.dir === undefined;
   const shutDown = async (keepDir: boolean) => {
@@ -133,8 +136,9 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     kubeconfig: credentials.kubeconfig,
     binaries,
     api: api.call,
-    process: (name) => requireProcess(processes, name),
+    process: (name) => cluster?.findServer(name) ?? requireProcess(processes, name),
     running: () => [...processes.values()].filter(({ isRunning }) => isRunning),
+    rebootNode: (name) => cluster?.rebootNode(name) ?? Promise.reject(new Error('this devstack has no real nodes')),
     stop: () => shutDown(!isTemporary),
   };
 }
@@ -232,7 +236,7 @@ async function restartIfRunning(server: ServerProcess | undefined): Promise<void
   if (server?.isRunning) await server.restart('SIGKILL');
 }
 
-function requireProcess(processes: Processes, name: ComponentName): ServerProcess {
+function requireProcess(processes: ReadonlyMap<string, ServerProcess>, name: string): ServerProcess {
   const server = processes.get(name);
   if (server === undefined)
     throw new Error(`this devstack does not run ${name}, only ${[...processes.keys()].join(', ')}`);

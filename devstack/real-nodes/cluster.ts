@@ -10,6 +10,7 @@ import { waitForNode } from '../nodes.ts';
 import type { ProcessSpec, ServerProcess } from '../process.ts';
 import { run } from '../run.ts';
 import { respondsOk, type ServerContext } from '../servers.ts';
+import { waitFor } from '../wait.ts';
 import { CONTROL_PLANE_IP, type NodeAddresses, nodeAddresses, SERVICE_CIDR } from './addresses.ts';
 import { busyboxImage } from './busybox.ts';
 import { Namespaces } from './namespaces.ts';
@@ -26,6 +27,7 @@ export class RealCluster {
   readonly #createProcess: (spec: ProcessSpec) => ServerProcess;
   readonly #servers: ServerProcess[] = [];
   readonly #machines: Namespaces[] = [];
+  readonly #nodes = new Map<string, { addresses: NodeAddresses; machine: Namespaces }>();
   readonly #stopped = new AbortController();
 
   constructor(context: ServerContext, createProcess: (spec: ProcessSpec) => ServerProcess) {
@@ -51,6 +53,22 @@ export class RealCluster {
     const nodes = Array.from({ length: this.#context.realNodes }, (_, index) => nodeAddresses(index + 1));
     await Promise.all([this.#startRegistry(), this.#startDns(), ...nodes.map((node) => this.#startNode(node))]);
     log(`real nodes are ready: ${nodes.map(({ name }) => name).join(', ')}`);
+  }
+
+  findServer(name: string): ServerProcess | undefined {
+    return this.#servers.findLast((server) => server.name === name);
+  }
+
+  /** Kills every process of the node and starts it in new namespaces. Returns when the new kubelet reports Ready. */
+  async rebootNode(name: string): Promise<void> {
+    const node = this.#nodes.get(name);
+    if (node === undefined) throw new Error(`there is no real node ${name}`);
+    // The kernel removes the links of an ended namespace some time later, and the name is needed at once.
+    await this.network.shell('ip link delete "$1"', name);
+    const servers = this.#servers.filter((server) => server.name.startsWith(`${name}-`));
+    await Promise.all(servers.map((server) => server.kill()));
+    await node.machine.close();
+    await this.#startNode(node.addresses);
   }
 
   async stop(): Promise<void> {
@@ -85,6 +103,7 @@ export class RealCluster {
     const { name, ip } = addresses;
     const { binaries, api } = this.#context;
     const machine = this.#addMachine(`on-${name}`);
+    this.#nodes.set(name, { addresses, machine });
     const dir = join(this.#context.dir, 'nodes', name);
     const node = { ...addresses, dir, cgroup: machine.cgroup };
     writeNodeConfig(node, this.#context);
@@ -103,7 +122,18 @@ export class RealCluster {
     await this.#start(machine, `${name}-kubelet`, kubelet, listensOn(machine, PORTS.kubelet));
     await this.#start(machine, `${name}-kube-proxy`, kubeProxy, listensOn(machine, PORTS.kubeProxy));
     await createVolumes(api, node);
+    await this.#waitForBootId(name, machine);
     await waitForNode(api, name, 'True');
+  }
+
+  /** Until then, the Node's status can be that of the previous boot. */
+  async #waitForBootId(name: string, machine: Namespaces): Promise<void> {
+    const bootId = (await machine.shell('cat /proc/sys/kernel/random/boot_id')).trim();
+    const isReported = async (): Promise<boolean> => {
+      const { body } = await this.#context.api('GET', `/api/v1/nodes/${name}`);
+      return (body as { status?: { nodeInfo?: { bootID: string } } }).status?.nodeInfo?.bootID === bootId;
+    };
+    await waitFor(isReported, { what: `the first status of ${name}`, timeoutMs: 60_000 });
   }
 
   async #connect(machine: Namespaces, { name, ip, podCidr }: NodeAddresses): Promise<void> {
@@ -123,10 +153,12 @@ export class RealCluster {
     ]);
     await this.network.shell(`
       ip link set ${name} master nodes up
-      ip route add ${podCidr} via ${ip}`);
+      ip route replace ${podCidr} via ${ip}`);
+    // A rebooted node has a new MAC address, which arp_notify announces.
     await machine.shell(`
       echo ${name} >/proc/sys/kernel/hostname
       ip address add ${ip}/24 dev eth0
+      echo 1 >/proc/sys/net/ipv4/conf/eth0/arp_notify
       ip link set eth0 up
       ip route add default via ${CONTROL_PLANE_IP}`);
   }

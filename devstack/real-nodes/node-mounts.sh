@@ -17,5 +17,9 @@ for setting in vm/overcommit_memory vm/panic_on_oom kernel/panic kernel/panic_on
   mount --bind "$copy" "/proc/sys/$setting"
 done
 
+# The kubelet detects a reboot by this ID.
+cat /proc/sys/kernel/random/uuid >/run/boot-id
+mount --bind /run/boot-id /proc/sys/kernel/random/boot_id
+
 # unshare made all mounts private, so this shares them with containers and not with the host.
 mount --make-rshared /
