@@ -52,10 +52,7 @@ function timePlanner<W extends GameWorkload>(workload: W, plan: (input: PlanInpu
   return { kind: workload.kind, againMs: warmMs, freshMs: medianMs(buildColdInput, plan) };
 }
 
-function medianMs<W extends GameWorkload>(
-  getInput: () => PlanInput<W>,
-  plan: (input: PlanInput<W>) => unknown,
-): number {
+export function medianMs<T>(getInput: () => T, plan: (input: T) => unknown): number {
   const rounds = Array.from({ length: WARM_UP_ROUNDS + ROUNDS }, () => {
     const inputs = Array.from({ length: PLANS_PER_ROUND }, getInput);
     collectGarbage();
