@@ -1,0 +1,53 @@
+/** Chooses the best node and NUMA node of one cluster. */
+import { type ClusterRejection, filterCluster, filterNode } from './filters.ts';
+import { type Amount, compareLoads, type Load, loadOf, sumAmounts } from './load.ts';
+import { explainNoNode } from './messages.ts';
+import { type Fit, type FitInput, fitNode } from './node-fit.ts';
+import type { ClusterInventory, NodeInventory } from './types.ts';
+
+export interface ClusterFit {
+  cluster: ClusterInventory;
+  best: Fit;
+  /** The position of the best node in `status.failedNodes`, or -1. Preferring the lowest retries failed nodes in turn. */
+  failureIndex: number;
+  /** Of all nodes that the VM may use, with the VM added. */
+  load: Load;
+  /** The number of VMs of the same anti-affinity group in the cluster. */
+  groupSize: number;
+}
+
+export function fitCluster(input: FitInput, cluster: ClusterInventory): ClusterFit | ClusterRejection {
+  const { vm, request, policy, reservations } = input;
+  const rejection = filterCluster(vm, cluster);
+  if (rejection !== undefined) return rejection;
+  const results = cluster.nodes.map((node) => fitNode(input, node));
+  const fits = results.filter((result) => typeof result !== 'string').flat();
+  const rejections = results.filter((result) => typeof result === 'string');
+  if (fits.length === 0) return { reason: 'NoCapacity', message: explainNoNode(rejections, request) };
+
+  const failureIndex = ({ node }: Fit): number => vm.status?.failedNodes?.lastIndexOf(`${cluster.name}/${node}`) ?? -1;
+  const compare = (a: Fit, b: Fit): number =>
+    failureIndex(a) - failureIndex(b) ||
+    compareLoads(a.load, b.load, policy.tieBreak) ||
+    compareNames(a.node, b.node) ||
+    (a.numaNode ?? 0) - (b.numaNode ?? 0);
+  const best = fits.reduce((a, b) => (compare(a, b) <= 0 ? a : b));
+  const load = clusterLoad(input, cluster);
+  return { cluster, best, failureIndex: failureIndex(best), load, groupSize: reservations.groupNodes.size };
+}
+
+/** Unlike `localeCompare`, this gives the same order on every replica. */
+export const compareNames = (a: string, b: string): number => Number(a > b) - Number(a < b);
+
+function clusterLoad({ vm, request, reservations }: FitInput, cluster: ClusterInventory): Load {
+  const nodes = cluster.nodes.filter((node) => filterNode(vm, node) === undefined);
+  // A node whose allocatable resources have shrunk is full, but takes nothing from the others.
+  const usedOn = ({ name, otherPods, allocatable }: NodeInventory): Amount => {
+    const { cpuMillis, memoryMiB } = sumAmounts([otherPods, ...(reservations.byNode.get(name) ?? [])]);
+    return {
+      cpuMillis: Math.min(cpuMillis, allocatable.cpuMillis),
+      memoryMiB: Math.min(memoryMiB, allocatable.memoryMiB),
+    };
+  };
+  return loadOf(sumAmounts([...nodes.map(usedOn), request]), sumAmounts(nodes.map(({ allocatable }) => allocatable)));
+}

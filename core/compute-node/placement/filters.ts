@@ -1,0 +1,58 @@
+/** The constraints on clusters and nodes that do not depend on free capacity. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
+import { matchesLabelSelector } from '../../util/label-selector.ts';
+import type { NodeRejection } from './messages.ts';
+import type { ClusterInventory, NodeInventory } from './types.ts';
+
+/** In the order of `status.candidates`: the clusters that came closest are first. */
+export const CLUSTER_REJECTIONS = [
+  'NoCapacity',
+  'NoNodes',
+  'Unreachable',
+  'Cordoned',
+  'UntoleratedTaint',
+  'SelectorMismatch',
+  'ZoneMismatch',
+] as const;
+
+export interface ClusterRejection extends Pick<Candidate, 'message'> {
+  reason: (typeof CLUSTER_REJECTIONS)[number];
+}
+
+/** Health is checked last, so that a cluster that the VM cannot use anyway never changes the VM's status. */
+export function filterCluster(vm: ComputeNode, cluster: ClusterInventory): ClusterRejection | undefined {
+  const rejection = vm.status?.placement === undefined ? filterForNewVm(vm, cluster) : undefined;
+  if (rejection !== undefined) return rejection;
+  if (!cluster.isReachable) return { reason: 'Unreachable', message: 'the cluster is unreachable' };
+  if (cluster.nodes.length === 0) return { reason: 'NoNodes', message: 'no node has a ready node agent' };
+  return undefined;
+}
+
+function filterForNewVm(vm: ComputeNode, cluster: ClusterInventory): ClusterRejection | undefined {
+  const { availabilityZone: zone, placement } = vm.spec;
+  if (zone !== undefined && cluster.availabilityZone !== undefined && cluster.availabilityZone !== zone)
+    return { reason: 'ZoneMismatch', message: `zone ${cluster.availabilityZone} does not match spec.availabilityZone` };
+  if (!matchesLabelSelector(placement?.clusterSelector ?? {}, cluster.labels))
+    return { reason: 'SelectorMismatch', message: 'the labels do not match spec.placement.clusterSelector' };
+  const taint = cluster.taints?.find((each) => !tolerates(vm, each));
+  if (taint !== undefined) {
+    const text = taint.value ? `${taint.key}=${taint.value}` : taint.key;
+    return { reason: 'UntoleratedTaint', message: `taint ${text} is not in spec.placement.tolerations` };
+  }
+  return cluster.cordoned ? { reason: 'Cordoned', message: 'the ComputeCluster has spec.cordoned set' } : undefined;
+}
+
+export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection | undefined {
+  const { nodeName, nodeSelector } = vm.spec.placement ?? {};
+  if (nodeName !== undefined && nodeName !== node.name) return 'nodeName';
+  if (!matchesLabelSelector({ matchLabels: nodeSelector }, node.labels)) return 'nodeSelector';
+  if (!node.isSchedulable) return 'unschedulable';
+  if (node.taints.some((taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(vm, taint))) return 'taint';
+  return undefined;
+}
+
+const tolerates = ({ spec }: ComputeNode, taint: { key: string; value?: string }): boolean =>
+  (spec.placement?.tolerations ?? []).some(
+    ({ key, value }) => key === taint.key && (value === undefined || value === (taint.value ?? '')),
+  );

@@ -1,0 +1,30 @@
+/**
+ * Explains why no node fits. The text has node counts but no free amounts, because those change with every pod in the
+ * cluster and each change would be a status write.
+ */
+import type { Amount } from './load.ts';
+
+const describeRejections = ({ cpuMillis, memoryMiB }: Amount) => ({
+  nodeName: 'did not match spec.placement.nodeName',
+  nodeSelector: 'did not match spec.placement.nodeSelector',
+  unschedulable: 'not ready or cordoned',
+  taint: 'had a taint that is not in spec.placement.tolerations',
+  antiAffinity: 'had a VM of the same spec.placement.antiAffinityGroup',
+  cpuCount: 'had fewer CPUs than spec.resources.vcpus',
+  memory: `had insufficient memory for spec.resources.memoryMiB (${memoryMiB} MiB with overhead)`,
+  cpu: `had insufficient CPU for spec.resources.vcpus (a request of ${cpuMillis}m)`,
+  pods: 'had too many pods',
+  numa: 'had no single NUMA node with room for spec.resources (spec.numa.policy)',
+  pinning: 'had no NUMA node with enough unpinned CPUs for spec.numa.pinCPUs',
+});
+
+export type NodeRejection = keyof ReturnType<typeof describeRejections>;
+
+/** `rejections` has one entry per node. */
+export function explainNoNode(rejections: readonly NodeRejection[], request: Amount): string {
+  const parts = Object.entries(describeRejections(request)).flatMap(([rejection, text]) => {
+    const count = rejections.filter((each) => each === rejection).length;
+    return count === 0 ? [] : [`${count} ${text}`];
+  });
+  return `0/${rejections.length} nodes are available: ${parts.join(', ')}`;
+}

@@ -1,0 +1,77 @@
+/** Decides whether a VM fits on one node, and on which of its NUMA nodes. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Allocation } from '../../../crds/compute/compute-node-status.ts';
+import type { NumaNode } from '../protocol.ts';
+import { filterNode } from './filters.ts';
+import { type Amount, type Load, loadOf, sumAmounts } from './load.ts';
+import type { NodeRejection } from './messages.ts';
+import type { ClusterReservations } from './reservations.ts';
+import type { NodeInventory, PlacementPolicy } from './types.ts';
+
+export interface FitInput {
+  vm: ComputeNode;
+  request: Amount;
+  policy: PlacementPolicy;
+  reservations: ClusterReservations;
+}
+
+export interface Fit {
+  node: string;
+  numaNode?: number;
+  /** The CPUs of the NUMA node that no VM is pinned to. Set only with `spec.numa.pinCPUs`. */
+  unpinnedCPUs?: number[];
+  /** Of the NUMA node, or else of the node, with the VM added. */
+  load: Load;
+}
+
+/** Returns at least one fit, or the first check that failed. */
+export function fitNode(input: FitInput, node: NodeInventory): Fit[] | NodeRejection {
+  const { vm, request, reservations } = input;
+  const rejection = filterNode(vm, node);
+  if (rejection !== undefined) return rejection;
+  if (reservations.groupNodes.has(node.name)) return 'antiAffinity';
+  // Overcommit shares CPUs between VMs. The vCPUs of one VM would only wait for each other.
+  if (vm.spec.resources.vcpus > node.numaNodes.reduce((sum, { cpus }) => sum + cpus.length, 0)) return 'cpuCount';
+  const allocations = reservations.byNode.get(node.name) ?? [];
+  const used = sumAmounts([node.otherPods, ...allocations, request]);
+  if (used.memoryMiB > node.allocatable.memoryMiB) return 'memory';
+  if (used.cpuMillis > node.allocatable.cpuMillis) return 'cpu';
+  if (node.otherPods.pods + allocations.length >= node.allocatable.pods) return 'pods';
+  if (vm.spec.numa.policy === 'SingleNode') return fitNumaNodes(input, node, allocations);
+  return [{ node: node.name, load: loadOf(used, node.allocatable) }];
+}
+
+function fitNumaNodes(
+  { vm, request, policy }: FitInput,
+  node: NodeInventory,
+  allocations: readonly Allocation[],
+): Fit[] | NodeRejection {
+  const { pinCPUs } = vm.spec.numa;
+  const pinned = new Set(pinCPUs ? allocations.flatMap(({ pinnedCPUs = [] }) => pinnedCPUs) : []);
+  const withEnoughCPUs = node.numaNodes
+    .map((numa) => ({ numa, cpus: pinCPUs ? numa.cpus.filter((cpu) => !pinned.has(cpu)) : numa.cpus }))
+    .filter(({ cpus }) => cpus.length >= vm.spec.resources.vcpus);
+  if (pinCPUs && withEnoughCPUs.length === 0) return 'pinning';
+  const fits = withEnoughCPUs.flatMap(({ numa, cpus }): Fit[] => {
+    const used = sumAmounts([...allocations.filter(({ numaNode }) => numaNode === numa.id), request]);
+    const capacity = numaCapacity(numa, node);
+    const exceeds = (key: keyof Amount): boolean => used[key] * 100 > capacity[key] * policy.numaThresholdPercent;
+    if (exceeds('cpuMillis') || exceeds('memoryMiB')) return [];
+    const unpinnedCPUs = pinCPUs ? cpus : undefined;
+    return [{ node: node.name, numaNode: numa.id, unpinnedCPUs, load: loadOf(used, capacity) }];
+  });
+  return fits.length === 0 ? 'numa' : fits;
+}
+
+/**
+ * Each NUMA node bears its share of the memory that the kubelet reserves for the system. A VM's memory is bound
+ * strictly, so a full NUMA node causes an OOM kill even if the others have room.
+ */
+function numaCapacity({ cpus, memoryMiB }: NumaNode, { numaNodes, allocatable }: NodeInventory): Amount {
+  const totalMiB = numaNodes.reduce((sum, each) => sum + each.memoryMiB, 0);
+  return {
+    cpuMillis: cpus.length * 1000,
+    memoryMiB:
+      totalMiB > allocatable.memoryMiB ? Math.floor((memoryMiB * allocatable.memoryMiB) / totalMiB) : memoryMiB,
+  };
+}

@@ -1,0 +1,107 @@
+/** Chooses the cluster, node and NUMA node of a VM. The result does not depend on the order of any input list. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Allocation } from '../../../crds/compute/compute-node-status.ts';
+import { truncateText } from '../../util/truncate.ts';
+import { podMemoryMiB } from '../overhead.ts';
+import { type ClusterFit, compareNames, fitCluster } from './cluster-fit.ts';
+import { CLUSTER_REJECTIONS, type ClusterRejection, filterCluster } from './filters.ts';
+import type { Amount } from './load.ts';
+import { fitNode } from './node-fit.ts';
+import { indexReservations } from './reservations.ts';
+import { rankClusters, toCandidate } from './scores.ts';
+import type { ClusterInventory, PlacementInput, PlacementResult } from './types.ts';
+
+/** The limit of `status.candidates` in the schema. */
+const MAX_CANDIDATES = 32;
+const MAX_CLUSTERS_IN_MESSAGE = 3;
+/** The message also goes into an Event, which has this limit. */
+const MAX_MESSAGE_LENGTH = 1024;
+
+type RejectedCluster = ClusterRejection & { cluster: string };
+
+export function place(input: PlacementInput): PlacementResult {
+  const { vm, policy } = input;
+  const request = requestOf(input);
+  const reservationsIn = indexReservations(input);
+  const fits: ClusterFit[] = [];
+  const rejected: RejectedCluster[] = [];
+  for (const cluster of clustersToConsider(input)) {
+    const result = fitCluster({ vm, policy, request, reservations: reservationsIn(cluster.uid) }, cluster);
+    if ('reason' in result) rejected.push({ cluster: cluster.name, ...result });
+    else fits.push(result);
+  }
+  rejected.sort((a, b) => CLUSTER_REJECTIONS.indexOf(a.reason) - CLUSTER_REJECTIONS.indexOf(b.reason));
+  const ranked = rankClusters(vm, fits);
+  const [selected] = ranked;
+  const candidates = [...ranked.map((each) => toCandidate(each, each === selected)), ...rejected].slice(
+    0,
+    MAX_CANDIDATES,
+  );
+  if (selected !== undefined) return { candidates, allocation: toAllocation(vm, selected, request) };
+  const hasMatch = rejected.some(({ reason }) => reason === 'NoCapacity' || reason === 'NoNodes');
+  return { candidates, reason: hasMatch ? 'NoCapacity' : 'NoMatchingCluster', message: explainFailure(vm, rejected) };
+}
+
+/**
+ * Checks one allocation with the rules of `place`. The controller stores a proposal, then calls this with `others` that
+ * include every earlier write. Of two conflicting proposals, the later one therefore always fails.
+ */
+export function stillFits(input: PlacementInput, allocation: Allocation): boolean {
+  const { vm, policy, clusters } = input;
+  const cluster = clusters.find(({ name, uid }) => name === allocation.cluster && uid === allocation.clusterUid);
+  const node = cluster?.nodes.find(({ name }) => name === allocation.node);
+  if (cluster === undefined || node === undefined || filterCluster(vm, cluster) !== undefined) return false;
+  const fits = fitNode({ vm, policy, request: allocation, reservations: indexReservations(input)(cluster.uid) }, node);
+  if (typeof fits === 'string') return false;
+  const fit = fits.find(({ numaNode }) => numaNode === allocation.numaNode);
+  return fit !== undefined && (allocation.pinnedCPUs ?? []).every((cpu) => fit.unpinnedCPUs?.includes(cpu));
+}
+
+/** CPU is rounded down, so that three vCPUs fit on one CPU at an overcommit of 3. */
+function requestOf({ vm: { spec }, policy }: PlacementInput): Amount {
+  const overcommitMillis = spec.numa.pinCPUs ? 1000 : Math.round(policy.cpuOvercommit * 1000);
+  return {
+    cpuMillis: Math.max(1, Math.floor((spec.resources.vcpus * 1_000_000) / overcommitMillis)),
+    memoryMiB: podMemoryMiB(spec.resources.memoryMiB),
+  };
+}
+
+/** Sorted by name. A VM that is being moved stays in its cluster, even if that now has another name. */
+function clustersToConsider({ vm, clusters }: PlacementInput): ClusterInventory[] {
+  const sorted = clusters.toSorted((a, b) => compareNames(a.name, b.name));
+  const current = vm.status?.placement;
+  if (current === undefined) return sorted;
+  const aliases = sorted.filter(({ uid }) => uid === current.clusterUid);
+  const sameName = aliases.find(({ name }) => name === current.cluster);
+  return sameName === undefined ? aliases : [sameName];
+}
+
+function toAllocation(vm: ComputeNode, { cluster, best }: ClusterFit, request: Amount): Allocation {
+  // The highest CPUs are taken first, because hosts usually keep the lowest for interrupts and system daemons.
+  const pinnedCPUs = best.unpinnedCPUs?.toSorted((a, b) => a - b).slice(-vm.spec.resources.vcpus);
+  return {
+    cluster: cluster.name,
+    clusterUid: cluster.uid,
+    node: best.node,
+    ...(best.numaNode !== undefined && { numaNode: best.numaNode }),
+    ...(pinnedCPUs !== undefined && { pinnedCPUs }),
+    ...request,
+  };
+}
+
+function explainFailure(vm: ComputeNode, rejected: readonly RejectedCluster[]): string {
+  const inZone = rejected.filter(({ reason }) => reason !== 'ZoneMismatch');
+  if (inZone.length === 0) return explainNoCluster(vm);
+  const parts = inZone
+    .slice(0, MAX_CLUSTERS_IN_MESSAGE)
+    .map(({ cluster, message }) => `Cluster ${cluster}: ${message}`);
+  if (inZone.length > parts.length) parts.push(`${inZone.length - parts.length} more: see status.candidates`);
+  return truncateText(parts.join('. '), MAX_MESSAGE_LENGTH);
+}
+
+function explainNoCluster({ spec, status }: ComputeNode): string {
+  if (status?.placement !== undefined)
+    return `spec.placement.nodeName can only move the VM within cluster ${status.placement.cluster}, which is unavailable`;
+  if (spec.availabilityZone === undefined) return 'No cluster is available';
+  return `No ComputeCluster is in zone ${spec.availabilityZone} (spec.availabilityZone)`;
+}

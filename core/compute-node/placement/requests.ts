@@ -1,0 +1,76 @@
+/** Reads pod requests and node capacity as kube-scheduler does, so that it accepts the node that placement chooses. */
+import type { Container, Node, Pod } from '../../../crds/kubernetes.ts';
+import { canonicalQuantity } from '../../util/quantity.ts';
+import type { Resources } from './types.ts';
+
+type ResourceName = 'cpu' | 'memory';
+type ResourceList = Partial<Record<ResourceName, string | number>>;
+
+/** The resource fields of pod specs, containers and container statuses. */
+interface ResourceFields {
+  resources?: { requests?: ResourceList };
+  allocatedResources?: ResourceList;
+  overhead?: ResourceList;
+}
+
+/** Quantities are summed in billionths, and rounded once at the end. */
+const ONE = 1_000_000_000n;
+const MILLI = ONE / 1000n;
+const MIB = ONE * 1024n * 1024n;
+
+/** Rounded up. A terminating pod still counts, and a Succeeded or Failed pod does not. */
+export function podRequests(pod: Pod): Resources {
+  const phase = pod.status?.phase;
+  if (phase === 'Succeeded' || phase === 'Failed') return { cpuMillis: 0, memoryMiB: 0, pods: 0 };
+  return {
+    cpuMillis: Number((podRequest(pod, 'cpu') + MILLI - 1n) / MILLI),
+    memoryMiB: Number((podRequest(pod, 'memory') + MIB - 1n) / MIB),
+    pods: 1,
+  };
+}
+
+/** Rounded down. */
+export function allocatableOf(node: Node): Resources {
+  const { cpu, memory, pods } = node.status?.allocatable ?? {};
+  return {
+    cpuMillis: Number(toNanos(cpu) / MILLI),
+    memoryMiB: Number(toNanos(memory) / MIB),
+    pods: Number(toNanos(pods) / ONE),
+  };
+}
+
+function podRequest(pod: Pod, name: ResourceName): bigint {
+  const { resources, overhead } = pod.spec as ResourceFields;
+  const podLevel = resources?.requests?.[name];
+  return (podLevel === undefined ? peakRequest(pod, name) : toNanos(podLevel)) + toNanos(overhead?.[name]);
+}
+
+/** An init container runs alongside the sidecars that precede it, and the main containers alongside all of them. */
+function peakRequest(pod: Pod, name: ResourceName): bigint {
+  let running = 0n;
+  let initPeak = 0n;
+  for (const container of pod.spec.initContainers ?? []) {
+    const request = containerRequest(pod, container, name);
+    if (container.restartPolicy === 'Always') running += request;
+    else initPeak = max(initPeak, running + request);
+  }
+  for (const container of pod.spec.containers) running += containerRequest(pod, container, name);
+  return max(running, initPeak);
+}
+
+/** During an in-place resize, a container holds the larger of its old and new requests. */
+function containerRequest({ status }: Pod, container: Container, name: ResourceName): bigint {
+  const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+  const actual = statuses.find((each) => each.name === container.name) as ResourceFields | undefined;
+  const desired = container as ResourceFields;
+  const lists = [desired.resources?.requests, actual?.resources?.requests, actual?.allocatedResources];
+  return lists.map((list) => toNanos(list?.[name])).reduce(max);
+}
+
+const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+
+/** A missing or invalid quantity is 0. */
+function toNanos(quantity: string | number | undefined): bigint {
+  const [, digits = '0'] = /^(\d+)n$/.exec(String(canonicalQuantity(quantity))) ?? [];
+  return BigInt(digits);
+}
