@@ -1,0 +1,40 @@
+/** How the agent and the guest share the address of their pod, and what that needs from the pod spec. */
+import type { VmDefinition } from './protocol.ts';
+
+type Network = Pick<VmDefinition['network'], 'mode' | 'ports'>;
+
+/** The TCP port of the agent's readiness endpoint. */
+export const AGENT_PORT = 29_800;
+
+/**
+ * The TCP and UDP ports that do not reach the guest in Bridge mode: the agent's source ports, then `AGENT_PORT`. They
+ * are below the ephemeral ports of Linux and Windows. A pod outlives agent upgrades, so they must not change.
+ */
+export const RESERVED_PORTS = { first: 29_700, last: AGENT_PORT } as const;
+
+/** The capabilities of the init container that creates the TAP device in Bridge mode. */
+export const NETWORK_INIT_CAPABILITIES: readonly string[] = ['NET_ADMIN'];
+
+/** Every kubelet allows these sysctls: they are in the safe set. */
+export function podSysctls({ mode, ports = [] }: Network): { name: string; value: string }[] {
+  // Without capabilities, the agent binds the DHCP port, and qemu binds forwarded ports such as 22.
+  const sysctls = [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '0' }];
+  if (mode === 'Bridge') {
+    sysctls.push({ name: 'net.ipv4.ip_local_port_range', value: `${RESERVED_PORTS.first} ${AGENT_PORT - 1}` });
+  } else if (ports.length > 0) {
+    // qemu would fail to start while a connection of the agent has a forwarded port as its source port.
+    sysctls.push({ name: 'net.ipv4.ip_local_reserved_ports', value: ports.map(({ port }) => port).join(',') });
+  }
+  return sysctls;
+}
+
+/** Returns an error message if one of `ports` belongs to the agent. */
+export function findPortConflict({ mode, ports = [] }: Network): string | undefined {
+  const { first, last } = RESERVED_PORTS;
+  const index = ports.findIndex(({ port, protocol }) =>
+    mode === 'Bridge' ? port >= first && port <= last : port === AGENT_PORT && protocol === 'TCP',
+  );
+  if (index < 0) return undefined;
+  const reserved = mode === 'Bridge' ? `ports ${first} to ${last} are` : `TCP port ${AGENT_PORT} is`;
+  return `spec.network.ports[${index}]: ${reserved} reserved for the VM agent`;
+}

@@ -1,0 +1,24 @@
+/** Runs the network code in a test pod. Usage: pod-process.ts init|agent NETWORK_JSON RUN_DIRECTORY */
+import { createServer } from 'node:http';
+import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
+import { openGuestNetwork } from '../../../vm-agent/network/guest-network.ts';
+import { setUpNetwork } from '../../../vm-agent/network/setup.ts';
+
+const [role, json = '', runDirectory = ''] = process.argv.slice(2);
+const network = JSON.parse(json);
+
+try {
+  if (role === 'init') {
+    await setUpNetwork(network, runDirectory);
+  } else {
+    // This user may not be able to read the checkout, so the imports run as root.
+    process.setuid!(1000);
+    const guestNetwork = await openGuestNetwork({ network }, runDirectory);
+    const server = createServer((_, response) => response.end('agent'));
+    server.listen(AGENT_PORT, () => console.log(JSON.stringify(guestNetwork)));
+    process.stdin.resume().on('end', () => server.close(guestNetwork.close));
+  }
+} catch (error) {
+  console.error((error as Error).message);
+  process.exitCode = 1;
+}

@@ -1,0 +1,43 @@
+/** The IPv4 settings of a guest, as DHCP and the config drive pass them on. */
+
+export interface Route {
+  destination: string;
+  prefixLength: number;
+  /** Absent if the destination is on the link. */
+  gateway?: string;
+}
+
+export interface InterfaceAddresses {
+  address: string;
+  prefixLength: number;
+  mtu: number;
+  /** Excludes the interface's own subnet. A route to a gateway precedes the routes through it. */
+  routes: Route[];
+}
+
+export interface DnsSettings {
+  nameservers: string[];
+  searchDomains: string[];
+}
+
+export type GuestAddresses = InterfaceAddresses & DnsSettings;
+
+export const UNSPECIFIED_ADDRESS = '0.0.0.0';
+
+export const addressBytes = (address: string): Buffer => Buffer.from(address.split('.').map(Number));
+
+export function netmaskOf(prefixLength: number): string {
+  const mask = Buffer.alloc(4);
+  mask.writeUInt32BE(2 ** 32 - 2 ** (32 - prefixLength));
+  return mask.join('.');
+}
+
+export function subnetOf(address: string, prefixLength: number): string {
+  const mask = addressBytes(netmaskOf(prefixLength));
+  return addressBytes(address)
+    .map((byte, index) => byte & mask.readUInt8(index))
+    .join('.');
+}
+
+export const defaultGateway = (routes: readonly Route[]): string | undefined =>
+  routes.find(({ prefixLength }) => prefixLength === 0)?.gateway;
