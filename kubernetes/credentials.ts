@@ -9,6 +9,8 @@ import type { KubeConfig } from '@kubernetes/client-node';
 export interface KubeconfigSource {
   /** Defaults to `$KUBECONFIG`, the home directory or the in-cluster config, in that order. */
   kubeconfigPath?: string;
+  /** The content of a kubeconfig, instead of a path. Pass untrusted content through `sanitizeKubeconfig` first. */
+  kubeconfigText?: string;
   /** Defaults to the current context. */
   context?: string;
 }
@@ -72,7 +74,8 @@ export class Credentials {
 async function loadKubeConfig(source: KubeconfigSource): Promise<KubeConfig> {
   const { KubeConfig } = await import('@kubernetes/client-node');
   const config = new KubeConfig();
-  if (source.kubeconfigPath === undefined) config.loadFromDefault();
+  if (source.kubeconfigText !== undefined) config.loadFromString(source.kubeconfigText);
+  else if (source.kubeconfigPath === undefined) config.loadFromDefault();
   else config.loadFromFile(source.kubeconfigPath);
   if (source.context !== undefined) config.setCurrentContext(source.context);
   return config;

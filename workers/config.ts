@@ -4,10 +4,13 @@
  */
 import { hostname } from 'node:os';
 import { z } from 'zod';
+import type { VmConfig } from '../activities/compute-node/ports.ts';
 import { type AddressRules, DENIED_BY_DEFAULT, isNetwork } from '../activities/hooks/http/addresses.ts';
 import type { ResourceType } from '../kubernetes/resource-types.ts';
+import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { UserFacingError } from './errors.ts';
 import { parseHookKind } from './hook-kinds.ts';
+import { booleanValue, integerBetween, listOf, type Setting, setting } from './settings.ts';
 
 export interface ControllerConfig {
   /** Defaults to `$KUBECONFIG`, `~/.kube/config` or the pod's service account, in that order. */
@@ -27,6 +30,8 @@ export interface ControllerConfig {
   hooks: HookRules;
   cachedWorkflows: number;
   registerSearchAttributes: boolean;
+  /** Absent unless VMs are enabled. */
+  vms?: VmConfig;
 }
 
 /** The addresses and kinds that hooks may access. */
@@ -39,48 +44,13 @@ export interface HookRules {
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const;
 type LogLevel = (typeof LOG_LEVELS)[number];
 
-interface Setting {
-  /** Includes the leading dashes: `--write-qps`. */
-  flag: string;
-  env: string;
-  /** Placeholder for the value in `--help`. Absent for a boolean flag. */
-  value?: string;
-  help: string;
-  fallback: string;
-  schema: z.ZodType;
-}
-
-const integerBetween = (minimum: number, maximum: number) =>
-  z
-    .string()
-    .regex(/^\d+$/, { error: 'must be a whole number' })
-    .transform(Number)
-    .refine((value) => value >= minimum && value <= maximum, { error: `must be between ${minimum} and ${maximum}` });
-
 const address = z
   .string()
   .regex(/^(\[[0-9a-fA-F:]+\]|[^:]*):\d{1,5}$/, { error: 'must be host:port' })
   .transform((text) => ({ host: parseHost(text), port: Number(text.slice(text.lastIndexOf(':') + 1)) }))
   .refine(({ port }) => port < 65_536, { error: 'must have a port below 65536' });
 
-/** Schema of a comma-separated list. An empty string is an empty list. */
-const listOf = <T>(parse: (item: string) => T | undefined, error: string) =>
-  z.string().transform((text, context) => {
-    const items = text.split(',').map((item) => item.trim());
-    const parsed = items.filter((item) => item !== '').map((item) => ({ item, value: parse(item) }));
-    const invalid = parsed.find(({ value }) => value === undefined);
-    if (invalid !== undefined) context.addIssue({ code: 'custom', message: `${invalid.item} ${error}`, input: text });
-    return parsed.map(({ value }) => value);
-  });
-
 const networks = listOf((item) => (isNetwork(item) ? item : undefined), 'is not a valid network (example: 10.0.0.0/8)');
-
-const booleanValue = z.enum(['true', 'false'], { error: 'must be true or false' }).transform((text) => text === 'true');
-
-function setting(flag: string, value: string | undefined, fallback: string, schema: z.ZodType, help: string): Setting {
-  const env = `HOLDFAST_${flag.slice(2).replaceAll('-', '_').toUpperCase()}`;
-  return { flag, env, value, help, fallback, schema };
-}
 
 const LISTEN = setting(
   '--listen',
@@ -179,6 +149,7 @@ export const SETTINGS: readonly Setting[] = [
   ...[LISTEN, IDENTITY, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
   ...[HOOK_DENY, HOOK_ALLOW, HOOK_KINDS],
+  ...VM_SETTINGS,
 ];
 
 /** Raw flag values, keyed by name without the leading dashes: `write-qps`. */
@@ -204,6 +175,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     },
     cachedWorkflows: read<number>(CACHED),
     registerSearchAttributes: read<boolean>(REGISTER),
+    vms: readVmConfig(read),
   };
 }
 

@@ -9,6 +9,7 @@ import type { Ports } from '../activities/ports.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
 import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
+import { startComputeNodes } from './compute-node/feature.ts';
 import type { ControllerConfig } from './config.ts';
 import { formatErrorLine, UserFacingError } from './errors.ts';
 import { type HealthSource, startHealthServer } from './health-server.ts';
@@ -28,12 +29,8 @@ import { createSignalSender } from './temporal/signal-sender.ts';
 import { startTaskWorkers, type TaskWorkers } from './temporal/task-workers.ts';
 import { prepareWorkflowBundle } from './temporal/workflow-bundle.ts';
 import { readVersion } from './version.ts';
-import { startDispatcher } from './watchers/dispatcher.ts';
-import { createReconcileSender } from './watchers/reconcile-sender.ts';
-import { findStaleKeys } from './watchers/staleness.ts';
-import { reportStuckWorkflows } from './watchers/stuck-workflows.ts';
-import { createTerminatedWorkflowScanner } from './watchers/terminated-workflows.ts';
-import { findUnmatchedWorkflows } from './watchers/unmatched-workflows.ts';
+import type { Dispatcher } from './watchers/dispatcher.ts';
+import { startWorkloadDispatcher } from './watchers/workload-dispatcher.ts';
 
 export interface Controller {
   /** Base URL of /metrics, /healthz and /readyz. */
@@ -215,18 +212,16 @@ async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorke
   const { config, log, temporal, watching, metrics, bundlePath, undo: cleanups } = dependencies;
   const { stores } = watching;
   const ports = createPorts(dependencies);
-  const send = createReconcileSender({ client: temporal.client, stores });
-  const open = () =>
-    startDispatcher({
-      stores,
-      send,
-      log,
-      onSendResult: metrics.recordReconcileRequest,
-      findStale: () => findStaleKeys(ports),
-      reportStuck: () => reportStuckWorkflows({ ...ports, temporal: temporal.client }),
-      findUnmatched: () => findUnmatchedWorkflows({ temporal: temporal.client, stores }),
-      findTerminated: createTerminatedWorkflowScanner({ temporal: temporal.client, nowMs: Date.now }),
-    });
+  const features =
+    config.vms === undefined ? [] : [await startComputeNodes({ ...ports, temporal: temporal.client }, config.vms)];
+  cleanups.push(...features.map((feature) => () => feature.stop()));
+  const open = (): Dispatcher => {
+    const dispatchers = [
+      startWorkloadDispatcher(ports, temporal.client),
+      ...features.map((each) => each.startDispatcher()),
+    ];
+    return { stop: () => Promise.all(dispatchers.map((each) => each.stop())).then(() => undefined) };
+  };
   const areStoresFresh = () =>
     [stores.gameDeployments, stores.gameStatefulSets, stores.pods].every((store) => store.isFresh());
   const onLeaderChange = (isLeader: boolean) => {
@@ -242,6 +237,7 @@ async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorke
     config,
     ports,
     leaderActivity,
+    features,
   });
   cleanups.push(() => workers.stop());
   return workers;

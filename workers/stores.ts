@@ -102,7 +102,7 @@ function watchAll(watch: WatchResource): Stores {
   };
 }
 
-async function whenSynced(stores: StoreReader<KubernetesObject>[], signal: AbortSignal): Promise<void> {
+export async function whenSynced(stores: StoreReader<KubernetesObject>[], signal: AbortSignal): Promise<void> {
   for (const store of stores) {
     while (!(await store.waitFor(() => store.isSynced, { timeoutMs: SYNC_POLL_INTERVAL_MS, signal })));
   }

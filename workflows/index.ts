@@ -1,6 +1,7 @@
 /** Entry point of the workflow bundle. The exported names are the workflow types and must not change. */
 import { withoutPromiseStacks } from './promise-stacks.ts';
 
+export { computeNode } from './compute-node/compute-node.ts';
 export { dispatcher as doorbell } from './dispatcher/dispatcher.ts';
 export { hookRun } from './hooks/hook-run.ts';
 export { rollout } from './rollout/rollout.ts';

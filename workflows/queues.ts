@@ -10,3 +10,5 @@ export const MOVE_QUEUE = 'holdfast-move';
 export const HOOK_QUEUE = 'holdfast-hooks';
 /** The leader election activity. */
 export const DISPATCHER_QUEUE = 'holdfast-doorbell';
+/** The steps of ComputeNodes. */
+export const VM_QUEUE = 'holdfast-vm';

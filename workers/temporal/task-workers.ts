@@ -9,6 +9,7 @@ import { createSignalActivities, type WorkflowSignaler } from '../../activities/
 import { createBookkeepingActivities } from '../../activities/workload/activities.ts';
 import { DISPATCHER_QUEUE, HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
+import type { Feature } from '../feature.ts';
 
 export interface TaskWorkersOptions {
   connection: NativeConnection;
@@ -18,6 +19,7 @@ export interface TaskWorkersOptions {
   ports: RolloutPorts & RecorderPorts & HookPorts & { messenger: WorkflowSignaler };
   /** The leader election activity. It is registered under the activity type `doorbell`. */
   leaderActivity: () => Promise<void>;
+  features: readonly Feature[];
 }
 
 export interface TaskWorkers {
@@ -57,6 +59,7 @@ function buildWorkerOptions({
   config,
   ports,
   leaderActivity,
+  features,
 }: TaskWorkersOptions): WorkerOptions[] {
   const { identity, slots, cachedWorkflows } = config;
   // Cancellation is delivered in heartbeat responses, so the throttle must be well below the 10 s heartbeat timeout.
@@ -113,5 +116,6 @@ function buildWorkerOptions({
       activities: { doorbell: leaderActivity },
       maxConcurrentActivityTaskExecutions: 1,
     },
+    ...features.map(({ worker }) => ({ ...shared, ...worker })),
   ];
 }

@@ -1,15 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { Stores } from '../../activities/ports.ts';
 import { type Dispatcher, type DispatcherOptions, startDispatcher } from './dispatcher.ts';
 import type { ReconcileRequest } from './work-queue.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
-const emptyStore = { list: () => [], onChange: () => () => undefined };
-const names = [
-  ...['gameDeployments', 'gameStatefulSets', 'pods', 'controllerRevisions'],
-  ...['hookRuns', 'hookTemplates', 'persistentVolumeClaims', 'nodes'],
-];
-const emptyStores = Object.fromEntries(names.map((name) => [name, emptyStore])) as unknown as Stores;
 
 let dispatcher: Dispatcher;
 let sent: ReconcileRequest[];
@@ -20,7 +13,7 @@ const succeed: DispatcherOptions['send'] = async () => undefined;
 function start(options: Partial<DispatcherOptions>): void {
   const { send = succeed } = options;
   dispatcher = startDispatcher({
-    ...{ stores: emptyStores, findStale: async () => [], onSendResult: () => undefined },
+    ...{ listen: () => () => undefined, findStale: async () => [], onSendResult: () => undefined },
     log: { info: () => undefined, warn: () => undefined },
     ...options,
     send: async (request) => {

@@ -2,17 +2,19 @@
  * The dispatcher feeds store events and periodic resyncs into the work queue, and sends the reconcile requests that are
  * due. It runs only on the leader.
  */
-import type { Logger, Stores } from '../../activities/ports.ts';
+import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine } from '../errors.ts';
-import { addEventHandlers } from './event-handlers.ts';
 import type { ReconcileSender } from './reconcile-sender.ts';
 import { type ReconcileRequest, WorkQueue } from './work-queue.ts';
 
 export interface DispatcherOptions {
-  stores: Stores;
+  /** Adds the event handlers, which call `onEvent` after using the queue. Returns a function that removes them. */
+  listen: (queue: WorkQueue, onEvent: () => void) => () => void;
+  /** The minimum time between two requests for one key. Defaults to 1 s. */
+  requestIntervalMs?: number;
   send: ReconcileSender;
   /** Returns the keys of objects that may have missed a reconcile request. */
-  findStale: () => Promise<string[]>;
+  findStale?: () => Promise<string[]>;
   /** Reports stuck workflows on their objects. Returns the keys of those that have recovered. */
   reportStuck?: () => Promise<string[]>;
   /** Returns the keys of workflows without an object and of workloads without a workflow. */
@@ -47,7 +49,7 @@ export function startDispatcher(options: DispatcherOptions): Dispatcher {
 
 class StoreDispatcher implements Dispatcher {
   readonly #options: DispatcherOptions;
-  readonly #queue = new WorkQueue();
+  readonly #queue: WorkQueue;
   readonly #inFlight = new Set<Promise<void>>();
   readonly #stopListening: () => void;
   #timer: NodeJS.Timeout | undefined;
@@ -59,8 +61,8 @@ class StoreDispatcher implements Dispatcher {
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
-    const { stores } = options;
-    this.#stopListening = addEventHandlers({ stores, queue: this.#queue, onEvent: () => this.#schedule() });
+    this.#queue = new WorkQueue(options.requestIntervalMs);
+    this.#stopListening = options.listen(this.#queue, () => this.#schedule());
     this.#resync();
     this.#scheduleTerminatedScan();
   }

@@ -9,7 +9,7 @@ import { isQueueKey } from './queue-keys.ts';
 
 /** Allows for visibility lag and clock skew. Older runs are covered by an earlier scan or by the resync. */
 const LOOK_BACK_MS = 120_000;
-const TYPES = `WorkflowType IN ('workload', 'rollout', '${HOOK_RUN_WORKFLOW}')`;
+const GAME_WORKFLOWS = { types: ['workload', 'rollout', HOOK_RUN_WORKFLOW], isKey: isQueueKey };
 const ENDED = "ExecutionStatus IN ('Terminated', 'Failed', 'TimedOut', 'Canceled')";
 const ROLLOUT_SUFFIX = /\/rollout$/;
 
@@ -22,17 +22,21 @@ interface TerminatedWorkflowPorts {
  * Returns a function that yields the keys to reconcile, once per terminated run. If a new run has already started, the
  * extra request is harmless. The function throws Temporal's errors; the next scan retries.
  */
-export function createTerminatedWorkflowScanner({ temporal, nowMs }: TerminatedWorkflowPorts): () => Promise<string[]> {
+export function createTerminatedWorkflowScanner(
+  { temporal, nowMs }: TerminatedWorkflowPorts,
+  { types, isKey } = GAME_WORKFLOWS,
+): () => Promise<string[]> {
+  const ofType = `WorkflowType IN (${types.map((type) => `'${type}'`).join(', ')})`;
   let reportedRunIds = new Set<string>();
   return async () => {
     const since = new Date(nowMs() - LOOK_BACK_MS).toISOString();
     const runs = new Map<string, string>();
-    const query = `${TYPES} AND ${ENDED} AND CloseTime > '${since}'`;
+    const query = `${ofType} AND ${ENDED} AND CloseTime > '${since}'`;
     for await (const { runId, workflowId } of temporal.workflow.list({ query })) runs.set(runId, workflowId);
     const newKeys = [...runs]
       .filter(([runId]) => !reportedRunIds.has(runId))
-      .map(([, id]) => id.replace(ROLLOUT_SUFFIX, ''));
+      .map(([, id]) => (isKey(id) ? id : id.replace(ROLLOUT_SUFFIX, '')));
     reportedRunIds = new Set(runs.keys());
-    return [...new Set(newKeys)].filter(isQueueKey);
+    return [...new Set(newKeys)].filter(isKey);
   };
 }

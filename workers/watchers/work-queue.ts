@@ -1,5 +1,5 @@
 /**
- * A deduplicating, rate-limited queue of reconcile requests. Each key gets at most one request per second, backing off
+ * A deduplicating, rate-limited queue of reconcile requests. By default a key gets at most one request per second, backing off
  * to one per ten seconds while there is no progress. Pod events are deferred while the workload is reconciling. The
  * caller supplies the time and sends the requests.
  */
@@ -23,6 +23,8 @@ interface Entry {
   noProgressCount: number;
   retryAt: number;
   failures: number;
+  /** True if the entry is to be dropped once its last request is sent. */
+  isForgotten?: boolean;
 }
 
 const FIRST_INTERVAL_MS = 1_000;
@@ -36,11 +38,16 @@ export class WorkQueue {
   readonly #entries = new Map<string, Entry>();
   /** Keys with a pending request, oldest first. */
   readonly #waiting = new Set<string>();
+  readonly #intervalMs: number;
+
+  constructor(intervalMs = FIRST_INTERVAL_MS) {
+    this.#intervalMs = intervalMs;
+  }
 
   /** An `object` event is never deferred, and resets the no-progress backoff. */
   enqueue(key: string, reason: string, eventClass: EventClass): void {
     const entry = this.#getOrCreateEntry(key);
-    if (eventClass === 'object') entry.noProgressCount = 0;
+    if (eventClass === 'object') Object.assign(entry, { noProgressCount: 0, isForgotten: false });
     else if (entry.isReconciling) {
       entry.isDirty = true;
       return;
@@ -69,7 +76,7 @@ export class WorkQueue {
     for (const key of this.#waiting) {
       if (requests.length >= limit) break;
       const entry = this.#getOrCreateEntry(key);
-      if (entry.pending === undefined || dueAt(entry) > now) continue;
+      if (entry.pending === undefined || dueAt(entry, this.#intervalMs) > now) continue;
       requests.push({ key, reason: entry.pending.reason });
       this.#waiting.delete(key);
       const noProgressCount = now - entry.lastTakenAt > BACKOFF_RESET_MS ? 1 : entry.noProgressCount + 1;
@@ -79,7 +86,10 @@ export class WorkQueue {
   }
 
   markSent({ key }: ReconcileRequest): void {
-    this.#getOrCreateEntry(key).failures = 0;
+    const entry = this.#entries.get(key);
+    if (entry === undefined) return;
+    entry.failures = 0;
+    if (entry.isForgotten) this.forget(key);
   }
 
   /** Requeues the request with exponential backoff. */
@@ -94,13 +104,14 @@ export class WorkQueue {
   nextDueAt(): number | undefined {
     if (this.#waiting.size === 0) return undefined;
     let next = Number.POSITIVE_INFINITY;
-    for (const key of this.#waiting) next = Math.min(next, dueAt(this.#getOrCreateEntry(key)));
+    for (const key of this.#waiting) next = Math.min(next, dueAt(this.#getOrCreateEntry(key), this.#intervalMs));
     return next;
   }
 
-  /** Drops the state of a deleted object, unless a request for it is still pending. */
+  /** Drops the state of a deleted object, after sending any pending request. */
   forget(key: string): void {
-    if (!this.#waiting.has(key)) this.#entries.delete(key);
+    if (this.#waiting.has(key)) this.#getOrCreateEntry(key).isForgotten = true;
+    else this.#entries.delete(key);
   }
 
   #setPending(key: string, entry: Entry, pending: NonNullable<Entry['pending']>): void {
@@ -127,7 +138,7 @@ export class WorkQueue {
 }
 
 /** The first request is due immediately. Without progress, the next ones follow after 1, 2, 4, 8 and then 10 s. */
-function dueAt({ lastTakenAt, noProgressCount, retryAt }: Entry): number {
-  const interval = Math.min(FIRST_INTERVAL_MS * 2 ** Math.max(0, noProgressCount - 1), MAX_INTERVAL_MS);
+function dueAt({ lastTakenAt, noProgressCount, retryAt }: Entry, firstIntervalMs: number): number {
+  const interval = Math.min(firstIntervalMs * 2 ** Math.max(0, noProgressCount - 1), MAX_INTERVAL_MS);
   return Math.max(lastTakenAt + interval, retryAt);
 }

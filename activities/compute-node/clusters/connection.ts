@@ -1,0 +1,65 @@
+/** A connection to one cluster that runs VMs: its identity, its caches and whether it responds. */
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { pause } from '../../../kubernetes/deadline.ts';
+import { startReflector } from '../../../kubernetes/reflector.ts';
+import { namespaces, nodes, pods } from '../../../kubernetes/resource-types.ts';
+import { ApiServerProber } from '../../../kubernetes/server-health.ts';
+import type { VmProvider } from '../provider.ts';
+import { QemuProvider } from '../qemu/provider.ts';
+import { ClusterCache } from './cache.ts';
+
+const CHECK_INTERVAL_MS = 1_000;
+
+export class ClusterConnection {
+  readonly cache = new ClusterCache();
+  readonly provider: VmProvider;
+  /** The UID of kube-system. Undefined until the cluster has responded. */
+  uid: string | undefined;
+  /** The first error of the current outage. */
+  error: string | undefined;
+  #lastFreshAt = performance.now();
+  readonly #stopped = new AbortController();
+  readonly #running: Promise<void>;
+
+  constructor(client: KubernetesClient) {
+    this.provider = new QemuProvider(client, this.cache);
+    this.#running = this.#run(client);
+  }
+
+  isFresh(): boolean {
+    return this.uid !== undefined && this.cache.isFresh();
+  }
+
+  msSinceFresh(): number {
+    return this.isFresh() ? 0 : performance.now() - this.#lastFreshAt;
+  }
+
+  stop(): Promise<void> {
+    this.#stopped.abort();
+    return this.#running;
+  }
+
+  async #run(client: KubernetesClient): Promise<void> {
+    const { signal } = this.#stopped;
+    const onWatchError = ({ message }: Error): undefined => {
+      this.error ??= message;
+    };
+    const shared = { client, prober: new ApiServerProber(client), onWatchError };
+    const reflectors = [
+      startReflector({ ...shared, type: nodes, store: this.cache.nodes }),
+      startReflector({ ...shared, type: pods, store: this.cache.pods }),
+    ];
+    while (!signal.aborted) {
+      if (this.isFresh()) {
+        this.#lastFreshAt = performance.now();
+        this.error = undefined;
+      } else {
+        // After an outage, the address can belong to a rebuilt cluster.
+        const system = await client.get(namespaces, { name: 'kube-system' }, { signal }).catch(onWatchError);
+        this.uid = system?.metadata.uid ?? this.uid;
+      }
+      await pause(CHECK_INTERVAL_MS, signal);
+    }
+    await Promise.all(reflectors.map((reflector) => reflector.stop()));
+  }
+}

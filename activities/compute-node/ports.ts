@@ -1,0 +1,21 @@
+/** The dependencies of the ComputeNode activities. */
+import type { PlacementPolicy } from '../../core/compute-node/placement/types.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import type { RecorderPorts } from '../ports.ts';
+import type { ClusterRegistry } from './clusters/registry.ts';
+
+export interface VmConfig {
+  policy: PlacementPolicy;
+  unreachableAfterMs: number;
+  schedulingTimeoutMs: number;
+  /** The keys allowed in `spec.network.podAnnotations`. */
+  podAnnotations: string[];
+}
+
+export interface VmPorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'log' | 'nowMs'> {
+  config: VmConfig;
+  computeNodes: StoreReader<ComputeNode>;
+  clusters: ClusterRegistry;
+  onPlacement(durationMs: number): void;
+}

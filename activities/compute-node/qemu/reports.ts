@@ -1,0 +1,65 @@
+/** Parses the annotations that the agents write. An invalid one counts as absent. */
+import { z } from 'zod';
+import {
+  AGENT_CONTAINER,
+  NODE_REPORT_ANNOTATION,
+  POWER_STATUS_ANNOTATION,
+  VM_CONTAINER,
+} from '../../../core/compute-node/names.ts';
+import { isDeleting } from '../../../core/compute-node/observation.ts';
+import { imageOf } from '../../../core/compute-node/pod-updates.ts';
+import {
+  AGENT_STATES,
+  type NodeReport,
+  type NodeRuntime,
+  type PowerStatus,
+} from '../../../core/compute-node/protocol.ts';
+import { conditionOf } from '../../../core/pods/predicates.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+
+/** Leaves room to count up within the int32 fields of the status. */
+const count = z
+  .int()
+  .min(0)
+  .max(2 ** 30);
+
+const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
+  state: z.enum(AGENT_STATES),
+  reason: z
+    .string()
+    .regex(/^\w{1,63}$/)
+    .optional(),
+  message: z.string().optional(),
+  since: z.iso.datetime(),
+  sequence: count,
+  restart: z.object({ sequence: count, result: z.enum(['Completed', 'GuestIgnored']) }).optional(),
+  bootCount: count,
+  crashCount: count,
+  configDriveSha256: z.hash('sha256').optional(),
+});
+
+const nodeReportSchema: z.ZodType<NodeReport> = z.object({
+  accelerator: z.enum(['kvm', 'tcg']),
+  numaNodes: z.array(z.object({ id: count, cpus: z.array(count), memoryMiB: count })),
+});
+
+function parseAnnotation<T>(pod: Pod, key: string, schema: z.ZodType<T>): T | undefined {
+  try {
+    return schema.safeParse(JSON.parse(pod.metadata.annotations?.[key] ?? 'null')).data;
+  } catch {
+    return undefined;
+  }
+}
+
+export const readPowerStatus = (pod: Pod): PowerStatus | undefined =>
+  parseAnnotation(pod, POWER_STATUS_ANNOTATION, powerStatusSchema);
+
+/** Returns undefined unless the node agent's pod is ready, which proves that both images work on its node. */
+export function readNodeRuntime(pod: Pod): NodeRuntime | undefined {
+  if (isDeleting(pod) || conditionOf(pod, 'Ready')?.status !== 'True') return undefined;
+  const report = parseAnnotation(pod, NODE_REPORT_ANNOTATION, nodeReportSchema);
+  const [agentImage, vmImage] = [imageOf(pod, AGENT_CONTAINER), imageOf(pod, VM_CONTAINER)];
+  if (report === undefined || agentImage === undefined || vmImage === undefined) return undefined;
+  const pullSecrets = (pod.spec.imagePullSecrets ?? []) as { name: string }[];
+  return { ...report, agentImage, vmImage, imagePullSecrets: pullSecrets.map(({ name }) => name) };
+}

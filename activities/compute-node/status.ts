@@ -1,0 +1,69 @@
+/** Writes a ComputeNode's status and its events. */
+import type { Cause } from '../../core/compute-node/observation.ts';
+import { canonicalJson } from '../../core/util/canonical-json.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { computeNodes } from '../../kubernetes/resource-types.ts';
+import type { VmPorts } from './ports.ts';
+
+const WARNING_PHASES = new Set(['Failed', 'Lost', 'Unknown']);
+const MAX_CONFLICTS = 5;
+
+/** Skips an unchanged status. @throws a conflict if the object has changed since `vm` was read. */
+export async function writeStatus<S extends ComputeNodeStatus>(
+  ports: VmPorts,
+  vm: ComputeNode,
+  status: S,
+): Promise<ComputeNode & { status: S }> {
+  if (canonicalJson(status) === canonicalJson(vm.status)) return { ...vm, status };
+  const written = await ports.client.replaceStatus(computeNodes, { ...vm, status });
+  recordChanges(ports, vm, status);
+  return { ...written, status };
+}
+
+function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatus): void {
+  const before = vm.status ?? {};
+  const { phase = 'Pending', reason, message, power, stepError } = status;
+  if (phase !== before.phase || reason !== before.reason)
+    recordEvent(ports, vm, WARNING_PHASES.has(phase) ? 'Warning' : 'Normal', {
+      reason: reason ?? phase,
+      message: message ?? `The VM is ${phase}`,
+    });
+  if (stepError !== undefined && stepError.reason !== reason && stepError.reason !== before.stepError?.reason)
+    recordEvent(ports, vm, 'Warning', stepError);
+  const result = power?.restart?.result ?? 'Pending';
+  if (
+    result !== 'Pending' &&
+    result !== 'Completed' &&
+    canonicalJson(power?.restart) !== canonicalJson(before.power?.restart)
+  )
+    recordEvent(ports, vm, 'Warning', { reason: 'RestartSkipped', message: `The restart ended with result ${result}` });
+}
+
+export function recordEvent(
+  { recorder }: VmPorts,
+  vm: ComputeNode,
+  type: 'Normal' | 'Warning',
+  { reason, message }: Cause,
+): void {
+  const { namespace, name, uid } = vm.metadata;
+  recorder.record({
+    regarding: { apiVersion: vm.apiVersion, kind: vm.kind, namespace, name, uid },
+    type,
+    reason,
+    action: 'Reconcile',
+    note: message,
+  });
+}
+
+/** `attempt` must read the object again. */
+export async function retryOnConflict<T>(attempt: () => Promise<T>): Promise<T> {
+  for (let conflicts = 0; ; conflicts += 1) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!isApiError(error, 'conflict') || conflicts === MAX_CONFLICTS) throw error;
+    }
+  }
+}

@@ -1,0 +1,65 @@
+/** The conditions of a ComputeNode. */
+import type { Condition } from '../../crds/kubernetes.ts';
+import { isPlaced, type Observation, type Vm } from './observation.ts';
+import { findUnreachable, type Summary } from './phase.ts';
+import { hasOutdatedQemu } from './pod-updates.ts';
+import { wantsOtherNode } from './steps.ts';
+
+export function listConditions(vm: Vm, observation: Observation, summary: Summary): Condition[] {
+  const stored = (type: string): Condition | undefined => vm.status.conditions?.find((each) => each.type === type);
+  const isRuntimeKnown = observation.kind === 'instance' && observation.runtime !== undefined;
+  return [
+    ready(summary),
+    placed(vm),
+    observation.kind === 'stale' ? stored('Reachable') : reachable(vm, observation),
+    isRuntimeKnown ? restartRequired(hasOutdatedQemu(observation)) : stored('RestartRequired'),
+    addressMayChange(vm),
+  ].filter((condition) => condition !== undefined);
+}
+
+function ready({ phase, reason = phase, message }: Summary): Condition {
+  const notReady = phase === 'Unknown' ? 'Unknown' : 'False';
+  return { type: 'Ready', status: phase === 'Running' ? 'True' : notReady, reason, message };
+}
+
+function placed(vm: Vm): Condition {
+  const type = 'Placed';
+  const { stepError } = vm.status;
+  if (!isPlaced(vm))
+    return { type, status: 'False', reason: stepError?.reason ?? 'Pending', message: stepError?.message };
+  const { cluster, node, state } = vm.status.placement;
+  if (!wantsOtherNode(vm))
+    return { type, status: 'True', reason: state, message: `Node ${node} of cluster ${cluster}` };
+  return vm.spec.root.storage === 'NodeLocal'
+    ? {
+        type,
+        status: 'True',
+        reason: 'CannotMove',
+        message: `spec.placement.nodeName is ignored: the disk is on node ${node}`,
+      }
+    : {
+        type,
+        status: 'True',
+        reason: 'MovePending',
+        message: 'spec.placement.nodeName applies once the VM is stopped or its pod is gone',
+      };
+}
+
+function reachable(vm: Vm, observation: Observation): Condition | undefined {
+  if (observation.kind === 'unplaced') return undefined;
+  const cause = findUnreachable(vm, observation);
+  return { type: 'Reachable', status: cause === undefined ? 'True' : 'False', reason: 'Reachable', ...cause };
+}
+
+function restartRequired(isOutdated: boolean): Condition | undefined {
+  const message = 'The node has a new qemu image. Stop the VM, then start it, to use that image';
+  return isOutdated ? { type: 'RestartRequired', status: 'True', reason: 'RuntimeUpgrade', message } : undefined;
+}
+
+function addressMayChange({ spec: { network } }: Vm): Condition | undefined {
+  if (network.mode !== 'Bridge' || network.addressing !== 'Static' || network.podAnnotations !== undefined)
+    return undefined;
+  const message =
+    'spec.network.addressing is Static, but spec.network.podAnnotations requests no fixed address. The guest loses its network if the pod gets another one';
+  return { type: 'AddressMayChange', status: 'True', reason: 'NoFixedAddress', message };
+}

@@ -1,0 +1,46 @@
+/** What the controller knows about a VM's cluster, node and pod. */
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeStatus, Placement } from '../../crds/compute/compute-node-status.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { NodeRuntime, PowerStatus } from './protocol.ts';
+
+export interface Cause {
+  reason: string;
+  message: string;
+}
+
+export interface Instance {
+  kind: 'instance';
+  node: 'Ready' | 'NotReady' | 'Missing';
+  /** Absent while the node agent is not ready. */
+  runtime?: NodeRuntime;
+  pod?: Pod;
+  /** Absent until the agent of this pod has reported. */
+  agent?: PowerStatus;
+}
+
+export type Observation =
+  | Instance
+  | { kind: 'unplaced' }
+  /** The cluster stopped responding a short time ago. The phase is kept, and nothing is done. */
+  | { kind: 'stale' }
+  | ({ kind: 'unreachable' } & Cause);
+
+export type InitializedStatus = ComputeNodeStatus &
+  Required<Pick<ComputeNodeStatus, 'uuid' | 'mac' | 'power' | 'bootCount'>>;
+
+/** A ComputeNode whose identity and power request are recorded. */
+export type Vm = ComputeNode & { status: InitializedStatus };
+
+export type PlacedVm = Vm & { status: { placement: Placement } };
+
+export const isPlaced = (vm: Vm): vm is PlacedVm => vm.status.placement !== undefined;
+
+export const isDeleting = ({ metadata }: ComputeNode | Pod): boolean => metadata.deletionTimestamp !== undefined;
+
+/** The kubelet never restarts the containers of such a pod, for example after an eviction. */
+export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded';
+
+/** True if there is no qemu process, and none can start before the controller sends another request. */
+export const isPoweredOff = ({ status }: Vm, { agent }: Instance): boolean =>
+  agent?.state === 'stopped' && agent.sequence === status.power.sequence;

@@ -1,0 +1,119 @@
+/** Derives the phase from the observation. No decision depends on the phase. */
+import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { conditionOf } from '../pods/predicates.ts';
+import { ABANDON_ANNOTATION } from './names.ts';
+import { type Cause, hasEnded, type Instance, isDeleting, type Observation, type Vm } from './observation.ts';
+import { findContainerProblem } from './pod-problems.ts';
+import { DISK_MISSING, type PowerStatus } from './protocol.ts';
+import { awaitsRecovery } from './steps.ts';
+
+export interface Summary extends Partial<Cause> {
+  phase: VmPhase;
+}
+
+/** How long a pod may be unready while its agent last reported a running guest. This covers a restart of the agent. */
+const AGENT_GRACE_MS = 60_000;
+
+export function summarize(vm: Vm, observation: Observation, nowMs: number): Summary {
+  const { phase = 'Pending', reason, message, stepError, power } = vm.status;
+  const unreachable = findUnreachable(vm, observation);
+  if (isDeleting(vm)) return summarizeDeletion(unreachable, stepError);
+  if (observation.kind === 'stale') return { phase, reason, message };
+  const hasPod = observation.kind === 'instance' && observation.pod !== undefined;
+  // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
+  if (stepError !== undefined && !hasPod) return failed(stepError);
+  if (unreachable !== undefined) return { phase: 'Unknown', ...unreachable };
+  if (observation.kind === 'instance') return summarizeInstance(vm, observation, nowMs);
+  return power.state === 'Running' ? { phase: 'Pending' } : { phase: 'Stopped', reason: 'NeverStarted' };
+}
+
+export function findUnreachable({ status }: Vm, observation: Observation): Cause | undefined {
+  if (observation.kind === 'unreachable') return { reason: observation.reason, message: observation.message };
+  if (observation.kind !== 'instance' || observation.node === 'Ready') return undefined;
+  const problem = observation.node === 'Missing' ? 'does not exist' : 'is not ready';
+  return { reason: 'NodeUnreachable', message: `Node ${status.placement?.node} ${problem}` };
+}
+
+function summarizeDeletion(unreachable: Cause | undefined, stepError: Cause | undefined): Summary {
+  if (unreachable === undefined)
+    return { phase: 'Terminating', reason: stepError?.reason, message: stepError?.message };
+  const advice = `To leave the pod and the disk behind, annotate the ComputeNode with ${ABANDON_ANNOTATION}=true`;
+  return { phase: 'Terminating', reason: 'DeletionBlocked', message: `${unreachable.message}. ${advice}` };
+}
+
+const failed = ({ reason, message }: Partial<Cause>): Summary => ({
+  phase: reason === DISK_MISSING ? 'Lost' : 'Failed',
+  reason,
+  message,
+});
+
+function summarizeInstance(vm: Vm, { pod, agent, runtime }: Instance, nowMs: number): Summary {
+  if (pod === undefined && awaitsRecovery(vm))
+    return {
+      phase: 'Lost',
+      reason: 'PodLost',
+      message: 'The pod is gone and spec.recoveryPolicy is Manual. Start the VM to reattach its disk',
+    };
+  if (pod === undefined && runtime === undefined)
+    return {
+      phase: 'Provisioning',
+      reason: 'NodeAgentNotReady',
+      message: `The node agent on ${vm.status.placement?.node} is not ready`,
+    };
+  if (pod === undefined) return { phase: 'Provisioning' };
+  if (isDeleting(pod)) return { phase: 'Stopping', reason: 'PodTerminating' };
+  if (hasEnded(pod)) return { phase: 'Provisioning', reason: 'PodFailed', message: pod.status?.message };
+  const scheduled = conditionOf(pod, 'PodScheduled');
+  if (scheduled?.status === 'False')
+    return { phase: 'Provisioning', reason: 'Unschedulable', message: scheduled.message };
+  const problem = findContainerProblem(pod, vm.spec.image.containerDisk);
+  // A failing agent does not stop the guest.
+  if (problem !== undefined && agent?.state !== 'running') return failed(problem);
+  return agent === undefined ? { phase: 'Provisioning' } : summarizeAgent(vm, pod, agent, nowMs);
+}
+
+const AGENT_PHASES = {
+  provisioning: 'Provisioning',
+  starting: 'Starting',
+  stopping: 'Stopping',
+  restarting: 'Restarting',
+  stopped: 'Stopped',
+} as const;
+
+function summarizeAgent({ status }: Vm, pod: Pod, agent: PowerStatus, nowMs: number): Summary {
+  const { state, reason, message } = agent;
+  const { power } = status;
+  if (state === 'failed' || state === 'paused') return failed(agent);
+  if (state === 'stopped' && power.state === 'Running' && agent.sequence < power.sequence) return { phase: 'Starting' };
+  if (state !== 'running') return { phase: AGENT_PHASES[state], reason, message };
+  const ready = conditionOf(pod, 'Ready');
+  const unreadySinceMs = Math.max(Date.parse(agent.since), Date.parse(ready?.lastTransitionTime ?? agent.since));
+  if (ready?.status !== 'True' && nowMs - unreadySinceMs > AGENT_GRACE_MS)
+    return {
+      phase: 'Unknown',
+      reason: 'AgentUnresponsive',
+      message: `The agent last reported a running guest, but pod ${pod.metadata.name} is not ready`,
+    };
+  if (power.state === 'Stopped') return { phase: 'Stopping' };
+  if (power.restart?.result === 'Pending') return { phase: 'Restarting' };
+  return { phase: ready?.status === 'True' || status.phase === 'Running' ? 'Running' : 'Starting' };
+}
+
+export function toOpenStackStatus(phase: VmPhase, { status: { bootCount, power } }: Vm): string {
+  const off = bootCount === 0 ? 'BUILD' : 'SHUTOFF';
+  const statuses: Record<VmPhase, string> = {
+    Pending: 'BUILD',
+    Provisioning: off,
+    Starting: power.sequence === 1 && bootCount <= 1 ? 'BUILD' : off,
+    Running: 'ACTIVE',
+    Stopping: 'ACTIVE',
+    Stopped: 'SHUTOFF',
+    Restarting: power.restart?.mode === 'Hard' ? 'HARD_REBOOT' : 'REBOOT',
+    Failed: 'ERROR',
+    Lost: 'ERROR',
+    Unknown: 'UNKNOWN',
+    Terminating: 'DELETED',
+  };
+  return statuses[phase];
+}

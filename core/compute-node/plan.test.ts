@@ -1,0 +1,161 @@
+import { expect, test } from 'vitest';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
+import { ABANDON_ANNOTATION, FINALIZER, NAME_LABEL } from './names.ts';
+import type { Instance, Observation, PlacedVm } from './observation.ts';
+import { planVm } from './plan.ts';
+import { imagePatch, metadataPatch } from './pod-updates.ts';
+import { applySpec } from './power.ts';
+
+const LONG_AGO = '2026-01-01T00:00:00Z';
+const NOW = '2026-01-01T01:00:00Z';
+const OPTIONS = { nowMs: Date.parse(NOW), schedulingTimeoutMs: 300_000 };
+const DELETING = { deletionTimestamp: NOW };
+const CLAIM = { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } };
+const ELSEWHERE = { placement: { nodeName: 'other' } };
+const STOPPED = { state: 'stopped' };
+const UNREACHABLE = { kind: 'unreachable', reason: 'ClusterUnreachable', message: 'down' } as const;
+
+type Changes = Partial<
+  Record<
+    'spec' | 'metadata' | 'placement' | 'podMetadata' | 'podSpec' | 'podStatus' | 'agent' | 'runtime' | 'instance',
+    object
+  >
+>;
+
+/** A settled, running VM with `changes` applied. */
+function scenario(changes: Changes) {
+  const power = { ...applySpec(computeNode('db'), 0), observedSequence: 1 };
+  const allocation = { cluster: 'local', clusterUid: 'c', node: 'n', cpuMillis: 250, memoryMiB: 400 };
+  const placement = {
+    ...allocation,
+    instanceId: 'i',
+    state: 'Bound' as const,
+    placedAt: LONG_AGO,
+    ...changes.placement,
+  };
+  const vm = computeNode('db', changes.spec, {
+    phase: 'Running',
+    uuid: 'u',
+    mac: 'm',
+    bootCount: 1,
+    power,
+    placement,
+  }) as PlacedVm;
+  Object.assign(vm.metadata, { finalizers: [FINALIZER] }, changes.metadata);
+  const initContainers = [
+    { name: 'setup', image: 'agent:1' },
+    { name: 'disk', image: 'example/guest:1' },
+    { name: 'agent', image: 'agent:1' },
+  ];
+  const pod = {
+    metadata: { name: 'vm-db', creationTimestamp: LONG_AGO },
+    spec: { nodeName: 'n', initContainers, containers: [{ name: 'vm', image: 'qemu:1' }], ...changes.podSpec },
+    status: {
+      conditions: [{ type: 'Ready', status: 'True' }],
+      containerStatuses: [{ name: 'vm', containerID: 'first' }],
+      ...changes.podStatus,
+    },
+  } as Pod;
+  Object.assign(pod.metadata, metadataPatch(vm, pod)?.metadata, changes.podMetadata);
+  const agent = { state: 'running', since: LONG_AGO, sequence: 1, bootCount: 1, crashCount: 0, ...changes.agent };
+  const runtime = { agentImage: 'agent:1', vmImage: 'qemu:1', ...changes.runtime };
+  return {
+    vm,
+    pod,
+    instance: { kind: 'instance', node: 'Ready', pod, agent, runtime, ...changes.instance } as Instance,
+  };
+}
+
+const NO_POD = { pod: undefined, agent: undefined };
+const unready = (lastTransitionTime: string) => ({
+  conditions: [{ type: 'Ready', status: 'False', lastTransitionTime }],
+});
+const UNSCHEDULED = { podSpec: { nodeName: undefined }, instance: { agent: undefined } };
+const PULL_FAILS = { initContainerStatuses: [{ name: 'disk', state: { waiting: { reason: 'ErrImagePull' } } }] };
+
+const CASES: [string, Changes, string, string?][] = [
+  ['settled', {}, 'Running'],
+  ['finalizer removed', { metadata: { finalizers: [] } }, 'Running', 'addVmFinalizer'],
+  ['stop requested', { spec: { powerState: 'Stopped' } }, 'Stopping', 'updateVmPod'],
+  ['restart requested', { spec: { restart: { id: 'a' } } }, 'Restarting', 'updateVmPod'],
+  ['annotations removed', { podMetadata: { annotations: {} } }, 'Running', 'updateVmPod'],
+  ['guest powered off', { agent: { ...STOPPED, reason: 'GuestShutdown' } }, 'Stopped GuestShutdown'],
+  ['disk full', { agent: { state: 'paused', reason: 'NoSpace' } }, 'Failed NoSpace'],
+  ['disk missing', { agent: { state: 'failed', reason: 'DiskMissing', bootCount: 0 } }, 'Lost DiskMissing'],
+  ['image missing', { podStatus: PULL_FAILS, instance: { agent: undefined } }, 'Failed ImagePullFailed'],
+  ['agent restarting', { podStatus: unready(NOW) }, 'Running'],
+  ['agent gone for long', { podStatus: unready(LONG_AGO) }, 'Unknown AgentUnresponsive'],
+  ['pod gone', { instance: NO_POD }, 'Provisioning', 'createVmPod'],
+  ['pod gone, Manual', { instance: NO_POD, spec: { recoveryPolicy: 'Manual' } }, 'Lost PodLost'],
+  ['pod and node gone', { instance: { ...NO_POD, node: 'Missing' }, spec: CLAIM }, 'Unknown NodeUnreachable'],
+  ['pod terminating', { podMetadata: DELETING }, 'Stopping PodTerminating'],
+  ['pod evicted', { podStatus: { phase: 'Failed' } }, 'Provisioning PodFailed', 'deleteVmPod'],
+  [
+    'new pod rejected',
+    { podStatus: { phase: 'Failed' }, podMetadata: { creationTimestamp: NOW } },
+    'Provisioning PodFailed',
+  ],
+  ['first pod unscheduled', { ...UNSCHEDULED, placement: { state: 'Reserved' } }, 'Provisioning', 'deleteVmPod'],
+  ['later pod unscheduled', UNSCHEDULED, 'Provisioning'],
+  ['new agent', { runtime: { agentImage: 'agent:2' } }, 'Running', 'upgradeVmPod'],
+  ['new qemu while running', { runtime: { vmImage: 'qemu:2' } }, 'Running'],
+  ['new qemu while stopped', { runtime: { vmImage: 'qemu:2' }, agent: STOPPED }, 'Stopped', 'upgradeVmPod'],
+  ['new qemu, start sent', { runtime: { vmImage: 'qemu:2' }, agent: { ...STOPPED, sequence: 0 } }, 'Starting'],
+  ['move while running', { spec: { ...CLAIM, ...ELSEWHERE } }, 'Running'],
+  ['move while stopped', { spec: { ...CLAIM, ...ELSEWHERE }, agent: STOPPED }, 'Stopped', 'deleteVmPod'],
+  ['move of a local disk', { spec: ELSEWHERE, agent: STOPPED }, 'Stopped'],
+  ['deleted', { metadata: DELETING }, 'Terminating', 'deleteVmPod'],
+  ['deleted, pod terminating', { metadata: DELETING, podMetadata: DELETING }, 'Terminating'],
+  ['deleted, pod gone', { metadata: DELETING, instance: NO_POD }, 'Terminating', 'releaseVm'],
+];
+
+test.for(CASES)('%s', ([, changes, summary, step]) => {
+  const { vm, instance } = scenario(changes);
+  const plan = planVm(vm, instance, OPTIONS);
+  expect([`${plan.status.phase} ${plan.status.reason ?? ''}`.trim(), plan.step]).toEqual([summary, step]);
+  expect(plan.status).toMatchObject({ uuid: 'u', mac: 'm', bootCount: 1 });
+  // A status that kept changing would wake the workflow forever.
+  expect(planVm({ ...vm, status: plan.status }, instance, { ...OPTIONS, nowMs: OPTIONS.nowMs + 1_000 })).toEqual(plan);
+});
+
+test.for<Observation>([{ kind: 'stale' }, UNREACHABLE])(
+  'nothing is done or given up while the cluster is $kind',
+  (observation) => {
+    for (const [, changes] of CASES) {
+      const { vm } = scenario(changes);
+      const { step, status } = planVm(vm, observation, OPTIONS);
+      expect([undefined, 'addVmFinalizer']).toContain(step);
+      expect(status.placement).toEqual(vm.status.placement);
+    }
+  },
+);
+
+test('the abandon annotation acts only on a VM that is being deleted', () => {
+  const annotations = { [ABANDON_ANNOTATION]: 'true' };
+  const stepOf = (metadata: object) => planVm(scenario({ metadata }).vm, UNREACHABLE, OPTIONS).step;
+  expect([stepOf({ annotations }), stepOf({ annotations, ...DELETING })]).toEqual([undefined, 'removeVmFinalizer']);
+});
+
+test('an agent upgrade changes every container with that image, and no other', () => {
+  const { vm, instance } = scenario({ runtime: { agentImage: 'agent:2', vmImage: 'qemu:2' } });
+  expect(imagePatch(vm, instance)?.spec).toMatchObject({
+    containers: [{ image: 'qemu:1' }],
+    initContainers: [{ image: 'agent:2' }, { image: 'example/guest:1' }, { image: 'agent:2' }],
+  });
+});
+
+test('a start waits until the kubelet has replaced the qemu container', () => {
+  const { vm, pod, instance } = scenario({ runtime: { vmImage: 'qemu:2' }, agent: STOPPED });
+  Object.assign(pod.metadata.annotations ?? {}, imagePatch(vm, instance)?.metadata?.annotations);
+  vm.status.power.sequence += 1;
+  expect(metadataPatch(vm, pod)).toBeUndefined();
+  Object.assign(pod.status?.containerStatuses?.[0] ?? {}, { containerID: 'second' });
+  expect(planVm(vm, instance, OPTIONS).step).toBe('updateVmPod');
+});
+
+test("podLabels are added and removed, and cannot replace Holdfast's labels", () => {
+  const { vm, pod } = scenario({ spec: { podLabels: { old: 'a', kept: 'b' } } });
+  vm.spec.podLabels = { kept: 'b', added: 'c', [NAME_LABEL]: 'other' };
+  expect(metadataPatch(vm, pod)?.metadata?.labels).toEqual({ old: null, added: 'c' });
+});

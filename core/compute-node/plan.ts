@@ -1,0 +1,86 @@
+/** Computes a ComputeNode's status and next step. The status must be stored before the step runs. */
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { Placement } from '../../crds/compute/compute-node-status.ts';
+import { stampConditions } from '../util/conditions.ts';
+import { truncateText } from '../util/truncate.ts';
+import { listConditions } from './conditions.ts';
+import type { InitializedStatus, Instance, Observation, Vm } from './observation.ts';
+import { summarize, toOpenStackStatus } from './phase.ts';
+import { applyObservation, applySpec } from './power.ts';
+import { nextStep, type Step } from './steps.ts';
+
+export interface PlanOptions {
+  nowMs: number;
+  /** A placement whose first pod is not scheduled within this time is given up. */
+  schedulingTimeoutMs: number;
+}
+
+export interface VmPlan {
+  status: InitializedStatus;
+  step: Step | undefined;
+}
+
+export const MAX_MESSAGE_LENGTH = 2048;
+
+export function planVm(stored: ComputeNode, observation: Observation, options: PlanOptions): VmPlan {
+  const { nowMs } = options;
+  const status = recordObservation(initialize(stored, nowMs), observation, options);
+  const step = nextStep({ ...stored, status }, observation, nowMs);
+  const stepError = status.stepError?.step === step ? status.stepError : undefined;
+  const proposedPlacement = step === 'placeVm' ? status.proposedPlacement : undefined;
+  const vm: Vm = { ...stored, status: { ...status, stepError, proposedPlacement } };
+  const { phase, reason, message } = summarize(vm, observation, nowMs);
+  const summary = { phase, reason, message: message && truncateText(message, MAX_MESSAGE_LENGTH) };
+  const conditions = stampConditions(stored, listConditions(vm, observation, summary), nowMs);
+  return { step, status: { ...vm.status, ...summary, conditions, openstackStatus: toOpenStackStatus(phase, vm) } };
+}
+
+function initialize(vm: ComputeNode, nowMs: number): InitializedStatus {
+  const { uid = '', generation } = vm.metadata;
+  return {
+    uuid: vm.spec.uuid ?? uid,
+    mac: vm.spec.network.mac ?? generateMac(uid),
+    bootCount: 0,
+    ...vm.status,
+    observedGeneration: generation,
+    power: applySpec(vm, nowMs),
+  };
+}
+
+/** A locally administered unicast address, from the last 40 bits of a random UUID. */
+const generateMac = (uid: string): string => `02${uid.slice(-10).replace(/../g, ':$&')}`;
+
+function recordObservation(
+  status: InitializedStatus,
+  observation: Observation,
+  options: PlanOptions,
+): InitializedStatus {
+  const { power, placement } = status;
+  if (placement === undefined) return { ...status, power: { ...power, observedSequence: power.sequence } };
+  if (observation.kind !== 'instance') return status;
+  const { pod, agent } = observation;
+  return {
+    ...status,
+    placement: { ...placement, state: nextPlacementState(placement, observation, options) },
+    power: applyObservation(power, observation, options.nowMs),
+    podName: pod?.metadata.name,
+    address: pod?.status?.podIP,
+    // An agent that lost its directory reports 0, which must not make the VM look as if it never had a disk.
+    bootCount: Math.max(status.bootCount, agent?.bootCount ?? 0),
+    crashCount: agent?.crashCount ?? status.crashCount,
+    configDriveSha256: agent?.configDriveSha256 ?? status.configDriveSha256,
+  };
+}
+
+/** Only a Bound VM gets a power request. Giving up a Reserved placement therefore loses no data and duplicates no VM. */
+function nextPlacementState(
+  { state, placedAt }: Placement,
+  { pod, node, runtime }: Instance,
+  options: PlanOptions,
+): Placement['state'] {
+  if (state !== 'Reserved') return state;
+  if (pod?.spec.nodeName !== undefined) return 'Bound';
+  const isWaitingForNode = pod !== undefined || node !== 'Ready' || runtime === undefined;
+  const waitedMs = options.nowMs - Date.parse(pod?.metadata.creationTimestamp ?? placedAt);
+  return isWaitingForNode && waitedMs > options.schedulingTimeoutMs ? 'Releasing' : 'Reserved';
+}

@@ -1,0 +1,40 @@
+/** Finds the container that keeps a pod from running. */
+import type { ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import type { Cause } from './observation.ts';
+import { imageOf } from './pod-updates.ts';
+
+const PULL_ERRORS = new Set(['ErrImagePull', 'ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull']);
+const START_ERRORS = new Set([
+  'CrashLoopBackOff',
+  'CreateContainerConfigError',
+  'CreateContainerError',
+  'RunContainerError',
+]);
+
+export function findContainerProblem(pod: Pod, containerDisk?: string): Cause | undefined {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  for (const status of [...initContainerStatuses, ...containerStatuses]) {
+    if (PULL_ERRORS.has(status.state?.waiting?.reason ?? '')) {
+      const image = imageOf(pod, status.name);
+      const field = image === containerDisk ? 'spec.image.containerDisk: ' : '';
+      // The kubelet's own message alternates between the error and the backoff, which would rewrite the status each time.
+      return {
+        reason: 'ImagePullFailed',
+        message: `${field}${image} cannot be pulled. See the events of pod ${pod.metadata.name}`,
+      };
+    }
+    if (keepsFailing(status)) return { reason: 'ContainerFailed', message: describeFailure(status) };
+  }
+  return undefined;
+}
+
+/** During the restart backoff, some kubelet versions report the container as terminated instead of waiting. */
+const keepsFailing = ({ state, lastState }: ContainerStatus): boolean =>
+  START_ERRORS.has(state?.waiting?.reason ?? '') ||
+  (state?.terminated?.exitCode === 1 && lastState?.terminated?.exitCode === 1);
+
+function describeFailure({ name, state, lastState }: ContainerStatus): string {
+  const exit = state?.terminated ?? lastState?.terminated;
+  const detail = exit === undefined ? state?.waiting?.message : (exit.message ?? `exit code ${exit.exitCode}`);
+  return `Container ${name} cannot start: ${detail?.trim()}`;
+}

@@ -1,0 +1,94 @@
+/** Merges spec changes and commands into one power request. The latest wins. */
+import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
+import type { Power, Restart } from '../../crds/compute/compute-node-status.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import type { PowerCommand } from './commands.ts';
+import { POWER_REQUEST_ANNOTATION } from './names.ts';
+import { type Instance, isDeleting } from './observation.ts';
+import type { PowerRequest } from './protocol.ts';
+
+const RESTART_EXPIRY_MS = 3_600_000;
+
+const defaultExpiry = (nowMs: number): string => new Date(nowMs + RESTART_EXPIRY_MS).toISOString();
+
+/** Returns `status.power` with the spec changes since it was written. A restart ID in a new object has no effect. */
+export function applySpec({ spec, status }: ComputeNode, nowMs: number): Power {
+  const { powerState: state, terminationGracePeriodSeconds: gracePeriodSeconds } = spec;
+  const request = { state, source: 'Spec', mode: 'Soft', gracePeriodSeconds } as const;
+  const stored = status?.power;
+  if (stored === undefined) return { ...request, sequence: 1, specState: state, specRestartId: spec.restart?.id };
+  const power = stored.specState === state ? stored : { ...requestState(stored, request), specState: state };
+  return applySpecRestart(power, spec, nowMs);
+}
+
+function applySpecRestart(power: Power, spec: ComputeNodeSpec, nowMs: number): Power {
+  if (spec.restart === undefined || spec.restart.id === power.specRestartId) return power;
+  const {
+    id,
+    mode,
+    fallback,
+    gracePeriodSeconds = spec.terminationGracePeriodSeconds,
+    notAfter = defaultExpiry(nowMs),
+  } = spec.restart;
+  const options = { mode, fallback, gracePeriodSeconds, notAfter };
+  const ignore = (result: Restart['result']): Power => ({
+    ...power,
+    specRestartId: id,
+    restart: { ...options, sequence: power.sequence, result },
+  });
+  if (power.state === 'Stopped') return ignore('NotRunning');
+  if (nowMs > Date.parse(notAfter)) return ignore('Expired');
+  return { ...requestRestart(power, options), source: 'Spec', specRestartId: id };
+}
+
+/** Returns the new `status.power`, or why the command is refused. Applying a command again changes nothing. */
+export function applyCommand(vm: ComputeNode, command: PowerCommand, nowMs: number): Power | string {
+  if (isDeleting(vm)) return 'The ComputeNode is being deleted';
+  const before = applySpec(vm, nowMs);
+  if (command.atMs <= Date.parse(before.lastCommandAt ?? '')) return before;
+  const power: Power = { ...before, source: 'Command', lastCommandAt: new Date(command.atMs).toISOString() };
+  const { name, mode = 'Soft', gracePeriodSeconds = vm.spec.terminationGracePeriodSeconds } = command;
+  if (name !== 'restart')
+    return requestState(power, {
+      state: name === 'start' ? 'Running' : 'Stopped',
+      source: 'Command',
+      mode,
+      gracePeriodSeconds,
+    });
+  if (power.state === 'Stopped') return 'The VM is stopped: use start';
+  return requestRestart(power, { mode, gracePeriodSeconds, fallback: 'Hard', notAfter: defaultExpiry(command.atMs) });
+}
+
+function requestState(power: Power, request: Pick<Power, 'state' | 'source' | 'mode' | 'gracePeriodSeconds'>): Power {
+  const next = { ...power, ...request, sequence: power.sequence + 1 };
+  return request.state === 'Stopped' ? endRestart(next, 'Superseded') : next;
+}
+
+function requestRestart(power: Power, options: Omit<Restart, 'sequence' | 'result'>): Power {
+  const sequence = power.sequence + 1;
+  return { ...power, sequence, restart: { ...options, sequence, result: 'Pending' } };
+}
+
+const endRestart = (power: Power, result: Restart['result']): Power =>
+  power.restart?.result === 'Pending' ? { ...power, restart: { ...power.restart, result } } : power;
+
+/** Records what the agent has acknowledged, and expires a restart that never reached the pod. */
+export function applyObservation(before: Power, { pod, agent }: Instance, nowMs: number): Power {
+  // The agent is ahead if the status was restored from a backup. It would ignore the numbers that it has already seen.
+  const power = agent?.sequence
+    ? { ...before, sequence: Math.max(before.sequence, agent.sequence), observedSequence: agent.sequence }
+    : before;
+  const { restart } = power;
+  if (restart === undefined) return power;
+  if (agent?.restart !== undefined && agent.restart.sequence >= restart.sequence)
+    return endRestart(power, agent.restart.result);
+  const isDelivered = pod?.metadata.annotations?.[POWER_REQUEST_ANNOTATION] === canonicalJson(toPowerRequest(power));
+  return !isDelivered && nowMs > Date.parse(restart.notAfter) ? endRestart(power, 'Expired') : power;
+}
+
+export function toPowerRequest({ state, sequence, mode, gracePeriodSeconds, restart }: Power): PowerRequest {
+  const request = { state, sequence, mode, gracePeriodSeconds };
+  if (restart?.result !== 'Pending') return request;
+  const { notAfter: _notAfter, result: _result, ...options } = restart;
+  return { ...request, restart: options };
+}

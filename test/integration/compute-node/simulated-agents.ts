@@ -1,0 +1,81 @@
+/** Stands in for the node agents, the VM agents and the cleanup pods on kwok's nodes, where no container runs. */
+import * as names from '../../../core/compute-node/names.ts';
+import type { NodeReport, PowerRequest, PowerStatus } from '../../../core/compute-node/protocol.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { pause } from '../../../kubernetes/deadline.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { mergePatch } from '../../../kubernetes/patches.ts';
+import { nodes, pods } from '../../../kubernetes/resource-types.ts';
+
+/** Two NUMA nodes with 4 CPUs each. */
+const REPORT: NodeReport = {
+  accelerator: 'tcg',
+  numaNodes: [
+    { id: 0, cpus: [0, 1, 2, 3], memoryMiB: 8192 },
+    { id: 1, cpus: [4, 5, 6, 7], memoryMiB: 8192 },
+  ],
+};
+
+export function setDevices(client: KubernetesClient, name: string, count: number) {
+  const resources = { [names.DEVICES_RESOURCE]: String(count) };
+  const status = { capacity: resources, allocatable: resources };
+  return client.patch(nodes, { name }, mergePatch({}, { status }), { subresource: 'status' });
+}
+
+export async function createNodeAgent(client: KubernetesClient, nodeName: string) {
+  await setDevices(client, nodeName, 100);
+  await client.create(pods, {
+    metadata: {
+      namespace: names.SYSTEM_NAMESPACE,
+      name: `agent-${nodeName}`,
+      labels: { [names.NODE_AGENT_LABEL]: 'true' },
+      annotations: { [names.NODE_REPORT_ANNOTATION]: JSON.stringify(REPORT) },
+    },
+    spec: {
+      nodeName,
+      serviceAccountName: names.AGENT_ACCOUNT,
+      tolerations: [{ operator: 'Exists' }],
+      initContainers: [{ name: names.VM_CONTAINER, image: 'example/vm-runtime:1' }],
+      containers: [{ name: names.AGENT_CONTAINER, image: 'example/vm-agent:1' }],
+    },
+  });
+}
+
+/** Carries out every power request at once. Runs until `signal` is aborted. */
+export async function runAgents(client: KubernetesClient, signal: AbortSignal) {
+  const bootCounts = new Map<string, number>();
+  while (!signal.aborted) {
+    try {
+      for (const pod of (await client.list(pods, { signal, fieldSelector: 'status.phase=Running' })).items) {
+        if (pod.spec.restartPolicy !== 'Never') await acknowledge(client, pod, bootCounts);
+        else
+          await client.patch(pods, pod.metadata, mergePatch({}, { status: { phase: 'Succeeded' } }), {
+            subresource: 'status',
+          });
+      }
+    } catch (error) {
+      if (!isApiError(error)) throw error;
+    }
+    await pause(250, signal);
+  }
+}
+
+async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCounts: Map<string, number>) {
+  const read = (key: string) => JSON.parse(metadata.annotations?.[key] ?? 'null');
+  const request: PowerRequest | null = read(names.POWER_REQUEST_ANNOTATION);
+  const before: PowerStatus | null = read(names.POWER_STATUS_ANNOTATION);
+  if (request === null || request.sequence === before?.sequence) return;
+  const boots = request.state === 'Running' && (before?.state !== 'running' || request.restart !== undefined);
+  const status: PowerStatus = {
+    state: request.state === 'Running' ? 'running' : 'stopped',
+    since: new Date().toISOString(),
+    sequence: request.sequence,
+    restart: request.restart && { sequence: request.restart.sequence, result: 'Completed' },
+    bootCount: (bootCounts.get(metadata.name) ?? 0) + (boots ? 1 : 0),
+    crashCount: 0,
+  };
+  const annotations = { [names.POWER_STATUS_ANNOTATION]: JSON.stringify(status) };
+  await client.patch(pods, metadata, mergePatch(metadata, { metadata: { annotations } }));
+  bootCounts.set(metadata.name, status.bootCount);
+}

@@ -1,0 +1,61 @@
+/** Reduces the watch events of all clusters to the changes that can affect a ComputeNode. */
+import { type ClusterCache, isNodeReady } from '../../activities/compute-node/clusters/cache.ts';
+import type { Logger } from '../../activities/ports.ts';
+import { NAME_LABEL } from '../../core/compute-node/names.ts';
+import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { Listeners, type Unsubscribe } from '../../kubernetes/listeners.ts';
+import type { ObjectRef } from '../../kubernetes/resource-types.ts';
+import type { StoreChange, StoreReader } from '../../kubernetes/store-reader.ts';
+import { formatErrorLine } from '../errors.ts';
+
+export type VmChange =
+  /** The ComputeNode or its pod has changed, or the ComputeNode is gone. */
+  | { kind: 'modified' | 'pods' | 'deleted'; vm: ObjectRef }
+  /** A cluster, a node or the free capacity has changed, which can affect any VM. */
+  | { kind: 'inventory' };
+
+const TOPIC = 'changes';
+
+export class VmChanges {
+  readonly #listeners: Listeners<VmChange>;
+
+  constructor(computeNodes: StoreReader<ComputeNode>, computeClusters: StoreReader<ComputeCluster>, log: Logger) {
+    this.#listeners = new Listeners((error) =>
+      log.warn({ problem: formatErrorLine(error) }, 'store event handler failed'),
+    );
+    computeNodes.onChange((change) => {
+      this.#listeners.emit(TOPIC, {
+        kind: change.kind === 'deleted' ? 'deleted' : 'modified',
+        vm: change.object.metadata,
+      });
+      if (change.kind === 'deleted') this.#listeners.emit(TOPIC, { kind: 'inventory' });
+    });
+    this.#followInventory(computeClusters, ({ metadata }) => [metadata.generation, metadata.labels]);
+  }
+
+  follow({ nodes, pods }: ClusterCache): void {
+    this.#followInventory(nodes, (node) => [isNodeReady(node), node.spec, node.metadata.labels]);
+    this.#followInventory(pods, ({ runtime }) => runtime);
+    pods.onChange(({ object: { metadata } }) => {
+      const name = metadata.labels?.[NAME_LABEL];
+      if (name !== undefined)
+        this.#listeners.emit(TOPIC, { kind: 'pods', vm: { namespace: metadata.namespace, name } });
+    });
+  }
+
+  listen(listener: (change: VmChange) => void): Unsubscribe {
+    return this.#listeners.add(TOPIC, listener);
+  }
+
+  #followInventory<T>(
+    store: { onChange(listener: (change: StoreChange<T>) => void): Unsubscribe },
+    project: (object: T) => unknown,
+  ): void {
+    store.onChange((change) => {
+      const before = change.kind === 'modified' ? project(change.previous) : undefined;
+      if (JSON.stringify(before) !== JSON.stringify(project(change.object)))
+        this.#listeners.emit(TOPIC, { kind: 'inventory' });
+    });
+  }
+}

@@ -1,0 +1,79 @@
+/** Enqueues the ComputeNodes whose status is out of date or that have a step to run. A settled VM is never enqueued. */
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import type { VmPorts } from '../../activities/compute-node/ports.ts';
+import { needsSync } from '../../activities/compute-node/sync.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { pause } from '../../kubernetes/deadline.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+import type { ObjectRef } from '../../kubernetes/resource-types.ts';
+import { formatErrorLine } from '../errors.ts';
+import type { VmChanges } from './changes.ts';
+
+export interface VmHandlerOptions {
+  ports: VmPorts;
+  changes: VmChanges;
+  enqueue(vm: ObjectRef, reason: string): void;
+}
+
+const CHECK_INTERVAL_MS = 1_000;
+/** A full scan finds timeouts, and repeats a request that a replica with a lagging cache had no use for. */
+const SCAN_INTERVAL_MS = 15_000;
+
+export function addVmEventHandlers(options: VmHandlerOptions): Unsubscribe {
+  const { ports, changes, enqueue } = options;
+  const stopped = new AbortController();
+  let inventoryVersion = 0;
+  const unsubscribe = changes.listen((change) => {
+    if (change.kind === 'inventory') inventoryVersion += 1;
+    else if (change.kind === 'deleted') enqueue(change.vm, change.kind);
+    else enqueueIfNeeded(options, ports.computeNodes.get(change.vm), change.kind);
+  });
+  const describeInventory = (): string => {
+    const isUnreachable = (msSinceFresh = Number.POSITIVE_INFINITY): boolean =>
+      msSinceFresh > ports.config.unreachableAfterMs;
+    const clusters = ports.clusters
+      .list()
+      .map(({ connection }) => [connection?.isFresh(), isUnreachable(connection?.msSinceFresh())]);
+    return `${inventoryVersion} ${clusters}`;
+  };
+  void scanRepeatedly(options, describeInventory, stopped.signal);
+  return () => {
+    unsubscribe();
+    stopped.abort();
+  };
+}
+
+async function scanRepeatedly(
+  options: VmHandlerOptions,
+  describeInventory: () => string,
+  signal: AbortSignal,
+): Promise<void> {
+  let last = { inventory: '', at: 0 };
+  while (!signal.aborted) {
+    const current = { inventory: describeInventory(), at: performance.now() };
+    const hasChanged = current.inventory !== last.inventory;
+    if (hasChanged || current.at - last.at >= SCAN_INTERVAL_MS) {
+      last = current;
+      await scan(options, hasChanged);
+    }
+    await pause(CHECK_INTERVAL_MS, signal);
+  }
+}
+
+async function scan(options: VmHandlerOptions, hasInventoryChanged: boolean): Promise<void> {
+  const { computeNodes } = options.ports;
+  for (const { metadata, status } of computeNodes.list()) {
+    await yieldToEventLoop();
+    // A step that is backing off, such as a placement without capacity, may succeed now.
+    if (hasInventoryChanged && status?.stepError !== undefined) options.enqueue(metadata, 'node');
+    else enqueueIfNeeded(options, computeNodes.get(metadata), 'resync');
+  }
+}
+
+function enqueueIfNeeded({ ports, enqueue }: VmHandlerOptions, vm: ComputeNode | undefined, reason: string): void {
+  try {
+    if (vm !== undefined && needsSync(ports, vm)) enqueue(vm.metadata, reason);
+  } catch (error) {
+    ports.log.warn({ name: vm?.metadata.name, problem: formatErrorLine(error) }, 'failed to check a ComputeNode');
+  }
+}

@@ -1,0 +1,64 @@
+/** The metrics of VMs and their clusters. Gauges are read from the caches at scrape time. */
+import { Gauge, Histogram, type Registry } from 'prom-client';
+import type { VmPorts } from '../../activities/compute-node/ports.ts';
+import { listPlacedInstances } from '../../activities/compute-node/reserve.ts';
+
+type Sample = [labels: Record<string, string>, value: number];
+
+export function exposeVmMetrics(
+  registry: Registry,
+  { computeNodes, clusters }: Pick<VmPorts, 'computeNodes' | 'clusters'>,
+): Pick<VmPorts, 'onPlacement'> {
+  const registers = [registry];
+  /** Samples with the same labels are summed. */
+  const gauge = (name: string, help: string, labelNames: string[], read: () => Sample[]): Gauge =>
+    new Gauge({
+      name,
+      help,
+      labelNames,
+      registers,
+      collect() {
+        this.reset();
+        for (const [labels, value] of read()) this.inc(labels, value);
+      },
+    });
+  gauge(
+    'holdfast_computenodes',
+    'Number of ComputeNodes. cluster is empty until one is placed.',
+    ['cluster', 'phase'],
+    () =>
+      computeNodes
+        .list()
+        .map(({ status }) => [{ cluster: status?.placement?.cluster ?? '', phase: status?.phase ?? 'Pending' }, 1]),
+  );
+  gauge('holdfast_computenode_boots', 'Number of times that a VM has booted.', ['namespace', 'name'], () =>
+    computeNodes
+      .list()
+      .map(({ metadata: { namespace = '', name }, status }) => [{ namespace, name }, status?.bootCount ?? 0]),
+  );
+  gauge(
+    'holdfast_compute_cluster_reachable',
+    "1 if this process's caches of the cluster are current; otherwise 0.",
+    ['cluster'],
+    () => clusters.list().map(({ name, connection }) => [{ cluster: name }, connection?.isFresh() ? 1 : 0]),
+  );
+  gauge(
+    'holdfast_compute_cluster_orphaned_pods',
+    'Number of VM pods without a ComputeNode. They are never deleted.',
+    ['cluster'],
+    () => {
+      const placed = listPlacedInstances(computeNodes.list());
+      const countOrphans = (ids: string[] = []): number => ids.filter((id) => !placed.has(id)).length;
+      return clusters
+        .list()
+        .map(({ name, connection }) => [{ cluster: name }, countOrphans(connection?.cache.listInstanceIds())]);
+    },
+  );
+  const placement = new Histogram({
+    name: 'holdfast_computenode_placement_duration_seconds',
+    help: 'Time to choose a cluster and a node for one VM, without API calls.',
+    registers,
+    buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1],
+  });
+  return { onPlacement: (durationMs) => placement.observe(durationMs / 1000) };
+}

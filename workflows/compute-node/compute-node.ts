@@ -1,0 +1,64 @@
+/**
+ * The workflow of one ComputeNode, from creation to deletion. It runs one step at a time and puts power commands in
+ * order. All state is in the object's status, so a new run continues where a terminated one stopped. A settled VM has no
+ * timer and adds nothing to the history.
+ */
+import {
+  allHandlersFinished,
+  condition,
+  continueAsNew,
+  proxyActivities,
+  setCurrentDetails,
+  setHandler,
+  upsertSearchAttributes,
+  workflowInfo,
+} from '@temporalio/workflow';
+import type { VmActivities, VmKey, VmProgress } from '../../activities/compute-node/types.ts';
+import { wake } from '../messages.ts';
+import { VM_QUEUE } from '../queues.ts';
+import { phaseAttribute } from '../search-attributes.ts';
+import { receiveCommands } from './handlers.ts';
+
+const activities = proxyActivities<VmActivities>({
+  taskQueue: VM_QUEUE,
+  startToCloseTimeout: '5m',
+  heartbeatTimeout: '10s',
+  retry: { initialInterval: '1s', maximumInterval: '15s' },
+});
+
+const MAX_HISTORY_EVENTS = 2_000;
+const FIRST_RETRY_MS = 1_000;
+const MAX_RETRY_MS = 60_000;
+
+export async function computeNode(key: VmKey): Promise<VmProgress> {
+  let needsReconcile = false;
+  setHandler(wake, () => {
+    needsReconcile = true;
+  });
+  const commands = receiveCommands();
+  const hasWork = (): boolean => needsReconcile || commands.length > 0;
+  let progress: VmProgress | undefined;
+  let retries = 0;
+  for (;;) {
+    for (const { command, resolve } of commands.splice(0)) resolve(await activities.recordVmCommand(key, command));
+    needsReconcile = false;
+    const activity: keyof VmActivities = progress?.next ?? 'syncVm';
+    progress = await activities[activity](key);
+    display(progress);
+    retries = progress.next === activity ? retries + 1 : 0;
+    const canClose = commands.length === 0 && allHandlersFinished();
+    // A pending reconcile request can be for a new object with the same name.
+    if (progress.phase === 'Deleted' && canClose && !needsReconcile) return progress;
+    if (canClose && workflowInfo().historyLength > MAX_HISTORY_EVENTS) await continueAsNew<typeof computeNode>(key);
+    if (retries > 0) await condition(hasWork, Math.min(FIRST_RETRY_MS * 2 ** (retries - 1), MAX_RETRY_MS));
+    else if (progress.next === undefined) await condition(hasWork);
+  }
+}
+
+function display({ phase, reason, location }: VmProgress): void {
+  setCurrentDetails(
+    [`**${phase}**`, reason && `(${reason})`, location && `on \`${location}\``].filter(Boolean).join(' '),
+  );
+  if (workflowInfo().typedSearchAttributes.get(phaseAttribute) !== phase)
+    upsertSearchAttributes([{ key: phaseAttribute, value: phase }]);
+}
