@@ -8,7 +8,7 @@ import type { ClusterInventory, NodeInventory } from './types.ts';
 export interface ClusterFit {
   cluster: ClusterInventory;
   best: Fit;
-  /** The position of the best node in `status.failedNodes`, or -1. Preferring the lowest retries failed nodes in turn. */
+  /** -1 if the best node is not in `status.failedNodes`, and 0 for the oldest entry. The lowest is tried first. */
   failureIndex: number;
   /** Of all nodes that the VM may use, with the VM added. */
   load: Load;
@@ -25,7 +25,8 @@ export function fitCluster(input: FitInput, cluster: ClusterInventory): ClusterF
   const rejections = results.filter((result) => typeof result === 'string');
   if (fits.length === 0) return { reason: 'NoCapacity', message: explainNoNode(rejections, request) };
 
-  const failureIndex = ({ node }: Fit): number => vm.status?.failedNodes?.lastIndexOf(`${cluster.name}/${node}`) ?? -1;
+  const oldestFirst = vm.status?.failedNodes?.toReversed() ?? [];
+  const failureIndex = ({ node }: Fit): number => oldestFirst.indexOf(`${cluster.name}/${node}`);
   const compare = (a: Fit, b: Fit): number =>
     failureIndex(a) - failureIndex(b) ||
     compareLoads(a.load, b.load, policy.tieBreak) ||

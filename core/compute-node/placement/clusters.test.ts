@@ -102,8 +102,8 @@ test.each([
   [[], 'a/n1'],
   [['a/n1'], 'a/n2'],
   [['a/n1', 'a/n2'], 'b/n1'],
-  [['a/n2', 'b/n1', 'a/n1'], 'a/n2'],
-  [['b/n1', 'a/n1', 'a/n2'], 'b/n1'],
+  [['a/n1', 'b/n1', 'a/n2'], 'a/n2'],
+  [['a/n2', 'a/n1', 'b/n1'], 'b/n1'],
 ])('failed nodes are tried last, oldest first: %j gives %s', (failedNodes, want) => {
   const clusters = [clusterInventory('a', { weight: 100, nodes: TWO_NODES }), clusterInventory('b')];
   expect(chosen(computeNode('vm', {}, { failedNodes }), { clusters })).toBe(want);
