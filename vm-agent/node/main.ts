@@ -1,0 +1,33 @@
+/** The entry point of the node agent, which runs on every node that offers VMs. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { parseArgs } from 'node:util';
+import { NODE_REPORT_ANNOTATION } from '../../core/compute-node/names.ts';
+import { log } from '../log.ts';
+import { annotateOwnPod } from '../own-pod.ts';
+import { DevicePlugin } from './device-plugin.ts';
+import { copyDevices, selectDevices } from './devices.ts';
+import { NodeAgent } from './node-agent.ts';
+import { DEVICE_DIRECTORY, HOST_DEV, PLUGIN_DIRECTORY, READINESS_PORT } from './settings.ts';
+import { readTopology } from './topology.ts';
+
+/** Runs until SIGTERM. `args` are the arguments after `node`. @throws Error if the node cannot run VMs. */
+export async function runNodeAgent(args: string[]): Promise<void> {
+  const { accelerator } = parseArgs({ args, options: { accelerator: { type: 'string' } } }).values;
+  if (accelerator !== 'kvm' && accelerator !== 'tcg') throw new Error('--accelerator must be kvm or tcg');
+  const devices = copyDevices(selectDevices(accelerator, HOST_DEV), HOST_DEV, DEVICE_DIRECTORY);
+  log(`providing ${devices.map(({ containerPath }) => containerPath).join(', ')}`);
+  const agent = new NodeAgent({
+    plugin: new DevicePlugin(PLUGIN_DIRECTORY, devices),
+    readReport: () => ({ accelerator, numaNodes: readTopology() }),
+    writeReport: (json) => annotateOwnPod(NODE_REPORT_ANNOTATION, json),
+    log,
+    intervalMs: 1000,
+  });
+  const stopped = new AbortController();
+  process.once('SIGTERM', () => stopped.abort());
+  const readiness = createServer((_request, response) => response.writeHead(agent.isReady ? 200 : 503).end());
+  await once(readiness.listen(READINESS_PORT), 'listening');
+  await agent.run(stopped.signal);
+  readiness.close();
+}
