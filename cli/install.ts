@@ -4,7 +4,6 @@
  */
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
-import { API_GROUP } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { deleteProtectionObjects } from '../deploy/delete-protection.ts';
 import { hookKindObjects, rbacObjects } from '../deploy/rbac.ts';
@@ -14,10 +13,11 @@ import { isApiError } from '../kubernetes/errors.ts';
 import { customResourceDefinitions, namespaces, type ResourceType } from '../kubernetes/resource-types.ts';
 import { readConfig } from '../workers/config.ts';
 import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
+import { addVmInstallOptions, type VmInstallFlags, vmObjects } from './install-vms.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
 import { pollUntilTrue } from './poll.ts';
 
-interface InstallFlags extends ClusterFlags, TemporalFlags {
+interface InstallFlags extends ClusterFlags, TemporalFlags, VmInstallFlags {
   deleteProtection?: boolean;
   hookKinds?: string;
   writePaused?: boolean;
@@ -41,6 +41,9 @@ const TYPES: Readonly<Record<string, ResourceType>> = {
   CustomResourceDefinition: customResourceDefinitions,
   Namespace: namespaces,
   ServiceAccount: { group: '', version: 'v1', plural: 'serviceaccounts', kind: 'ServiceAccount', namespaced: true },
+  DaemonSet: { group: 'apps', version: 'v1', plural: 'daemonsets', kind: 'DaemonSet', namespaced: true },
+  PriorityClass: clusterScoped('scheduling.k8s.io', 'priorityclasses', 'PriorityClass'),
+  RoleBinding: { group: RBAC, version: 'v1', plural: 'rolebindings', kind: 'RoleBinding', namespaced: true },
   ClusterRole: clusterScoped(RBAC, 'clusterroles', 'ClusterRole'),
   ClusterRoleBinding: clusterScoped(RBAC, 'clusterrolebindings', 'ClusterRoleBinding'),
   ValidatingAdmissionPolicy: clusterScoped(ADMISSION, 'validatingadmissionpolicies', 'ValidatingAdmissionPolicy'),
@@ -59,6 +62,8 @@ Examples:
   holdfast install --hook-kinds deployments.v1.apps=Deployment,configmaps.v1=ConfigMap
                                          let the kubernetes hook provider access these kinds as well as pods
   holdfast install --write-paused        let the controller set paused: true on workloads with holdfast.dev/write-paused
+  holdfast install --vms --vm-agent-image REGISTRY/vm-agent:TAG --vm-runtime-image REGISTRY/vm-runtime:TAG
+                                         also prepare the cluster for virtual machines
   holdfast install --dry-run             print the manifests without applying them`;
 
 export function addInstallCommand(program: Command): void {
@@ -80,17 +85,22 @@ export function addInstallCommand(program: Command): void {
       'also let the controller set spec.updateStrategy.paused on workloads annotated with holdfast.dev/write-paused; undo with kubectl delete -f deploy/write-paused.yaml',
     )
     .addHelpText('after', EXAMPLES);
-  addTemporalOptions(addClusterOptions(command)).action((flags: InstallFlags) => install(flags));
+  addTemporalOptions(addClusterOptions(addVmInstallOptions(command))).action((flags: InstallFlags) => install(flags));
 }
 
-async function install(flags: InstallFlags): Promise<void> {
+async function controllerObjects(flags: InstallFlags): Promise<KubernetesObject[]> {
   // Imported lazily, because building the schemas would slow down every other command.
   const { KIND_DEFINITIONS, toCustomResourceDefinition } = await import('../crds/definition.ts');
   const crds = KIND_DEFINITIONS.map((definition) => toCustomResourceDefinition(definition) as KubernetesObject);
   const protection = flags.deleteProtection === true ? deleteProtectionObjects() : [];
   const { hooks } = readConfig({ 'hook-kinds': flags.hookKinds }, process.env);
   const writePaused = flags.writePaused === true ? writePausedObjects() : [];
-  const objects = [...crds, ...rbacObjects(), ...hookKindObjects(hooks.kinds), ...protection, ...writePaused];
+  return [...crds, ...rbacObjects(), ...hookKindObjects(hooks.kinds), ...protection, ...writePaused];
+}
+
+async function install(flags: InstallFlags): Promise<void> {
+  const hasController = flags.vmMember !== true;
+  const objects = [...(hasController ? await controllerObjects(flags) : []), ...vmObjects(flags)];
   if (flags.dryRun === true) {
     const documents = objects.map((object) => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }));
     process.stdout.write(documents.join('---\n'));
@@ -100,12 +110,13 @@ async function install(flags: InstallFlags): Promise<void> {
   const client = createKubernetesClient({ kubeconfigPath: flags.kubeconfig, context: flags.context });
   try {
     for (const object of objects) await apply(client, object);
+    const crds = objects.filter(({ kind }) => kind === customResourceDefinitions.kind);
     await Promise.all(crds.map(({ metadata }) => waitUntilEstablished(client, metadata.name)));
-    printLine(`the CRDs of ${API_GROUP} are established`);
+    if (hasController) printLine('the CRDs are established');
   } finally {
     await client.close();
   }
-  if (flags.temporal) await installTemporal(flags);
+  if (hasController && flags.temporal) await installTemporal(flags);
 }
 
 /** A busy API server can be slow to apply a CRD. No pod waits for this request, so a long timeout is harmless. */
@@ -120,7 +131,9 @@ async function apply(client: KubernetesClient, object: KubernetesObject): Promis
     printLine(`${object.kind} ${object.metadata.name} applied`);
   } catch (cause) {
     const isUnsupported = type.group === ADMISSION && isApiError(cause, 'notFound');
-    const reason = isUnsupported ? '--delete-protection needs Kubernetes 1.30 or newer' : formatErrorLine(cause);
+    const reason = isUnsupported
+      ? 'it needs Kubernetes 1.30 or newer, as do --delete-protection, --vms and --vm-member'
+      : formatErrorLine(cause);
     throw new UserFacingError(`${object.kind} ${object.metadata.name} was not applied: ${reason}`, { cause });
   }
 }

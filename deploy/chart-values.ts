@@ -1,5 +1,6 @@
 /** The source of the chart's values.schema.json. Defaults and descriptions are in chart/values.yaml. */
 import { z } from 'zod';
+import { LABEL_KEY_PATTERN } from '../crds/api.ts';
 import { LOG_LEVELS } from '../workers/config.ts';
 import { HOOK_KIND } from '../workers/hook-kinds.ts';
 
@@ -30,12 +31,36 @@ const temporal = z.strictObject({
   }),
 });
 
+const imagePullSecrets = z.array(z.strictObject({ name }));
+const vmImage = image.omit({ pullPolicy: true }).partial();
+
+const vmController = z.strictObject({
+  cpuOvercommit: z.int32().min(1).max(64),
+  numaThreshold: z.int32().min(1).max(100),
+  tieBreak: z.enum(['pack', 'spread']),
+  unreachableSeconds: z.int32().min(1).max(86_400),
+  schedulingSeconds: z.int32().min(1).max(86_400),
+  podAnnotations: z.array(text.regex(new RegExp(LABEL_KEY_PATTERN))),
+});
+
+const vm = z.strictObject({
+  enabled: flag,
+  member: flag,
+  agentImage: vmImage,
+  runtimeImage: vmImage,
+  imagePullSecrets,
+  accelerator: z.enum(['kvm', 'tcg']),
+  nodeSelector: labels,
+  tolerations: objects,
+  controller: vmController.partial(),
+});
+
 export const chartValuesSchema: z.ZodType = z.strictObject({
   // Set when this is a subchart.
   global: object,
   enabled: flag.optional(),
   image,
-  imagePullSecrets: z.array(z.strictObject({ name })),
+  imagePullSecrets,
   replicas: z.int32().min(0),
   logLevel: z.enum(LOG_LEVELS),
   extraArgs: z.array(text),
@@ -59,4 +84,6 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   serviceMonitor: z.strictObject({ enabled: flag, labels, interval: text.regex(/^(\d+(ms|s|m|h))+$/) }),
   prometheusRule: z.strictObject({ enabled: flag, labels }),
   networkPolicy: z.strictObject({ enabled: flag, metricsFrom: objects, egress: objects }),
+  // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
+  vm: vm.partial().optional(),
 });

@@ -2,12 +2,19 @@
  * Optional ValidatingAdmissionPolicies that reject a delete unless the object's label allows it. The source of
  * deploy/delete-protection.yaml.
  */
-import { API_GROUP, API_VERSION_NAME, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_TEMPLATE } from '../crds/api.ts';
+import {
+  API_GROUP,
+  API_VERSION_NAME,
+  COMPUTE_GROUP,
+  GAME_DEPLOYMENT,
+  GAME_STATEFUL_SET,
+  HOOK_TEMPLATE,
+} from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { policyObjects } from './objects.ts';
 
 /** `Always` allows deletion. `Cascading` allows it for a workload scaled to 0. Any other value, or none, forbids it. */
 const DELETION_ALLOW_LABEL = 'io.tencent.bcs.dev/deletion-allow';
-const POLICY_API = 'admissionregistration.k8s.io/v1';
 
 /** One policy. In its CEL expressions, `oldObject` is the object to delete and `variables.allow` is its label value. */
 interface Protection {
@@ -29,6 +36,8 @@ const IS_ALWAYS = 'variables.allow == "Always"';
 /** Deleting a namespace deletes its pods anyway. Protecting its objects would only leave it stuck in Terminating. */
 const IS_NAMESPACE_TERMINATING = 'has(namespaceObject.metadata.deletionTimestamp)';
 const IS_WORKLOAD_KIND = `oldObject.spec.names.kind in ["${GAME_DEPLOYMENT.kind}", "${GAME_STATEFUL_SET.kind}"]`;
+/** Deleting the ComputeNode CRD deletes every disk, and deleting the ComputeCluster CRD disconnects every member cluster. */
+const IS_COMPUTE_KIND = `oldObject.spec.group == "${COMPUTE_GROUP}"`;
 const SET_LABEL = `" is protected against deletion: set its label ${DELETION_ALLOW_LABEL} to Always`;
 
 const PROTECTIONS: readonly Protection[] = [
@@ -55,7 +64,10 @@ const PROTECTIONS: readonly Protection[] = [
     name: 'holdfast-delete-protection-crds',
     rule: { apiGroups: ['apiextensions.k8s.io'], apiVersions: ['v1'], resources: ['customresourcedefinitions'] },
     // Match on the object, because a deletecollection request has no name.
-    onlyIf: { name: 'workloads', expression: `oldObject.spec.group == "${API_GROUP}" && ${IS_WORKLOAD_KIND}` },
+    onlyIf: {
+      name: 'workloads',
+      expression: `(oldObject.spec.group == "${API_GROUP}" && ${IS_WORKLOAD_KIND}) || ${IS_COMPUTE_KIND}`,
+    },
     // A policy cannot see whether objects of the kind are left, so Cascading has no safe meaning here.
     checks: [{ expression: IS_ALWAYS, message: `${SET_LABEL}. All objects of its kind are deleted with it."` }],
   },
@@ -65,23 +77,18 @@ const PROTECTIONS: readonly Protection[] = [
 export const deleteProtectionObjects = (): KubernetesObject[] => PROTECTIONS.flatMap(toObjects);
 
 function toObjects({ name, rule, onlyIf, checks }: Protection): KubernetesObject[] {
-  const object = (kind: string, spec: object) => ({ apiVersion: POLICY_API, kind, metadata: { name }, spec });
-  return [
-    object('ValidatingAdmissionPolicy', {
-      failurePolicy: 'Fail',
-      matchConstraints: { resourceRules: [{ ...rule, operations: ['DELETE'] }] },
-      ...(onlyIf === undefined ? {} : { matchConditions: [onlyIf] }),
-      variables: [
-        { name: 'subject', expression: 'request.kind.kind + " " + oldObject.metadata.name' },
-        { name: 'labels', expression: 'has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}' },
-        { name: 'allow', expression: `variables.labels[?"${DELETION_ALLOW_LABEL}"].orValue("")` },
-      ],
-      validations: checks.map(({ expression, message }) => ({
-        expression,
-        messageExpression: `variables.subject + ${message}`,
-        reason: 'Forbidden',
-      })),
-    }),
-    object('ValidatingAdmissionPolicyBinding', { policyName: name, validationActions: ['Deny'] }),
-  ];
+  return policyObjects(name, {
+    matchConstraints: { resourceRules: [{ ...rule, operations: ['DELETE'] }] },
+    ...(onlyIf === undefined ? {} : { matchConditions: [onlyIf] }),
+    variables: [
+      { name: 'subject', expression: 'request.kind.kind + " " + oldObject.metadata.name' },
+      { name: 'labels', expression: 'has(oldObject.metadata.labels) ? oldObject.metadata.labels : {}' },
+      { name: 'allow', expression: `variables.labels[?"${DELETION_ALLOW_LABEL}"].orValue("")` },
+    ],
+    validations: checks.map(({ expression, message }) => ({
+      expression,
+      messageExpression: `variables.subject + ${message}`,
+      reason: 'Forbidden',
+    })),
+  });
 }

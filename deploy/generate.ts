@@ -2,12 +2,15 @@
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { readVersion } from '../workers/version.ts';
 import { SEARCH_ATTRIBUTES } from '../workflows/search-attributes.ts';
 import { chartValuesSchema } from './chart-values.ts';
 import { deleteProtectionObjects } from './delete-protection.ts';
 import { writeOrVerify } from './generated-files.ts';
+import { nodeAgentDaemonSet, nodeAgentDependencies } from './node-agent.ts';
 import { HOOK_KIND_VERBS, RULES, rbacObjects } from './rbac.ts';
+import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from './vm-rbac.ts';
 import { WRITE_PAUSED_RULES, writePausedObjects } from './write-paused.ts';
 
 function yamlFile(source: string, objects: readonly object[], comment = ''): string {
@@ -21,13 +24,22 @@ function optionalFile(name: string, objects: readonly object[]): string {
   return yamlFile(`deploy/${name}.ts`, objects, comment);
 }
 
-/** Deleting a CRD deletes its workloads and their pods, so neither Helm nor Argo CD may do it. */
 const KEEP = { 'helm.sh/resource-policy': 'keep', 'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false' };
 
-const chartCrds = KIND_DEFINITIONS.map(toCustomResourceDefinition).map((crd) => ({
-  ...crd,
-  metadata: { ...crd.metadata, annotations: KEEP },
-}));
+/** Stops Helm and Argo CD from deleting the object. */
+const keep = (object: KubernetesObject): KubernetesObject => ({
+  ...object,
+  metadata: { ...object.metadata, annotations: KEEP },
+});
+
+/** Deleting a CRD deletes its workloads and their pods. */
+const chartCrds = KIND_DEFINITIONS.map(toCustomResourceDefinition).map(keep);
+
+/** VMs outlive the release. Their agents still need the ClusterRole, and the policy that limits it. */
+const chartVmObjects = [...vmAgentAccessObjects().map(keep), ...nodeAgentDependencies()];
+
+/** templates/vm.yaml sets the images. */
+const chartDaemonSet = nodeAgentDaemonSet({ agentImage: '', runtimeImage: '' });
 
 const chart = {
   apiVersion: 'v2',
@@ -39,7 +51,12 @@ const chart = {
   kubeVersion: '>=1.29.0-0',
 };
 
-const chartRules = { controller: RULES, writePaused: WRITE_PAUSED_RULES, hookKindVerbs: HOOK_KIND_VERBS };
+const chartRules = {
+  controller: RULES,
+  writePaused: WRITE_PAUSED_RULES,
+  hookKindVerbs: HOOK_KIND_VERBS,
+  vms: VM_CONTROLLER_RULES,
+};
 
 const FILES: Record<string, string> = {
   'rbac.yaml': yamlFile('deploy/rbac.ts', rbacObjects()),
@@ -51,6 +68,9 @@ const FILES: Record<string, string> = {
   'chart/generated/rules.yaml': yamlFile('deploy/rbac.ts', [chartRules]),
   'chart/generated/search-attributes.yaml': yamlFile('workflows/search-attributes.ts', [SEARCH_ATTRIBUTES]),
   'chart/generated/delete-protection.yaml': yamlFile('deploy/delete-protection.ts', deleteProtectionObjects()),
+  'chart/generated/vm.yaml': yamlFile('deploy/vm-rbac.ts and deploy/node-agent.ts', chartVmObjects),
+  'chart/generated/vm-member.yaml': yamlFile('deploy/vm-rbac.ts', memberAccountObjects()),
+  'chart/generated/node-agent.yaml': yamlFile('deploy/node-agent.ts', [chartDaemonSet]),
 };
 
 writeOrVerify(import.meta.dirname, FILES);

@@ -1,6 +1,7 @@
 /** The controller's least-privilege RBAC permissions. The source of deploy/rbac.yaml and the chart's rules. */
 import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { object } from './objects.ts';
 
 export interface PolicyRule {
   apiGroups: string[];
@@ -11,8 +12,8 @@ export interface PolicyRule {
 
 const NAME = 'holdfast';
 const NAMESPACE = 'holdfast-system';
-const RBAC_GROUP = 'rbac.authorization.k8s.io';
-const WATCH = ['get', 'list', 'watch'];
+export const RBAC_GROUP = 'rbac.authorization.k8s.io';
+export const WATCH: string[] = ['get', 'list', 'watch'];
 export const WORKLOADS: readonly string[] = [GAME_DEPLOYMENT.plural, GAME_STATEFUL_SET.plural];
 
 /**
@@ -54,7 +55,7 @@ export const RULES: PolicyRule[] = [
   { ...rule('', ['endpoints'], ['get']), resourceNames: ['gamedeployment-operator', 'gamestatefulset-operator'] },
 ];
 
-function rule(group: string, resources: string[], verbs: string[]): PolicyRule {
+export function rule(group: string, resources: string[], verbs: string[]): PolicyRule {
   return { apiGroups: [group], resources, verbs };
 }
 
@@ -78,16 +79,16 @@ export function hookKindObjects(kinds: readonly { group: string; plural: string 
   );
 }
 
-/** A ClusterRole and its binding to the controller's ServiceAccount. */
-export function boundRole(name: string, rules: PolicyRule[]): KubernetesObject[] {
+/** A ClusterRole and its binding to a ServiceAccount, by default the controller's. */
+export function boundRole(
+  name: string,
+  rules: PolicyRule[],
+  account = { name: NAME, namespace: NAMESPACE },
+): KubernetesObject[] {
   const roleRef = { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name };
-  const subjects = [{ kind: 'ServiceAccount', name: NAME, namespace: NAMESPACE }];
+  const subjects = [{ kind: 'ServiceAccount', ...account }];
   return [
     object(`${RBAC_GROUP}/v1`, 'ClusterRole', { name }, { rules }),
     object(`${RBAC_GROUP}/v1`, 'ClusterRoleBinding', { name }, { roleRef, subjects }),
   ];
-}
-
-function object(apiVersion: string, kind: string, metadata: KubernetesObject['metadata'], fields: object = {}) {
-  return { apiVersion, kind, metadata, ...fields };
 }

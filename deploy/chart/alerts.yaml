@@ -49,3 +49,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The API server rejects pod writes ({{ $labels.act }}). Check quotas, webhooks and RBAC.
+      - alert: HoldfastComputeNodesDown
+        expr: max by (cluster, phase) (holdfast_computenodes{phase=~"Failed|Lost|Unknown"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} VMs in cluster {{ $labels.cluster }} are {{ $labels.phase }}. See kubectl get computenodes -A."
+      - alert: HoldfastComputeClusterUnreachable
+        expr: max by (cluster) (holdfast_compute_cluster_reachable) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: No controller reaches cluster {{ $labels.cluster }}, so its VMs cannot be started, stopped or recovered.
+      - alert: HoldfastOrphanedVmPods
+        expr: max by (cluster) (holdfast_compute_cluster_orphaned_pods) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} VM pods in cluster {{ $labels.cluster }} belong to no ComputeNode."

@@ -58,7 +58,7 @@ crds:
   install: true
 # Kinds besides Pod that hooks may read and annotate, for example [deployments.v1.apps=Deployment].
 hookKinds: []
-# Lets the controller read Secrets in all namespaces, because a HookTemplate may name one.
+# Lets the controller read Secrets in all namespaces, because a HookTemplate may name one. VMs need it too.
 hookSecrets: true
 # Lets the controller set `paused: true` on workloads that have the annotation holdfast.dev/write-paused.
 writePaused: false
@@ -74,7 +74,7 @@ podAnnotations: {}
 # If empty, the replicas prefer different nodes.
 affinity: {}
 
-# For all pods of the chart.
+# For the controller and the trial Temporal.
 nodeSelector:
   kubernetes.io/os: linux
 tolerations: []
@@ -106,3 +106,36 @@ networkPolicy:
   metricsFrom: []
   # Egress rules for the controller. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
   egress: []
+
+# Virtual machines (ComputeNodes). They need Kubernetes 1.30.
+vm:
+  # Runs a node agent on each VM node, and lets the controller manage ComputeNodes.
+  enabled: false
+  # Installs only the node agents and the ServiceAccount holdfast-member, so that the controller of another cluster
+  # can run VMs here. Values outside `vm` are then ignored.
+  member: false
+  # Both repositories are required for VMs. The tags default to the chart's version.
+  agentImage: { repository: "", tag: "", digest: "" }
+  runtimeImage: { repository: "", tag: "", digest: "" }
+  # For those two images. The Secrets must exist in holdfast-vm-system and in every namespace with VMs.
+  imagePullSecrets: []
+  # kvm, or tcg: slow emulation that needs no /dev/kvm.
+  accelerator: kvm
+  # Which linux/amd64 nodes get a node agent, and so can run VMs. With kvm, select only nodes that have /dev/kvm.
+  nodeSelector: {}
+  tolerations:
+    - operator: Exists
+  # The --vm-* flags of `holdfast controller`.
+  controller:
+    # vCPUs per host CPU.
+    cpuOvercommit: 4
+    # The percentage of a NUMA node's CPU and memory that VMs may use.
+    numaThreshold: 100
+    # Among equally balanced choices, pack takes the fullest and spread the emptiest.
+    tieBreak: pack
+    # How long a cluster can be unreachable before its VMs become Unknown.
+    unreachableSeconds: 120
+    # How long the first pod of a VM can stay unscheduled before the VM is placed again.
+    schedulingSeconds: 300
+    # The keys that a ComputeNode may use in spec.network.podAnnotations.
+    podAnnotations: [cni.projectcalico.org/ipAddrs, ovn.kubernetes.io/ip_address]

@@ -95,7 +95,7 @@ spec:
           - DELETE
   matchConditions:
     - name: workloads
-      expression: oldObject.spec.group == "tkex.tencent.com" && oldObject.spec.names.kind in ["GameDeployment", "GameStatefulSet"]
+      expression: (oldObject.spec.group == "tkex.tencent.com" && oldObject.spec.names.kind in ["GameDeployment", "GameStatefulSet"]) || oldObject.spec.group == "compute.holdfast.dev"
   variables:
     - name: subject
       expression: request.kind.kind + " " + oldObject.metadata.name

@@ -22,9 +22,19 @@ labels:
   {{- include "holdfast.labels" . | nindent 2 }}
 {{- end }}
 
+{{/* Empty in a member cluster, which only runs VMs. The parentheses allow `vm` to be absent: see vm.yaml. */}}
+{{- define "holdfast.hasController" -}}
+{{- if not (.Values.vm).member }}true{{ end }}
+{{- end }}
+
+{{/* Takes the values of an image. */}}
+{{- define "holdfast.image" -}}
+{{ ternary (printf "%s:%s" .repository .tag) (printf "%s@%s" .repository .digest) (empty .digest) }}
+{{- end }}
+
 {{/* Fields common to all containers. Takes the values of an image. */}}
 {{- define "holdfast.container" -}}
-image: {{ ternary (printf "%s:%s" .repository .tag) (printf "%s@%s" .repository .digest) (empty .digest) | quote }}
+image: {{ include "holdfast.image" . | quote }}
 imagePullPolicy: {{ .pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:

@@ -1,3 +1,4 @@
+{{- if include "holdfast.hasController" . }}
 {{- $temporal := .Values.temporal }}
 {{- $tls := $temporal.tls }}
 {{- $mountsCertificates := or $tls.ca.secretName $tls.clientCertificate.secretName }}
@@ -52,6 +53,12 @@ spec:
             - --log-level={{ .Values.logLevel }}
             {{- with .Values.hookKinds }}
             - --hook-kinds={{ join "," . }}
+            {{- end }}
+            {{- if (.Values.vm).enabled }}
+            - --vms
+            {{- range $name, $value := .Values.vm.controller }}
+            - --vm-{{ kebabcase $name }}={{ join "," $value }}
+            {{- end }}
             {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
@@ -124,3 +131,4 @@ spec:
                   items: [{ key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }]
               {{- end }}
       {{- end }}
+{{- end }}

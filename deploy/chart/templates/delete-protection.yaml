@@ -1,3 +1,3 @@
-{{- if .Values.deleteProtection }}
+{{- if and (include "holdfast.hasController" .) .Values.deleteProtection }}
 {{ .Files.Get "generated/delete-protection.yaml" }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- if include "holdfast.hasController" . }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -39,4 +40,5 @@ metadata:
   labels: {{ merge (dict) (.Values.prometheusRule.labels | default dict) (include "holdfast.labels" . | fromYaml) | toJson }}
 spec:
   {{- .Files.Get "alerts.yaml" | nindent 2 }}
+{{- end }}
 {{- end }}

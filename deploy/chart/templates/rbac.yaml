@@ -1,3 +1,4 @@
+{{- if include "holdfast.hasController" . }}
 {{- $generated := .Files.Get "generated/rules.yaml" | fromYaml }}
 {{- $controllerRules := list }}
 {{- range $generated.controller }}
@@ -8,6 +9,9 @@
 {{- $roles := dict "holdfast" $controllerRules }}
 {{- if .Values.writePaused }}
   {{- $_ := set $roles "holdfast-write-paused" $generated.writePaused }}
+{{- end }}
+{{- if (.Values.vm).enabled }}
+  {{- $_ := set $roles "holdfast-vms" $generated.vms }}
 {{- end }}
 {{- $hookRules := list }}
 {{- range .Values.hookKinds }}
@@ -47,4 +51,5 @@ subjects:
   - kind: ServiceAccount
     name: holdfast
     namespace: {{ $.Release.Namespace | quote }}
+{{- end }}
 {{- end }}

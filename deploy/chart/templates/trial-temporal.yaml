@@ -1,4 +1,4 @@
-{{- if not .Values.temporal.address }}
+{{- if and (include "holdfast.hasController" .) (not .Values.temporal.address) }}
 {{- $trial := .Values.trialTemporal }}
 apiVersion: v1
 kind: Service

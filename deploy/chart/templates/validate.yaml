@@ -1,7 +1,21 @@
 {{- /* Checks that values.schema.json cannot express. */}}
-{{- $_ := required "image.repository is required: build and push the image with the Dockerfile or `npm run image -- --push REGISTRY`" .Values.image.repository }}
+{{- if include "holdfast.hasController" . }}
+  {{- $_ := required "image.repository is required: build and push the image with the Dockerfile or `npm run image -- --push REGISTRY`" .Values.image.repository }}
+  {{- if and (.Values.vm).enabled (not .Values.hookSecrets) }}
+    {{- fail "vm.enabled needs hookSecrets: VMs require the controller to read Secrets in all namespaces, and hooks run with its permissions" }}
+  {{- end }}
+{{- end }}
 
-{{- if not .Values.temporal.address }}
+{{- if or (.Values.vm).enabled (.Values.vm).member }}
+  {{- if eq .Release.Namespace "holdfast-vm-system" }}
+    {{- fail "the chart creates the namespace holdfast-vm-system: install the release in another one, such as holdfast-system" }}
+  {{- end }}
+  {{- if semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version }}
+    {{- fail "vm.enabled and vm.member need Kubernetes 1.30 or newer" }}
+  {{- end }}
+{{- end }}
+
+{{- if and (include "holdfast.hasController" .) (not .Values.temporal.address) }}
   {{- if include "holdfast.usesTls" . }}
     {{- fail "temporal.tls and temporal.apiKey need temporal.address: the trial Temporal supports neither" }}
   {{- end }}

@@ -1,0 +1,116 @@
+/** The node agent's DaemonSet, for both `holdfast install` and the chart. */
+import {
+  AGENT_ACCOUNT,
+  AGENT_CONTAINER,
+  NODE_AGENT_LABEL,
+  SYSTEM_NAMESPACE,
+  VM_CONTAINER,
+} from '../core/compute-node/names.ts';
+import type { NodeReport } from '../core/compute-node/protocol.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { DEVICE_DIRECTORY, HOST_DEV, PLUGIN_DIRECTORY, READINESS_PORT } from '../vm-agent/node/settings.ts';
+import { object } from './objects.ts';
+import { RBAC_GROUP } from './rbac.ts';
+
+export interface NodeAgentSettings {
+  agentImage: string;
+  runtimeImage: string;
+  accelerator?: NodeReport['accelerator'];
+  /** In addition to the operating system and architecture of the images. */
+  nodeSelector?: Record<string, string>;
+  imagePullSecrets?: string[];
+}
+
+const NAME = 'holdfast-node-agent';
+const HIGHEST_USER_PRIORITY = 1_000_000_000;
+
+const RESTRICTED = { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } };
+const CONTAINER_DEFAULTS = {
+  imagePullPolicy: 'IfNotPresent',
+  terminationMessagePolicy: 'FallbackToLogsOnError',
+  // The kubelet first evicts the pods that use more memory than they request, whatever their priority.
+  resources: { requests: { cpu: '10m', memory: '96Mi' }, limits: { memory: '96Mi' } },
+};
+
+/** The objects that the DaemonSet refers to. */
+export function nodeAgentDependencies(): KubernetesObject[] {
+  const account = { name: AGENT_ACCOUNT, namespace: SYSTEM_NAMESPACE };
+  const roleRef = { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name: AGENT_ACCOUNT };
+  // With system-node-critical, a rollout of the DaemonSet could preempt a VM on a full node.
+  const priority = {
+    value: HIGHEST_USER_PRIORITY,
+    preemptionPolicy: 'Never',
+    description: "Holdfast's node agent is evicted after VMs, and never preempts them.",
+  };
+  return [
+    object('v1', 'ServiceAccount', account),
+    object(`${RBAC_GROUP}/v1`, 'RoleBinding', account, { roleRef, subjects: [{ kind: 'ServiceAccount', ...account }] }),
+    object('scheduling.k8s.io/v1', 'PriorityClass', { name: NAME }, priority),
+  ];
+}
+
+export function nodeAgentDaemonSet(settings: NodeAgentSettings): KubernetesObject {
+  const labels = { [NODE_AGENT_LABEL]: 'true' };
+  const spec = {
+    selector: { matchLabels: labels },
+    // Nodes that are down count as unavailable, so one of them would block a rollout with the default of 1.
+    updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: '25%' } },
+    template: { metadata: { labels }, spec: podSpec(settings) },
+  };
+  return object('apps/v1', 'DaemonSet', { name: NAME, namespace: SYSTEM_NAMESPACE }, { spec });
+}
+
+function podSpec(settings: NodeAgentSettings): object {
+  return {
+    serviceAccountName: AGENT_ACCOUNT,
+    priorityClassName: NAME,
+    enableServiceLinks: false,
+    imagePullSecrets: settings.imagePullSecrets?.map((name) => ({ name })),
+    nodeSelector: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64', ...settings.nodeSelector },
+    // A VM can tolerate any taint, and its node needs an agent.
+    tolerations: [{ operator: 'Exists' }],
+    securityContext: { seccompProfile: { type: 'RuntimeDefault' } },
+    initContainers: [runtimeContainer(settings)],
+    containers: [agentContainer(settings)],
+    volumes: [
+      { name: 'device-plugins', hostPath: { path: PLUGIN_DIRECTORY, type: 'Directory' } },
+      { name: 'devices', hostPath: { path: DEVICE_DIRECTORY, type: 'DirectoryOrCreate' } },
+      { name: 'host-dev', hostPath: { path: '/dev', type: 'Directory' } },
+    ],
+  };
+}
+
+/** Pulls the qemu image and checks that it runs, before the controller gives it to any VM on the node. */
+function runtimeContainer({ runtimeImage }: NodeAgentSettings): object {
+  return {
+    name: VM_CONTAINER,
+    image: runtimeImage,
+    command: ['qemu-system-x86_64', '--version'],
+    ...CONTAINER_DEFAULTS,
+    securityContext: { ...RESTRICTED, runAsNonRoot: true },
+  };
+}
+
+function agentContainer({ agentImage, accelerator = 'kvm' }: NodeAgentSettings): object {
+  const podFields = { POD_NAME: 'metadata.name', POD_NAMESPACE: 'metadata.namespace', POD_UID: 'metadata.uid' };
+  return {
+    name: AGENT_CONTAINER,
+    image: agentImage,
+    args: ['node', '--accelerator', accelerator],
+    env: Object.entries(podFields).map(([name, fieldPath]) => ({ name, valueFrom: { fieldRef: { fieldPath } } })),
+    ...CONTAINER_DEFAULTS,
+    securityContext: {
+      ...RESTRICTED,
+      // The kubelet's socket belongs to root, and SELinux denies it to the default container type.
+      runAsUser: 0,
+      seLinuxOptions: { type: 'spc_t' },
+      capabilities: { drop: ['ALL'], add: ['MKNOD'] },
+    },
+    readinessProbe: { httpGet: { path: '/readyz', port: READINESS_PORT }, periodSeconds: 2, timeoutSeconds: 2 },
+    volumeMounts: [
+      { name: 'device-plugins', mountPath: PLUGIN_DIRECTORY },
+      { name: 'devices', mountPath: DEVICE_DIRECTORY },
+      { name: 'host-dev', mountPath: HOST_DEV, readOnly: true },
+    ],
+  };
+}

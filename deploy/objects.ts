@@ -1,0 +1,22 @@
+/** Constructors for the objects of an installation. */
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+
+const POLICY_API = 'admissionregistration.k8s.io/v1';
+
+export function object(
+  apiVersion: string,
+  kind: string,
+  metadata: KubernetesObject['metadata'],
+  fields: object = {},
+): KubernetesObject {
+  return { apiVersion, kind, metadata, ...fields };
+}
+
+/** A ValidatingAdmissionPolicy, and the binding that enforces it in all namespaces. */
+export function policyObjects(name: string, spec: object): KubernetesObject[] {
+  const binding = { policyName: name, validationActions: ['Deny'] };
+  return [
+    object(POLICY_API, 'ValidatingAdmissionPolicy', { name }, { spec: { failurePolicy: 'Fail', ...spec } }),
+    object(POLICY_API, 'ValidatingAdmissionPolicyBinding', { name }, { spec: binding }),
+  ];
+}

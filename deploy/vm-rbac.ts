@@ -1,0 +1,59 @@
+/** The permissions for virtual machines. They are granted only if VMs are enabled. */
+import { AGENT_ACCOUNT, SYSTEM_NAMESPACE } from '../core/compute-node/names.ts';
+import { COMPUTE_CLUSTER, COMPUTE_GROUP, COMPUTE_NODE } from '../crds/api.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { object } from './objects.ts';
+import { boundRole, type PolicyRule, RBAC_GROUP, rule, WATCH } from './rbac.ts';
+import { vmAgentPolicyObjects } from './vm-agent-policy.ts';
+
+/** The controller's identity in a member cluster: one that runs VMs but no controller. */
+const MEMBER_ACCOUNT = { name: 'holdfast-member', namespace: SYSTEM_NAMESPACE };
+
+/** What the controller needs in every cluster that runs VMs. */
+const VM_CLUSTER_RULES: PolicyRule[] = [
+  rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
+  rule('', ['nodes'], WATCH),
+  rule('', ['secrets', 'persistentvolumeclaims'], ['get', 'create', 'delete']),
+  rule('policy', ['poddisruptionbudgets'], ['create', 'delete']),
+  // For the agent's ServiceAccount in the namespace of each VM.
+  rule('', ['serviceaccounts'], ['create']),
+  rule(RBAC_GROUP, ['rolebindings'], ['create']),
+  { ...rule(RBAC_GROUP, ['clusterroles'], ['bind']), resourceNames: [AGENT_ACCOUNT] },
+  // The UID of this namespace identifies the cluster.
+  { ...rule('', ['namespaces'], ['get']), resourceNames: ['kube-system'] },
+];
+
+export const VM_CONTROLLER_RULES: PolicyRule[] = [
+  // The patch adds and removes the finalizer.
+  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...WATCH, 'patch']),
+  rule(COMPUTE_GROUP, [COMPUTE_CLUSTER.plural], WATCH),
+  rule(COMPUTE_GROUP, [`${COMPUTE_NODE.plural}/status`, `${COMPUTE_CLUSTER.plural}/status`], ['update', 'patch']),
+  ...VM_CLUSTER_RULES,
+];
+
+/** What the agents need. The policy comes first, so that their ClusterRole is never applied without it. */
+export function vmAgentAccessObjects(): KubernetesObject[] {
+  // The node agents and the disk cleanup pods have hostPath volumes.
+  const labels = Object.fromEntries(
+    ['enforce', 'audit', 'warn'].map((mode) => [`pod-security.kubernetes.io/${mode}`, 'privileged']),
+  );
+  return [
+    ...vmAgentPolicyObjects(),
+    object('v1', 'Namespace', { name: SYSTEM_NAMESPACE, labels }),
+    object(`${RBAC_GROUP}/v1`, 'ClusterRole', { name: AGENT_ACCOUNT }, { rules: [rule('', ['pods'], ['patch'])] }),
+  ];
+}
+
+export function memberAccountObjects(): KubernetesObject[] {
+  const rules = [...VM_CLUSTER_RULES, rule('', ['namespaces'], ['create'])];
+  return [object('v1', 'ServiceAccount', MEMBER_ACCOUNT), ...boundRole(MEMBER_ACCOUNT.name, rules, MEMBER_ACCOUNT)];
+}
+
+/** The permissions of the controller and the agents in the controller's own cluster. */
+export const vmControllerObjects = (): KubernetesObject[] => [
+  ...vmAgentAccessObjects(),
+  ...boundRole('holdfast-vms', VM_CONTROLLER_RULES),
+];
+
+/** The permissions of the controller and the agents in a member cluster. */
+export const vmAccessObjects = (): KubernetesObject[] => [...vmAgentAccessObjects(), ...memberAccountObjects()];
