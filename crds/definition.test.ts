@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { API_GROUP } from './api.ts';
 import type { CustomResourceDefinition } from './definition.ts';
 import { generatedFiles } from './generate.ts';
 import type { StructuralSchema } from './structural.ts';
@@ -44,9 +45,11 @@ const STRUCTURAL_RULES: Record<string, (node: StructuralSchema) => boolean> = {
   'a map has maxProperties': (node) => node.additionalProperties === undefined || node.maxProperties !== undefined,
   'a string has maxLength or enum': (node) =>
     node.type !== 'string' || node.maxLength !== undefined || node.enum !== undefined,
-  'list-map keys are required fields of the items': (node) =>
+  'list-map keys are required or defaulted fields of the items': (node) =>
     (node['x-kubernetes-list-type'] === 'map') === (node['x-kubernetes-list-map-keys'] !== undefined) &&
-    (node['x-kubernetes-list-map-keys'] ?? []).every((key) => node.items?.required?.includes(key)),
+    (node['x-kubernetes-list-map-keys'] ?? []).every(
+      (key) => node.items?.required?.includes(key) || node.items?.properties?.[key]?.default !== undefined,
+    ),
   'a pattern is RE2-compatible': (node) => !/\(\?[=!<]|\\[1-9]/.test(node.pattern ?? ''),
   'a rule has CEL, a reason and a message of one sentence': (node) =>
     rulesOf(node).every((rule) => rule.rule && rule.reason && isOneSentence(rule.message)),
@@ -71,14 +74,19 @@ describe.each(generatedFiles())('$path', ({ content }) => {
     expect(all.filter(({ node }) => !isValid(node)).map(({ path }) => path)).toEqual([]);
   });
 
-  test('defaults only spec.replicas and status.observedGeneration', () => {
-    const defaults = all.filter(({ node }) => node.default !== undefined).map(({ path, node }) => [path, node.default]);
-    const workloadDefaults = [
-      ['spec.replicas', 1],
-      ['status', { observedGeneration: -1 }],
-    ];
-    expect(defaults).toEqual(schema.properties?.spec?.properties?.replicas ? workloadDefaults : []);
-  });
+  // A new default would change the objects that the BCS operators stored.
+  if (crd.spec.group === API_GROUP) {
+    test('defaults only spec.replicas and status.observedGeneration', () => {
+      const defaults = all
+        .filter(({ node }) => node.default !== undefined)
+        .map(({ path, node }) => [path, node.default]);
+      const workloadDefaults = [
+        ['spec.replicas', 1],
+        ['status', { observedGeneration: -1 }],
+      ];
+      expect(defaults).toEqual(schema.properties?.spec?.properties?.replicas ? workloadDefaults : []);
+    });
+  }
 
   test('is smaller than 200 KiB', () => {
     expect(Buffer.byteLength(content)).toBeLessThan(MAX_BYTES);

@@ -4,9 +4,16 @@ import type { Command } from 'commander';
 const HELP_WIDTH = 120;
 
 export function renderCommands(program: Command): string {
-  const sections = program.commands.flatMap((command) => [`## holdfast ${command.name()}`, helpBlock(command)]);
+  const sections = renderSubcommands(program, 'holdfast');
   const intro = 'The command is also installed as the kubectl plugin `kubectl holdfast`.';
   return ['# The holdfast command', intro, helpBlock(program), ...sections].join('\n\n');
+}
+
+function renderSubcommands(parent: Command, prefix: string): string[] {
+  return parent.commands.flatMap((command) => {
+    const name = `${prefix} ${command.name()}`;
+    return [`## ${name}`, helpBlock(command), ...renderSubcommands(command, name)];
+  });
 }
 
 /** `helpInformation()` would omit the examples, so this captures the output. */

@@ -1,20 +1,27 @@
 /** Renders the field reference of a kind from its schema. */
-import { API_VERSION } from '../../crds/api.ts';
+import { API_VERSION_NAME } from '../../crds/api.ts';
 import type { KindDefinition } from '../../crds/custom-resource.ts';
 import { type StructuralSchema, toStructural } from '../../crds/structural.ts';
 import { escapeText } from './markdown.ts';
 
 /** Standard Kubernetes types, whose fields the Kubernetes API reference documents. */
-const KUBERNETES_TYPES = ['spec.selector', 'spec.template', 'spec.volumeClaimTemplates', 'status.conditions'];
+const KUBERNETES_TYPES = [
+  'spec.selector',
+  'spec.template',
+  'spec.volumeClaimTemplates',
+  'spec.placement.clusterSelector',
+  'status.conditions',
+];
 const MAX_INT32 = 2 ** 31 - 1;
 
 /** `documentedIn` maps a field to the place that already lists its subfields. */
 export function renderFields(definition: KindDefinition, documentedIn: Record<string, string> = {}): string {
-  const { kind, singular, description, spec, status } = definition;
+  const { group, scope, kind, singular, description, spec, status } = definition;
   const sections = Object.entries({ spec, status }).flatMap(([name, schema]) =>
     schema === undefined ? [] : [`## ${name}`, listFields(toStructural(schema), [name], documentedIn).join('\n')],
   );
-  const intro = `API version \`${API_VERSION}\`. \`kubectl explain ${singular}\` shows the same descriptions.`;
+  const scopeNote = scope === 'Cluster' ? ', cluster-scoped' : '';
+  const intro = `API version \`${group}/${API_VERSION_NAME}\`${scopeNote}. \`kubectl explain ${singular}\` shows the same descriptions.`;
   return [`# ${kind}`, escapeText(description), intro, ...sections].join('\n\n');
 }
 
@@ -38,11 +45,12 @@ function typeName(schema: StructuralSchema): string {
   return schema.type ?? 'any';
 }
 
-/** Defaults are in the descriptions, because the controller applies most of them, not the schema. */
-function constraints({ minimum = 0, maximum = MAX_INT32, maxItems }: StructuralSchema): string[] {
+/** The defaults that the controller applies are in the descriptions. Those of an object are shown on its fields. */
+function constraints({ minimum = 0, maximum = MAX_INT32, maxItems, default: fallback }: StructuralSchema): string[] {
   return [
     minimum > 0 && `at least ${minimum}`,
     maximum < MAX_INT32 && `at most ${maximum}`,
     maxItems !== undefined && `at most ${maxItems} items`,
+    fallback !== undefined && typeof fallback !== 'object' && `default \`${fallback}\``,
   ].filter((text) => text !== false);
 }

@@ -1,8 +1,8 @@
 /** An API server with the generated CRDs installed by kubectl. */
 import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
-import { API_GROUP, API_VERSION_NAME } from '../../../crds/api.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
+import type { ApiCall } from '../../../devstack/api.ts';
 import { startDevstack } from '../../../devstack/stack.ts';
 import type { Manifest } from './objects.ts';
 
@@ -21,6 +21,7 @@ export interface ApiResponse {
 
 export interface CustomResourceServer {
   kubectl(args: string[], stdin?: string): Promise<KubectlResult>;
+  api: ApiCall;
   /** Sends a dry-run create. */
   tryCreate(object: Manifest): Promise<ApiResponse>;
   /** Patches the status subresource. The response contains the updated object. */
@@ -33,7 +34,7 @@ export async function startCustomResourceServer(): Promise<CustomResourceServer>
   const stack = await startDevstack({ components: ['kube-apiserver'] });
   const kubectl = (args: string[], stdin?: string) =>
     run(stack.binaries.kubectl, ['--kubeconfig', stack.kubeconfig, ...args], stdin);
-  const names = KIND_DEFINITIONS.map(({ plural }) => `crd/${plural}.${API_GROUP}`);
+  const names = KIND_DEFINITIONS.map(({ plural, group }) => `crd/${plural}.${group}`);
   for (const args of [
     ['apply', '-f', GENERATED_CRD_DIR],
     ['wait', '--for=condition=Established', '--timeout=120s', ...names],
@@ -45,6 +46,7 @@ export async function startCustomResourceServer(): Promise<CustomResourceServer>
   }
   return {
     kubectl,
+    api: stack.api,
     tryCreate: (object) => stack.api('POST', `${getCollectionPath(object)}?dryRun=All&fieldValidation=Strict`, object),
     writeStatus: (object) =>
       stack.api('PATCH', `${getCollectionPath(object)}/${object.metadata.name}/status?fieldValidation=Strict`, object),
@@ -52,9 +54,9 @@ export async function startCustomResourceServer(): Promise<CustomResourceServer>
   };
 }
 
-export function getCollectionPath({ kind }: Manifest): string {
-  const plural = KIND_DEFINITIONS.find((definition) => definition.kind === kind)?.plural ?? kind;
-  return `/apis/${API_GROUP}/${API_VERSION_NAME}/namespaces/default/${plural}`;
+export function getCollectionPath({ apiVersion, kind }: Manifest): string {
+  const { plural = kind, scope } = KIND_DEFINITIONS.find((definition) => definition.kind === kind) ?? {};
+  return `/apis/${apiVersion}/${scope === 'Cluster' ? '' : 'namespaces/default/'}${plural}`;
 }
 
 function run(file: string, args: string[], stdin = ''): Promise<KubectlResult> {

@@ -1,7 +1,7 @@
 /** Tests the admission policies in deploy/delete-protection.yaml on a real API server. */
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { API_GROUP } from '../../../crds/api.ts';
+import { API_GROUP, COMPUTE_GROUP } from '../../../crds/api.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type CustomResourceServer, type KubectlResult, startCustomResourceServer } from './custom-resource-server.ts';
 import {
@@ -145,6 +145,13 @@ describe('with the policies', () => {
   test.each(definitions)('the CRD of GameDeployments, %s', async (_, allow, wantError) => {
     await kubectl('label', 'crd', GAME_CRD, `${LABEL}${allow === undefined ? '-' : `=${allow}`}`, '--overwrite');
     expectDeleteResult(await tryDelete('crd', GAME_CRD), wantError);
+  });
+
+  test.each(['computenodes', 'computeclusters'])('the CRD of %s needs the label', async (plural) => {
+    const name = `${plural}.${COMPUTE_GROUP}`;
+    expectDeleteResult(await tryDelete('crd', name), `${name} ${setLabel}`);
+    await kubectl('label', 'crd', name, `${LABEL}=Always`);
+    expectDeleteResult(await tryDelete('crd', name), undefined);
   });
 
   test('allows deleting the HookRun CRD and updating protected objects', async () => {

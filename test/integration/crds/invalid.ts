@@ -3,6 +3,7 @@
  * (validation.test.ts) and against zod (crds/rule.test.ts), so that the two cannot drift apart.
  */
 import { INVALID_BUDGETS } from './invalid-budgets.ts';
+import { INVALID_COMPUTE } from './invalid-compute.ts';
 import { INVALID_HOOKS } from './invalid-hooks.ts';
 import { INVALID_SELECTORS } from './invalid-selectors.ts';
 import { INVALID_STEPS } from './invalid-steps.ts';
@@ -26,4 +27,5 @@ export const INVALID_CASES: readonly InvalidCase[] = [
   ...INVALID_BUDGETS,
   ...INVALID_STEPS,
   ...INVALID_HOOKS,
+  ...INVALID_COMPUTE,
 ];

@@ -1,5 +1,5 @@
 /** Minimal valid objects of each kind, and a helper to modify them. */
-import { API_VERSION } from '../../../crds/api.ts';
+import { API_VERSION, COMPUTE_API_VERSION } from '../../../crds/api.ts';
 
 /** An unvalidated manifest. */
 export interface Manifest {
@@ -37,6 +37,16 @@ export function makeHookTemplate(): Manifest {
 
 export function makeHookRun(): Manifest {
   return { apiVersion: API_VERSION, kind: 'HookRun', metadata: { name: 'drained-1' }, spec: { metrics: [metric()] } };
+}
+
+export function makeComputeNode(): Manifest {
+  const spec = { image: { containerDisk: 'registry.example/guest:1' }, resources: { vcpus: 1, memoryMiB: 128 } };
+  return { apiVersion: COMPUTE_API_VERSION, kind: 'ComputeNode', metadata: { name: 'database' }, spec };
+}
+
+export function makeComputeCluster(): Manifest {
+  const spec = { availabilityZone: 'zone-a' };
+  return { apiVersion: COMPUTE_API_VERSION, kind: 'ComputeCluster', metadata: { name: 'east' }, spec };
 }
 
 function metric() {

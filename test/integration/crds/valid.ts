@@ -2,6 +2,8 @@
 import {
   type Changes,
   type MakeManifest,
+  makeComputeCluster,
+  makeComputeNode,
   makeGameDeployment,
   makeGameStatefulSet,
   makeHookRun,
@@ -133,4 +135,24 @@ const hooks: ValidCase[] = [
   { name: 'a HookRun with an unknown policy', object: makeHookRun, set: { 'spec.policy': 'Random' } },
 ];
 
-export const VALID_CASES: readonly ValidCase[] = [...workloads, ...strategies, ...hooks];
+const compute: ValidCase[] = [
+  { name: 'a minimal ComputeNode', object: makeComputeNode, set: {} },
+  { name: 'a minimal ComputeCluster', object: makeComputeCluster, set: {} },
+  {
+    name: 'an SSH key with the line break of its file',
+    object: makeComputeNode,
+    set: { 'spec.sshKeys': ['ssh-ed25519 A\n'] },
+  },
+  {
+    name: 'a ComputeNode with the most SSH keys and metadata',
+    object: makeComputeNode,
+    set: {
+      'spec.sshKeys': Array(32).fill('k'.repeat(4096)),
+      'spec.metadata': Object.fromEntries(
+        Array.from({ length: 128 }, (_, key) => [String(key).padEnd(255, 'k'), 'v'.repeat(255)]),
+      ),
+    },
+  },
+];
+
+export const VALID_CASES: readonly ValidCase[] = [...workloads, ...compute, ...strategies, ...hooks];

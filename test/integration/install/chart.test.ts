@@ -147,7 +147,7 @@ describe('a release', () => {
     const before = await cluster.get('gamedeployment/arena');
     await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
     expect((await cluster.get('deployments', NAMESPACE)).items).toEqual([]);
-    expect((await cluster.get('crds')).items).toHaveLength(4);
+    expect((await cluster.get('crds')).items).toHaveLength(6);
     await upgrade(CHART, {});
     expect(await cluster.get('gamedeployment/arena')).toEqual(before);
   });

@@ -1,0 +1,110 @@
+/** The ComputeNode rules that only an API server applies. invalid-compute.ts has those that zod shares. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { computeNodeDefinition } from '../../../crds/compute/compute-node.ts';
+import {
+  type ApiResponse,
+  type CustomResourceServer,
+  getCollectionPath,
+  startCustomResourceServer,
+} from './custom-resource-server.ts';
+import { change, type Manifest, makeComputeNode } from './objects.ts';
+
+const COLLECTION = getCollectionPath(makeComputeNode());
+
+let server: CustomResourceServer;
+beforeAll(async () => {
+  server = await startCustomResourceServer();
+});
+afterAll(() => server?.stop());
+
+/** Creates a minimal ComputeNode with the fields of `spec`, and applies a merge patch to its spec. */
+async function edit(spec: object, patch: object): Promise<ApiResponse> {
+  const vm = makeComputeNode();
+  const created = await server.api('POST', COLLECTION, {
+    ...vm,
+    metadata: { generateName: 'vm-' },
+    spec: { ...vm.spec, ...spec },
+  });
+  expect(created).toMatchObject({ status: 201 });
+  return server.api('PATCH', `${COLLECTION}/${(created.body as Manifest).metadata.name}`, { spec: patch });
+}
+
+function expectRejection(response: ApiResponse, field: string, message: string): void {
+  const cause = expect.objectContaining({ field, message: expect.stringContaining(message) });
+  expect(response).toMatchObject({ status: 422, body: { details: { causes: expect.arrayContaining([cause]) } } });
+}
+
+type Row = [field: string, value: unknown, otherValue: unknown];
+const REQUIRED: Row[] = [
+  ['image', { containerDisk: 'guest:1' }, { containerDisk: 'guest:2' }],
+  ['resources', { vcpus: 1, memoryMiB: 128 }, { vcpus: 2 }],
+];
+const OPTIONAL: Row[] = [
+  ['availabilityZone', 'east', 'west'],
+  ['root', { sizeGiB: 1 }, { sizeGiB: 2 }],
+  ['network', { ports: [{ port: 22 }] }, { ports: [{ port: 22, protocol: 'UDP' }] }],
+  ['numa', { policy: 'SingleNode' }, { pinCPUs: true }],
+  ['uuid', '00000000-0000-4000-8000-000000000001', '00000000-0000-4000-8000-000000000002'],
+  ['hostname', 'db', 'web'],
+  ['sshKeys', ['ssh-ed25519 A'], ['ssh-ed25519 B']],
+  ['userDataSecretRef', { name: 'setup' }, { key: 'other' }],
+  ['metadata', { role: 'db' }, { role: 'web' }],
+];
+
+test.each([...REQUIRED, ...OPTIONAL])('%s cannot be changed', async (field, value, otherValue) => {
+  expectRejection(await edit({ [field]: value }, { [field]: otherValue }), `spec.${field}`, 'is immutable');
+});
+
+test.each(OPTIONAL)('%s cannot be added or removed', async (field, value) => {
+  expectRejection(await edit({}, { [field]: value }), `spec.${field}`, 'is immutable');
+  expectRejection(await edit({ [field]: value }, { [field]: null }), `spec.${field}`, 'is immutable');
+});
+
+test.each(REQUIRED)('%s cannot be removed', async (field) => {
+  expectRejection(await edit({}, { [field]: null }), `spec.${field}`, 'Required value');
+});
+
+test('the other fields can be changed, with or without the optional immutable ones', async () => {
+  const patch = {
+    placement: { nodeName: 'node-2' },
+    podLabels: { tier: 'gold' },
+    powerState: 'Stopped',
+    restart: { id: '1' },
+    onGuestShutdown: 'Restart',
+    onCrash: 'Stop',
+    recoveryPolicy: 'Manual',
+    deletionPolicy: 'Retain',
+    terminationGracePeriodSeconds: 0,
+  };
+  for (const spec of [{}, Object.fromEntries(OPTIONAL)])
+    expect(await edit(spec, patch)).toMatchObject({ status: 200, body: { spec: patch } });
+});
+
+test('omitting a defaulted field is not a change', async () => {
+  expect(await edit({}, { root: null, network: null, numa: null })).toMatchObject({ status: 200 });
+});
+
+test('a minimal ComputeNode gets the same defaults as from zod, and waits for the controller', async () => {
+  const vm = makeComputeNode();
+  const { body } = await server.api('POST', COLLECTION, vm);
+  expect((body as Manifest).spec).toEqual(computeNodeDefinition.spec.parse(vm.spec));
+  expect((await server.kubectl(['get', 'computenode', vm.metadata.name])).stdout).toMatch(
+    /Pending +WaitingForController/,
+  );
+});
+
+test('the name has at most 50 characters', async () => {
+  const create = (length: number) =>
+    server.tryCreate(change(makeComputeNode(), { 'metadata.name': 'a'.repeat(length) }));
+  expect(await create(50)).toMatchObject({ status: 201 });
+  expectRejection(await create(51), 'metadata.name', '50');
+});
+
+test('restart.notAfter must be a time', async () => {
+  expectRejection(await edit({}, { restart: { id: '1', notAfter: 'tomorrow' } }), 'spec.restart.notAfter', 'date-time');
+});
+
+test('a port cannot be listed twice', async () => {
+  const vm = change(makeComputeNode(), { 'spec.network.ports': [{ port: 22 }, { port: 22, protocol: 'TCP' }] });
+  expectRejection(await server.tryCreate(vm), 'spec.network.ports[1]', 'Duplicate');
+});

@@ -1,0 +1,93 @@
+/** Invalid ComputeNodes and ComputeClusters. */
+import type { InvalidCase } from './invalid.ts';
+import { type MakeManifest, makeComputeCluster, makeComputeNode } from './objects.ts';
+
+/** `subfield` is the part of the reported path below `field`. */
+type Row = [name: string, field: string, value: unknown, wantMessage?: string, subfield?: string];
+
+const sha256 = 'a'.repeat(64);
+const url = 'https://images.example/guest.qcow2';
+const NAME = 'The name must contain only';
+const LABEL_KEY = 'The key of a label';
+const LABEL_VALUE = 'The value of a label';
+const claim = { storage: 'PersistentVolumeClaim' };
+const expression = (fields: object) => [{ key: 'tier', operator: 'In', values: ['gold'], ...fields }];
+const EXPRESSIONS = 'placement.clusterSelector.matchExpressions';
+
+const MACHINE: Row[] = [
+  ['no image', 'image', undefined],
+  ['no image source', 'image', {}, 'Exactly one of'],
+  ['two image sources', 'image', { containerDisk: 'guest', url, sha256 }, 'Exactly one of'],
+  ['a URL without a checksum', 'image', { url }, 'must have a sha256', '.sha256'],
+  ['a file URL', 'image', { url: 'file:///disk', sha256 }, 'must start with http', '.url'],
+  ['a short checksum', 'image.sha256', 'abc', '64 lower case'],
+  ['a space in the image', 'image.containerDisk', 'guest 1', 'spaces'],
+  ['an invalid pull Secret', 'image.pullSecretName', 'Login', NAME],
+  ['no vCPU', 'resources.vcpus', 0],
+  ['too many vCPUs', 'resources.vcpus', 256],
+  ['too little memory', 'resources.memoryMiB', 63],
+  ['memory as a quantity', 'resources.memoryMiB', '1Gi'],
+  ['an empty disk', 'root.sizeGiB', 0],
+  ['a claim without a size', 'root', claim, 'must have a sizeGiB', '.sizeGiB'],
+  ['a StorageClass for a local disk', 'root.storageClassName', 'fast', 'requires storage'],
+  ['an invalid StorageClass', 'root', { ...claim, sizeGiB: 1, storageClassName: 'A' }, NAME, '.storageClassName'],
+  ['a multicast MAC address', 'network.mac', '01:00:5e:00:00:01', 'unicast'],
+  ['a port out of range', 'network.ports', [{ port: 65_536 }], '', '[0].port'],
+  ['an unknown network mode', 'network.mode', 'Host'],
+  ['pinning without a NUMA policy', 'numa.pinCPUs', true, 'requires policy SingleNode'],
+];
+
+const GUEST: Row[] = [
+  ['an invalid UUID', 'uuid', '1234', 'lower case UUID'],
+  ['a dot in the host name', 'hostname', 'db.example'],
+  ['two lines in an SSH key', 'sshKeys', ['ssh-ed25519 A\nssh-ed25519 B'], 'one line', '[0]'],
+  ['an invalid user data Secret', 'userDataSecretRef.name', 'other/secret', NAME],
+  ['an invalid user data key', 'userDataSecretRef', { name: 'a', key: 'a/b' }, 'The key must', '.key'],
+  ['a reserved metadata key', 'metadata', { dsmode: 'local' }, 'dsmode'],
+  ['a long metadata key', 'metadata', { ['k'.repeat(256)]: '' }, 'at most 255'],
+  ['an unknown power state', 'powerState', 'Off'],
+  ['a restart without an ID', 'restart', { mode: 'Hard' }, '', '.id'],
+  ['a long grace period', 'terminationGracePeriodSeconds', 3601],
+];
+
+const PLACEMENT: Row[] = [
+  ['an invalid zone', 'availabilityZone', 'Zone A', NAME],
+  ['an invalid node name', 'placement.nodeName', 'Node', NAME],
+  ['an invalid group', 'placement.antiAffinityGroup', 'a b'],
+  ['an invalid toleration key', 'placement.tolerations', [{ key: 'a b' }], LABEL_KEY, '[0].key'],
+  ['an invalid toleration value', 'placement.tolerations', [{ key: 'a', value: '-' }], LABEL_VALUE, '[0].value'],
+  ['an invalid expression key', EXPRESSIONS, expression({ key: 'a b' }), LABEL_KEY, '[0].key'],
+  ['an invalid expression value', EXPRESSIONS, expression({ values: ['-'] }), LABEL_VALUE, '[0].values[0]'],
+  ['In without values', EXPRESSIONS, expression({ values: [] }), '', '[0].values'],
+  ['Exists with values', EXPRESSIONS, expression({ operator: 'Exists' }), '', '[0].values'],
+  ...['podLabels', 'placement.nodeSelector', 'placement.clusterSelector.matchLabels'].flatMap((field): Row[] => [
+    [`an invalid key in ${field}`, field, { 'a b': 'c' }, LABEL_KEY],
+    [`an invalid value in ${field}`, `${field}.tier`, 'a b', LABEL_VALUE],
+  ]),
+];
+
+const secret = { namespace: 'holdfast-system', name: 'east' };
+const CLUSTER: Row[] = [
+  ['no zone', 'availabilityZone', undefined],
+  ['an invalid zone', 'availabilityZone', 'Zone A', NAME],
+  ['an invalid Secret namespace', 'kubeconfigSecretRef', { ...secret, namespace: 'a.b' }, '', '.namespace'],
+  ['an invalid Secret name', 'kubeconfigSecretRef', { ...secret, name: 'East' }, NAME, '.name'],
+  ['an invalid Secret key', 'kubeconfigSecretRef', { ...secret, key: 'a/b' }, 'The key must', '.key'],
+  ['an invalid taint key', 'taints', [{ key: 'a b' }], LABEL_KEY, '[0].key'],
+  ['an invalid taint value', 'taints', [{ key: 'a', value: '-' }], LABEL_VALUE, '[0].value'],
+  ['a weight out of range', 'weight', 101],
+];
+
+const toCases = (object: MakeManifest, rows: Row[]): InvalidCase[] =>
+  rows.map(([name, field, value, wantMessage, subfield = '']) => ({
+    name: `${object().kind} with ${name}`,
+    object,
+    set: { [`spec.${field}`]: value },
+    wantPath: `spec.${field}${subfield}`,
+    wantMessage,
+  }));
+
+export const INVALID_COMPUTE: InvalidCase[] = [
+  ...toCases(makeComputeNode, [...MACHINE, ...GUEST, ...PLACEMENT]),
+  ...toCases(makeComputeCluster, CLUSTER),
+];

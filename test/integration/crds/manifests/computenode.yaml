@@ -1,0 +1,122 @@
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNode
+metadata:
+  name: database
+spec:
+  image: { containerDisk: "registry.example/debian:12", pullSecretName: registry-login }
+  resources: { vcpus: 2, memoryMiB: 4096 }
+  availabilityZone: zone-a
+  root: { storage: PersistentVolumeClaim, sizeGiB: 20, storageClassName: fast }
+  network:
+    mode: Bridge
+    addressing: Static
+    mac: "fa:16:3e:00:00:01"
+    podAnnotations: { cni.example/address: 192.0.2.10 }
+  numa: { policy: SingleNode, pinCPUs: true }
+  uuid: 7b1e0c52-93d4-4a6f-8c21-5e0f3a9d1b47
+  hostname: db-1
+  sshKeys: [ssh-ed25519 AAAA admin@example]
+  userDataSecretRef: { name: database-setup, key: cloud-config }
+  metadata: { role: primary }
+  placement:
+    clusterSelector:
+      matchLabels: { tier: gold }
+      matchExpressions: [{ key: network, operator: In, values: [fast] }]
+    nodeSelector: { disk: ssd }
+    nodeName: node-1
+    tolerations: [{ key: dedicated, value: databases }]
+    antiAffinityGroup: databases
+  podLabels: { app: database }
+  powerState: Running
+  restart: { id: kernel-update, mode: Soft, gracePeriodSeconds: 120, fallback: None, notAfter: "2026-01-01T01:00:00Z" }
+  onGuestShutdown: Restart
+  onCrash: Stop
+  recoveryPolicy: Manual
+  deletionPolicy: Retain
+  terminationGracePeriodSeconds: 300
+status:
+  observedGeneration: 1
+  phase: Running
+  reason: Running
+  message: The guest is running
+  openstackStatus: ACTIVE
+  uuid: 7b1e0c52-93d4-4a6f-8c21-5e0f3a9d1b47
+  mac: "fa:16:3e:00:00:01"
+  address: 192.0.2.10
+  podName: vm-database-c4f1a2b3
+  bootCount: 2
+  crashCount: 0
+  configDriveSha256: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789
+  power:
+    state: Running
+    source: Spec
+    sequence: 2
+    observedSequence: 2
+    mode: Soft
+    gracePeriodSeconds: 300
+    restart:
+      sequence: 2
+      mode: Soft
+      gracePeriodSeconds: 120
+      fallback: None
+      notAfter: "2026-01-01T01:00:00Z"
+      result: Completed
+    specState: Running
+    specRestartId: kernel-update
+    lastCommandAt: "2026-01-01T00:00:00.123Z"
+  placement:
+    cluster: east
+    clusterUid: east-uid
+    node: node-1
+    numaNode: 1
+    pinnedCPUs: [8, 9]
+    cpuMillis: 2000
+    memoryMiB: 4393
+    instanceId: c4f1a2b3
+    state: Bound
+    placedAt: "2026-01-01T00:00:00Z"
+  proposedPlacement:
+    cluster: east
+    clusterUid: east-uid
+    node: node-2
+    numaNode: 0
+    pinnedCPUs: [2, 3]
+    cpuMillis: 2000
+    memoryMiB: 4393
+  candidates: [{ cluster: east, score: 80, reason: Selected, message: The highest score }]
+  failedNodes: [east/node-3]
+  stepError: { step: createPod, reason: Forbidden, message: exceeded quota }
+  conditions:
+    - type: Ready
+      status: "True"
+      reason: Running
+      message: The guest is running
+      observedGeneration: 1
+      lastTransitionTime: "2026-01-01T00:00:00Z"
+---
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNode
+metadata:
+  name: resolver
+spec:
+  image:
+    url: https://images.example/debian-12.qcow2
+    sha256: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789
+  resources: { vcpus: 1, memoryMiB: 512 }
+  root: { storage: NodeLocal }
+  network:
+    mode: User
+    addressing: DHCP
+    ports: [{ port: 53, protocol: TCP }, { port: 53, protocol: UDP }]
+  numa: { policy: None, pinCPUs: false }
+  powerState: Stopped
+  onGuestShutdown: Stop
+  onCrash: Restart
+  recoveryPolicy: Reattach
+  deletionPolicy: Delete
+  terminationGracePeriodSeconds: 60
+status:
+  observedGeneration: 1
+  phase: Stopped
+  reason: Requested
+  message: The VM has never been started
