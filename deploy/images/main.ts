@@ -7,14 +7,19 @@ import { readVersion } from '../../workers/version.ts';
 import { buildImage, IMAGE_PREREQUISITES, type ImageDefinition, log, pushImage } from './build.ts';
 import { holdfastImage } from './holdfast.ts';
 import { temporalImage } from './temporal.ts';
+import { vmAgentImage } from './vm-agent.ts';
+import { vmRuntimeImage } from './vm-runtime.ts';
 
 /** To add an image, define it in a file of this folder and list it here. */
 const IMAGES: ReadonlyMap<string, ImageDefinition> = new Map([
   ['holdfast', holdfastImage],
+  ['vm-runtime', vmRuntimeImage],
+  ['vm-agent', vmAgentImage],
   ['temporal', temporalImage],
 ]);
 const NAMES = [...IMAGES.keys()];
-const DEFAULT_NAMES = NAMES.filter((name) => name !== 'temporal');
+/** VMs run only on x86-64. */
+const DEFAULT_NAMES = process.arch === 'x64' ? NAMES.filter((name) => name !== 'temporal') : ['holdfast'];
 const OUTPUT = resolve(import.meta.dirname, '../../out/images');
 
 const HELP = `Usage: npm run image -- [options] [image...]

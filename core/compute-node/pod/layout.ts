@@ -1,0 +1,44 @@
+/**
+ * The paths and commands that a VM's pod spec and its images agree on. Images are upgraded in pods whose spec cannot
+ * change, so these must stay compatible.
+ */
+import { DISK_ROOT } from '../names.ts';
+
+/** The user and group of qemu and the agent. */
+export const VM_USER = 1000;
+
+/** The mount points of a VM's pod. */
+export interface VmDirectories {
+  /** The root disk and the agent's state. It outlives the pod. */
+  state: string;
+  /** Shared by the agent and qemu. It is in memory, so power control still works when `state` is full. */
+  run: string;
+  /** `DEFINITION_FILE` and `REQUEST_FILE`, from the pod's annotations. */
+  podInfo: string;
+  /** The VM's Secret. */
+  secret: string;
+}
+
+export const POD_DIRECTORIES: VmDirectories = {
+  state: '/vm/state',
+  run: '/vm/run',
+  podInfo: '/vm/pod-info',
+  secret: '/vm/secret',
+};
+
+export const DEFINITION_FILE = 'definition.json';
+export const REQUEST_FILE = 'power-request.json';
+
+/** Where the qemu image has the files of vm-agent/scripts. */
+export const SCRIPTS_DIRECTORY = '/opt/holdfast';
+
+/** The entrypoint of the agent image. */
+export const AGENT_COMMAND = '/usr/local/bin/vm-agent';
+
+const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+/** @throws Error unless the ID is a UUID. Root containers change and remove this path on the node. */
+export function nodeDirectory(instanceId: string): string {
+  if (!UUID.test(instanceId)) throw new Error('status.placement.instanceId must be a UUID');
+  return `${DISK_ROOT}/${instanceId}`;
+}

@@ -1,0 +1,99 @@
+/** The pod of a VM. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Placement } from '../../../crds/compute/compute-node-status.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import {
+  AGENT_ACCOUNT,
+  AGENT_CONTAINER,
+  DEFINITION_ANNOTATION,
+  INSTANCE_LABEL,
+  instanceName,
+  NAME_LABEL,
+} from '../names.ts';
+import { podSysctls } from '../pod-network.ts';
+import type { NodeRuntime, VmDefinition } from '../protocol.ts';
+import { initContainers, vmContainer } from './containers.ts';
+import { VM_USER } from './layout.ts';
+import { claimVolume, commonVolumes, nodeLocalVolumes, TUN_VOLUME } from './volumes.ts';
+
+export interface VmPodInput {
+  vm: ComputeNode;
+  placement: Placement;
+  runtime: NodeRuntime;
+  definition: VmDefinition;
+}
+
+export function renderVmPod({ vm, placement, runtime, definition }: VmPodInput): Pod {
+  const name = instanceName(vm.metadata.name, placement.instanceId);
+  const isNodeLocal = vm.spec.root.storage === 'NodeLocal';
+  const containers = { placement, runtime, definition, isNodeLocal };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name,
+      namespace: vm.metadata.namespace,
+      labels: { [NAME_LABEL]: vm.metadata.name, [INSTANCE_LABEL]: placement.instanceId },
+      annotations: {
+        ...vm.spec.network.podAnnotations,
+        'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
+        'kubectl.kubernetes.io/default-container': AGENT_CONTAINER,
+        [DEFINITION_ANNOTATION]: JSON.stringify(definition),
+      },
+    },
+    spec: {
+      affinity: affinityTo(placement.node),
+      tolerations: tolerations(vm),
+      restartPolicy: 'Always',
+      // With 0, the API server would remove a deleted pod before the kubelet has confirmed that qemu is gone.
+      terminationGracePeriodSeconds: Math.max(1, vm.spec.terminationGracePeriodSeconds),
+      serviceAccountName: AGENT_ACCOUNT,
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      imagePullSecrets: pullSecrets(definition, runtime),
+      securityContext: securityContext(definition),
+      initContainers: initContainers(containers),
+      containers: [vmContainer(containers)],
+      volumes: [
+        ...(isNodeLocal ? nodeLocalVolumes(placement.instanceId) : [claimVolume(name)]),
+        ...(definition.network.mode === 'Bridge' ? [TUN_VOLUME] : []),
+        ...commonVolumes(name),
+      ],
+    },
+  };
+}
+
+/** `nodeName` would bypass the scheduler, which checks the node's resources and binds the claim. */
+function affinityTo(node: string): object {
+  const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] }];
+  return { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
+}
+
+function tolerations(vm: ComputeNode): object[] {
+  // The default tolerations end after five minutes, and a kubelet that came back would then stop a healthy guest.
+  const outages = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
+  return [
+    ...outages.map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' })),
+    ...(vm.spec.placement?.tolerations ?? []).map(({ key, value }) =>
+      value === undefined ? { key, operator: 'Exists' } : { key, operator: 'Equal', value },
+    ),
+  ];
+}
+
+function pullSecrets({ image, requireDisk }: VmDefinition, runtime: NodeRuntime): object[] {
+  const names = new Set(runtime.imagePullSecrets);
+  if (image.pullSecretName !== undefined && !requireDisk) names.add(image.pullSecretName);
+  return [...names].map((name) => ({ name }));
+}
+
+function securityContext({ network }: VmDefinition): object {
+  return {
+    runAsNonRoot: true,
+    runAsUser: VM_USER,
+    runAsGroup: VM_USER,
+    fsGroup: VM_USER,
+    fsGroupChangePolicy: 'OnRootMismatch',
+    seccompProfile: { type: 'RuntimeDefault' },
+    sysctls: podSysctls(network),
+  };
+}

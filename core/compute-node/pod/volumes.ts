@@ -1,0 +1,54 @@
+/** The volumes of a VM's pod. */
+import { DEFINITION_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../names.ts';
+import { DEFINITION_FILE, nodeDirectory, POD_DIRECTORIES, REQUEST_FILE } from './layout.ts';
+
+export const MOUNTS = {
+  state: { name: 'state', mountPath: POD_DIRECTORIES.state },
+  /** The parent of `state` on the node. Only root may enter it, because the node may have a user with the VM's ID. */
+  stateParent: { name: 'state-parent', mountPath: '/vm/state-parent' },
+  run: { name: 'run', mountPath: POD_DIRECTORIES.run },
+  podInfo: { name: 'pod-info', mountPath: POD_DIRECTORIES.podInfo, readOnly: true },
+  secret: { name: 'secret', mountPath: POD_DIRECTORIES.secret, readOnly: true },
+  /** A shell for the containerDisk image, which has none. */
+  tools: { name: 'tools', mountPath: '/vm/tools' },
+  tun: { name: 'tun', mountPath: '/dev/net/tun' },
+  token: { name: 'token', mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
+} as const;
+
+export const nodeLocalVolumes = (instanceId: string): object[] => [
+  { name: MOUNTS.stateParent.name, hostPath: { path: nodeDirectory(instanceId), type: 'DirectoryOrCreate' } },
+  { name: MOUNTS.state.name, hostPath: { path: `${nodeDirectory(instanceId)}/data`, type: 'DirectoryOrCreate' } },
+];
+
+export const claimVolume = (claimName: string): object => ({
+  name: MOUNTS.state.name,
+  persistentVolumeClaim: { claimName },
+});
+
+export const TUN_VOLUME = { name: MOUNTS.tun.name, hostPath: { path: MOUNTS.tun.mountPath, type: 'CharDevice' } };
+
+const annotationFile = (path: string, key: string): object => ({
+  path,
+  fieldRef: { fieldPath: `metadata.annotations['${key}']` },
+});
+
+export const commonVolumes = (secretName: string): object[] => [
+  { name: MOUNTS.run.name, emptyDir: { medium: 'Memory' } },
+  { name: MOUNTS.tools.name, emptyDir: { medium: 'Memory' } },
+  { name: MOUNTS.secret.name, secret: { secretName } },
+  {
+    name: MOUNTS.podInfo.name,
+    downwardAPI: {
+      items: [
+        annotationFile(DEFINITION_FILE, DEFINITION_ANNOTATION),
+        annotationFile(REQUEST_FILE, POWER_REQUEST_ANNOTATION),
+      ],
+    },
+  },
+  {
+    name: MOUNTS.token.name,
+    projected: {
+      sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'kube-root-ca.crt' } }],
+    },
+  },
+];

@@ -1,0 +1,36 @@
+/** The image of the VM agent and the node agent: Node, the compiled vm-agent folder and the programs that it runs. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { AGENT_COMMAND } from '../../core/compute-node/pod/layout.ts';
+import { run } from '../../devstack/run.ts';
+import { NETWORK_PACKAGES, NETWORK_PROGRAMS } from '../../vm-agent/network/packages.ts';
+import { readVersion } from '../../workers/version.ts';
+import type { ImageDefinition } from './build.ts';
+import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
+
+const CHECKOUT = join(import.meta.dirname, '..', '..');
+const CODE_DIRECTORY = '/opt/holdfast';
+
+const PROGRAMS: ProgramSelection = {
+  packages: ['libstdc++6', 'qemu-utils', 'util-linux', ...NETWORK_PACKAGES],
+  programs: [process.execPath, 'qemu-img', 'flock', ...NETWORK_PROGRAMS],
+  files: [`${LIBRARIES}/gconv/{IBM850.so,gconv-modules,gconv-modules.d/*}`, 'etc/protocols'],
+};
+
+/** The agent is mostly idle, so it trades speed for memory: no optimizing compilers, and a small young generation. */
+const NODE_FLAGS = '--max-semi-space-size=1 --no-opt --no-maglev --no-sparkplug --v8-pool-size=1';
+
+export const vmAgentImage: ImageDefinition = {
+  async addFiles(root, signal) {
+    await addDebianPrograms(root, PROGRAMS, signal);
+    // Stripping types at run time would keep the TypeScript parser in every agent's memory.
+    const code = join(root, CODE_DIRECTORY);
+    const compile = ['node_modules/.bin/tsc', '-p', 'vm-agent/tsconfig.build.json', '--outDir', code];
+    await run(process.execPath, compile, { cwd: CHECKOUT, signal });
+    writeFileSync(join(code, 'package.json'), '{"type":"module"}\n');
+    const script = `#!/bin/sh\nexec node ${NODE_FLAGS} ${CODE_DIRECTORY}/vm-agent/main.js "$@"\n`;
+    writeFileSync(join(root, AGENT_COMMAND), script, { mode: 0o755 });
+  },
+  entrypoint: [AGENT_COMMAND],
+  labels: { 'org.opencontainers.image.title': 'vm-agent', 'org.opencontainers.image.version': readVersion() },
+};

@@ -1,0 +1,26 @@
+/** The image of a VM pod's `vm` container: qemu, its firmware and the shell scripts of vm-agent/scripts. */
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { SCRIPTS_DIRECTORY } from '../../core/compute-node/pod/layout.ts';
+import { readVersion } from '../../workers/version.ts';
+import type { ImageDefinition } from './build.ts';
+import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
+
+const QEMU: ProgramSelection = {
+  packages: ['qemu-system-x86'],
+  programs: ['qemu-system-x86_64'],
+  files: [
+    `${LIBRARIES}/qemu/accel-tcg-x86_64.so`,
+    'usr/share/qemu/kvmvapic.bin',
+    'usr/share/seabios/{bios-256k,vgabios-stdvga}.bin',
+  ],
+};
+
+export const vmRuntimeImage: ImageDefinition = {
+  async addFiles(root, signal) {
+    await addDebianPrograms(root, QEMU, signal);
+    cpSync(join(import.meta.dirname, '../../vm-agent/scripts'), join(root, SCRIPTS_DIRECTORY), { recursive: true });
+  },
+  entrypoint: ['sh', `${SCRIPTS_DIRECTORY}/launcher.sh`],
+  labels: { 'org.opencontainers.image.title': 'vm-runtime', 'org.opencontainers.image.version': readVersion() },
+};

@@ -1,0 +1,155 @@
+/** A VM's pod without a kubelet: the agent, the launcher and qemu as host processes. A process group is a container. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { expect, onTestFailed, onTestFinished } from 'vitest';
+import { GUEST_CONFIG_KEY } from '../../../core/compute-node/names.ts';
+import { DEFINITION_FILE, REQUEST_FILE, type VmDirectories } from '../../../core/compute-node/pod/layout.ts';
+import type { PowerRequest, PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';
+import { findPorts } from '../../../devstack/ports.ts';
+import { onPath, type Prerequisite } from '../../../devstack/prerequisites.ts';
+import { buildGuestDisk, GUEST_MEMORY_MIB, GUEST_PREREQUISITES } from '../../../devstack/vm/guest.ts';
+import { writeAtomically } from '../../../vm-agent/files.ts';
+import { eventually } from '../../support/eventually.ts';
+
+export const SCRIPTS = join(import.meta.dirname, '../../../vm-agent/scripts');
+
+export const HOST_POD_PREREQUISITES: readonly Prerequisite[] = [
+  ...GUEST_PREREQUISITES,
+  onPath('qemu-system-x86_64', 'the VM agent', 'Debian package qemu-system-x86'),
+  onPath('busybox', 'the VM agent', 'Debian package busybox-static'),
+  onPath('mkfs.fat', 'the VM agent', 'Debian package dosfstools'),
+];
+
+const DEFINITION: VmDefinition = {
+  name: 'test',
+  uuid: randomUUID(),
+  vcpus: 1,
+  memoryMiB: GUEST_MEMORY_MIB,
+  image: { containerDisk: 'guest' },
+  requireDisk: false,
+  network: { mode: 'User', addressing: 'DHCP', mac: '02:00:00:00:00:01' },
+  onGuestShutdown: 'Stop',
+  onCrash: 'Restart',
+};
+
+type ContainerName = 'agent' | 'vm';
+
+/** It is removed when the current test ends. */
+export class HostPod {
+  readonly root = mkdtempSync(join(tmpdir(), 'holdfast-pod-'));
+  readonly directories: VmDirectories;
+  /** Everything that the agents have published. */
+  readonly statuses: PowerStatus[] = [];
+  definition = DEFINITION;
+  sequence = 0;
+  readonly #containers = new Map<ContainerName, ChildProcess>();
+  #port = 0;
+  #log = '';
+
+  constructor(definition: Partial<VmDefinition> = {}, state: string = join(this.root, 'state')) {
+    const inRoot = (name: string): string => join(this.root, name);
+    this.directories = { state, run: inRoot('run'), podInfo: inRoot('pod-info'), secret: inRoot('secret') };
+    for (const directory of Object.values(this.directories)) mkdirSync(directory, { recursive: true });
+    const { uuid, name } = DEFINITION;
+    const config = { uuid, name, namespace: 'default', hostname: name, sshKeys: [], metadata: {} };
+    writeFileSync(join(this.directories.secret, GUEST_CONFIG_KEY), JSON.stringify(config));
+    this.define(definition);
+    onTestFailed(() => console.error(this.#log));
+    onTestFinished(async () => {
+      await Promise.all([this.stop('agent'), this.stop('vm')]);
+      rmSync(this.root, { recursive: true, force: true, maxRetries: 5 });
+    });
+  }
+
+  /** Starts a pod with the test guest, and waits until qemu runs it. */
+  static async boot(definition: Partial<VmDefinition> = {}, state?: string): Promise<HostPod> {
+    const pod = new HostPod(definition, state);
+    await pod.receiveGuestImage();
+    await pod.start();
+    pod.request('Running');
+    await pod.expectStatus({ state: 'running', bootCount: 1 });
+    return pod;
+  }
+
+  async receiveGuestImage(): Promise<void> {
+    copyFileSync(await buildGuestDisk(), join(this.directories.state, 'import.received'));
+  }
+
+  define(change: Partial<VmDefinition>): void {
+    this.definition = { ...this.definition, ...change };
+    writeAtomically(join(this.directories.podInfo, DEFINITION_FILE), JSON.stringify(this.definition));
+  }
+
+  request(state: PowerRequest['state'], fields: Partial<PowerRequest> = {}): void {
+    this.sequence = fields.sequence ?? this.sequence + 1;
+    const request = { state, sequence: this.sequence, mode: 'Soft', gracePeriodSeconds: 600, ...fields };
+    writeAtomically(join(this.directories.podInfo, REQUEST_FILE), JSON.stringify(request));
+  }
+
+  restart(fields: Partial<PowerRequest['restart']>): void {
+    const sequence = this.sequence + 1;
+    this.request('Running', {
+      restart: { sequence, mode: 'Soft', gracePeriodSeconds: 600, fallback: 'Hard', ...fields },
+    });
+  }
+
+  /** Starts the containers that are not running. */
+  async start(): Promise<void> {
+    if (!this.#containers.has('vm'))
+      this.#spawn('vm', 'busybox', ['sh', join(SCRIPTS, 'launcher.sh'), this.directories.run]);
+    if (this.#containers.has('agent')) return;
+    this.#port = (await findPorts(['agent'])).agent;
+    const options = JSON.stringify({ directories: this.directories, port: this.#port });
+    const agent = this.#spawn('agent', process.execPath, [join(import.meta.dirname, 'agent-process.ts'), options]);
+    const lines = createInterface({ input: agent.stdout! });
+    lines.on('line', (line) => this.statuses.push(JSON.parse(line)));
+    await once(lines, 'line');
+  }
+
+  /** Like a container runtime, it signals the first process, and kills the others when that has exited. */
+  async stop(name: ContainerName, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    const child = this.#containers.get(name);
+    if (!child) return;
+    this.#containers.delete(name);
+    if (child.kill(signal)) await once(child, 'close');
+  }
+
+  /** Waits for a status that reflects the latest request. */
+  async expectStatus(expected: Partial<PowerStatus>): Promise<PowerStatus> {
+    const latest = (): PowerStatus => this.statuses.at(-1)!;
+    await expect.poll(latest, { timeout: 90_000 }).toMatchObject({ sequence: this.sequence, ...expected });
+    return latest();
+  }
+
+  async isReady(): Promise<boolean> {
+    return (await eventually('the agent listens', () => fetch(`http://127.0.0.1:${this.#port}/readyz`))).ok;
+  }
+
+  /** qemu removes the file when it exits, unless it is killed. */
+  qemuPid(): number | undefined {
+    const [file] = globSync(join(this.directories.run, '*.pid'));
+    return file === undefined ? undefined : Number(readFileSync(file, 'utf8'));
+  }
+
+  #spawn(name: ContainerName, command: string, args: string[]): ChildProcess {
+    const child = spawn(command, args, { cwd: this.root, detached: true });
+    const killGroup = (): void => {
+      process.off('exit', killGroup);
+      try {
+        process.kill(-child.pid!, 'SIGKILL');
+      } catch {
+        // The group is already empty.
+      }
+    };
+    process.on('exit', killGroup);
+    child.on('exit', killGroup).stdout.resume();
+    child.stderr.on('data', (text) => (this.#log += text));
+    this.#containers.set(name, child);
+    return child;
+  }
+}

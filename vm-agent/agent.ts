@@ -1,0 +1,62 @@
+/** The sidecar of a VM's pod. The guest does not depend on this process, which can be killed or replaced at any time. */
+import type { ListenOptions } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { VmDirectories } from '../core/compute-node/pod/layout.ts';
+import type { NodeReport, PowerStatus } from '../core/compute-node/protocol.ts';
+import { BackgroundWriter } from './background-writer.ts';
+import { log } from './log.ts';
+import { Reconciler } from './reconciler.ts';
+
+// An import would evaluate the module's lazy exports, which load undici and cost several MiB.
+const { createServer } = process.getBuiltinModule('node:http');
+
+export interface AgentOptions {
+  directories: VmDirectories;
+  accelerator: NodeReport['accelerator'];
+  /** Where to serve /readyz. */
+  listen: ListenOptions;
+  publishStatus: (json: string) => Promise<void>;
+}
+
+/** The agent polls, because the VMs of a node would exhaust the inotify instances of their shared user ID. */
+const POLL_MS: Readonly<Record<PowerStatus['state'], number>> = {
+  provisioning: 50,
+  starting: 25,
+  stopping: 50,
+  restarting: 25,
+  running: 250,
+  stopped: 250,
+  paused: 250,
+  failed: 250,
+};
+
+/** The kubelet gives a sidecar at least two seconds to exit. */
+const FINAL_FLUSH_MS = 1500;
+
+/** Returns after SIGTERM. */
+export async function runAgent({ directories, accelerator, listen, publishStatus }: AgentOptions): Promise<void> {
+  process.umask(0o077);
+  let isTerminating = false;
+  process.on('SIGTERM', () => {
+    isTerminating = true;
+  });
+  const reconciler = new Reconciler(directories, accelerator);
+  const publisher = new BackgroundWriter('power status', publishStatus);
+  const step = async (): Promise<PowerStatus> => {
+    const status = await reconciler.reconcile();
+    if (publisher.set(JSON.stringify(status))) log('power status changed', status);
+    return status;
+  };
+  let status = await step();
+  createServer((request, response) => {
+    if (request.url === '/readyz') response.writeHead(status.state === 'running' ? 200 : 503).end(status.state);
+    else response.writeHead(404).end();
+  }).listen(listen);
+  while (!isTerminating) {
+    await delay(POLL_MS[status.state]);
+    status = await step();
+  }
+  // When the pod is deleted, qemu has just exited.
+  await step();
+  await publisher.flush(FINAL_FLUSH_MS);
+}

@@ -1,0 +1,42 @@
+/** Reads what the controller passes to the agent through the pod's volumes. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { GUEST_CONFIG_KEY, USER_DATA_KEY } from '../core/compute-node/names.ts';
+import { DEFINITION_FILE, REQUEST_FILE } from '../core/compute-node/pod/layout.ts';
+import type { GuestConfig, PowerRequest, VmDefinition } from '../core/compute-node/protocol.ts';
+
+/** The file of an absent annotation is empty. */
+function readAnnotation<T>(path: string): T | undefined {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
+
+/** Undefined if absent or malformed. Anyone who can annotate the pod can bypass the CRD's validation. */
+export function readDefinition(podInfo: string): VmDefinition | undefined {
+  const definition = readAnnotation<VmDefinition>(join(podInfo, DEFINITION_FILE));
+  if (!definition?.image || !definition.network) return undefined;
+  const { vcpus, memoryMiB, sizeGiB, numa } = definition;
+  const numbers = [vcpus, memoryMiB, sizeGiB ?? 0, numa ? numa.node : 0, numa?.pinnedCPUs ?? []].flat();
+  return numbers.every(isCount) ? definition : undefined;
+}
+
+/** Undefined if absent or malformed, so that a damaged annotation never changes the power. */
+export function readRequest(podInfo: string): PowerRequest | undefined {
+  const request = readAnnotation<PowerRequest>(join(podInfo, REQUEST_FILE));
+  if (request?.state !== 'Running' && request?.state !== 'Stopped') return undefined;
+  const parts = request.restart ? [request, request.restart] : [request];
+  return parts.every((part) => isCount(part.sequence) && isCount(part.gracePeriodSeconds)) ? request : undefined;
+}
+
+export function readGuestData(secret: string): { config: GuestConfig; userData?: Buffer } {
+  const userData = join(secret, USER_DATA_KEY);
+  return {
+    config: JSON.parse(readFileSync(join(secret, GUEST_CONFIG_KEY), 'utf8')),
+    userData: existsSync(userData) ? readFileSync(userData) : undefined,
+  };
+}

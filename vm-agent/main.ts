@@ -1,0 +1,52 @@
+/** The entrypoint of the agent image. Each command loads only its own modules, to save memory and startup time. */
+import { POWER_STATUS_ANNOTATION } from '../core/compute-node/names.ts';
+import { POD_DIRECTORIES } from '../core/compute-node/pod/layout.ts';
+import { AGENT_PORT } from '../core/compute-node/pod-network.ts';
+import { messageOf } from './failure.ts';
+
+const USAGE = 'Usage: vm-agent run kvm|tcg | network | console | console-log | node --accelerator kvm|tcg';
+
+async function run([accelerator]: string[]): Promise<void> {
+  if (accelerator !== 'kvm' && accelerator !== 'tcg') throw new Error(USAGE);
+  const { runAgent } = await import('./agent.ts');
+  const { annotateOwnPod } = await import('./own-pod.ts');
+  await runAgent({
+    directories: POD_DIRECTORIES,
+    accelerator,
+    listen: { port: AGENT_PORT },
+    publishStatus: (json) => annotateOwnPod(POWER_STATUS_ANNOTATION, json),
+  });
+  // Retries and a disk import may still be pending. The next agent repeats them.
+  process.exit(0);
+}
+
+async function network(): Promise<void> {
+  const { readDefinition } = await import('./inputs.ts');
+  const { setUpNetwork } = await import('./network/setup.ts');
+  const definition = readDefinition(POD_DIRECTORIES.podInfo);
+  if (!definition) throw new Error("The pod's VM definition is absent or malformed");
+  await setUpNetwork(definition.network);
+}
+
+async function main([command, ...args]: string[]): Promise<void> {
+  switch (command) {
+    case 'run':
+      return run(args);
+    case 'network':
+      return network();
+    case 'console':
+      if (process.stdin.isTTY) process.stdin.setRawMode(true);
+      return (await import('./console.ts')).attachConsole(POD_DIRECTORIES.run, process.stdin, process.stdout);
+    case 'console-log':
+      return void process.stdout.write((await import('./console.ts')).readConsoleLog(POD_DIRECTORIES.run));
+    case 'node':
+      return (await import('./node/main.ts')).runNodeAgent(args);
+    default:
+      throw new Error(USAGE);
+  }
+}
+
+main(process.argv.slice(2)).catch((error: unknown) => {
+  console.error(messageOf(error));
+  process.exit(1);
+});

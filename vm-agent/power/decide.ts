@@ -1,0 +1,114 @@
+/** The power state machine. It is pure: the agent saves the returned state, and then performs the action. */
+import type { PowerRequest } from '../../core/compute-node/protocol.ts';
+import { recordExit } from './exit.ts';
+import type { Boot, Decision, Observation, PowerState, Shutdown } from './types.ts';
+
+/** A guest that is still booting misses the power button. */
+const PRESS_INTERVAL_MS = 2000;
+/** How long qemu has to close the disk and exit before it is killed. */
+const QUIT_TIMEOUT_MS = 5000;
+const RESUME_INTERVAL_MS = 3000;
+/** A guest that has run this long is no longer crashing consecutively. */
+const STABLE_MS = 600_000;
+
+type ShutdownRequest = NonNullable<PowerRequest['restart']>;
+type BootedState = PowerState & { boot: Boot };
+
+export function decide(previous: PowerState, observation: Observation): Decision {
+  const { qemu, request } = observation;
+  let state = previous;
+  if (state.boot && qemu?.state === 'exited') state = recordExit(state, state.boot, qemu.cause, observation);
+  if (!request) return { state };
+  if (request.sequence > state.sequence)
+    state = { ...state, sequence: request.sequence, isHalted: false, notBeforeMs: undefined, startFailures: 0 };
+  const { boot } = state;
+  if (!boot) return decideWhileOff(state, request, observation);
+  if (boot.shutdown?.forced)
+    return { state, action: observation.nowMs - boot.shutdown.forced.atMs < QUIT_TIMEOUT_MS ? 'quit' : 'kill' };
+  if (boot.startedAtMs === undefined) return decideWhileStarting({ ...state, boot }, request, observation);
+  return decideWhileOn({ ...state, boot }, request, observation);
+}
+
+/** The restart that has no result yet. */
+export function pendingRestart(state: PowerState, { restart }: PowerRequest): ShutdownRequest | undefined {
+  return restart && restart.sequence > (state.restart?.sequence ?? 0) ? restart : undefined;
+}
+
+const updateBoot = (state: BootedState, change: Partial<Boot>): BootedState => ({
+  ...state,
+  boot: { ...state.boot, ...change },
+});
+
+function decideWhileOff(state: PowerState, request: PowerRequest, { disk, launcher, nowMs }: Observation): Decision {
+  const shouldRun = request.state === 'Running' && !state.isHalted && nowMs >= (state.notBeforeMs ?? 0);
+  if (!shouldRun || disk.state !== 'ready' || launcher !== 'ready') return { state };
+  const boot = { id: state.lastBootId + 1, sequence: state.sequence };
+  return { state: { ...state, boot, lastBootId: boot.id, notBeforeMs: undefined }, action: 'launch' };
+}
+
+function decideWhileStarting(state: BootedState, request: PowerRequest, observation: Observation): Decision {
+  const { qemu, launcher, nowMs } = observation;
+  if (request.state === 'Stopped') return cutPower(state, 'Requested', nowMs);
+  if (launcher === 'terminating') return cutPower(state, 'ContainerStopped', nowMs);
+  if (qemu?.state === 'queued') return { state, action: 'start' };
+  if (qemu?.state === 'unpinned') return { state, action: 'pin' };
+  if (qemu?.state !== 'prelaunch') {
+    // A restart replaces a qemu that hangs while it starts.
+    const restart = pendingRestart(state, request);
+    return restart && restart.sequence > state.boot.sequence ? cutPower(state, 'Requested', nowMs) : { state };
+  }
+  // Counting before the guest runs means that no boot is missed or counted twice, whenever the agent is killed.
+  const started = updateBoot(state, { startedAtMs: nowMs, sequence: state.sequence });
+  const counted = { ...started, bootCount: state.bootCount + 1, startFailures: 0, lastExit: undefined };
+  return { state: completeRestart(counted, request), action: 'resume' };
+}
+
+function completeRestart(state: BootedState, request: PowerRequest): BootedState {
+  const restart = pendingRestart(state, request);
+  if (!restart || restart.sequence > state.boot.sequence) return state;
+  return { ...state, restart: { sequence: restart.sequence, result: 'Completed' } };
+}
+
+function decideWhileOn(previous: BootedState, request: PowerRequest, observation: Observation): Decision {
+  const { nowMs } = observation;
+  let state = completeRestart(previous, request);
+  if (nowMs - state.boot.startedAtMs! >= STABLE_MS) state = { ...state, crashCount: 0 };
+  if (request.state === 'Stopped') return shutDown(state, { ...request, fallback: 'Hard' }, observation);
+  const restart = pendingRestart(state, request);
+  if (restart) return shutDown(state, restart, observation);
+  // A start cannot take back a power button press. Until the deadline, a guest that powers off is booted again.
+  if (state.boot.shutdown && nowMs >= state.boot.shutdown.deadlineMs)
+    state = updateBoot(state, { shutdown: undefined });
+  return keepRunning(state, observation);
+}
+
+function shutDown(state: BootedState, request: ShutdownRequest, observation: Observation): Decision {
+  const { nowMs } = observation;
+  const { sequence, mode, gracePeriodSeconds, fallback } = request;
+  if (mode === 'Hard') return cutPower(state, 'Requested', nowMs);
+  const begun = state.boot.shutdown;
+  const shutdown = begun?.sequence === sequence ? begun : { sequence, deadlineMs: nowMs + gracePeriodSeconds * 1000 };
+  if (nowMs >= shutdown.deadlineMs) {
+    if (fallback === 'Hard') return cutPower(state, 'ForcedAfterGrace', nowMs);
+    return { state: { ...updateBoot(state, { shutdown: undefined }), restart: { sequence, result: 'GuestIgnored' } } };
+  }
+  if (shutdown.pressedAtMs !== undefined && nowMs - shutdown.pressedAtMs < PRESS_INTERVAL_MS)
+    return keepRunning(state, observation);
+  return { state: updateBoot(state, { shutdown: { ...shutdown, pressedAtMs: nowMs } }), action: 'pressPowerButton' };
+}
+
+function cutPower(state: BootedState, reason: NonNullable<Shutdown['forced']>['reason'], nowMs: number): Decision {
+  const shutdown = { sequence: state.sequence, deadlineMs: nowMs, forced: { atMs: nowMs, reason } };
+  return { state: updateBoot(state, { shutdown }), action: 'quit' };
+}
+
+function keepRunning(state: BootedState, { qemu, nowMs }: Observation): Decision {
+  if (qemu?.state === 'broken') return { state, action: 'kill' };
+  if (qemu?.state === 'prelaunch') return { state, action: 'resume' };
+  // A resumed guest pauses again if the disk is still full. Waiting keeps those attempts out of the status.
+  const { ioError } = state.boot;
+  if (ioError && nowMs - ioError.resumedAtMs < RESUME_INTERVAL_MS) return { state };
+  if (qemu?.state === 'paused')
+    return { state: updateBoot(state, { ioError: { reason: qemu.reason, resumedAtMs: nowMs } }), action: 'resume' };
+  return { state: qemu?.state === 'running' ? updateBoot(state, { ioError: undefined }) : state };
+}

@@ -1,0 +1,48 @@
+/** Derives what the agent reports from the state machine. */
+import type { PowerRequest, PowerStatus } from '../../core/compute-node/protocol.ts';
+import { pendingRestart } from './decide.ts';
+import type { Boot, Observation, PowerState } from './types.ts';
+
+export type Summary = Pick<PowerStatus, 'state' | 'reason' | 'message'>;
+
+const CRASH_LOOP_COUNT = 5;
+
+const PAUSE_MESSAGES = {
+  NoSpace: 'The storage of spec.root is full. The guest resumes when there is space.',
+  IOError: 'A write to the storage of spec.root failed. The guest resumes when the write succeeds.',
+};
+
+/** `state` is the result of `decide` for this observation. */
+export function summarize(state: PowerState, observation: Observation): Summary {
+  const { request } = observation;
+  const { boot, lastExit } = state;
+  if (request?.state === 'Stopped') {
+    if (boot) return { state: 'stopping' };
+    return { state: 'stopped', reason: lastExit?.reason === 'ForcedAfterGrace' ? lastExit.reason : 'Requested' };
+  }
+  if (boot?.startedAtMs !== undefined) return summarizeGuest(state, boot, observation);
+  if (!request) return { state: 'provisioning', reason: 'WaitingForRequest' };
+  return state.isHalted ? { state: 'stopped', ...lastExit } : summarizeStart(state, request, observation);
+}
+
+function summarizeGuest(state: PowerState, boot: Boot, { request, launcher, qemu }: Observation): Summary {
+  if (launcher === 'terminating') return { state: 'stopping', reason: 'ContainerStopped' };
+  if (boot.shutdown?.forced || (request && pendingRestart(state, request))) return { state: 'restarting' };
+  const reason = boot.ioError?.reason;
+  if (reason) return { state: 'paused', reason, message: PAUSE_MESSAGES[reason] };
+  return { state: qemu?.state === 'prelaunch' ? 'starting' : 'running' };
+}
+
+function summarizeStart(state: PowerState, request: PowerRequest, { disk }: Observation): Summary {
+  const { boot, lastExit, crashCount } = state;
+  if (disk.state === 'failed') return { state: 'failed', ...disk.cause };
+  if (disk.state === 'importing') return { state: 'provisioning', reason: 'ImportingImage' };
+  if (state.startFailures > 0 && lastExit?.reason !== 'ContainerStopped') return { state: 'failed', ...lastExit };
+  const hasCrashed = lastExit?.reason === 'Crashed' || lastExit?.reason === 'GuestPanicked';
+  if (!boot && hasCrashed && crashCount >= CRASH_LOOP_COUNT) {
+    const message = `The VM crashed ${crashCount} times in a row, and restarts after a delay. ${lastExit.message}`;
+    return { state: 'failed', reason: 'CrashLoop', message };
+  }
+  if (pendingRestart(state, request)) return { state: 'restarting' };
+  return { state: 'starting', ...(lastExit?.reason !== 'ForcedAfterGrace' && lastExit) };
+}

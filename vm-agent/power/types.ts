@@ -1,0 +1,70 @@
+/** The state, the input and the output of the power state machine. */
+import type { PowerRequest, PowerStatus, VmDefinition } from '../../core/compute-node/protocol.ts';
+import type { Cause } from '../failure.ts';
+
+/** A shutdown that the agent has begun, for a stop or a restart. */
+export interface Shutdown {
+  /** The request that set `deadlineMs`. */
+  sequence: number;
+  deadlineMs: number;
+  pressedAtMs?: number;
+  /** Set once the power is being cut, which no later request can take back. */
+  forced?: { atMs: number; reason: 'Requested' | 'ForcedAfterGrace' | 'ContainerStopped' };
+}
+
+/** One qemu process. A guest reboot ends it too. */
+export interface Boot {
+  id: number;
+  /** The latest request before the guest began to run. This boot satisfies every restart up to it. */
+  sequence: number;
+  /** When the boot was counted and the guest was allowed to run. */
+  startedAtMs?: number;
+  shutdown?: Shutdown;
+  ioError?: { reason: 'NoSpace' | 'IOError'; resumedAtMs: number };
+}
+
+/** Stored with the disk. Other versions of the agent read it, so new fields must be optional. */
+export interface PowerState extends Pick<PowerStatus, 'sequence' | 'restart' | 'bootCount' | 'crashCount'> {
+  lastBootId: number;
+  boot?: Boot;
+  /** Why the previous qemu process ended. Cleared when a guest runs again. */
+  lastExit?: Cause;
+  /** Consecutive qemu processes that ended before the guest ran. */
+  startFailures: number;
+  /** A policy keeps the VM off until the next request. */
+  isHalted?: boolean;
+  notBeforeMs?: number;
+}
+
+export const INITIAL_STATE: PowerState = { sequence: 0, bootCount: 0, crashCount: 0, lastBootId: 0, startFailures: 0 };
+
+/** The qemu process of `PowerState.boot`. */
+export type QemuObservation =
+  /** The steps of a boot, in order. The actions `start`, `pin` and `resume` lead from each to the next. */
+  | { state: 'queued' | 'unpinned' | 'prelaunch' | 'running' }
+  /** The process exists, but QMP does not answer. */
+  | { state: 'unknown' }
+  /** The guest cannot continue, as after a KVM emulation failure. */
+  | { state: 'broken' }
+  | { state: 'paused'; reason: 'NoSpace' | 'IOError' }
+  | { state: 'exited'; cause: Cause };
+
+export type DiskObservation = { state: 'ready' | 'importing' } | { state: 'failed'; cause: Cause };
+
+export interface Observation {
+  nowMs: number;
+  request?: PowerRequest;
+  policy: Pick<VmDefinition, 'onGuestShutdown' | 'onCrash'>;
+  /** The vm container. */
+  launcher: 'ready' | 'terminating' | 'absent';
+  disk: DiskObservation;
+  qemu?: QemuObservation;
+}
+
+/** Every action is safe to repeat or to lose, because the agent can be killed between saving a state and acting. */
+export type Action = 'launch' | 'start' | 'pin' | 'resume' | 'pressPowerButton' | 'quit' | 'kill';
+
+export interface Decision {
+  state: PowerState;
+  action?: Action;
+}

@@ -1,0 +1,82 @@
+/** The virtual hardware, as qemu arguments. */
+import { join } from 'node:path';
+import type { NodeReport, VmDefinition } from '../../core/compute-node/protocol.ts';
+import type { RootDisk } from '../disk/root-disk.ts';
+
+export interface MachineInput {
+  definition: Pick<VmDefinition, 'uuid' | 'vcpus' | 'memoryMiB' | 'numa'>;
+  accelerator: NodeReport['accelerator'];
+  disk: RootDisk;
+  /** Bypass the node's page cache, which would count against the pod's memory limit. */
+  useDirectIo: boolean;
+  configDrive: string;
+  networkArguments: readonly string[];
+}
+
+/** Versioned, so that guests see the same hardware after a qemu upgrade. */
+const MACHINE_TYPE = 'pc-q35-7.2';
+
+const ACCELERATORS = {
+  kvm: ['-accel', 'kvm', '-cpu', 'host'],
+  // The translation cache is part of the memory overhead. The flags make up x86-64-v2, which RHEL 9 requires.
+  tcg: ['-accel', 'tcg,tb-size=32', '-cpu', 'qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt'],
+};
+
+export const qmpSocket = (runDirectory: string): string => join(runDirectory, 'qmp.sock');
+
+/** How the launcher and the agent control qemu. The guest does not run until QMP `cont`. */
+export const controlArguments = (runDirectory: string): string[] =>
+  [
+    ['-S'],
+    ['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'],
+    // Each boot is a new process, so boots can be counted and each one gets a current config drive.
+    ['-action', 'reboot=shutdown,panic=shutdown'],
+    ['-qmp', 'stdio'],
+    ['-qmp', `unix:${qmpSocket(runDirectory)},server=on,wait=off`],
+    ['-serial', `pipe:${join(runDirectory, 'console')}`],
+  ].flat();
+
+/** Devices have fixed PCI slots, which leaves slot 2 to the network card. Guests name their interface after it. */
+export function machineArguments(input: MachineInput): string[] {
+  const { uuid, vcpus, memoryMiB, numa } = input.definition;
+  const binding = numa && { policy: 'bind', 'host-nodes': [numa.node] };
+  const memory = { 'qom-type': 'memory-backend-ram', id: 'ram', size: memoryMiB * 2 ** 20, ...binding };
+  return [
+    ['-nodefaults', '-no-user-config', '-display', 'none'],
+    ['-name', 'guest,debug-threads=on'],
+    ['-machine', `${MACHINE_TYPE},memory-backend=ram,sata=off`],
+    ACCELERATORS[input.accelerator],
+    ['-smp', `${vcpus},sockets=1`],
+    ['-m', String(memoryMiB), '-object', JSON.stringify(memory)],
+    ['-uuid', uuid],
+    // Nothing would wake a suspended guest.
+    ['-global', 'ICH9-LPC.disable_s3=1', '-global', 'ICH9-LPC.disable_s4=1'],
+    // The boot loaders of cloud images expect a display adapter.
+    ['-device', 'VGA,addr=1,vgamem_mb=4'],
+    input.networkArguments,
+    diskArguments(input),
+    ['-device', 'virtio-rng-pci,addr=5'],
+    ['-device', 'pvpanic'],
+  ].flat();
+}
+
+function diskArguments({ disk, useDirectIo, configDrive }: MachineInput): string[] {
+  const root = {
+    'node-name': 'root',
+    driver: disk.format,
+    ...(disk.format === 'qcow2' && { backing: null }),
+    discard: 'unmap',
+    cache: { direct: useDirectIo, 'no-flush': false },
+    file: { driver: 'file', filename: disk.path, locking: 'on' },
+  };
+  const config = {
+    'node-name': 'config',
+    driver: 'raw',
+    'read-only': true,
+    file: { driver: 'file', filename: configDrive },
+  };
+  return [
+    ['-blockdev', JSON.stringify(root), '-device', 'virtio-blk-pci,addr=3,drive=root,bootindex=1,werror=stop'],
+    ['-blockdev', JSON.stringify(config), '-device', 'virtio-blk-pci,addr=4,drive=config'],
+  ].flat();
+}

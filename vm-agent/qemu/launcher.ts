@@ -1,0 +1,82 @@
+/**
+ * The client of scripts/launcher.sh. A new agent can meet an old launcher, so this protocol must stay compatible.
+ *
+ * Commands are lines in the FIFO `control`. Each qemu process has files named `boot-<id>.<suffix>`:
+ *   queued, cpus         the agent's qemu arguments, one per line, and the host CPUs
+ *   started              `queued`, renamed by the launcher
+ *   pins                 the agent's lines of `<thread> <cpu>`
+ *   pinned, pin-failed   the launcher's answer to `pins`
+ *   exit                 the last output of qemu, once it has exited
+ */
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Cause } from '../failure.ts';
+import { readShared, writeAtomically, writeToFifo } from '../files.ts';
+import type { Observation } from '../power/types.ts';
+import { CONTAINER_STOPPED, exitCause } from './exit-cause.ts';
+
+export type ProcessState = { state: 'queued' } | { state: 'started' } | { state: 'exited'; cause: Cause };
+
+export class Launcher {
+  readonly #directory: string;
+
+  constructor(runDirectory: string) {
+    this.#directory = runDirectory;
+  }
+
+  observe(): Observation['launcher'] {
+    // qemu inherits the FIFO, so `absent` also means that there is no qemu.
+    if (!this.#send('')) return 'absent';
+    return existsSync(join(this.#directory, 'terminating')) ? 'terminating' : 'ready';
+  }
+
+  observeProcess(id: number): ProcessState {
+    // The files are read in the order in which they appear, so a step between two reads is not missed.
+    if (existsSync(this.#file(id, 'queued'))) return { state: 'queued' };
+    const isStarted = existsSync(this.#file(id, 'started')) && this.observe() !== 'absent';
+    const exit = this.#file(id, 'exit');
+    if (existsSync(exit)) return { state: 'exited', cause: exitCause(String(readShared(exit))) };
+    return isStarted ? { state: 'started' } : { state: 'exited', cause: CONTAINER_STOPPED };
+  }
+
+  /** Removes the files of earlier processes, which must have exited. */
+  queue(id: number, qemuArguments: readonly string[], cpus: readonly number[]): void {
+    if (qemuArguments.some((argument) => /[\n\0]/.test(argument)))
+      throw new Error('A qemu argument must be one line of text');
+    for (const name of readdirSync(this.#directory)) if (name.startsWith('boot-')) rmSync(join(this.#directory, name));
+    writeAtomically(this.#file(id, 'cpus'), cpus.join(','));
+    writeAtomically(this.#file(id, 'queued'), `${qemuArguments.join('\n')}\n`);
+  }
+
+  start(id: number): void {
+    this.#send(`start boot-${id}\n`);
+  }
+
+  /** Has no effect once the process has started. */
+  cancel(id: number): void {
+    rmSync(this.#file(id, 'queued'), { force: true });
+  }
+
+  kill(id: number): void {
+    this.#send(`kill boot-${id}\n`);
+  }
+
+  /** The launcher does the work, because thread IDs belong to its PID namespace. */
+  pin(id: number, threads: readonly number[], cpus: readonly number[]): void {
+    writeAtomically(this.#file(id, 'pins'), threads.map((thread, vcpu) => `${thread} ${cpus[vcpu]}\n`).join(''));
+    this.#send(`pin boot-${id}\n`);
+  }
+
+  pinResult(id: number): 'pinned' | 'failed' | undefined {
+    if (existsSync(this.#file(id, 'pinned'))) return 'pinned';
+    return existsSync(this.#file(id, 'pin-failed')) ? 'failed' : undefined;
+  }
+
+  #file(id: number, suffix: string): string {
+    return join(this.#directory, `boot-${id}.${suffix}`);
+  }
+
+  #send(line: string): boolean {
+    return writeToFifo(join(this.#directory, 'control'), Buffer.from(line)) !== undefined;
+  }
+}

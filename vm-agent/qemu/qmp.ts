@@ -1,0 +1,60 @@
+/** A client for qemu's JSON monitor, QMP. It connects on demand, and again after any failure. */
+import { connect, type Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+
+/** Short, because a qemu that hangs must not delay the decision to kill it. */
+const TIMEOUT_MS = 2000;
+
+interface Message {
+  id?: number;
+  return?: unknown;
+  error?: { desc: string };
+}
+
+export class QmpClient {
+  readonly #path: string;
+  readonly #pending = new Map<number, (reply: Message) => void>();
+  #socket?: Socket;
+  #lastId = 0;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** @throws Error if qemu refuses the command, is not there, or does not answer in time. */
+  execute<T>(command: string): Promise<T> {
+    this.#socket ??= this.#connect();
+    const id = ++this.#lastId;
+    this.#socket.write(`${JSON.stringify({ execute: command, id })}\n`);
+    return new Promise((resolve, reject) => {
+      const settle = (reply: Message): void => {
+        clearTimeout(timer);
+        this.#pending.delete(id);
+        if (reply.error) reject(new Error(`QMP ${command} failed: ${reply.error.desc}`));
+        else resolve(reply.return as T);
+      };
+      const timer = setTimeout(settle, TIMEOUT_MS, { error: { desc: 'timed out' } });
+      this.#pending.set(id, settle);
+    });
+  }
+
+  #connect(): Socket {
+    const socket = connect(this.#path);
+    const close = (): void => void socket.destroy();
+    socket.on('error', close).on('close', () => {
+      this.#socket = undefined;
+      for (const settle of this.#pending.values()) settle({ error: { desc: 'not connected' } });
+    });
+    const lines = createInterface({ input: socket, crlfDelay: Number.POSITIVE_INFINITY });
+    lines.on('error', close).on('line', (line) => {
+      try {
+        const message: Message = JSON.parse(line);
+        if (message.id !== undefined) this.#pending.get(message.id)?.(message);
+      } catch {
+        close();
+      }
+    });
+    socket.write('{"execute":"qmp_capabilities"}\n');
+    return socket;
+  }
+}

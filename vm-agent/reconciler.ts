@@ -1,0 +1,101 @@
+/** One step of the agent's loop: observe, decide, save, act. */
+import type { VmDirectories } from '../core/compute-node/pod/layout.ts';
+import type { NodeReport, PowerRequest, PowerStatus, VmDefinition } from '../core/compute-node/protocol.ts';
+import { DiskProvisioner } from './disk/provisioner.ts';
+import { causeOf, messageOf, VmError } from './failure.ts';
+import { readDefinition, readRequest } from './inputs.ts';
+import { log } from './log.ts';
+import { decide } from './power/decide.ts';
+import { type Summary, summarize } from './power/summarize.ts';
+import { INITIAL_STATE, type Observation, type PowerState } from './power/types.ts';
+import { Machine } from './qemu/machine.ts';
+import { StateStore } from './state-store.ts';
+
+const MAX_MESSAGE_LENGTH = 1000;
+
+export class Reconciler {
+  readonly #podInfo: string;
+  readonly #store: StateStore;
+  readonly #machine: Machine;
+  readonly #disk: DiskProvisioner;
+  #definition?: VmDefinition;
+  #request?: PowerRequest;
+  #power?: PowerState;
+  #status?: PowerStatus;
+
+  constructor(directories: VmDirectories, accelerator: NodeReport['accelerator']) {
+    this.#podInfo = directories.podInfo;
+    this.#store = new StateStore(directories);
+    this.#machine = new Machine(directories, accelerator);
+    this.#disk = new DiskProvisioner(directories);
+  }
+
+  /** Errors become the status. Exiting would hide the cause, and leave the guest without power control. */
+  async reconcile(): Promise<PowerStatus> {
+    this.#definition = readDefinition(this.#podInfo) ?? this.#definition;
+    this.#request = readRequest(this.#podInfo) ?? this.#request;
+    try {
+      if (!this.#definition) throw new VmError('InvalidDefinition', "The pod's VM definition is absent or malformed");
+      this.#power ??= await this.#restore(this.#definition);
+      return await this.#step(this.#power, this.#definition);
+    } catch (error) {
+      return this.#updateStatus({ state: 'failed', ...causeOf(error, 'AgentError') });
+    }
+  }
+
+  async #restore(definition: VmDefinition): Promise<PowerState> {
+    const { power, status } = this.#store.open();
+    this.#status = status;
+    // A guest that is already running needs its DHCP server back. The next launch retries and reports a failure.
+    await this.#machine
+      .openNetwork(definition)
+      .catch((error) => log('could not open the guest network', { error: messageOf(error) }));
+    return power;
+  }
+
+  async #step(previous: PowerState, definition: VmDefinition): Promise<PowerStatus> {
+    const observation = await this.#observe(previous, definition);
+    const { state, action } = decide(previous, observation);
+    this.#power = state;
+    const status = this.#updateStatus(summarize(state, observation));
+    await this.#store.save({ power: state, status });
+    if (action && state.boot)
+      await this.#machine
+        .perform(action, state.boot.id, definition)
+        .catch((error) => log('action failed', { action, error: messageOf(error) }));
+    return status;
+  }
+
+  async #observe({ boot, bootCount }: PowerState, definition: VmDefinition): Promise<Observation> {
+    const request = this.#request;
+    const qemu = boot && (await this.#machine.observe(boot.id, definition));
+    // The agent knows of the first boot before the controller does.
+    const requireDisk = definition.requireDisk || bootCount > 0;
+    const isDiskOpen = qemu !== undefined && qemu.state !== 'exited';
+    return {
+      nowMs: Date.now(),
+      request,
+      policy: definition,
+      launcher: this.#machine.launcher.observe(),
+      disk: isDiskOpen ? { state: 'ready' } : this.#disk.ensure({ ...definition, requireDisk }, request),
+      qemu,
+    };
+  }
+
+  #updateStatus({ state, reason, message }: Summary): PowerStatus {
+    const { restart, bootCount, crashCount } = this.#power ?? INITIAL_STATE;
+    const previous = this.#status;
+    this.#status = {
+      state,
+      reason,
+      message: message?.slice(0, MAX_MESSAGE_LENGTH),
+      since: previous?.state === state ? previous.since : new Date().toISOString(),
+      sequence: this.#request?.sequence ?? 0,
+      restart,
+      bootCount,
+      crashCount,
+      configDriveSha256: this.#machine.configDriveSha256 ?? previous?.configDriveSha256,
+    };
+    return this.#status;
+  }
+}

@@ -1,0 +1,23 @@
+# Runs in the user's containerDisk image, and copies its disk to where disk/import.ts checks it. The static busybox
+# shell has every command built in. Usage: copy-container-disk.sh SOURCE STATE
+set -eu
+source=$1
+cd "$2"
+
+fail() {
+  rm -f import.partial
+  echo "spec.image.containerDisk: $1" >&2
+  exit 1
+}
+
+# Init containers run again after a node reboot.
+if [ -e root.qcow2 ] || [ -e root.raw ]; then exit 0; fi
+
+set -- "$source"/*
+if [ $# -ne 1 ] || [ ! -f "$1" ]; then fail "the image must have exactly one file in $source"; fi
+[ -r "$1" ] || fail "the disk file must be readable by user $(id -u)"
+
+umask 007
+rm -f import.partial import.received
+cat "$1" >import.partial || fail 'the disk file could not be copied; check spec.root.sizeGiB and the free space'
+mv import.partial import.received

@@ -1,0 +1,87 @@
+# PID 1 of the vm container. It starts qemu for the agent and outlives it, so a stopped VM keeps its pod. It makes no
+# decisions. qemu/launcher.ts is its client and describes the files. Usage: launcher.sh RUN_DIRECTORY
+set -u
+umask 077
+cd "$1" || exit 1
+
+CONSOLE_LOG_BYTES=262144
+
+# Keeps two log files. qemu writes single bytes, and dd passes them on without buffering.
+log_console() {
+  while :; do
+    if [ -s console.log ]; then mv console.log console.log.1; fi
+    dd bs=1 count=$CONSOLE_LOG_BYTES status=none >>console.log || sleep 1
+  done <>console.out
+}
+
+# Each line of the file becomes one argument, and the shell expands nothing in it.
+exec_qemu() {
+  set -- qemu-system-x86_64 -pidfile "$boot.pid"
+  while IFS= read -r argument; do set -- "$@" "$argument"; done <"$boot.started"
+  if [ -s "$boot.cpus" ]; then set -- taskset -c "$(cat "$boot.cpus")" "$@"; fi
+  exec "$@"
+}
+
+# qemu has a QMP monitor on stdio. Its last events tell the agent why qemu exited, even if no agent was running then.
+run_qemu() {
+  {
+    echo '{"execute":"qmp_capabilities"}' >&0
+    (exec_qemu)
+    echo "exit code $?"
+  } <>monitor 2>&1 | tail -n 50 >"$boot.output"
+  if [ -e terminating ]; then echo 'container stopped' >>"$boot.output"; fi
+  mv "$boot.output" "$boot.exit"
+}
+
+pin_threads() {
+  while read -r thread cpu; do
+    taskset -p -c "$cpu" "$thread" || return 1
+  done <"$boot.pins"
+}
+
+is_running() {
+  [ -e "$boot.started" ] && [ ! -e "$boot.exit" ]
+}
+
+handle() {
+  if [ "$1" = start ]; then
+    # The rename claims the boot, so a repeated or cancelled command starts nothing.
+    if ! is_running && mv "$2.queued" "$2.started" 2>/dev/null; then
+      boot=$2
+      run_qemu &
+    fi
+  elif [ "$2" = "$boot" ] && is_running; then
+    case $1 in
+      pin) if pin_threads; then : >"$boot.pinned"; else : >"$boot.pin-failed"; fi ;;
+      kill) kill -KILL "$(cat "$boot.pid")" ;;
+    esac
+  fi
+}
+
+# A guest that is still booting misses the power button, so it is pressed every two seconds until the kubelet's SIGKILL.
+shut_down() {
+  polls=0
+  while is_running; do
+    if [ $((polls % 20)) -eq 0 ]; then echo '{"execute":"system_powerdown"}' 1<>monitor; fi
+    polls=$((polls + 1))
+    sleep 0.1
+  done
+}
+
+# Any qemu of an earlier container ended with it, and queued arguments may describe an earlier pod network.
+rm -f ./*.queued ./*.started terminating
+trap ': >terminating' TERM
+for fifo in control monitor console.in console.out; do [ -p $fifo ] || mkfifo $fifo; done
+log_console &
+
+# Only this container has the device, so the agent cannot test it.
+if [ -c /dev/vhost-net ] && (: <>/dev/vhost-net) 2>/dev/null; then : >has-vhost-net; else rm -f has-vhost-net; fi
+
+boot=none
+exec 3<>control
+# The trap's empty line ends a pending read.
+trap ': >terminating; echo >&3' TERM
+until [ -e terminating ]; do
+  if read -r command target <&3; then handle "$command" "$target"; fi
+done
+shut_down

@@ -1,0 +1,77 @@
+/** Stores the agent's state with the disk, and locks that directory against other pods. */
+import { spawnSync } from 'node:child_process';
+import { closeSync, openSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { VmDirectories } from '../core/compute-node/pod/layout.ts';
+import type { PowerStatus } from '../core/compute-node/protocol.ts';
+import { BackgroundWriter } from './background-writer.ts';
+import { VmError } from './failure.ts';
+import { readShared, renameDurably, writeAtomically } from './files.ts';
+import { INITIAL_STATE, type PowerState } from './power/types.ts';
+
+const STATE_FILE = 'agent.json';
+/** Raise this only for a change that older agents would misread. They refuse the file. */
+const VERSION = 1;
+/** How long full or slow storage can delay a power action. */
+const FLUSH_TIMEOUT_MS = 1000;
+
+export interface StoredState {
+  power: PowerState;
+  /** The last report, so that a restarted agent repeats it unchanged. */
+  status?: PowerStatus;
+}
+
+/** A second copy in the pod's memory takes precedence, because the disk's file system can be full. */
+export class StateStore {
+  readonly #directories: VmDirectories;
+  readonly #writer: BackgroundWriter;
+  #isLocked = false;
+
+  constructor(directories: VmDirectories) {
+    this.#directories = directories;
+    const path = join(directories.state, STATE_FILE);
+    this.#writer = new BackgroundWriter('state file', async (content) => {
+      await writeFile(`${path}.tmp`, content);
+      await renameDurably(`${path}.tmp`, path);
+    });
+  }
+
+  /** Takes the lock, which lasts until this process exits. @throws VmError if the state cannot be used. */
+  open(): StoredState {
+    const { run, state } = this.#directories;
+    this.#isLocked ||= tryLock(join(state, 'lock'));
+    if (!this.#isLocked) throw new VmError('DiskLocked', 'Another pod is using the disk of spec.root');
+    const content = readShared(join(run, STATE_FILE)) ?? readShared(join(state, STATE_FILE));
+    return content ? parseState(String(content)) : { power: INITIAL_STATE };
+  }
+
+  async save(state: StoredState): Promise<void> {
+    const content = JSON.stringify({ version: VERSION, ...state });
+    if (!this.#writer.set(content)) return;
+    writeAtomically(join(this.#directories.run, STATE_FILE), content);
+    await this.#writer.flush(FLUSH_TIMEOUT_MS);
+  }
+}
+
+/** Node has no flock(2). The lock belongs to the open file, so it remains after the flock program exits. */
+function tryLock(path: string): boolean {
+  const file = openSync(path, 'a');
+  const { status, error, stderr } = spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'pipe', file] });
+  if (status === 0) return true;
+  closeSync(file);
+  if (status === 1) return false;
+  throw error ?? new Error(`The storage of spec.root cannot be locked: ${stderr}`);
+}
+
+function parseState(content: string): StoredState {
+  let problem = 'is damaged. Remove it to continue with the same disk and a new boot count';
+  try {
+    const { version, power, status } = JSON.parse(content);
+    if (version === VERSION && Number.isInteger(power.lastBootId)) return { power, status };
+    if (version > VERSION) problem = 'was written by a newer agent. Upgrade the agent image';
+  } catch {
+    // Reported below.
+  }
+  throw new VmError('StateUnreadable', `${STATE_FILE} in the disk's directory ${problem}`);
+}
