@@ -33,7 +33,7 @@ const dryRunCreate = (object: KubernetesObject) =>
 
 async function getStoredSpec({ kind = '', metadata }: KubernetesObject): Promise<unknown> {
   const { stdout } = await server.kubectl(['get', kind, metadata.name, '-o', 'json']);
-  return JSON.parse(stdout).spec;
+  return JSON.parse(stdout).spec ?? {};
 }
 
 /** Builds the first pod and the claims that Holdfast would create. */
@@ -54,7 +54,7 @@ describe.each(EXAMPLES)('examples/$folder', ({ files, readme, objects, workloads
       .filter(([verb]) => verb === 'apply');
     expect(applied.flat()).toEqual(expect.arrayContaining(files));
     for (const args of applied) expect(await server.kubectl(args)).toMatchObject({ code: 0, stderr: '' });
-    for (const object of objects) expect(await getStoredSpec(object)).toMatchObject(object.spec);
+    for (const object of objects) expect(await getStoredSpec(object)).toMatchObject(object.spec ?? {});
   });
 
   test('the pods and claims built from its templates are valid', async () => {

@@ -10,8 +10,8 @@ import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 /** The repository root, where README commands run. */
 export const ROOT = join(import.meta.dirname, '..', '..', '..');
 
-/** Every kind used in the examples has a spec. */
-type WithSpec = KubernetesObject & { spec: object };
+/** Of the kinds used in the examples, only Secret has no spec. */
+type WithSpec = KubernetesObject & { spec?: object };
 
 export interface Example {
   folder: string;

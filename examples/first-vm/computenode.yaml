@@ -1,0 +1,10 @@
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNode
+metadata:
+  name: first-vm
+spec:
+  image:
+    containerDisk: example/debian:12 # an OCI image with one disk file in /disk
+  resources:
+    vcpus: 1
+    memoryMiB: 1024
