@@ -1,4 +1,5 @@
 /** Creates the Kubernetes client for a command and resolves its default namespace. */
+import type { KubeConfig } from '@kubernetes/client-node';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import type { ClusterFlags } from './options.ts';
@@ -26,7 +27,13 @@ export async function withCluster<T>(
 }
 
 /** Returns the namespace of the kubeconfig context, or `default`, as kubectl does. */
-export async function getContextNamespace({ kubeconfig, context }: ClusterFlags): Promise<string> {
+export async function getContextNamespace(flags: ClusterFlags): Promise<string> {
+  const config = await loadKubeConfig(flags);
+  return config.getContextObject(config.getCurrentContext())?.namespace || 'default';
+}
+
+/** @throws UserFacingError if the file cannot be read or lacks the requested context. */
+export async function loadKubeConfig({ kubeconfig, context }: ClusterFlags): Promise<KubeConfig> {
   const { KubeConfig } = await import('@kubernetes/client-node');
   const config = new KubeConfig();
   try {
@@ -35,8 +42,9 @@ export async function getContextNamespace({ kubeconfig, context }: ClusterFlags)
   } catch (cause) {
     throw new UserFacingError(`The kubeconfig cannot be read: ${formatErrorLine(cause)}`, { cause });
   }
-  const name = context ?? config.getCurrentContext();
-  const found = config.getContextObject(name);
-  if (context !== undefined && found === null) throw new UserFacingError(`The kubeconfig has no context "${context}"`);
-  return found?.namespace || 'default';
+  if (context === undefined) return config;
+  if (config.getContextObject(context) === null)
+    throw new UserFacingError(`The kubeconfig has no context "${context}"`);
+  config.setCurrentContext(context);
+  return config;
 }

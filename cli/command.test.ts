@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { buildProgram } from './command.ts';
 
-const commands = buildProgram().commands.map((command) => [command.name(), command] as const);
+const commands = buildProgram()
+  .commands.flatMap((command) => [command, ...command.commands])
+  .map((command) => [command.name(), command] as const);
 
 test.each(commands)('%s has a description for itself and for every argument and option', (_, command) => {
   expect(command.description()).not.toBe('');

@@ -2,6 +2,7 @@
 import { Command, CommanderError } from 'commander';
 import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { readVersion } from '../workers/version.ts';
+import { addVmCommand } from './compute-node/command.ts';
 import { addControllerCommand } from './controller.ts';
 import { addGetCommand } from './get.ts';
 import { addHistoryCommand } from './history.ts';
@@ -26,6 +27,7 @@ export function buildProgram(): Command {
   addRolloutCommands(program);
   addHistoryCommand(program);
   addRollbackCommand(program);
+  addVmCommand(program);
   return program;
 }
 

@@ -2,7 +2,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { WorkloadKey } from '../activities/workload/types.ts';
-import { HOOK_RUN } from '../crds/api.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { formatErrorLine } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
@@ -18,7 +17,7 @@ import { addOutputOption, type CliOutput, type Format, formatOutput, type Output
 import { readRolloutOverview } from './rollout-data.ts';
 import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
-import { parseTarget } from './targets.ts';
+import { isWorkloadKind, parseTarget } from './targets.ts';
 import { withTemporal } from './temporal.ts';
 
 interface GetFlags extends NamespaceFlags, TemporalFlags, OutputFlags {
@@ -36,17 +35,19 @@ Examples:
   holdfast get gsts/arena                  show the rollout of a GameStatefulSet
   holdfast get hooks                       list HookRuns with their metric, last value and next measurement
   holdfast get hook/drain-lobby-0          show a HookRun with its recent measurements
-  holdfast get hooks -n games -o json      list HookRuns as JSON`;
+  holdfast get hooks -n games -o json      list HookRuns as JSON
+  holdfast get computenodes                list VMs
+  holdfast get vm/db-1                     show a VM with its placement and conditions`;
 
 export function addGetCommand(program: Command): void {
   const command = program
     .command('get')
     .description(
-      'Shows the rollout of a workload or the measurements of a HookRun. Without a name, lists all objects of the kind.',
+      'Shows the rollout of a workload, the measurements of a HookRun or the state of a VM. Without a name, lists all objects of the kind.',
     )
     .argument(
       '<kind[/name]>',
-      'gamedeployment (gd), gamestatefulset (gsts) or hookrun (hook, hr), optionally followed by /<name>',
+      'gamedeployment (gd), gamestatefulset (gsts), hookrun (hook, hr) or computenode (vm), optionally followed by /<name>',
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-w, --watch', 'keep running and refresh the output when it changes')
@@ -63,8 +64,7 @@ async function get(args: string[], flags: GetFlags): Promise<void> {
   await withCluster(flags, async (client, namespace) => {
     const scope = flags.allNamespaces === true ? undefined : namespace;
     const { kind, name } = target;
-    if (kind !== HOOK_RUN.kind && name !== undefined)
-      await showRollout(client, { kind, namespace, name }, flags, format);
+    if (isWorkloadKind(kind) && name !== undefined) await showRollout(client, { kind, namespace, name }, flags, format);
     else await show(() => readList(client, target, scope), flags, format);
   });
 }

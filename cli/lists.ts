@@ -3,25 +3,44 @@
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
-import { HOOK_RUN } from '../crds/api.ts';
+import { COMPUTE_NODE, HOOK_RUN } from '../crds/api.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
+import { isApiError } from '../kubernetes/errors.ts';
+import { computeNodes, hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
 import { UserFacingError } from '../workers/errors.ts';
+import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
 import { renderHookRun } from './hook-page.ts';
-import { formatTable, formatTimeSince, formatTimeUntil } from './table.ts';
+import type { CliOutput } from './output.ts';
+import { type Columns, formatTable, formatTimeSince, formatTimeUntil } from './table.ts';
 import type { Target } from './targets.ts';
 
 /** Lists all objects of the kind, or only the named one. An undefined `namespace` means all namespaces. */
 export async function readList(client: KubernetesClient, { kind, name }: Target, namespace: string | undefined) {
+  if (kind === COMPUTE_NODE.kind) return await readComputeNodes(client, name, namespace);
   return kind === HOOK_RUN.kind
     ? appendMeasurements(
         renderList(await listObjects(client, hookRuns, name, namespace), hookRunColumns, namespace),
         name,
       )
     : renderList(await listObjects(client, workloadTypeOf(kind), name, namespace), workloadColumns, namespace);
+}
+
+async function readComputeNodes(
+  client: KubernetesClient,
+  name: string | undefined,
+  namespace: string | undefined,
+): Promise<CliOutput> {
+  const vms = await listObjects(client, computeNodes, name, namespace).catch((cause: unknown) => {
+    if (!isApiError(cause, 'notFound')) throw cause;
+    throw new UserFacingError('The ComputeNode CRD is not installed: see `holdfast install --help`', { cause });
+  });
+  if (name === undefined) return renderList(vms, computeNodeColumns, namespace);
+  const text = vms.map((vm) => renderComputeNode(vm, Date.now())).join('\n\n');
+  // Across namespaces, a name can match several VMs.
+  return { text, data: namespace === undefined ? vms : vms[0] };
 }
 
 async function listObjects<T extends KubernetesObject>(
@@ -37,8 +56,6 @@ async function listObjects<T extends KubernetesObject>(
   }
   return items;
 }
-
-type Columns<T> = Readonly<Record<string, (object: T, nowMs: number) => string>>;
 
 const workloadColumns: Columns<GameWorkload> = {
   NAME: ({ metadata }) => metadata.name,

@@ -2,13 +2,12 @@
  * `holdfast pause`, `resume`, `skip`, `retry`, `abort` and `promote`. Commands are sent as Temporal updates instead of
  * signals, so that the CLI can print the workflow's response. A rejected command exits with code 1.
  */
-import type { Client } from '@temporalio/client';
 import type { Command } from 'commander';
 import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../core/rollout/types.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { pods } from '../kubernetes/resource-types.ts';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
+import { UserFacingError } from '../workers/errors.ts';
 import { rolloutId, workloadId } from '../workflows/ids.ts';
 import { getContextNamespace, type NamespaceFlags, withCluster } from './cluster.ts';
 import {
@@ -20,7 +19,7 @@ import {
   toTargetArgs,
 } from './options.ts';
 import { parseWorkloadTarget } from './targets.ts';
-import { withTemporal } from './temporal.ts';
+import { sendUpdate, withTemporal } from './temporal.ts';
 import { getLocalUserName } from './user-name.ts';
 
 interface CommandFlags extends NamespaceFlags, TemporalFlags {
@@ -54,7 +53,6 @@ const EXAMPLES: Record<RolloutCommand, readonly string[]> = {
   abort: ['--reason "players are disconnected"', '--pod lobby-x7k2p'],
   promote: ['--reason "an urgent fix"'],
 };
-const UPDATE_TIMEOUT_MS = 15_000;
 
 export function addRolloutCommands(program: Command): void {
   for (const commandName of ROLLOUT_COMMANDS) addRolloutCommand(program, commandName);
@@ -92,10 +90,13 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   await withTemporal(flags, async (client) => {
     if (typeof client === 'string') throw new UserFacingError(client);
     // The workload workflow owns lifecycle hooks, so `--pod` bypasses the rollout workflow.
-    const rolloutResponse = flags.pod ? undefined : await sendUpdate(client, commandName, message, rolloutId(key));
+    const rolloutResponse = flags.pod
+      ? undefined
+      : await sendUpdate<string>(client, commandName, message, rolloutId(key));
     const isForWorkload = flags.pod !== undefined || WORKLOAD_COMMANDS.has(commandName);
     const response =
-      rolloutResponse ?? (isForWorkload ? await sendUpdate(client, commandName, message, workloadId(key)) : undefined);
+      rolloutResponse ??
+      (isForWorkload ? await sendUpdate<string>(client, commandName, message, workloadId(key)) : undefined);
     if (response === undefined) {
       const getCommand = holdfastCommand(
         'get',
@@ -121,33 +122,6 @@ async function isMissing(name: string, flags: CommandFlags & { namespace: string
     () => false,
     (error: unknown) => isApiError(error, 'notFound'),
   );
-}
-
-/**
- * Returns the response, or undefined if the workflow is not running.
- * @throws UserFacingError if the update is rejected or times out.
- */
-async function sendUpdate(
-  client: Client,
-  commandName: RolloutCommand,
-  message: CommandInput,
-  workflowId: string,
-): Promise<string | undefined> {
-  const handle = client.workflow.getHandle(workflowId);
-  try {
-    return await client.connection.withDeadline(Date.now() + UPDATE_TIMEOUT_MS, () =>
-      handle.executeUpdate<string, [CommandInput]>(commandName, { args: [message] }),
-    );
-  } catch (error) {
-    const name = error instanceof Error ? error.name : '';
-    if (name === 'WorkflowNotFoundError') return undefined;
-    if (name === 'WorkflowUpdateFailedError')
-      throw new UserFacingError(formatErrorLine((error as Error).cause), { cause: error });
-    throw new UserFacingError(
-      `No response to ${commandName} within ${UPDATE_TIMEOUT_MS / 1000} s (${formatErrorLine(error)}): the command may still take effect once a controller is running; see \`holdfast get\``,
-      { cause: error },
-    );
-  }
 }
 
 function readStep({ step }: CommandFlags): Pick<CommandInput, 'step'> {

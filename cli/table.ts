@@ -2,6 +2,9 @@
 
 const GAP = '   ';
 
+/** The cell of each column, by heading. */
+export type Columns<T> = Readonly<Record<string, (object: T, nowMs: number) => string>>;
+
 /** Whitespace in cells is collapsed, so that each row stays on one line. */
 export function formatTable(headings: readonly string[], rows: readonly (readonly string[])[]): string {
   const lines = [headings, ...rows].map((cells) => cells.map((cell) => cell.replace(/\s+/g, ' ').trim()));

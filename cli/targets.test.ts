@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parseTarget, parseWorkloadTarget } from './targets.ts';
+import { parseTarget, parseVmName, parseWorkloadTarget } from './targets.ts';
 
 describe('valid targets', () => {
   const cases: [string[], object][] = [
@@ -9,12 +9,21 @@ describe('valid targets', () => {
     [['gamedeployments'], { kind: 'GameDeployment' }],
     [['gsts/db'], { kind: 'GameStatefulSet', name: 'db' }],
     [['hookruns'], { kind: 'HookRun' }],
+    [['computenodes'], { kind: 'ComputeNode' }],
+    [['vm', 'db'], { kind: 'ComputeNode', name: 'db' }],
     [['hooks'], { kind: 'HookRun' }],
     [['hook/drain'], { kind: 'HookRun', name: 'drain' }],
   ];
   test.each(cases)('%j', (args, want) => {
     expect(parseTarget(args)).toEqual(want);
   });
+});
+
+test('a VM is named with or without its kind, and is not a workload', () => {
+  expect(['db', 'vm/db', 'computenode/db'].map(parseVmName)).toEqual(['db', 'db', 'db']);
+  expect(() => parseVmName('')).toThrow('not a valid object reference');
+  expect(() => parseVmName('gd/db')).toThrow('A GameDeployment is not a VM');
+  expect(() => parseWorkloadTarget(['vm/db'])).toThrow('A ComputeNode has no rollouts');
 });
 
 describe('invalid targets', () => {

@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest';
+import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
+import { withPlacement } from '../../test/support/fixtures/placement.ts';
+import { computeNodeColumns, renderComputeNode } from './page.ts';
+
+const NOW = Date.parse('2026-01-01T00:05:00Z');
+const READY = { type: 'Ready', status: 'False', lastTransitionTime: '2026-01-01T00:00:00Z' } as const;
+
+test('a VM without a status shows its spec', () => {
+  expect(renderComputeNode(computeNode('db'), NOW)).toMatchInlineSnapshot(`
+    "ComputeNode default/db is Pending
+
+    Image:      example/guest:1
+    Size:       1 vCPU, 128 MiB
+    Disk:       NodeLocal
+    Network:    Bridge
+    Power:      Running, requested by the spec"
+  `);
+});
+
+test('a placed VM shows its power request, placement and conditions', () => {
+  const spec = { root: { storage: 'PersistentVolumeClaim', sizeGiB: 20 } };
+  const vm = computeNode('db', spec, {
+    phase: 'Stopped',
+    reason: 'Requested',
+    address: '10.0.0.7',
+    mac: 'fa:16:3e:00:00:01',
+    podName: 'vm-db-1234',
+    bootCount: 2,
+    power: {
+      state: 'Stopped',
+      source: 'Command',
+      sequence: 2,
+      mode: 'Soft',
+      gracePeriodSeconds: 60,
+      specState: 'Running',
+    },
+    candidates: [
+      { cluster: 'a', score: 544, reason: 'Selected', message: 'node n1' },
+      { cluster: 'b', reason: 'Unreachable', message: 'the cluster is unreachable' },
+    ],
+    conditions: [{ ...READY, reason: 'Requested', message: 'The VM is stopped' }],
+  });
+  expect(renderComputeNode(withPlacement(vm, { numaNode: 0, pinnedCPUs: [3] }), NOW)).toMatchInlineSnapshot(`
+    "ComputeNode default/db is Stopped (Requested)
+
+    Image:      example/guest:1
+    Size:       1 vCPU, 128 MiB
+    Disk:       PersistentVolumeClaim, 20 GiB
+    Network:    Bridge, 10.0.0.7, fa:16:3e:00:00:01
+    Power:      Stopped, requested by a command that overrides spec.powerState
+    Boots:      2
+    Placement:  cluster a, node n1, NUMA node 0, pinned to CPUs 3
+    Pod:        vm-db-1234
+
+    CLUSTER   SCORE   REASON        MESSAGE
+    a         544     Selected      node n1
+    b                 Unreachable   the cluster is unreachable
+
+    CONDITION   STATUS   SINCE   REASON      MESSAGE
+    Ready       False    5m      Requested   The VM is stopped"
+  `);
+});
+
+test('control characters from the pod are not printed', () => {
+  const text = { reason: 'Bad\x1b[2J', message: 'one\r\ntwo\x07\x9b\u202e' };
+  const vm = computeNode(
+    'db',
+    {},
+    { phase: 'Failed', ...text, stepError: { step: 'pod', ...text }, conditions: [{ ...READY, ...text }] },
+  );
+  const page = renderComputeNode(vm, NOW);
+  expect(page).toContain('is Failed (Bad [2J): one two\n');
+  expect(page).toMatch(/^[ -~\n]+$/);
+  expect(computeNodeColumns.REASON?.(vm, NOW)).toBe('Bad [2J');
+});

@@ -1,0 +1,89 @@
+/** Renders ComputeNodes for `holdfast get`. */
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeStatus, Placement } from '../../crds/compute/compute-node-status.ts';
+import { type Columns, formatTable, formatTimeSince } from '../table.ts';
+
+/** Reasons and messages come from the VM's pod, which must not be able to send escape sequences to a terminal. */
+export const printable = (text = ''): string => text.replace(/[\p{Cc}\p{Bidi_Control}]+/gu, ' ').trim();
+
+export const computeNodeColumns: Columns<ComputeNode> = {
+  NAME: ({ metadata }) => metadata.name,
+  PHASE: ({ status }) => status?.phase ?? 'Pending',
+  REASON: ({ status }) => printable(status?.reason),
+  VCPUS: ({ spec }) => String(spec.resources.vcpus),
+  MEMORY: ({ spec }) => `${spec.resources.memoryMiB}Mi`,
+  ADDRESS: ({ status }) => status?.address ?? '',
+  CLUSTER: ({ status }) => status?.placement?.cluster ?? '',
+  NODE: ({ status }) => status?.placement?.node ?? '',
+  AGE: ({ metadata }, nowMs) => formatTimeSince(metadata.creationTimestamp, nowMs),
+};
+
+/** `Failed (CrashLoop): qemu exited with code 1` */
+export function describePhase({ phase = 'Pending', reason, message }: ComputeNodeStatus = {}): string {
+  return printable(`${phase}${reason && reason !== phase ? ` (${reason})` : ''}${message ? `: ${message}` : ''}`);
+}
+
+/** The result has no trailing newline. */
+export function renderComputeNode(vm: ComputeNode, nowMs: number): string {
+  const { candidates = [], conditions = [] } = vm.status ?? {};
+  return [
+    `ComputeNode ${vm.metadata.namespace}/${vm.metadata.name} is ${describePhase(vm.status)}`,
+    renderFields(vm),
+    renderTable(
+      ['CLUSTER', 'SCORE', 'REASON', 'MESSAGE'],
+      candidates.map(({ cluster, score, reason, message }) => [cluster, score?.toString(), reason, message]),
+    ),
+    renderTable(
+      ['CONDITION', 'STATUS', 'SINCE', 'REASON', 'MESSAGE'],
+      conditions.map(({ type, status, lastTransitionTime, reason, message }) => {
+        return [type, status, formatTimeSince(lastTransitionTime ?? undefined, nowMs), reason, message];
+      }),
+    ),
+  ]
+    .filter((part) => part !== '')
+    .join('\n\n');
+}
+
+function renderTable(headings: string[], rows: (string | undefined)[][]): string {
+  const cells = rows.map((row) => row.map(printable));
+  return rows.length === 0 ? '' : formatTable(headings, cells);
+}
+
+function renderFields(vm: ComputeNode): string {
+  const { image, resources, root, network } = vm.spec;
+  const { placement, power, stepError, ...status } = vm.status ?? {};
+  const fields = {
+    Image: image.containerDisk ?? image.url,
+    Size: `${resources.vcpus} vCPU, ${resources.memoryMiB} MiB`,
+    Disk: joinParts(root.storage, root.sizeGiB !== undefined && `${root.sizeGiB} GiB`, root.storageClassName),
+    Network: joinParts(network.mode, status.address, status.mac),
+    UUID: status.uuid,
+    Power: describePower(vm),
+    Restart: power?.restart && `${power.restart.mode}, ${power.restart.result}`,
+    Boots: status.bootCount?.toString(),
+    Crashes: status.crashCount ? `${status.crashCount} in a row` : undefined,
+    Placement: placement && describePlacement(placement),
+    Pod: status.podName,
+    Retrying: stepError && `${stepError.step} (${stepError.reason}): ${stepError.message}`,
+  };
+  return Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
+    .map(([label, value]) => `${`${label}:`.padEnd(12)}${printable(value)}`)
+    .join('\n');
+}
+
+function describePower({ spec, status }: ComputeNode): string {
+  const { state = spec.powerState, source = 'Spec' } = status?.power ?? {};
+  if (source === 'Spec') return `${state}, requested by the spec`;
+  return `${state}, requested by a command${state === spec.powerState ? '' : ' that overrides spec.powerState'}`;
+}
+
+const describePlacement = ({ cluster, node, numaNode, pinnedCPUs }: Placement): string =>
+  joinParts(
+    `cluster ${cluster}`,
+    `node ${node}`,
+    numaNode !== undefined && `NUMA node ${numaNode}`,
+    pinnedCPUs && `pinned to CPUs ${pinnedCPUs.join(',')}`,
+  );
+
+const joinParts = (...parts: (string | false | undefined)[]): string => parts.filter(Boolean).join(', ');

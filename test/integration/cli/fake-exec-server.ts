@@ -1,0 +1,59 @@
+/** A fake API server with fixed objects and `pods/exec`, which simulated nodes do not serve. */
+import { type EventEmitter, once } from 'node:events';
+import { createServer } from 'node:http';
+import { createRequire } from 'node:module';
+import type { AddressInfo } from 'node:net';
+
+// The Kubernetes client's own WebSocket library.
+const { WebSocketServer } = createRequire(import.meta.resolve('@kubernetes/client-node'))('ws');
+
+/** The first byte of each message in the protocol `v5.channel.k8s.io`. */
+const CHANNEL = { stdin: 0, stdout: 1, status: 3, close: 255 };
+
+type WebSocket = EventEmitter & { send(data: Buffer): void; terminate(): void };
+
+/** A command that records its input, and exits when the input ends. */
+export class FakeExec {
+  readonly socket: WebSocket;
+  readonly query: URLSearchParams;
+  input = '';
+
+  constructor(socket: WebSocket, path: string) {
+    this.socket = socket;
+    this.query = new URLSearchParams(path.slice(path.indexOf('?')));
+    socket.on('message', (data: Buffer) => {
+      if (data[0] === CHANNEL.stdin) this.input += data.subarray(1).toString();
+      if (data[0] === CHANNEL.close) this.exit();
+    });
+  }
+
+  print(text: string, channel = CHANNEL.stdout): void {
+    this.socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(text)]));
+  }
+
+  exit(status: object = { status: 'Success' }): void {
+    this.print(JSON.stringify(status), CHANNEL.status);
+  }
+}
+
+export interface FakeExecServer {
+  url: string;
+  nextExec(): Promise<FakeExec>;
+  close(): void;
+}
+
+/** `objects` are keyed by the end of their path, such as `pods/db`. */
+export async function startFakeExecServer(objects: Record<string, object>): Promise<FakeExecServer> {
+  const server = createServer(({ url = '' }, response) => {
+    const object = objects[url.replace(/\?.*/, '').split('/').slice(-2).join('/')];
+    response.writeHead(object === undefined ? 404 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(object ?? { kind: 'Status', reason: 'NotFound', code: 404 }));
+  });
+  const sockets: EventEmitter = new WebSocketServer({ server });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    nextExec: () => once(sockets, 'connection').then(([socket, request]) => new FakeExec(socket, request.url)),
+    close: () => server.close(),
+  };
+}
