@@ -1,6 +1,7 @@
 /** Serves DHCP on the TAP device. The forwarding rules deliver the guest's requests here, and nobody else's. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { log } from '../log.ts';
 import { addressBytes, type GuestAddresses } from './addresses.ts';
 import { dhcpReply, UNUSED_WORD_OFFSET } from './dhcp-reply.ts';
 import { DHCP_CLIENT_PORT, DHCP_SERVER_ADDRESS, DHCP_SERVER_PORT } from './tap.ts';
@@ -25,7 +26,7 @@ export async function startDhcpServer(addresses: GuestAddresses): Promise<() => 
     throw new Error(`cannot serve DHCP to the guest: ${(error as Error).message}`, { cause: error });
   }
   socket.setBroadcast(true);
-  socket.on('error', (error) => console.error(`DHCP server: ${error.message}`));
+  socket.on('error', (error) => log('DHCP server error', { error: error.message }));
   return () => socket[Symbol.asyncDispose]();
 }
 

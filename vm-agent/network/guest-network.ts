@@ -1,12 +1,14 @@
 /** The guest's network interface, as the unprivileged agent provides it. */
+import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
+import { join } from 'node:path';
 import { findPortConflict } from '../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../core/compute-node/protocol.ts';
 import { type GuestAddresses, UNSPECIFIED_ADDRESS } from './addresses.ts';
 import { startDhcpServer } from './dhcp-server.ts';
-import { NO_IPV4_MESSAGE, POD_INTERFACE } from './pod-interface.ts';
+import { NO_IPV4_MESSAGE, POD_INTERFACE, readPodInterface } from './pod-interface.ts';
 import { readPodDns } from './resolv-conf.ts';
-import { readTapSettings, TAP_DEVICE } from './tap.ts';
+import { TAP_DEVICE } from './tap.ts';
 
 type Network = VmDefinition['network'];
 
@@ -16,20 +18,21 @@ export interface GuestInterface extends Pick<Network, 'mac' | 'addressing'> {
 }
 
 export interface GuestNetwork extends GuestInterface {
-  qemuArguments: string[];
+  /** Read this once the launcher is ready, because it depends on the devices of qemu's container. */
+  readonly qemuArguments: string[];
   /** Stops serving DHCP. A running guest keeps its address and its connections. */
   close(): Promise<void>;
 }
 
 interface Backend extends Pick<GuestNetwork, 'addresses' | 'close'> {
   /** The type and the options of qemu's `-netdev`. */
-  netdev: string[];
+  netdev(): string[];
 }
 
 /** The guest cannot reach real hosts in this subnet. qemu's default, 10.0.2.0/24, is often a pod subnet. */
 const USER_NETWORK = { subnet: '192.0.2.0', gateway: '192.0.2.2', dns: '192.0.2.3', guest: '192.0.2.15' };
 
-/** In Bridge mode, `setUpNetwork` must have run with the same directory. */
+/** In Bridge mode, `setUpNetwork` must have run. */
 export async function openGuestNetwork(
   { network }: Pick<VmDefinition, 'network'>,
   runDirectory: string,
@@ -40,19 +43,27 @@ export async function openGuestNetwork(
   const { netdev, addresses, close } = await (mode === 'Bridge' ? openTap(runDirectory) : openUserNetwork(network));
   // An empty `romfile` leaves out the network boot firmware.
   const device = ['virtio-net-pci', 'netdev=net0', `mac=${mac}`, `host_mtu=${addresses.mtu}`, 'romfile='];
-  const qemuArguments = ['-netdev', joinOptions([...netdev, 'id=net0']), '-device', joinOptions(device)];
-  return { mac, addressing, addresses, qemuArguments, close };
+  return {
+    mac,
+    addressing,
+    addresses,
+    close,
+    get qemuArguments() {
+      return ['-netdev', joinOptions([...netdev(), 'id=net0']), '-device', joinOptions(device)];
+    },
+  };
 }
 
 /** qemu reads a doubled comma as part of the value. */
 const joinOptions = (options: string[]): string => options.map((option) => option.replaceAll(',', ',,')).join(',');
 
 async function openTap(runDirectory: string): Promise<Backend> {
-  const settings = await readTapSettings(runDirectory);
-  const addresses = { ...settings.addresses, ...(await readPodDns()) };
-  const vhost = settings.hasVhostNet ? 'on' : 'off';
+  const pod = await readPodInterface();
+  const addresses = { ...pod.addresses, ...(await readPodDns()) };
+  // scripts/launcher.sh creates the file if it can open /dev/vhost-net.
+  const vhost = (): string => (existsSync(join(runDirectory, 'has-vhost-net')) ? 'on' : 'off');
   return {
-    netdev: ['tap', `ifname=${TAP_DEVICE}`, 'script=no', 'downscript=no', 'vnet_hdr=on', `vhost=${vhost}`],
+    netdev: () => ['tap', `ifname=${TAP_DEVICE}`, 'script=no', 'downscript=no', 'vnet_hdr=on', `vhost=${vhost()}`],
     addresses,
     close: await startDhcpServer(addresses),
   };
@@ -65,7 +76,7 @@ async function openUserNetwork({ ports = [] }: Network): Promise<Backend> {
   const { searchDomains } = await readPodDns();
   const routes = [{ destination: UNSPECIFIED_ADDRESS, prefixLength: 0, gateway }];
   return {
-    netdev: [
+    netdev: () => [
       ...['user', 'ipv6=off', `net=${subnet}/24`, `host=${gateway}`, `dns=${dns}`, `dhcpstart=${guest}`],
       ...searchDomains.map((domain) => `dnssearch=${domain}`),
       ...ports.map(({ port, protocol }) => `hostfwd=${protocol.toLowerCase()}::${port}-${guest}:${port}`),

@@ -118,4 +118,10 @@ describeWith(TEST_POD_PREREQUISITES, 'a guest in Bridge mode', () => {
     });
     expect(log).toContain(`sending renew to server ${DHCP_SERVER_ADDRESS}`);
   });
+
+  it('uses vhost-net if the launcher has found the device', async () => {
+    await pod.stopAgent();
+    writeFileSync(join(pod.directory, 'has-vhost-net'), '');
+    expect((await pod.startAgent()).qemuArguments.join(' ')).toContain('vnet_hdr=on,vhost=on');
+  });
 });

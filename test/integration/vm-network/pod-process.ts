@@ -9,7 +9,7 @@ const network = JSON.parse(json);
 
 try {
   if (role === 'init') {
-    await setUpNetwork(network, runDirectory);
+    await setUpNetwork(network);
   } else {
     // This user may not be able to read the checkout, so the imports run as root.
     process.setuid!(1000);
