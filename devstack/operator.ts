@@ -48,10 +48,7 @@ export interface OperatorOptions extends Pick<DevstackOptions, 'components' | 'n
  * Starts the stack and the controller, calls `use`, and always tears both down.
  * @throws the error from `use`, or an Error with the last log lines of a crashed server.
  */
-export async function withOperator(
-  options: OperatorOptions,
-  use: (operator: Operator) => Promise<void>,
-): Promise<void> {
+export async function withOperator<T>(options: OperatorOptions, use: (operator: Operator) => Promise<T>): Promise<T> {
   const { log, userAgent, signal } = options;
   const cleanups: Cleanup[] = [];
   const failure = Promise.withResolvers<never>();
@@ -68,7 +65,7 @@ export async function withOperator(
     cleanups.unshift(() => cluster.close());
     const temporal = await connectTemporal({ ...getTemporalOptions(stack), identity: userAgent });
     cleanups.unshift(() => temporal.close());
-    await Promise.race([use({ stack, controller, cluster, temporal: temporal.client }), failure.promise]);
+    return await Promise.race([use({ stack, controller, cluster, temporal: temporal.client }), failure.promise]);
   } finally {
     for (const cleanup of cleanups) await cleanup();
   }

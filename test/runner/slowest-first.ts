@@ -5,7 +5,8 @@ const SLOWEST_FIRST = [
   /chaos\/.*\.full/,
   /game-deployment\.test/,
   /workers\/(controller|stuck-workflows)|hooks\/(hook-run|job-)/,
-  /e2e\/helm-install/,
+  // The VM chart test is left for later: it rebuilds `dist`, as helm-install does.
+  /e2e\/(helm-install|vm\/(?!helm)|cloud-init)/,
   /chaos\/(outages|kills)|cli\/holdfast/,
   /other-tools/,
   /demo|first-canary|write-paused|reflector/,

@@ -1,0 +1,113 @@
+/** A ComputeNode that runs the test guest, in the default namespace of a devstack with real nodes. */
+import { join } from 'node:path';
+import { AGENT_CONTAINER, VM_CONTAINER } from '../../core/compute-node/names.ts';
+import { COMPUTE_API_VERSION, COMPUTE_NODE } from '../../crds/api.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeStatus, VmPhase } from '../../crds/compute/compute-node-status.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { ApiCall } from '../api.ts';
+import { type ContainerProcess, findContainerProcess } from '../real-nodes/processes.ts';
+import type { Devstack } from '../stack.ts';
+import { waitFor } from '../wait.ts';
+import { GUEST_MEMORY_MIB, type GuestEndpoint, runInGuest } from './guest.ts';
+import { VM_IMAGES } from './images.ts';
+
+const COLLECTION = `/apis/${COMPUTE_API_VERSION}/namespaces/default/${COMPUTE_NODE.plural}`;
+const WAIT = { timeoutMs: 180_000, intervalMs: 250 };
+
+/** The fields of `spec` replace those of a minimal VM. */
+export const guestManifest = (name: string, spec: object = {}): object => ({
+  apiVersion: COMPUTE_API_VERSION,
+  kind: COMPUTE_NODE.kind,
+  metadata: { name },
+  spec: { image: { containerDisk: VM_IMAGES.guest }, resources: { vcpus: 1, memoryMiB: GUEST_MEMORY_MIB }, ...spec },
+});
+
+/** The guest behind a pod or Service address. */
+export const clusterEndpoint = ({ dir }: Devstack, host: string): GuestEndpoint => ({
+  host,
+  enter: [join(dir, 'bin', 'in-cluster')],
+});
+
+export class GuestVm {
+  readonly name: string;
+  readonly #stack: Devstack;
+  readonly #path: string;
+
+  constructor(stack: Devstack, name: string) {
+    this.name = name;
+    this.#stack = stack;
+    this.#path = `${COLLECTION}/${name}`;
+  }
+
+  static async create(stack: Devstack, name: string, spec?: object): Promise<GuestVm> {
+    const vm = new GuestVm(stack, name);
+    await vm.#request('POST', COLLECTION, guestManifest(name, spec));
+    return vm;
+  }
+
+  async status(): Promise<ComputeNodeStatus> {
+    return (await this.#request<ComputeNode>('GET', this.#path)).status ?? {};
+  }
+
+  async pod(): Promise<Pod> {
+    return this.#request('GET', `/api/v1/namespaces/default/pods/${(await this.status()).podName}`);
+  }
+
+  async qemu(): Promise<ContainerProcess> {
+    return findContainerProcess(await this.pod(), VM_CONTAINER, /qemu-system/);
+  }
+
+  async agent(): Promise<ContainerProcess> {
+    return findContainerProcess(await this.pod(), AGENT_CONTAINER, /node$/);
+  }
+
+  async patchSpec(spec: object): Promise<void> {
+    await this.#request('PATCH', this.#path, { spec });
+  }
+
+  /** Returns when the ComputeNode is gone. */
+  async delete(): Promise<void> {
+    await this.#request('DELETE', this.#path);
+    const isGone = async () => (await this.#stack.api('GET', this.#path)).status === 404;
+    await waitFor(isGone, { what: `deletion of ${this.name}`, ...WAIT });
+  }
+
+  /** Runs a shell script in the guest. */
+  async run(script: string, timeoutSeconds?: number): Promise<string> {
+    const { address } = await this.status();
+    if (address === undefined) throw new Error(`${this.name} has no address`);
+    return runInGuest(clusterEndpoint(this.#stack, address), script, timeoutSeconds);
+  }
+
+  /** The guest kernel's boot ID. */
+  bootId(): Promise<string> {
+    return this.run('cat /proc/sys/kernel/random/boot_id', 15);
+  }
+
+  waitForPhase(phase: VmPhase): Promise<ComputeNodeStatus> {
+    return waitFor(() => this.#requirePhase(phase), { what: `phase ${phase} of ${this.name}`, ...WAIT });
+  }
+
+  /** Waits until the VM is Running and the guest responds with a boot ID other than `previous`, and returns that ID. */
+  waitForBoot(previous?: string): Promise<string> {
+    const check = async (): Promise<string | false> => {
+      await this.#requirePhase('Running');
+      const bootId = await this.bootId();
+      return bootId !== previous && bootId;
+    };
+    return waitFor(check, { what: `a boot of ${this.name}`, ...WAIT });
+  }
+
+  async #requirePhase(phase: VmPhase): Promise<ComputeNodeStatus> {
+    const status = await this.status();
+    if (status.phase !== phase) throw new Error(`${status.phase} (${status.reason}): ${status.message}`);
+    return status;
+  }
+
+  async #request<T>(...args: Parameters<ApiCall>): Promise<T> {
+    const { status, body } = await this.#stack.api(...args);
+    if (status >= 300) throw new Error(`${args[0]} ${args[1]}: ${JSON.stringify(body)}`);
+    return body as T;
+  }
+}

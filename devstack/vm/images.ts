@@ -1,0 +1,34 @@
+/** Publishes the two VM images and the test guest to a devstack's registry. */
+import { buildImage, type ImageDefinition, pushImage } from '../../deploy/images/build.ts';
+import { vmAgentImage } from '../../deploy/images/vm-agent.ts';
+import { vmRuntimeImage } from '../../deploy/images/vm-runtime.ts';
+import type { Devstack } from '../stack.ts';
+import { cachedBuild, fingerprintSources } from './cached-build.ts';
+import { guestImage } from './guest.ts';
+
+/** Real nodes pull every image from the devstack's registry, so these names need no host. */
+export const VM_IMAGES = {
+  agent: 'devstack/vm-agent:1',
+  runtime: 'devstack/vm-runtime:1',
+  guest: 'devstack/guest:1',
+} as const;
+
+/** A change to one of `sources` rebuilds the image. */
+const BUILDS: readonly { name: keyof typeof VM_IMAGES; image: ImageDefinition; sources: string[] }[] = [
+  { name: 'agent', image: vmAgentImage, sources: ['{vm-agent,core,crds,deploy/images}/**', 'package-lock.json'] },
+  {
+    name: 'runtime',
+    image: vmRuntimeImage,
+    sources: ['deploy/images/**', 'vm-agent/scripts/*', 'core/compute-node/pod/layout.ts', 'package.json'],
+  },
+  { name: 'guest', image: guestImage, sources: ['devstack/vm/guest{.ts,-disk.ts,/**}', 'deploy/images/build.ts'] },
+];
+
+export async function publishVmImages({ env }: Devstack, signal?: AbortSignal): Promise<void> {
+  const pushes = BUILDS.map(async ({ name, image, sources }) => {
+    const build = (layout: string) => buildImage(image, layout, signal);
+    const layout = await cachedBuild(`${name}-image-${fingerprintSources(...sources)}`, build, signal);
+    await pushImage(layout, `${env.DEVSTACK_REGISTRY}/${VM_IMAGES[name]}`, signal);
+  });
+  await Promise.all(pushes);
+}

@@ -1,0 +1,56 @@
+/**
+ * A real node that runs VMs under TCG, with a controller that authenticates as its ServiceAccount.
+ *
+ *     await withVmOperator({ log, signal, userAgent }, async ({ stack }) => {
+ *       const vm = await GuestVm.create(stack, 'db');
+ *       await vm.waitForBoot();
+ *       await vm.run('uname -r');
+ *     });
+ */
+import { NODE_AGENT_LABEL, SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { type Operator, type OperatorFlags, type OperatorOptions, withOperator } from '../operator.ts';
+import { checkPrerequisites, type Prerequisite } from '../prerequisites.ts';
+import { REAL_NODE_PREREQUISITES } from '../real-nodes/prerequisites.ts';
+import type { Devstack } from '../stack.ts';
+import { waitFor } from '../wait.ts';
+import { GUEST_PREREQUISITES } from './guest.ts';
+import { publishVmImages, VM_IMAGES } from './images.ts';
+
+export const VM_PREREQUISITES: readonly Prerequisite[] = [...REAL_NODE_PREREQUISITES, ...GUEST_PREREQUISITES];
+
+/** Flags of `holdfast install`. */
+export const vmInstallFlags = ({ agent, runtime }: { agent: string; runtime: string }): string[] => [
+  '--vms',
+  `--vm-agent-image=${agent}`,
+  `--vm-runtime-image=${runtime}`,
+  '--vm-accelerator=tcg',
+];
+
+/** Calls `use` once the node agent is ready, and always tears everything down. */
+export async function withVmOperator<T>(
+  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit'>,
+  use: (operator: Operator) => Promise<T>,
+): Promise<T> {
+  checkPrerequisites(VM_PREREQUISITES);
+  const prepare = async (stack: Devstack): Promise<OperatorFlags> => {
+    options.log('building the VM images and the guest');
+    await publishVmImages(stack, options.signal);
+    return { install: vmInstallFlags(VM_IMAGES), controller: ['--vms'] };
+  };
+  const setup = { realNodes: 1, components: ['temporal'], useServiceAccount: true, prepare } as const;
+  return withOperator({ ...options, ...setup }, async (operator) => {
+    await waitForNodeAgent(operator.stack);
+    return use(operator);
+  });
+}
+
+async function waitForNodeAgent({ api }: Devstack): Promise<void> {
+  const isReady = async (): Promise<boolean> => {
+    const { body } = await api('GET', `/api/v1/namespaces/${SYSTEM_NAMESPACE}/pods?labelSelector=${NODE_AGENT_LABEL}`);
+    const status = (body as { items: Pod[] }).items[0]?.status;
+    if (status?.containerStatuses?.[0]?.ready) return true;
+    throw new Error(JSON.stringify(status ?? 'no pod'));
+  };
+  await waitFor(isReady, { what: 'readiness of the node agent', timeoutMs: 180_000, intervalMs: 250 });
+}

@@ -1,0 +1,106 @@
+/** A real node with the operator for one suite, and the checks that the VM tests share. */
+import { randomUUID } from 'node:crypto';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { aroundAll, beforeEach, expect, vi } from 'vitest';
+import { DISK_ROOT, NAME_LABEL } from '../../../core/compute-node/names.ts';
+import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
+import type { Operator } from '../../../devstack/operator.ts';
+import type { Devstack } from '../../../devstack/stack.ts';
+import { GUEST_PORTS, runInGuest } from '../../../devstack/vm/guest.ts';
+import { clusterEndpoint, GuestVm } from '../../../devstack/vm/guest-vm.ts';
+import { withVmOperator } from '../../../devstack/vm/operator.ts';
+import { type Commands, commandsFor } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
+
+export const NODE = 'real-1';
+export const WAIT = { timeoutMs: 180_000, intervalMs: 250 };
+export const TIMEOUTS = { testTimeout: 420_000, hookTimeout: 900_000 };
+
+export type VmFixture = Operator & Commands;
+
+/** Call in a `describe` block. The result is filled in before the first hook and test. */
+export function useVmFixture(): VmFixture {
+  const fixture = {} as VmFixture;
+  vi.setConfig(TIMEOUTS);
+  aroundAll((runSuite) =>
+    withVmOperator({ log: () => {}, signal: new AbortController().signal, userAgent: 'vm-test' }, async (operator) => {
+      Object.assign(fixture, operator, commandsFor(operator.stack.env));
+      await runSuite();
+    }),
+  );
+  beforeEach(({ onTestFailed }) => onTestFailed(() => printDiagnostics(fixture)));
+  return fixture;
+}
+
+async function printDiagnostics({ kubectl, controller }: VmFixture): Promise<void> {
+  console.log(await kubectl('get', 'computenodes,pods,events', '--all-namespaces'));
+  console.log(controller.tail());
+  const logs = ['logs', `--selector=${NAME_LABEL}`, '--all-containers', '--prefix', '--ignore-errors', '--tail=20'];
+  console.log(await kubectl(...logs).catch(String));
+}
+
+export async function bootVm({ stack }: VmFixture, name: string, spec?: object): Promise<GuestVm> {
+  const vm = await GuestVm.create(stack, name, spec);
+  await vm.waitForBoot();
+  return vm;
+}
+
+/**
+ * Writes to the guest's disk, runs `disrupt`, and expects exactly one new boot that has this and all earlier writes.
+ * `wasClean` tells whether the guest shut down through ACPI.
+ */
+export async function expectDataToSurvive(
+  vm: GuestVm,
+  disrupt: () => Promise<unknown>,
+): Promise<{ wasClean: boolean }> {
+  const bootId = await vm.waitForBoot();
+  const { bootCount = 0 } = await vm.status();
+  const record = randomUUID();
+  const written = await vm.run(`echo ${record} >>/data/records && sync && cat /data/records`);
+  expect(written).toContain(record);
+  await disrupt();
+  await vm.waitForBoot(bootId);
+  expect(await vm.run('cat /data/records')).toBe(written);
+  await expect.poll(() => vm.status(), { timeout: 60_000 }).toMatchObject({ bootCount: bootCount + 1 });
+  return { wasClean: (await vm.run('cat /data/clean-shutdowns || true')).includes(bootId) };
+}
+
+export async function expectServiceToReach({ kubectl, get, stack }: VmFixture, vm: GuestVm): Promise<void> {
+  const flags = [`--name=${vm.name}`, `--selector=${NAME_LABEL}=${vm.name}`, `--target-port=${GUEST_PORTS.http}`];
+  await kubectl('expose', `pod/${(await vm.status()).podName}`, '--port=80', ...flags);
+  const service = { ...clusterEndpoint(stack, (await get('service', vm.name)).spec.clusterIP), port: 80 };
+  const request = () => runInGuest(service, 'cat /proc/sys/kernel/random/boot_id');
+  expect(await eventually('the Service responds', request, WAIT)).toBe(await vm.bootId());
+}
+
+/** Waits until the agent's /readyz responds with `code`. The pod's readiness can still be that of an earlier agent. */
+export async function waitForAgent({ exec }: VmFixture, vm: GuestVm, code: 200 | 503): Promise<void> {
+  const curl = ['curl', '--silent', '--max-time', '3', '--output', '/dev/null', '--write-out', '%{http_code}'];
+  const probe = async () =>
+    exec('in-cluster', [...curl, `http://${(await vm.pod()).status!.podIP!}:${AGENT_PORT}/readyz`]);
+  await eventually(`the agent responds with ${code}`, probe, { ...WAIT, until: (text) => Number(text) === code });
+}
+
+/** The host path of the VM's directory on the node. */
+export async function diskDirectory({ dir }: Devstack, vm: GuestVm): Promise<string> {
+  const { node, instanceId } = (await vm.status()).placement!;
+  return join(dir, 'nodes', node, DISK_ROOT, instanceId);
+}
+
+/** Includes partial downloads and conversions, whatever their names. */
+export const qcow2FilesIn = (directory: string): string[] =>
+  globSync('**', { cwd: directory, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .filter((path) => readFileSync(path).toString('latin1', 0, 3) === 'QFI');
+
+export function expectNoForbiddenWrites({ auditLogPath }: Devstack): void {
+  const events = readFileSync(auditLogPath, 'utf8')
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => JSON.parse(line));
+  const writes = events.filter(({ user }) => /^system:serviceaccount:.*:holdfast/.test(user.username));
+  expect(writes.map(({ user }) => user.username)).toContain('system:serviceaccount:holdfast-system:holdfast');
+  expect(writes.filter(({ responseStatus }) => responseStatus?.code === 403)).toEqual([]);
+}

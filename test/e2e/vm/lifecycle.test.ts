@@ -1,0 +1,122 @@
+/** One VM on a real node, from creation to deletion. The tests depend on their order. */
+import { existsSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
+import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
+import { eventually } from '../../support/eventually.ts';
+import { describeWith } from '../../support/prerequisites.ts';
+import {
+  bootVm,
+  diskDirectory,
+  expectDataToSurvive,
+  expectNoForbiddenWrites,
+  expectServiceToReach,
+  NODE,
+  qcow2FilesIn,
+  useVmFixture,
+  WAIT,
+  waitForAgent,
+} from './fixture.ts';
+
+describeWith(VM_PREREQUISITES, 'a ComputeNode on a real node', () => {
+  const fixture = useVmFixture();
+  let vm: GuestVm;
+
+  const signal = (name: string, input: object = {}) =>
+    fixture.exec('temporal', [
+      'workflow',
+      'signal',
+      '--workflow-id=computenode/default/db',
+      `--name=${name}`,
+      `--input=${JSON.stringify(input)}`,
+    ]);
+
+  test('boots with the UUID, MAC and address of its status, and reads its config drive', async () => {
+    await fixture.kubectl('create', 'secret', 'generic', 'db', '--from-literal=userdata=#cloud-config');
+    vm = await bootVm(fixture, 'db', { userDataSecretRef: { name: 'db' } });
+    const { uuid, mac, address, bootCount } = await vm.status();
+    expect(bootCount).toBe(1);
+    expect(await vm.run('cat /sys/class/dmi/id/product_uuid /sys/class/net/eth0/address')).toBe(`${uuid}\n${mac}`);
+    expect(await vm.run('ip address show eth0')).toContain(`inet ${address}/`);
+    expect(JSON.parse(await vm.run('cat /config/openstack/latest/meta_data.json'))).toMatchObject({ uuid, name: 'db' });
+    expect(await vm.run('cat /config/openstack/latest/user_data')).toBe('#cloud-config');
+  });
+
+  test('a Service reaches the guest, which has TSO and cluster DNS', async () => {
+    await expectServiceToReach(fixture, vm);
+    expect(await vm.run('ethtool -k eth0')).toContain('tcp-segmentation-offload: on');
+    const { clusterIP } = (await fixture.get('service/db')).spec;
+    expect(await vm.run('nslookup -type=a db.default.svc.cluster.local')).toContain(clusterIP);
+  });
+
+  test('eviction is refused while it runs', async () => {
+    const { podName: name } = await vm.status();
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
+    const response = await fixture.stack.api('POST', `/api/v1/namespaces/default/pods/${name}/eviction`, eviction);
+    expect(response).toMatchObject({ status: 429, body: { message: expect.stringContaining('disruption budget') } });
+  });
+
+  test('stop and start by spec keep the data, the pod and the address', async () => {
+    const { metadata, status } = await vm.pod();
+    const shutdown = await expectDataToSurvive(vm, async () => {
+      await vm.patchSpec({ powerState: 'Stopped' });
+      expect(await vm.waitForPhase('Stopped')).toMatchObject({ address: status?.podIP });
+      await expect(vm.qemu()).rejects.toThrow('does not run');
+      await vm.patchSpec({ powerState: 'Running' });
+    });
+    expect(shutdown).toEqual({ wasClean: true });
+    expect(await vm.pod()).toMatchObject({
+      metadata: { uid: metadata.uid },
+      status: { podIP: status?.podIP, containerStatuses: [{ restartCount: 0 }] },
+    });
+  });
+
+  test('a soft restart by `holdfast vm restart` keeps the data', async () => {
+    expect(await expectDataToSurvive(vm, () => fixture.holdfast('vm', 'restart', 'db'))).toEqual({ wasClean: true });
+  });
+
+  test('a hard restart by a signal sent while the controller is killed keeps the data', async () => {
+    const bootId = await vm.bootId();
+    const shutdown = await expectDataToSurvive(vm, async () => {
+      await fixture.controller.kill();
+      await signal('restart', { mode: 'Hard' });
+      expect(await vm.bootId()).toBe(bootId);
+      await fixture.controller.start();
+    });
+    expect(shutdown).toEqual({ wasClean: false });
+  });
+
+  test('kill -9 of the agent leaves the guest running', async () => {
+    const bootId = await vm.bootId();
+    const { pid } = await vm.agent();
+    process.kill(pid, 'SIGKILL');
+    await eventually('a new agent runs', async () => (await vm.agent()).pid !== pid, WAIT);
+    await waitForAgent(fixture, vm, 200);
+    expect(await vm.waitForBoot()).toBe(bootId);
+  });
+
+  test('kill -9 of qemu keeps the data', async () => {
+    await expectDataToSurvive(vm, async () => process.kill((await vm.qemu()).pid, 'SIGKILL'));
+    expect(await vm.status()).toMatchObject({ crashCount: 1 });
+  });
+
+  test('deleting the pod shuts the guest down and keeps the data', async () => {
+    const { name, uid } = (await vm.pod()).metadata;
+    expect(await expectDataToSurvive(vm, () => fixture.kubectl('delete', 'pod', name))).toEqual({ wasClean: true });
+    expect((await vm.pod()).metadata.uid).not.toBe(uid);
+  });
+
+  test('a node reboot keeps the data', async () => {
+    expect(await expectDataToSurvive(vm, () => fixture.stack.rebootNode(NODE))).toEqual({ wasClean: false });
+  });
+
+  test('deletion removes the disk and all objects', async () => {
+    const directory = await diskDirectory(fixture.stack, vm);
+    expect(qcow2FilesIn(directory)).toHaveLength(1);
+    await vm.delete();
+    expect(existsSync(directory)).toBe(false);
+    expect(await fixture.kubectl('get', 'pods,secrets,pdb', '--output=name')).toBe('secret/db\n');
+  });
+
+  test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));
+});
