@@ -1,8 +1,8 @@
 /** Real API servers, Temporal and controller processes, with simulated nodes and agents. */
 import { readFileSync } from 'node:fs';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { parse } from 'yaml';
-import { NAME_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { AGENT_ACCOUNT, NAME_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { vmAccessObjects } from '../../../deploy/vm-rbac.ts';
 import { findPorts } from '../../../devstack/ports.ts';
 import type { ComponentName } from '../../../devstack/servers.ts';
@@ -34,6 +34,11 @@ export async function startVmCluster(nodes: number, components: ComponentName[] 
   const commands = commandsFor(stack.env);
   const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig, userAgent: 'test' });
   await commands.apply({ apiVersion: 'v1', kind: 'List', items: vmAccessObjects() });
+  await commands.apply({
+    apiVersion: 'v1',
+    kind: 'ServiceAccount',
+    metadata: { namespace: SYSTEM_NAMESPACE, name: AGENT_ACCOUNT },
+  });
   for (let number = 1; number <= nodes; number++) await createNodeAgent(client, `node-${number}`);
   const stopped = new AbortController();
   const agents = runAgents(client, stopped.signal);
@@ -131,11 +136,15 @@ function vmOperations({ client }: VmCluster) {
     /** Waits until the status of the current generation matches, and returns it. */
     async whenStatus(name: string, expected: object) {
       const { metadata } = await client.get(computeNodes, refOf(name));
-      const read = async () => (await findVm(name))?.status;
-      await expect
-        .poll(read, { timeout: WAIT.timeoutMs, interval: WAIT.intervalMs })
-        .toMatchObject({ observedGeneration: metadata.generation, ...expected });
-      return (await read()) ?? {};
+      const check = async () => {
+        const { status = {} } = await client.get(computeNodes, refOf(name));
+        expect(status, `${name}: ${status.reason} ${status.message}`).toMatchObject({
+          observedGeneration: metadata.generation,
+          ...expected,
+        });
+        return status;
+      };
+      return await vi.waitFor(check, { timeout: WAIT.timeoutMs, interval: WAIT.intervalMs });
     },
     whenEvent: (name: string, reason: string) =>
       eventually(

@@ -171,19 +171,13 @@ test('a VM that cannot be scheduled is placed on another node, while a settled V
 });
 
 test('a VM on a claim moves once it is stopped, and is Lost without its claim', async () => {
+  const spec = { capacity: { storage: '2Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/unused' } };
+  await plane.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'shared' }, spec });
   await plane.createVm('claim', {
     root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 },
     placement: { nodeName: 'node-1' },
   });
-  const { podName: name = '', placement } = await plane.whenStatus('claim', { podName: expect.any(String) });
-  const volume = {
-    capacity: { storage: '2Gi' },
-    accessModes: ['ReadWriteOnce'],
-    hostPath: { path: '/unused' },
-    claimRef: { namespace: 'default', name },
-  };
-  await plane.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec: volume });
-  await plane.whenStatus('claim', RUNNING);
+  const { podName: name, placement } = await plane.whenStatus('claim', RUNNING);
   await plane.patchVm('claim', { powerState: 'Stopped', placement: { nodeName: 'node-2' } });
   await plane.whenStatus('claim', {
     phase: 'Stopped',
