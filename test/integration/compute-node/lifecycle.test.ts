@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ABANDON_ANNOTATION, DEFINITION_ANNOTATION, FINALIZER } from '../../../core/compute-node/names.ts';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
+import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type ControlPlane, historyText, startControlPlane, WAIT } from './fixture.ts';
 import { setDevices } from './simulated-agents.ts';
@@ -54,6 +55,11 @@ describe.concurrent('power', () => {
     await plane.patchVm('power', { powerState: 'Stopped' });
     await plane.whenStatus('power', { phase: 'Stopped', bootCount: 3, power: { source: 'Spec' } });
     expect(await plane.vmPods('power')).toMatchObject([{ metadata: { uid: pod?.metadata.uid } }]);
+    if (process.env.EXPORT_HISTORIES)
+      saveHistory(
+        'compute-node',
+        await plane.exec('temporal', ['workflow', 'show', '-w', 'computenode/default/power', '-o', 'json']),
+      );
   });
 
   test('a VM created stopped is placed at its first start, and invalid commands change nothing', async () => {

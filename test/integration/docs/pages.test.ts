@@ -112,7 +112,7 @@ test.each(ALL)('the source paths in %s exist', (page) => {
 });
 
 test('the manifests in the manual match the schemas', () => {
-  const blocks = ALL.flatMap((page) => [...read(page).matchAll(/```yaml\n(apiVersion: tkex[\s\S]*?)```/g)]);
+  const blocks = ALL.flatMap((page) => [...read(page).matchAll(/```yaml\n(apiVersion: (?:tkex|compute)[\s\S]*?)```/g)]);
   const manifests = blocks.flatMap(([, yaml = '']) => parseAllDocuments(yaml).map((document) => document.toJS()));
   expect(manifests.length).toBeGreaterThan(3);
   for (const { kind, spec } of manifests) {
