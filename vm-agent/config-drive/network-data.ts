@@ -25,6 +25,8 @@ export function networkData({ mac, addressing, addresses }: GuestInterface, netw
     // OpenStack's format has no search domains. cloud-init reads these two additional keys.
     dns_nameservers: addresses.nameservers,
     dns_search: addresses.searchDomains,
+    // With ifupdown, cloud-init cannot add a link route to the gateway. This additional key works without one.
+    ...(addresses.prefixLength === 32 && { gateway: defaultGateway(addresses.routes) }),
   };
   return { links: [{ ...link, mtu: addresses.mtu }], networks: [staticNetwork], services };
 }

@@ -97,6 +97,12 @@ describeWith(PREREQUISITES, 'the config drive', () => {
     expect(read.legacyNetwork[0]).toMatchObject({ name: 'eth0', subnets: [{ ...subnet, gateway: '10.244.0.1' }] });
   });
 
+  it('names the gateway of a /32 address, which ifupdown then adds as onlink', async () => {
+    const routed = { ...network, addressing: 'Static', addresses: { ...addresses, prefixLength: 32 } } as const;
+    const read = await readWithCloudInit({ config, network: routed });
+    expect(read.network[0].subnets).toMatchObject([{ netmask: '255.255.255.255', gateway: '10.244.0.1' }]);
+  });
+
   it('is a private, sparse file with a valid vfat file system labelled config-2', async () => {
     expect(await writeConfigDrive(drive, { config, network })).toBe(sha256OfDrive());
     const properties = (await run('blkid', ['--probe', '--output', 'export', drive])).split('\n');
