@@ -4,7 +4,7 @@ import { POD_DIRECTORIES } from '../core/compute-node/pod/layout.ts';
 import { AGENT_PORT } from '../core/compute-node/pod-network.ts';
 import { messageOf } from './failure.ts';
 
-const USAGE = 'Usage: vm-agent run kvm|tcg | network | console | console-log | node --accelerator kvm|tcg';
+const USAGE = 'Usage: vm-agent run kvm|tcg | prepare | console | console-log | node --accelerator kvm|tcg';
 
 async function run([accelerator]: string[]): Promise<void> {
   if (accelerator !== 'kvm' && accelerator !== 'tcg') throw new Error(USAGE);
@@ -20,20 +20,12 @@ async function run([accelerator]: string[]): Promise<void> {
   process.exit(0);
 }
 
-async function network(): Promise<void> {
-  const { readDefinition } = await import('./inputs.ts');
-  const { setUpNetwork } = await import('./network/setup.ts');
-  const definition = readDefinition(POD_DIRECTORIES.podInfo);
-  if (!definition) throw new Error("The pod's VM definition is absent or malformed");
-  await setUpNetwork(definition.network);
-}
-
 async function main([command, ...args]: string[]): Promise<void> {
   switch (command) {
     case 'run':
       return run(args);
-    case 'network':
-      return network();
+    case 'prepare':
+      return (await import('./prepare.ts')).preparePod();
     case 'console':
       if (process.stdin.isTTY) process.stdin.setRawMode(true);
       return (await import('./console.ts')).attachConsole(POD_DIRECTORIES.run, process.stdin, process.stdout);

@@ -1,10 +1,11 @@
-/** The image of a VM pod's `vm` container: qemu, its firmware and the shell scripts of vm-agent/scripts. */
+/** The image of a VM pod's `vm` container: qemu, its firmware and the launcher. */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { SCRIPTS_DIRECTORY } from '../../core/compute-node/pod/layout.ts';
 import { readVersion } from '../../workers/version.ts';
 import type { ImageDefinition } from './build.ts';
 import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
+
+const LAUNCHER = '/opt/holdfast/launcher.sh';
 
 const QEMU: ProgramSelection = {
   packages: ['qemu-system-x86'],
@@ -19,8 +20,8 @@ const QEMU: ProgramSelection = {
 export const vmRuntimeImage: ImageDefinition = {
   async addFiles(root, signal) {
     await addDebianPrograms(root, QEMU, signal);
-    cpSync(join(import.meta.dirname, '../../vm-agent/scripts'), join(root, SCRIPTS_DIRECTORY), { recursive: true });
+    cpSync(join(import.meta.dirname, '../../vm-agent/scripts/launcher.sh'), join(root, LAUNCHER));
   },
-  entrypoint: ['sh', `${SCRIPTS_DIRECTORY}/launcher.sh`],
+  entrypoint: ['sh', LAUNCHER],
   labels: { 'org.opencontainers.image.title': 'vm-runtime', 'org.opencontainers.image.version': readVersion() },
 };

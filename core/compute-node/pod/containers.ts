@@ -6,7 +6,6 @@ import { AGENT_MEMORY_MIB } from '../overhead.ts';
 import { AGENT_PORT, NETWORK_INIT_CAPABILITIES } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { CONTAINER_DEFAULTS, restrictedContext, rootContext } from './container-defaults.ts';
-import { SCRIPTS_DIRECTORY, VM_USER } from './layout.ts';
 import { MOUNTS } from './volumes.ts';
 
 export interface ContainerInput {
@@ -37,24 +36,34 @@ export function initContainers(input: ContainerInput): Container[] {
   const { definition, isNodeLocal, placement } = input;
   const diskImage = definition.requireDisk ? undefined : definition.image.containerDisk;
   return [
-    ...(isNodeLocal || diskImage ? [prepareContainer(input)] : []),
+    ...(isNodeLocal || diskImage || definition.network.mode === 'Bridge' ? [prepareContainer(input)] : []),
     ...(diskImage ? [containerDiskContainer(diskImage, placement)] : []),
-    ...(definition.network.mode === 'Bridge' ? [networkContainer(input)] : []),
     agentContainer(input),
   ];
 }
 
-function prepareContainer({ runtime, placement, isNodeLocal }: ContainerInput): Container {
-  const { tools, stateParent, state } = MOUNTS;
-  const nodeArguments = isNodeLocal ? [stateParent.mountPath, state.mountPath, String(VM_USER)] : [];
+/**
+ * One container does all the setup, because each init container delays the first boot by about a second.
+ *
+ * It mounts the TUN device instead of requesting `DEVICES`. A restarted kubelet admits pods again before device plugins
+ * have registered, and fails a pod in which a container that is not running has requested a device.
+ */
+function prepareContainer({ runtime, placement, definition, isNodeLocal }: ContainerInput): Container {
+  const isBridge = definition.network.mode === 'Bridge';
+  const capabilities = [...(isNodeLocal ? ['CHOWN', 'FOWNER'] : []), ...(isBridge ? NETWORK_INIT_CAPABILITIES : [])];
   return {
     ...CONTAINER_DEFAULTS,
     name: 'prepare',
-    image: runtime.vmImage,
-    command: ['sh', `${SCRIPTS_DIRECTORY}/prepare.sh`, tools.mountPath, ...nodeArguments],
+    image: runtime.agentImage,
+    args: ['prepare'],
     resources: agentResources(placement),
-    securityContext: isNodeLocal ? rootContext(['CHOWN', 'FOWNER']) : restrictedContext(),
-    volumeMounts: isNodeLocal ? [tools, stateParent, state] : [tools],
+    securityContext: capabilities.length > 0 ? rootContext(capabilities) : restrictedContext(),
+    volumeMounts: [
+      MOUNTS.podInfo,
+      MOUNTS.tools,
+      ...(isNodeLocal ? [MOUNTS.stateParent, MOUNTS.state] : []),
+      ...(isBridge ? [MOUNTS.tun] : []),
+    ],
   };
 }
 
@@ -69,22 +78,6 @@ function containerDiskContainer(image: string, placement: Placement): Container 
     resources: agentResources(placement),
     securityContext: { ...restrictedContext(), runAsUser: CONTAINER_DISK_USER },
     volumeMounts: [{ ...MOUNTS.tools, readOnly: true }, MOUNTS.state],
-  };
-}
-
-/**
- * It mounts the TUN device instead of requesting `DEVICES`. A restarted kubelet admits pods again before device plugins
- * have registered, and fails a pod in which a container that is not running has requested a device.
- */
-function networkContainer({ runtime, placement }: ContainerInput): Container {
-  return {
-    ...CONTAINER_DEFAULTS,
-    name: 'network',
-    image: runtime.agentImage,
-    args: ['network'],
-    resources: agentResources(placement),
-    securityContext: rootContext(NETWORK_INIT_CAPABILITIES),
-    volumeMounts: [MOUNTS.podInfo, MOUNTS.tun],
   };
 }
 

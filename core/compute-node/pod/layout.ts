@@ -26,11 +26,13 @@ export const POD_DIRECTORIES: VmDirectories = {
   secret: '/vm/secret',
 };
 
+/** The parent of `state` on the node, if the disk is node-local. */
+export const STATE_PARENT_DIRECTORY = '/vm/state-parent';
+/** Holds a shell for the containerDisk image, which has none. */
+export const TOOLS_DIRECTORY = '/vm/tools';
+
 export const DEFINITION_FILE = 'definition.json';
 export const REQUEST_FILE = 'power-request.json';
-
-/** Where the qemu image has the files of vm-agent/scripts. */
-export const SCRIPTS_DIRECTORY = '/opt/holdfast';
 
 /** The entrypoint of the agent image. */
 export const AGENT_COMMAND = '/usr/local/bin/vm-agent';

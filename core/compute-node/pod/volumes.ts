@@ -1,16 +1,21 @@
 /** The volumes of a VM's pod. */
 import { DEFINITION_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../names.ts';
-import { DEFINITION_FILE, nodeDirectory, POD_DIRECTORIES, REQUEST_FILE } from './layout.ts';
+import {
+  DEFINITION_FILE,
+  nodeDirectory,
+  POD_DIRECTORIES,
+  REQUEST_FILE,
+  STATE_PARENT_DIRECTORY,
+  TOOLS_DIRECTORY,
+} from './layout.ts';
 
 export const MOUNTS = {
   state: { name: 'state', mountPath: POD_DIRECTORIES.state },
-  /** The parent of `state` on the node. Only root may enter it, because the node may have a user with the VM's ID. */
-  stateParent: { name: 'state-parent', mountPath: '/vm/state-parent' },
+  stateParent: { name: 'state-parent', mountPath: STATE_PARENT_DIRECTORY },
   run: { name: 'run', mountPath: POD_DIRECTORIES.run },
   podInfo: { name: 'pod-info', mountPath: POD_DIRECTORIES.podInfo, readOnly: true },
   secret: { name: 'secret', mountPath: POD_DIRECTORIES.secret, readOnly: true },
-  /** A shell for the containerDisk image, which has none. */
-  tools: { name: 'tools', mountPath: '/vm/tools' },
+  tools: { name: 'tools', mountPath: TOOLS_DIRECTORY },
   tun: { name: 'tun', mountPath: '/dev/net/tun' },
   token: { name: 'token', mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
 } as const;

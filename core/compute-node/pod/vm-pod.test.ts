@@ -1,0 +1,88 @@
+import { expect, test } from 'vitest';
+import type { Placement } from '../../../crds/compute/compute-node-status.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
+import { toDefinition } from '../definition.ts';
+import { DEVICES_RESOURCE, DISK_ROOT } from '../names.ts';
+import type { PlacedVm } from '../observation.ts';
+import { podMemoryMiB } from '../overhead.ts';
+import { podRequests } from '../placement/requests.ts';
+import type { NodeRuntime } from '../protocol.ts';
+import { renderCleanupPod } from './cleanup-pod.ts';
+import { renderVmPod } from './vm-pod.ts';
+
+const PLACEMENT: Placement = {
+  cluster: 'local',
+  clusterUid: 'uid',
+  node: 'n1',
+  cpuMillis: 250,
+  memoryMiB: podMemoryMiB(128),
+  instanceId: '00000000-0000-4000-8000-000000000001',
+  state: 'Bound',
+  placedAt: '2026-01-01T00:00:00Z',
+};
+const RUNTIME: NodeRuntime = {
+  accelerator: 'tcg',
+  numaNodes: [],
+  agentImage: 'agent',
+  vmImage: 'qemu',
+  imagePullSecrets: [],
+};
+const UNPRIVILEGED = { network: { mode: 'User' }, root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } };
+
+function render({ spec = {}, placement = PLACEMENT, runtime = RUNTIME, bootCount = 0 } = {}): Pod {
+  const vm = computeNode('db', spec, { placement, bootCount }) as PlacedVm;
+  return renderVmPod({ vm, placement, runtime, definition: toDefinition(vm) });
+}
+
+const containersWith = ({ spec }: Pod, text: string): string[] =>
+  [...spec.initContainers!, ...spec.containers]
+    .filter((container) => JSON.stringify(container).includes(text))
+    .map(({ name }) => name);
+
+test.each([1, 3, 250, 8000])('the pod requests exactly a placement of %i millicores', (cpuMillis) => {
+  const pod = render({ placement: { ...PLACEMENT, cpuMillis } });
+  expect(podRequests(pod)).toEqual({ cpuMillis, memoryMiB: PLACEMENT.memoryMiB, pods: 1 });
+});
+
+test('only one short init container has privileges, and only the agent has the token', () => {
+  expect(containersWith(render(), '"runAsUser":0')).toEqual(['prepare']);
+  expect(containersWith(render(), '"add"')).toEqual(['prepare']);
+  expect(containersWith(render(), 'serviceaccount')).toEqual(['agent']);
+  expect(render().spec.automountServiceAccountToken).toBe(false);
+  expect(JSON.stringify(render({ spec: UNPRIVILEGED }))).not.toMatch(/hostPath|"add"|"runAsUser":0/);
+  expect(containersWith(render({ placement: { ...PLACEMENT, numaNode: 0 } }), 'SYS_NICE')).toEqual(['vm']);
+});
+
+test('qemu gets devices only for Bridge or KVM', () => {
+  const kvm = { ...RUNTIME, accelerator: 'kvm' } as const;
+  expect(containersWith(render(), DEVICES_RESOURCE)).toEqual(['vm']);
+  expect(containersWith(render({ spec: UNPRIVILEGED, runtime: kvm }), DEVICES_RESOURCE)).toEqual(['vm']);
+  expect(containersWith(render({ spec: UNPRIVILEGED }), DEVICES_RESOURCE)).toEqual([]);
+});
+
+test('a VM that has booted no longer needs its image', () => {
+  expect(containersWith(render(), 'example/guest')).toEqual(['container-disk']);
+  expect(containersWith(render({ bootCount: 1 }), 'example/guest')).toEqual([]);
+});
+
+test('the pod tolerates node outages without a time limit, and the taints of the spec', () => {
+  const spec = { placement: { tolerations: [{ key: 'a' }, { key: 'b', value: 'c' }] } };
+  expect(render({ spec }).spec.tolerations).toEqual([
+    { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' },
+    { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute' },
+    { key: 'a', operator: 'Exists' },
+    { key: 'b', operator: 'Equal', value: 'c' },
+  ]);
+});
+
+test('the cleanup pod removes one directory', () => {
+  const [container] = renderCleanupPod(PLACEMENT, RUNTIME).spec.containers;
+  expect(container?.command).toEqual(['rm', '-rf', `${DISK_ROOT}/${PLACEMENT.instanceId}`]);
+});
+
+test.each(['', '..', `${PLACEMENT.instanceId}/..`])('the instance ID "%s" never becomes a path', (instanceId) => {
+  const placement = { ...PLACEMENT, instanceId };
+  expect(() => renderCleanupPod(placement, RUNTIME)).toThrow('instanceId');
+  expect(() => render({ placement })).toThrow('instanceId');
+});
