@@ -59,13 +59,14 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'full storage', () => {
     await waitForShell(pod, 1);
     const writeWhileFull = async (name: string): Promise<void> => {
       expect(() => writeFileSync(join(storage, 'filler'), Buffer.alloc(64 * 2 ** 20))).toThrow('ENOSPC');
-      await typeCommand(pod, `yes | head -c 4000000 >/data/${name}; sync`);
+      await typeCommand(pod, `cp /bin/busybox /data/${name}; sync`);
       await pod.expectStatus({ state: 'paused', reason: 'NoSpace' });
     };
     await writeWhileFull('first');
     rmSync(join(storage, 'filler'));
     await pod.expectStatus({ state: 'running', bootCount: 1 });
-    expect(await runCommand(pod, 'dd if=/data/first iflag=direct bs=1M status=none | wc -l')).toBe('2000000');
+    const compare = 'echo 1 >/proc/sys/vm/drop_caches; cmp /bin/busybox /data/first && echo equal';
+    expect(await runCommand(pod, compare)).toMatch(/equal$/);
 
     await writeWhileFull('second');
     await pod.stop('agent');

@@ -31,7 +31,8 @@ export async function runCommand({ directories }: HostPod, command: string): Pro
   input.write(`echo ${id}'<'; ${command}; echo '>'${id}\n`);
   try {
     const pattern = new RegExp(`${id}<(.*)>${id}`, 's');
-    return (await eventually(`the guest has run ${command}`, () => pattern.exec(text), { timeoutMs }))[1]!.trim();
+    await eventually(`the guest has run ${command}`, () => text, { until: () => pattern.test(text), timeoutMs });
+    return pattern.exec(text)![1]!.trim();
   } finally {
     input.end();
     await session;

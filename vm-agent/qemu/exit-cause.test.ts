@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { exitCause } from './exit-cause.ts';
+
+const shutdown = (reason: string): string =>
+  `{"return": {}}\r\n{"event": "SHUTDOWN", "data": {"guest": true, "reason": "${reason}"}}\r\nexit code 0\n`;
+
+test.each([
+  ['GuestShutdown', shutdown('guest-shutdown')],
+  ['GuestReboot', shutdown('guest-reset')],
+  ['GuestPanicked', shutdown('guest-panic')],
+  ['ContainerStopped', shutdown('host-signal')],
+  ['ContainerStopped', `${shutdown('guest-shutdown')}container stopped\n`],
+  ['NumaNoFit', 'qemu-system-x86_64: cannot bind memory to host NUMA nodes: Invalid argument\nexit code 1\n'],
+  ['NumaNoFit', "taskset: can't set pid 9's affinity: Invalid argument\nexit code 1\n"],
+])('output %# means %s', (reason, output) => {
+  expect(exitCause(output).reason).toBe(reason);
+});
+
+test('the message of a crash leaves out QMP', () => {
+  expect(exitCause('{"return": {}}\r\nKilled\nexit code 137\n')).toEqual({
+    reason: 'Crashed',
+    message: 'qemu ended: Killed; exit code 137',
+  });
+});
