@@ -11,7 +11,7 @@ export interface VmProvider {
   create(vm: PlacedVm, instance: Instance, readUserData: () => Promise<Buffer | undefined>): Promise<void>;
   /** Sends the power request and the mutable settings. */
   update(vm: PlacedVm, instance: Instance): Promise<void>;
-  upgrade(vm: PlacedVm, instance: Instance): Promise<void>;
+  upgrade(instance: Instance): Promise<void>;
   /** Shuts the guest down and deletes the pod. The disk stays. */
   deletePod(vm: PlacedVm, instance: Instance): Promise<void>;
   /** Deletes everything else. The pod must be gone. @throws StepError until it has finished. */

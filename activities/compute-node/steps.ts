@@ -35,7 +35,7 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     },
     createVmPod: withProvider((provider, vm, instance) => provider.create(vm, instance, () => readUserData(ports, vm))),
     updateVmPod: withProvider((provider, vm, instance) => provider.update(vm, instance)),
-    upgradeVmPod: withProvider((provider, vm, instance) => provider.upgrade(vm, instance)),
+    upgradeVmPod: withProvider((provider, _vm, instance) => provider.upgrade(instance)),
     deleteVmPod: withProvider((provider, vm, instance) => provider.deletePod(vm, instance)),
     releaseVm: withProvider((provider, vm, instance) => release(ports, provider, vm, instance)),
     async removeVmFinalizer({ vm }) {

@@ -67,7 +67,7 @@ async function observe(
 /** True if the caches show that `sync` would change the status or find a step that is not being retried already. */
 export function needsSync(ports: VmPorts, vm: ComputeNode): boolean {
   const { status, step } = plan(ports, vm, observeCached(ports, vm));
-  return (step !== undefined && status.stepError === undefined) || canonicalJson(status) !== canonicalJson(vm.status);
+  return (step !== undefined && status.stepError?.step !== step) || canonicalJson(status) !== canonicalJson(vm.status);
 }
 
 function observeCached({ clusters }: VmPorts, vm: ComputeNode): Observation {

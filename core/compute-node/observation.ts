@@ -2,6 +2,7 @@
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus, Placement } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { POWER_REQUEST_ANNOTATION } from './names.ts';
 import type { NodeRuntime, PowerStatus } from './protocol.ts';
 
 export interface Cause {
@@ -42,5 +43,12 @@ export const isDeleting = ({ metadata }: ComputeNode | Pod): boolean => metadata
 export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded';
 
 /** True if there is no qemu process, and none can start before the controller sends another request. */
-export const isPoweredOff = ({ status }: Vm, { agent }: Instance): boolean =>
-  agent?.state === 'stopped' && agent.sequence === status.power.sequence;
+export function isPoweredOff({ pod, agent }: Instance): boolean {
+  if (agent?.state !== 'stopped') return false;
+  // A newer request in the status does not count until it is on the pod, so a quick start cannot skip an upgrade.
+  try {
+    return JSON.parse(pod?.metadata.annotations?.[POWER_REQUEST_ANNOTATION] ?? '').sequence === agent.sequence;
+  } catch {
+    return false;
+  }
+}

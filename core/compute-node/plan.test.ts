@@ -138,16 +138,25 @@ test('the abandon annotation acts only on a VM that is being deleted', () => {
 });
 
 test('an agent upgrade changes every container with that image, and no other', () => {
-  const { vm, instance } = scenario({ runtime: { agentImage: 'agent:2', vmImage: 'qemu:2' } });
-  expect(imagePatch(vm, instance)?.spec).toMatchObject({
+  const { instance } = scenario({ runtime: { agentImage: 'agent:2', vmImage: 'qemu:2' } });
+  expect(imagePatch(instance)?.spec).toMatchObject({
     containers: [{ image: 'qemu:1' }],
     initContainers: [{ image: 'agent:2' }, { image: 'example/guest:1' }, { image: 'agent:2' }],
   });
 });
 
+test('a start right after a stop still upgrades qemu, unless the upgrade is rejected', () => {
+  const { vm, instance } = scenario({ runtime: { vmImage: 'qemu:2' }, agent: STOPPED });
+  vm.status.power.sequence += 1;
+  expect(planVm(vm, instance, OPTIONS).step).toBe('upgradeVmPod');
+  vm.status.stepError = { step: 'upgradeVmPod', reason: 'RequestRejected', message: 'denied' };
+  const { status } = planVm(vm, instance, OPTIONS);
+  expect(planVm({ ...vm, status }, instance, OPTIONS).step).toBe('updateVmPod');
+});
+
 test('a start waits until the kubelet has replaced the qemu container', () => {
   const { vm, pod, instance } = scenario({ runtime: { vmImage: 'qemu:2' }, agent: STOPPED });
-  Object.assign(pod.metadata.annotations ?? {}, imagePatch(vm, instance)?.metadata?.annotations);
+  Object.assign(pod.metadata.annotations ?? {}, imagePatch(instance)?.metadata?.annotations);
   vm.status.power.sequence += 1;
   expect(metadataPatch(vm, pod)).toBeUndefined();
   Object.assign(pod.status?.containerStatuses?.[0] ?? {}, { containerID: 'second' });

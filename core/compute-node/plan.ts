@@ -26,7 +26,10 @@ export function planVm(stored: ComputeNode, observation: Observation, options: P
   const { nowMs } = options;
   const status = recordObservation(initialize(stored, nowMs), observation, options);
   const step = nextStep({ ...stored, status }, observation, nowMs);
-  const stepError = status.stepError?.step === step ? status.stepError : undefined;
+  // The error of an upgrade is what lets an update go first, so it stays until that has run.
+  const failedStep = status.stepError?.step;
+  const isRelevant = failedStep === step || (failedStep === 'upgradeVmPod' && step === 'updateVmPod');
+  const stepError = isRelevant ? status.stepError : undefined;
   const proposedPlacement = step === 'placeVm' ? status.proposedPlacement : undefined;
   const vm: Vm = { ...stored, status: { ...status, stepError, proposedPlacement } };
   const { phase, reason, message } = summarize(vm, observation, nowMs);

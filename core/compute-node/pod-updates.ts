@@ -45,12 +45,12 @@ function changedValues(current: Values, wanted: Values): Values | undefined {
 }
 
 /** Changes the agent's image at any time. The qemu image changes only while the VM is off, because that stops qemu. */
-export function imagePatch(vm: Vm, instance: Instance): PodPatch | undefined {
+export function imagePatch(instance: Instance): PodPatch | undefined {
   const { pod, runtime } = instance;
   if (pod === undefined || runtime === undefined) return undefined;
   if (imageOf(pod, AGENT_CONTAINER) !== runtime.agentImage)
     return replaceImage(pod, AGENT_CONTAINER, runtime.agentImage);
-  if (!hasOutdatedQemu(instance) || !isPoweredOff(vm, instance)) return undefined;
+  if (!hasOutdatedQemu(instance) || !isPoweredOff(instance)) return undefined;
   const containerId = qemuContainerId(pod);
   // Wait for an earlier replacement: after a quick revert the kubelet would keep the container.
   if (containerId === undefined || containerId === pod.metadata.annotations?.[REPLACED_ANNOTATION]) return undefined;

@@ -53,11 +53,13 @@ function nextPodStep(vm: PlacedVm, instance: Instance): Step | undefined {
   if (pod.spec.nodeName === undefined) return isMoving(vm) ? 'deleteVmPod' : undefined;
   if (pod.spec.nodeName !== vm.status.placement.node) return 'deleteVmPod';
   // A Pending pod has no qemu container, for example because its volume cannot be attached on this node.
-  if (isMoving(vm) && (isPoweredOff(vm, instance) || pod.status?.phase === 'Pending')) return 'deleteVmPod';
+  if (isMoving(vm) && (isPoweredOff(instance) || pod.status?.phase === 'Pending')) return 'deleteVmPod';
   // A request must not wait in the pod for a node that returns after the request has expired.
   if (node !== 'Ready') return undefined;
-  if (metadataPatch(vm, pod) !== undefined) return 'updateVmPod';
-  return imagePatch(vm, instance) === undefined ? undefined : 'upgradeVmPod';
+  const update = metadataPatch(vm, pod) && 'updateVmPod';
+  const upgrade = imagePatch(instance) && 'upgradeVmPod';
+  // An upgrade comes before a start, unless it keeps failing and would block the start.
+  return vm.status.stepError === undefined ? (upgrade ?? update) : (update ?? upgrade);
 }
 
 export const isAbandoned = ({ metadata }: Vm): boolean => metadata.annotations?.[ABANDON_ANNOTATION] === 'true';

@@ -114,8 +114,8 @@ export class QemuProvider implements VmProvider {
     await this.#patch(pod, pod && metadataPatch(vm, pod));
   }
 
-  async upgrade(vm: PlacedVm, instance: Instance): Promise<void> {
-    await this.#patch(instance.pod, imagePatch(vm, instance));
+  async upgrade(instance: Instance): Promise<void> {
+    await this.#patch(instance.pod, imagePatch(instance));
   }
 
   async deletePod({ spec }: PlacedVm, { pod }: Instance): Promise<void> {
