@@ -35,10 +35,10 @@ const imagePullSecrets = z.array(z.strictObject({ name }));
 const vmImage = image.omit({ pullPolicy: true }).partial();
 
 const vmController = z.strictObject({
-  cpuOvercommit: z.int32().min(1).max(64),
+  cpuOvercommit: z.number().min(1).max(64),
   numaThreshold: z.int32().min(1).max(100),
   tieBreak: z.enum(['pack', 'spread']),
-  unreachableSeconds: z.int32().min(1).max(86_400),
+  unreachableSeconds: z.int32().min(1).max(3600),
   schedulingSeconds: z.int32().min(1).max(86_400),
   podAnnotations: z.array(text.regex(new RegExp(LABEL_KEY_PATTERN))),
 });

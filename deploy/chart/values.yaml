@@ -127,7 +127,7 @@ vm:
     - operator: Exists
   # The --vm-* flags of `holdfast controller`.
   controller:
-    # vCPUs per host CPU.
+    # vCPUs per host CPU, with at most two decimals.
     cpuOvercommit: 4
     # The percentage of a NUMA node's CPU and memory that VMs may use.
     numaThreshold: 100

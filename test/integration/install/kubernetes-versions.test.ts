@@ -10,6 +10,7 @@ import { getCollectionPath } from '../crds/custom-resource-server.ts';
 import { INVALID_CASES } from '../crds/invalid.ts';
 import { change } from '../crds/objects.ts';
 import { VALID_CASES } from '../crds/valid.ts';
+import { IMAGE_FLAGS } from '../vm-install/settings.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 import { runCanary } from './canary.ts';
 
@@ -102,6 +103,11 @@ for (const kubernetes of IS_FULL ? KUBERNETES_VERSIONS : [OLDEST_KUBERNETES, NEW
     if (minor < 30) {
       test('--delete-protection names the version that it needs', async () => {
         await expect(cluster.holdfast('install', '--delete-protection')).rejects.toThrow('needs Kubernetes 1.30');
+      });
+
+      test('--vms names the version that it needs, and grants nothing', async () => {
+        await expect(cluster.holdfast('install', '--vms', ...IMAGE_FLAGS)).rejects.toThrow('needs Kubernetes 1.30');
+        expect(await cluster.kubectl('get', 'clusterroles')).not.toContain('holdfast-vm');
       });
     }
   });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import { sanitizeKubeconfig } from '../../../kubernetes/inline-kubeconfig.ts';
 import { SETTINGS } from '../../../workers/config.ts';
 import { readVersion } from '../../../workers/version.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
@@ -76,11 +77,11 @@ describe('rendering', () => {
   });
 
   test("vm.controller has the controller's flags and defaults", async () => {
-    const defaults = SETTINGS.filter(({ flag, fallback }) => flag.startsWith('--vm-'));
+    const defaults = SETTINGS.filter(({ flag }) => flag.startsWith('--vm-'));
     const args = (await controllerArgs({})).filter((arg) => arg.startsWith('--vm'));
     expect(args.sort()).toEqual(['--vms', ...defaults.map(({ flag, fallback }) => `${flag}=${fallback}`)].sort());
-    expect(await controllerArgs({ tieBreak: 'spread', podAnnotations: [] })).toEqual(
-      expect.arrayContaining(['--vm-tie-break=spread', '--vm-pod-annotations=']),
+    expect(await controllerArgs({ cpuOvercommit: 1.5, podAnnotations: [] })).toEqual(
+      expect.arrayContaining(['--vm-cpu-overcommit=1.5', '--vm-pod-annotations=']),
     );
   });
 
@@ -160,7 +161,7 @@ describe('a release', () => {
     const { namespace, name, key } = (await cluster.get('computecluster/east')).spec.kubeconfigSecretRef;
     const { data } = await cluster.get('secret', name, `--namespace=${namespace}`);
     const kubeconfig = join(stack.dir, 'member-kubeconfig');
-    writeFileSync(kubeconfig, data[key], 'base64');
+    writeFileSync(kubeconfig, sanitizeKubeconfig(Buffer.from(data[key], 'base64')));
     const member = (...args: string[]) => cluster.kubectl(`--kubeconfig=${kubeconfig}`, '--namespace=team', ...args);
     const bind = (role: string) =>
       member('create', 'rolebinding', role, `--clusterrole=${role}`, '--serviceaccount=team:holdfast-vm-agent');
