@@ -157,6 +157,7 @@ test('a start right after a stop still upgrades qemu, unless the upgrade is reje
 test('a start waits until the kubelet has replaced the qemu container', () => {
   const { vm, pod, instance } = scenario({ runtime: { vmImage: 'qemu:2' }, agent: STOPPED });
   Object.assign(pod.metadata.annotations ?? {}, imagePatch(instance)?.metadata?.annotations);
+  pod.spec.containers = [{ name: 'vm', image: 'qemu:2' }];
   vm.status.power.sequence += 1;
   expect(metadataPatch(vm, pod)).toBeUndefined();
   Object.assign(pod.status?.containerStatuses?.[0] ?? {}, { containerID: 'second' });

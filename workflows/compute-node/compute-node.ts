@@ -17,7 +17,7 @@ import type { VmActivities, VmKey, VmProgress } from '../../activities/compute-n
 import { wake } from '../messages.ts';
 import { VM_QUEUE } from '../queues.ts';
 import { phaseAttribute } from '../search-attributes.ts';
-import { receiveCommands } from './handlers.ts';
+import { type QueuedCommand, receiveCommands } from './handlers.ts';
 
 const activities = proxyActivities<VmActivities>({
   taskQueue: VM_QUEUE,
@@ -40,18 +40,26 @@ export async function computeNode(key: VmKey): Promise<VmProgress> {
   let progress: VmProgress | undefined;
   let retries = 0;
   for (;;) {
-    for (const { command, resolve } of commands.splice(0)) resolve(await activities.recordVmCommand(key, command));
+    await recordCommands(key, commands);
+    // No command is pending here, and the next run starts with a sync, so nothing needs to be carried over.
+    if (workflowInfo().historyLength > MAX_HISTORY_EVENTS) await continueAsNew<typeof computeNode>(key);
     needsReconcile = false;
     const activity: keyof VmActivities = progress?.next ?? 'syncVm';
     progress = await activities[activity](key);
     display(progress);
     retries = progress.next === activity ? retries + 1 : 0;
-    const canClose = commands.length === 0 && allHandlersFinished();
     // A pending reconcile request can be for a new object with the same name.
-    if (progress.phase === 'Deleted' && canClose && !needsReconcile) return progress;
-    if (canClose && workflowInfo().historyLength > MAX_HISTORY_EVENTS) await continueAsNew<typeof computeNode>(key);
+    if (progress.phase === 'Deleted' && !hasWork()) return progress;
     if (retries > 0) await condition(hasWork, Math.min(FIRST_RETRY_MS * 2 ** (retries - 1), MAX_RETRY_MS));
     else if (progress.next === undefined) await condition(hasWork);
+  }
+}
+
+/** Returns once the queue is empty and every update has its result. */
+async function recordCommands(key: VmKey, queue: QueuedCommand[]): Promise<void> {
+  for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+    next.resolve(await activities.recordVmCommand(key, next.command));
+    await condition(() => queue.length > 0 || allHandlersFinished());
   }
 }
 
