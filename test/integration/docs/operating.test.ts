@@ -1,15 +1,10 @@
 /** Checks the metric names, condition reasons, workflow names and commands in the docs against the code. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { addControllerCommand } from '../../../cli/controller.ts';
-import { addGetCommand } from '../../../cli/get.ts';
-import { addHistoryCommand } from '../../../cli/history.ts';
-import { addInstallCommand } from '../../../cli/install.ts';
-import { addRollbackCommand } from '../../../cli/rollback.ts';
-import { addRolloutCommands } from '../../../cli/rollout-commands.ts';
+import { buildProgram } from '../../../cli/command.ts';
 import { READY_REASONS } from '../../../core/workload/status/reasons.ts';
 import { DISPATCHER_WORKFLOW_ID } from '../../../workflows/dispatcher/start.ts';
 import { HOOK_RUN_WORKFLOW } from '../../../workflows/hooks/start.ts';
@@ -25,13 +20,11 @@ interface AlertRules {
 }
 const rules = parse(read('deploy/chart/alerts.yaml')) as AlertRules;
 
-/** Every command of `holdfast`, with its options. */
-function buildCommands(): Command[] {
-  const program = new Command('holdfast');
-  for (const add of [addControllerCommand, addInstallCommand, addGetCommand, addRolloutCommands]) add(program);
-  for (const add of [addHistoryCommand, addRollbackCommand]) add(program);
-  return [...program.commands];
-}
+/** The flags of a command and of its subcommands. */
+const flagsOf = ({ options, commands }: Command): unknown[] => [
+  ...options.map(({ long }) => long),
+  ...commands.flatMap(flagsOf),
+];
 
 test('alerts use only documented metrics and valid Ready reasons', () => {
   const expressions = rules.groups.flatMap((group) => group.rules).map(({ expr }) => expr);
@@ -57,7 +50,7 @@ test('documented search attributes and workflow names match the code', () => {
     expect(read('docs/installing.md')).toMatch(listed);
   }
   expect(OPERATING).toContain(`temporal workflow terminate -w ${DISPATCHER_WORKFLOW_ID}`);
-  expect(OPERATING).toContain(`WorkflowType IN ('workload','rollout','${HOOK_RUN_WORKFLOW}')`);
+  expect(OPERATING).toContain(`WorkflowType IN ('workload','rollout','${HOOK_RUN_WORKFLOW}','computeNode')`);
 });
 
 const PAGES = [
@@ -77,7 +70,7 @@ const findInvocations = (page: string) =>
   }));
 
 test.each(PAGES)('%s uses only existing commands and flags', (path) => {
-  const known = new Map(buildCommands().map((command) => [command.name(), command.options.map(({ long }) => long)]));
+  const known = new Map(buildProgram().commands.map((command) => [command.name(), flagsOf(command)]));
   const invalid = findInvocations(read(path)).filter(
     ({ name, flags }) =>
       !known.has(name) || flags.some((flag) => flag !== '--help' && !known.get(name)?.includes(flag)),
