@@ -42,7 +42,7 @@ export async function withDemoEnvironment(
   });
 }
 
-function createCommandRunner(stack: Devstack): DemoEnvironment['runCommand'] {
+export function createCommandRunner(stack: Devstack): DemoEnvironment['runCommand'] {
   return async (program, ...args) => {
     console.log(`\n$ ${[program, ...args].map(quoteShellArg).join(' ')}`);
     const env = childEnvironment(stack.env);

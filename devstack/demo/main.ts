@@ -1,15 +1,20 @@
-/** npm run demo: runs a complete canary rollout on a devstack, with a pause that the user resumes. */
+/** npm run demo: runs a complete canary rollout on a devstack, with a pause that the user resumes, or boots a VM. */
 import { parseArgs } from 'node:util';
 import { abortOnInterrupt } from '../interruption.ts';
+import { withVmOperator } from '../vm/operator.ts';
 import { withDemoEnvironment } from './environment.ts';
 import { runDemoScenario } from './scenario.ts';
+import { runVmDemo } from './vm.ts';
 
-const HELP = `Usage: npm run demo -- [options]
+const HELP = `Usage: npm run demo -- [vm] [options]
 
 Starts real servers and the operator, deploys a lobby of 20 pods, changes its image and shows the rollout. At the pause it
 prints the resume commands and waits for you. The first run downloads or builds the servers, which takes a few minutes.
 
-  --yes    resume automatically, and exit with 0 when the rollout completes
+With "vm", it boots a virtual machine on a real node instead, writes to its disk, stops and starts it, and reads the file
+back. That needs root, Debian on x86-64 and some packages, which it lists if they are missing.
+
+  --yes    do not wait for you, and exit with 0 when the demo completes
   --help   show this text
 `;
 
@@ -17,11 +22,19 @@ const log = (line: string) => console.error(`demo: ${line}`);
 
 async function main(): Promise<void> {
   const options = { yes: { type: 'boolean', default: false }, help: { type: 'boolean', default: false } } as const;
-  const { values } = parseArgs({ args: process.argv.slice(2), options });
+  const { values, positionals } = parseArgs({ args: process.argv.slice(2), options, allowPositionals: true });
   if (values.help) {
     process.stdout.write(HELP);
     return;
   }
+  const name = positionals.join(' ');
+  if (name === 'vm') {
+    return withVmOperator({ log, signal: abortOnInterrupt(), userAgent: 'holdfast-demo' }, async ({ stack }) => {
+      await runVmDemo(stack, values.yes);
+      log('stopping the servers');
+    });
+  }
+  if (name !== '') throw new Error(`there is no demo "${name}": use "vm", or no name for the rollout demo`);
   await withDemoEnvironment(log, abortOnInterrupt(), async (demo) => {
     await runDemoScenario(demo, values.yes);
     log('stopping the servers');
