@@ -33,7 +33,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, placement, vm or all',
     );
   });
 });

@@ -2,8 +2,10 @@
 import { parseArgs } from 'node:util';
 import { KINDS, type Kind } from './workloads.ts';
 
-/** In execution order. `herd` is the benchmark with many small workloads. */
-export const PARTS = ['speed', 'slow', 'hooks', 'large', 'herd'] as const;
+/** These share one cluster with simulated nodes. `herd` is the benchmark with many small workloads. */
+export const WORKLOAD_PARTS = ['speed', 'slow', 'hooks', 'large', 'herd'] as const;
+/** In execution order. */
+export const PARTS = [...WORKLOAD_PARTS, 'placement', 'vm'] as const;
 export type Part = (typeof PARTS)[number];
 
 export interface BenchArguments {
@@ -26,6 +28,8 @@ export interface BenchArguments {
   podsEach: number;
   /** How long the `herd` part measures idle workloads. */
   idleSeconds: number;
+  /** How often the `vm` part repeats each measurement. */
+  vmRounds: number;
   json: boolean;
   help: boolean;
 }
@@ -35,12 +39,14 @@ export const HELP = `Usage: npm run bench -- [options]
 Starts a local cluster and compares the operator with a baseline loop that sends the same pod writes.
 Progress goes to standard error.
 
-  --parts A,B        parts to run, or "all" (default, 35 minutes); times are for 2 otherwise idle CPUs
-                       speed  one workload: create, update in place, scale to zero      2 minutes
-                       slow   history size of a rollout whose pods restart slowly       8 minutes
-                       hooks  poll delay and cost of HookRuns that poll every second    3 minutes
-                       large  like speed, with one large workload                       9 minutes
-                       herd   like speed, with many small workloads, plus idle cost    12 minutes
+  --parts A,B        parts to run, or "all" (default, 40 minutes); times are for 2 otherwise idle CPUs
+                       speed      one workload: create, update in place, scale to zero      2 minutes
+                       slow       history size of a rollout whose pods restart slowly       8 minutes
+                       hooks      poll delay and cost of HookRuns that poll every second    3 minutes
+                       large      like speed, with one large workload                       9 minutes
+                       herd       like speed, with many small workloads, plus idle cost    12 minutes
+                       placement  one VM placement among 1,000 nodes                       10 seconds
+                       vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
   --pods N           speed: number of pods (default 500)
   --slow-pods N      slow: number of pods (default 1000)
@@ -51,6 +57,7 @@ Progress goes to standard error.
   --workloads N      herd: number of workloads (default 300)
   --pods-each N      herd: pods per workload (default 10)
   --idle-seconds N   herd: idle measurement time (default 60)
+  --vm-rounds N      vm: repetitions of each measurement (default 5)
   --json             print the results as JSON instead of tables
   --help             show this text
 `;
@@ -71,6 +78,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
       workloads: { type: 'string', default: '300' },
       'pods-each': { type: 'string', default: '10' },
       'idle-seconds': { type: 'string', default: '60' },
+      'vm-rounds': { type: 'string', default: '5' },
       json: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
@@ -87,6 +95,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     workloads: readCount('--workloads', values.workloads, 1),
     podsEach: readCount('--pods-each', values['pods-each'], 1),
     idleSeconds: readCount('--idle-seconds', values['idle-seconds'], 1),
+    vmRounds: readCount('--vm-rounds', values['vm-rounds'], 1),
     json: values.json,
     help: values.help,
   };

@@ -48,7 +48,10 @@ export function averageCost(costs: readonly HistoryCost[]): HistoryCost {
   };
 }
 
-async function readHistories(temporal: Operator['temporal'], workflowId: string) {
+export async function readHistories(
+  temporal: Operator['temporal'],
+  workflowId: string,
+): Promise<{ events: number; names: string[] }> {
   let events = 0;
   const names: string[] = [];
   for await (const { runId } of temporal.workflow.list({ query: `WorkflowId = '${workflowId}'` })) {

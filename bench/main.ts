@@ -2,14 +2,19 @@
 import { availableParallelism } from 'node:os';
 import { abortOnInterrupt } from '../devstack/interruption.ts';
 import { type Operator, withOperator } from '../devstack/operator.ts';
+import { checkPrerequisites, missingPrerequisites } from '../devstack/prerequisites.ts';
 import type { ComponentName } from '../devstack/servers.ts';
-import { type BenchArguments, HELP, type Part, readBenchArguments } from './arguments.ts';
+import { withVmOperator } from '../devstack/vm/operator.ts';
+import { type BenchArguments, HELP, type Part, readBenchArguments, WORKLOAD_PARTS } from './arguments.ts';
 import { measureHooks } from './hooks.ts';
 import { measureSlowRollout, peakMemoryMib } from './measurements.ts';
+import { formatPlacementTime, measurePlacement } from './placement.ts';
 import { measurePlanner } from './planner.ts';
 import { type BenchResult, formatBenchReport, PLANNED_PODS } from './report.ts';
 import { measureBaseline, measureGroup, measureWorkload, TARGET_RATIOS } from './scale.ts';
 import type { Speed } from './timing.ts';
+import { measureVm, VM_BENCH_PREREQUISITES, type VmResult } from './vm/measure.ts';
+import { formatVmReport } from './vm/report.ts';
 
 const log = (line: string) => console.error(`bench: ${new Date().toISOString().slice(11, 19)} ${line}`);
 
@@ -58,14 +63,28 @@ async function measureScale(operator: Operator, options: BenchArguments): Promis
 
 /** Each part starts with an empty cluster, so the largest part determines the node count. */
 function requiredNodes({ parts, pods, slowPods, largePods, workloads, podsEach }: BenchArguments): number {
-  const podsByPart: Record<Part, number> = {
+  const podsByPart: Partial<Record<Part, number>> = {
     speed: pods,
     slow: slowPods,
-    hooks: 0,
     large: largePods,
     herd: workloads * podsEach,
   };
-  return Math.ceil(Math.max(...parts.map((part) => podsByPart[part])) / PODS_PER_NODE) + 1;
+  return Math.ceil(Math.max(...parts.map((part) => podsByPart[part] ?? 0)) / PODS_PER_NODE) + 1;
+}
+
+function runWorkloadParts(options: BenchArguments, signal: AbortSignal): Promise<BenchResult> {
+  const servers = { components: COMPONENTS, nodes: requiredNodes(options), audit: 'metadata' } as const;
+  return withOperator({ ...servers, log, signal, userAgent: 'bench' }, (operator) => measure(operator, options));
+}
+
+/** A missing prerequisite is an error only if no other part was requested. */
+async function runVmPart({ parts, vmRounds }: BenchArguments, signal: AbortSignal): Promise<VmResult | undefined> {
+  if (parts.length === 1) checkPrerequisites(VM_BENCH_PREREQUISITES);
+  const missing = missingPrerequisites(VM_BENCH_PREREQUISITES);
+  if (missing.length > 0) return void log(`skipping the vm part, which needs ${missing.join(', ')}`);
+  return withVmOperator({ log, signal, userAgent: 'bench', audit: 'metadata' }, (operator) =>
+    measureVm(operator, vmRounds, log),
+  );
 }
 
 async function main(): Promise<void> {
@@ -74,11 +93,20 @@ async function main(): Promise<void> {
     process.stdout.write(HELP);
     return;
   }
-  const servers = { components: COMPONENTS, nodes: requiredNodes(options), audit: 'metadata' } as const;
-  await withOperator({ ...servers, log, signal: abortOnInterrupt(), userAgent: 'bench' }, async (operator) => {
-    const result = await measure(operator, options);
-    console.log(options.json ? JSON.stringify(result, undefined, 2) : formatBenchReport(result));
-  });
+  const { parts, json } = options;
+  const signal = abortOnInterrupt();
+  // Text is printed as it becomes available, so that a later failure does not lose it.
+  const print = (text: string): void => (json ? undefined : console.log(`${text}\n`));
+  const workloads = WORKLOAD_PARTS.some((part) => parts.includes(part))
+    ? await runWorkloadParts(options, signal)
+    : undefined;
+  if (workloads) print(formatBenchReport(workloads));
+  const placement = parts.includes('placement') ? measurePlacement() : undefined;
+  if (placement) print(formatPlacementTime(placement));
+  const vm = parts.includes('vm') ? await runVmPart(options, signal) : undefined;
+  if (vm) print(formatVmReport(vm));
+  if (json)
+    console.log(JSON.stringify({ processors: availableParallelism(), ...workloads, placement, vm }, undefined, 2));
 }
 
 main().then(
