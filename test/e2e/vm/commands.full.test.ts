@@ -1,0 +1,38 @@
+/** Checks that the VM demo and the VM benchmark run. It asserts no speed. */
+import { expect, test, vi } from 'vitest';
+import { VM_BENCH_PREREQUISITES, type VmResult } from '../../../bench/vm/measure.ts';
+import { run } from '../../../devstack/run.ts';
+import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
+import { ROOT } from '../../support/commands.ts';
+import { describeWith } from '../../support/prerequisites.ts';
+
+vi.setConfig({ testTimeout: 900_000 });
+
+const node = (args: string[], env: NodeJS.ProcessEnv = {}) =>
+  run(process.execPath, ['--', ...args], { cwd: ROOT, env: { ...process.env, ...env } });
+
+describeWith(VM_PREREQUISITES, 'the VM demo', () => {
+  test('reads back what it wrote', async () => {
+    // The Kubernetes version that users get by default.
+    const output = await node(['devstack/demo/main.ts', 'vm', '--yes'], { DEVSTACK_KUBERNETES: '' });
+    expect(output).toMatch(/\$ holdfast vm stop db.*Stopped.*\$ holdfast vm start db.*\nwritten at .*survived/s);
+  });
+});
+
+describeWith(VM_BENCH_PREREQUISITES, 'the VM benchmark', () => {
+  test('measures both sides, and an idle VM adds no history', async () => {
+    const { vm }: { vm: VmResult } = JSON.parse(await node(['bench/main.ts', '--parts=vm', '--vm-rounds=1', '--json']));
+    const rates = vm.throughput.flatMap((each) => [each.bare, each.vm]);
+    expect(Math.min(vm.boot.bareSeconds, vm.boot.create.seconds, vm.boot.start.seconds, ...rates)).toBeGreaterThan(0);
+    expect(vm.idle.events).toBe(0);
+  });
+});
+
+test('the VM demo lists all missing prerequisites', async () => {
+  await expect(node(['devstack/demo/main.ts', 'vm'], { PATH: '' })).rejects.toThrow(/containerd.*qemu-utils.*mtools/s);
+});
+
+test('without its prerequisites, the VM benchmark is skipped and other parts run', async () => {
+  const result = JSON.parse(await node(['bench/main.ts', '--parts=placement,vm', '--json'], { PATH: '' }));
+  expect(Object.keys(result)).toEqual(['processors', 'placement']);
+});

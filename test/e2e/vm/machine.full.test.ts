@@ -1,0 +1,130 @@
+/** The disk, network and NUMA options of a VM, and what happens when its image or disk is bad. */
+import { hash } from 'node:crypto';
+import { cpSync, globSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import { BUSYBOX_IMAGE } from '../../../devstack/real-nodes/node-config.ts';
+import { buildGuestDisk, GUEST_PORTS } from '../../../devstack/vm/guest.ts';
+import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
+import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
+import { describeWith } from '../../support/prerequisites.ts';
+import {
+  bootVm,
+  diskDirectory,
+  expectDataToSurvive,
+  expectNoForbiddenWrites,
+  expectServiceToReach,
+  NODE,
+  qcow2FilesIn,
+  useVmFixture,
+  type VmFixture,
+} from './fixture.ts';
+
+/** Serves `folder` at http://images:8080 in the cluster. */
+async function serveFolder({ apply, kubectl, waitFor }: VmFixture, folder: string): Promise<void> {
+  const command = ['httpd', '-f', '-p', '8080', '-h', '/images'];
+  await apply({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'images', labels: { app: 'images' } },
+    spec: {
+      containers: [
+        { name: 'web', image: BUSYBOX_IMAGE, command, volumeMounts: [{ name: 'images', mountPath: '/images' }] },
+      ],
+      volumes: [{ name: 'images', hostPath: { path: folder } }],
+    },
+  });
+  await kubectl('expose', 'pod/images', '--port=8080');
+  await waitFor('pod/images', 'Ready');
+}
+
+describeWith(VM_PREREQUISITES, 'the virtual hardware', () => {
+  const fixture = useVmFixture();
+  const served = (file = '') => join(fixture.stack.dir, 'images', file);
+  const imageAt = (file: string) => ({
+    url: `http://images:8080/${file}`,
+    sha256: hash('sha256', readFileSync(served(file))),
+  });
+  const deletePod = async (vm: GuestVm) => fixture.kubectl('delete', `pod/${(await vm.status()).podName}`);
+
+  beforeAll(async () => {
+    cpSync(await buildGuestDisk(), served('guest.qcow2'));
+    await fixture.exec('qemu-img', [
+      'create',
+      '-f',
+      'qcow2',
+      '-F',
+      'qcow2',
+      '-b',
+      'guest.qcow2',
+      served('overlay.qcow2'),
+    ]);
+    await serveFolder(fixture, served());
+  });
+
+  test('a disk from a URL on a claim has the requested size, outlives its pod, and is deleted with the VM', async () => {
+    const root = { storage: 'PersistentVolumeClaim', sizeGiB: 1 };
+    const vm = await bootVm(fixture, 'claim', { image: imageAt('guest.qcow2'), root });
+    expect(await vm.run('blockdev --getsize64 /dev/vda')).toBe(String(2 ** 30));
+    expect(qcow2FilesIn(join(fixture.stack.dir, 'nodes', NODE, 'volumes'))).toHaveLength(1);
+    await expectDataToSurvive(vm, () => deletePod(vm));
+    await vm.delete();
+    await expect.poll(() => fixture.kubectl('get', 'pvc', '--output=name'), { timeout: 60_000 }).toBe('');
+  });
+
+  test.each([
+    { name: 'wrong-checksum', file: 'guest.qcow2', change: { sha256: '0'.repeat(64) }, message: /spec\.image\.sha256/ },
+    { name: 'backing-file', file: 'overlay.qcow2', change: {}, message: /spec\.image\.url.*backing file/ },
+  ])('$name: the VM fails with the name of the field, and has no disk', async ({ name, file, change, message }) => {
+    const vm = await GuestVm.create(fixture.stack, name, { image: { ...imageAt(file), ...change } });
+    const { conditions } = await vm.waitForPhase('Failed');
+    expect(conditions?.find(({ type }) => type === 'Ready')?.message).toMatch(message);
+    expect(qcow2FilesIn(await diskDirectory(fixture.stack, vm))).toEqual([]);
+    await vm.delete();
+  });
+
+  test('a VM whose disk was removed is Lost, and gets no new disk', async () => {
+    const vm = await bootVm(fixture, 'lost');
+    const directory = await diskDirectory(fixture.stack, vm);
+    await vm.patchSpec({ powerState: 'Stopped' });
+    await vm.waitForPhase('Stopped');
+    rmSync(directory, { recursive: true });
+    await deletePod(vm);
+    await vm.patchSpec({ powerState: 'Running' });
+    await expect
+      .poll(() => vm.status(), { timeout: 120_000, interval: 250 })
+      .toMatchObject({ phase: 'Lost', reason: 'DiskMissing' });
+    expect(qcow2FilesIn(directory)).toEqual([]);
+    await vm.delete();
+  });
+
+  test('deletionPolicy: Retain keeps the disk with its data', async () => {
+    const vm = await bootVm(fixture, 'retained', { deletionPolicy: 'Retain' });
+    const directory = await diskDirectory(fixture.stack, vm);
+    await vm.run('echo written before deletion >/data/note');
+    await vm.delete();
+    expect(qcow2FilesIn(directory).map((disk) => readFileSync(disk).includes('written before deletion'))).toEqual([
+      true,
+    ]);
+  });
+
+  test('a Service reaches a guest in User mode', async () => {
+    const vm = await bootVm(fixture, 'user', { network: { mode: 'User', ports: [{ port: GUEST_PORTS.http }] } });
+    await expectServiceToReach(fixture, vm);
+    expect(JSON.stringify((await vm.pod()).spec)).not.toContain('NET_ADMIN');
+    await vm.delete();
+  });
+
+  test('qemu binds its memory to the chosen NUMA node, and pins its vCPU', async () => {
+    const vm = await bootVm(fixture, 'pinned', { numa: { policy: 'SingleNode', pinCPUs: true } });
+    const { numaNode, pinnedCPUs } = (await vm.status()).placement!;
+    const { pid } = await vm.qemu();
+    expect(readFileSync(`/proc/${pid}/numa_maps`, 'utf8')).toMatch(new RegExp(`bind(=static)?:${numaNode} `));
+    const threads = globSync(`/proc/${pid}/task/*/status`).map((path) => readFileSync(path, 'utf8'));
+    const vcpus = threads.filter((status) => /^Name:.*CPU/.test(status));
+    expect(vcpus.map((status) => Number(/^Cpus_allowed_list:\t(.*)$/m.exec(status)?.[1]))).toEqual(pinnedCPUs);
+    await vm.delete();
+  });
+
+  test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));
+});
