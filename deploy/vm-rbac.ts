@@ -1,5 +1,5 @@
 /** The permissions for virtual machines. They are granted only if VMs are enabled. */
-import { AGENT_ACCOUNT, SYSTEM_NAMESPACE } from '../core/compute-node/names.ts';
+import { AGENT_ACCOUNT, SYSTEM_NAMESPACE, VM_PRIORITY_CLASS } from '../core/compute-node/names.ts';
 import { COMPUTE_CLUSTER, COMPUTE_GROUP, COMPUTE_NODE } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { object } from './objects.ts';
@@ -31,7 +31,13 @@ export const VM_CONTROLLER_RULES: PolicyRule[] = [
   ...VM_CLUSTER_RULES,
 ];
 
-/** What the agents need. The policy comes first, so that their ClusterRole is never applied without it. */
+const VM_PRIORITY = {
+  value: 100_000_000,
+  preemptionPolicy: 'Never',
+  description: 'Keeps other pods from preempting a VM, which cannot move to another node.',
+};
+
+/** What the pods of the agents need. The policy comes first, so that their ClusterRole is never applied without it. */
 export function vmAgentAccessObjects(): KubernetesObject[] {
   // The node agents and the disk cleanup pods have hostPath volumes.
   const labels = Object.fromEntries(
@@ -41,6 +47,7 @@ export function vmAgentAccessObjects(): KubernetesObject[] {
     ...vmAgentPolicyObjects(),
     object('v1', 'Namespace', { name: SYSTEM_NAMESPACE, labels }),
     object(`${RBAC_GROUP}/v1`, 'ClusterRole', { name: AGENT_ACCOUNT }, { rules: [rule('', ['pods'], ['patch'])] }),
+    object('scheduling.k8s.io/v1', 'PriorityClass', { name: VM_PRIORITY_CLASS }, VM_PRIORITY),
   ];
 }
 

@@ -83,14 +83,15 @@ export class Reconciler {
   }
 
   #updateStatus({ state, reason, message }: Summary): PowerStatus {
-    const { restart, bootCount, crashCount } = this.#power ?? INITIAL_STATE;
+    const { restart, bootCount, crashCount, sequence } = this.#power ?? INITIAL_STATE;
     const previous = this.#status;
     this.#status = {
       state,
       reason,
       message: message?.slice(0, MAX_MESSAGE_LENGTH),
       since: previous?.state === state ? previous.since : new Date().toISOString(),
-      sequence: this.#request?.sequence ?? 0,
+      // A controller whose status was restored from a backup learns here which numbers are already used.
+      sequence: this.#request ? Math.max(this.#request.sequence, sequence) : 0,
       restart,
       bootCount,
       crashCount,

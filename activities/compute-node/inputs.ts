@@ -1,4 +1,5 @@
 /** Checks the parts of a spec that the CRD cannot validate. */
+import { findPortConflict } from '../../core/compute-node/pod-network.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError } from './provider.ts';
@@ -29,5 +30,7 @@ export async function checkInputs(ports: VmPorts, vm: ComputeNode): Promise<void
       reason: 'AnnotationNotAllowed',
       message: `spec.network.podAnnotations: ${refused} is not in the controller's --vm-pod-annotations`,
     });
+  const conflict = findPortConflict(vm.spec.network);
+  if (conflict !== undefined) throw new StepError({ reason: 'PortReserved', message: conflict });
   await readUserData(ports, vm);
 }

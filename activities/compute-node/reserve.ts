@@ -5,7 +5,7 @@
  */
 import { randomInt, randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Vm } from '../../core/compute-node/observation.ts';
+import { ownerOf, type Vm } from '../../core/compute-node/observation.ts';
 import { place, stillFits } from '../../core/compute-node/placement/place.ts';
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -30,7 +30,13 @@ export async function reserve(ports: VmPorts, stored: Vm): Promise<void> {
   }
   // A new ID per placement keeps the cleanup of an earlier one away from this disk. A VM that moves keeps its ID.
   const { instanceId = randomUUID(), state = 'Reserved' } = status.placement ?? {};
-  const placement = { ...proposal, instanceId, state, placedAt: new Date(ports.nowMs()).toISOString() };
+  const placement = {
+    ...proposal,
+    instanceId,
+    state,
+    owner: ownerOf(vm),
+    placedAt: new Date(ports.nowMs()).toISOString(),
+  };
   await writeStatus(ports, vm, { ...status, placement });
   recordEvent(ports, vm, 'Normal', {
     reason: 'Placed',

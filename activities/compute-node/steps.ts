@@ -1,7 +1,7 @@
 /** Carries out the steps that core/compute-node/steps.ts chooses. */
 import pLimit from 'p-limit';
 import { DISK_ROOT, FINALIZER, instanceName } from '../../core/compute-node/names.ts';
-import { type Instance, isDeleting, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
+import { type Instance, isPlaced, ownerOf, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
 import type { Step } from '../../core/compute-node/steps.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
@@ -13,8 +13,6 @@ import { recordEvent, writeStatus } from './status.ts';
 import { assertCurrent, type Snapshot } from './sync.ts';
 
 export type StepHandler = (snapshot: Snapshot) => Promise<void>;
-
-const MAX_FAILED_NODES = 16;
 
 export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
   // Placements of one process would all propose the same node, so they take turns.
@@ -44,11 +42,7 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
         vm,
         (vm.metadata.finalizers ?? []).filter((name) => name !== FINALIZER),
       );
-      if (isPlaced(vm))
-        recordEvent(ports, vm, 'Warning', {
-          reason: 'Abandoned',
-          message: `The pod and ${describeDisk(vm)} are left behind`,
-        });
+      if (isPlaced(vm)) reportKeptDisk(ports, vm, 'Abandoned');
     },
   };
 }
@@ -59,12 +53,18 @@ async function setFinalizers({ client }: VmPorts, { metadata }: Vm, finalizers: 
 
 /** Deletes what belongs to the placement, and only then frees the reserved resources. */
 async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, instance: Instance): Promise<void> {
-  const { placement, failedNodes = [], ...status } = vm.status;
+  const { placement, ...status } = vm.status;
   const keepDisk = vm.spec.deletionPolicy === 'Retain' && placement.state === 'Bound';
   await provider.destroy(vm, instance, { keepDisk });
-  const failed = [...new Set([`${placement.cluster}/${placement.node}`, ...failedNodes])].slice(0, MAX_FAILED_NODES);
-  await writeStatus(ports, vm, isDeleting(vm) ? status : { ...status, failedNodes: failed });
-  if (keepDisk) recordEvent(ports, vm, 'Normal', { reason: 'DiskRetained', message: `Kept ${describeDisk(vm)}` });
+  await writeStatus(ports, vm, status);
+  if (keepDisk) reportKeptDisk(ports, vm, 'DiskRetained');
+}
+
+/** Also logs the location, because events expire and a terminating namespace refuses them. */
+function reportKeptDisk(ports: VmPorts, vm: PlacedVm, reason: 'DiskRetained' | 'Abandoned'): void {
+  const disk = describeDisk(vm);
+  ports.log.info({ computeNode: ownerOf(vm), reason, disk }, 'kept the disk of a deleted VM');
+  recordEvent(ports, vm, reason === 'Abandoned' ? 'Warning' : 'Normal', { reason, message: `Kept ${disk}` });
 }
 
 function describeDisk({ metadata, spec, status }: PlacedVm): string {

@@ -10,6 +10,8 @@ export const ABANDON_ANNOTATION = `${KEY_PREFIX}abandon`;
 export const NAME_LABEL = `${KEY_PREFIX}name`;
 /** `status.placement.instanceId`, on all objects of a ComputeNode. */
 export const INSTANCE_LABEL = `${KEY_PREFIX}instance`;
+/** "true" on the pod of a VM that may be running. Its PodDisruptionBudget selects this. */
+export const PROTECTED_LABEL = `${KEY_PREFIX}protected`;
 /** "true" on the pods of the node agent DaemonSet. */
 export const NODE_AGENT_LABEL = `${KEY_PREFIX}node-agent`;
 
@@ -23,6 +25,7 @@ export const NODE_REPORT_ANNOTATION = `${KEY_PREFIX}node-report`;
 export const SYSTEM_NAMESPACE = 'holdfast-vm-system';
 /** The name of the agents' ClusterRole, and of their ServiceAccount and RoleBinding in each namespace. */
 export const AGENT_ACCOUNT = 'holdfast-vm-agent';
+export const VM_PRIORITY_CLASS = 'holdfast-vm';
 
 /** Containers with the agent image and the qemu image. VM pods and node agent pods have both. */
 export const AGENT_CONTAINER = 'agent';

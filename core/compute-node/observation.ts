@@ -37,6 +37,12 @@ export type PlacedVm = Vm & { status: { placement: Placement } };
 
 export const isPlaced = (vm: Vm): vm is PlacedVm => vm.status.placement !== undefined;
 
+export const ownerOf = ({ metadata }: ComputeNode): string => `${metadata.namespace}/${metadata.name}`;
+
+/** True for a backup restored under another name. Its status points at the directory of the original's disk. */
+export const isCopy = (vm: Vm): boolean =>
+  vm.spec.root.storage === 'NodeLocal' && (vm.status.placement?.owner ?? ownerOf(vm)) !== ownerOf(vm);
+
 export const isDeleting = ({ metadata }: ComputeNode | Pod): boolean => metadata.deletionTimestamp !== undefined;
 
 /** The kubelet never restarts the containers of such a pod, for example after an eviction. */

@@ -2,8 +2,8 @@
 import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf } from '../pods/predicates.ts';
-import { ABANDON_ANNOTATION } from './names.ts';
-import { type Cause, hasEnded, type Instance, isDeleting, type Observation, type Vm } from './observation.ts';
+import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
+import { type Cause, hasEnded, type Instance, isCopy, isDeleting, type Observation, type Vm } from './observation.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
 import { awaitsRecovery } from './steps.ts';
@@ -19,6 +19,11 @@ export function summarize(vm: Vm, observation: Observation, nowMs: number): Summ
   const { phase = 'Pending', reason, message, stepError, power } = vm.status;
   const unreachable = findUnreachable(vm, observation);
   if (isDeleting(vm)) return summarizeDeletion(unreachable, stepError);
+  if (isCopy(vm))
+    return failed({
+      reason: 'DiskLocked',
+      message: `status.placement refers to the disk of ComputeNode ${vm.status.placement?.owner}`,
+    });
   if (observation.kind === 'stale') return { phase, reason, message };
   const hasPod = observation.kind === 'instance' && observation.pod !== undefined;
   // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
@@ -70,7 +75,14 @@ function summarizeInstance(vm: Vm, { pod, agent, runtime }: Instance, nowMs: num
   const problem = findContainerProblem(pod, vm.spec.image.containerDisk);
   // A failing agent does not stop the guest.
   if (problem !== undefined && agent?.state !== 'running') return failed(problem);
-  return agent === undefined ? { phase: 'Provisioning' } : summarizeAgent(vm, pod, agent, nowMs);
+  return agent === undefined ? summarizeUnreported(pod, nowMs) : summarizeAgent(vm, pod, agent, nowMs);
+}
+
+function summarizeUnreported({ metadata, status }: Pod, nowMs: number): Summary {
+  const agent = status?.initContainerStatuses?.find(({ name }) => name === AGENT_CONTAINER);
+  const isOverdue = nowMs - Date.parse(agent?.state?.running?.startedAt ?? '') > AGENT_GRACE_MS;
+  const message = `The agent has not reported. Check that NetworkPolicies let pod ${metadata.name} reach the API server`;
+  return isOverdue ? { phase: 'Unknown', reason: 'AgentUnresponsive', message } : { phase: 'Provisioning' };
 }
 
 const AGENT_PHASES = {

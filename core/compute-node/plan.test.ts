@@ -4,7 +4,7 @@ import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
 import { ABANDON_ANNOTATION, FINALIZER, NAME_LABEL } from './names.ts';
 import type { Instance, Observation, PlacedVm } from './observation.ts';
 import { planVm } from './plan.ts';
-import { imagePatch, metadataPatch } from './pod-updates.ts';
+import { imagePatch, metadataPatch, withInitialMetadata } from './pod-updates.ts';
 import { applySpec } from './power.ts';
 
 const LONG_AGO = '2026-01-01T00:00:00Z';
@@ -57,9 +57,12 @@ function scenario(changes: Changes) {
       ...changes.podStatus,
     },
   } as Pod;
-  Object.assign(pod.metadata, metadataPatch(vm, pod)?.metadata, changes.podMetadata);
   const agent = { state: 'running', since: LONG_AGO, sequence: 1, bootCount: 1, crashCount: 0, ...changes.agent };
-  const runtime = { agentImage: 'agent:1', vmImage: 'qemu:1', ...changes.runtime };
+  const images = { agentImage: 'agent:1', vmImage: 'qemu:1' };
+  const { labels, annotations } = metadataPatch(vm, { pod, agent } as Instance)?.metadata ?? {};
+  const initial = withInitialMetadata(vm, pod, images as never).metadata.annotations;
+  Object.assign(pod.metadata, { labels, annotations: { ...initial, ...annotations } }, changes.podMetadata);
+  const runtime = { ...images, ...changes.runtime };
   return {
     vm,
     pod,
@@ -79,7 +82,7 @@ const CASES: [string, Changes, string, string?][] = [
   ['finalizer removed', { metadata: { finalizers: [] } }, 'Running', 'addVmFinalizer'],
   ['stop requested', { spec: { powerState: 'Stopped' } }, 'Stopping', 'updateVmPod'],
   ['restart requested', { spec: { restart: { id: 'a' } } }, 'Restarting', 'updateVmPod'],
-  ['annotations removed', { podMetadata: { annotations: {} } }, 'Running', 'updateVmPod'],
+  ['labels removed', { podMetadata: { labels: {} } }, 'Running', 'updateVmPod'],
   ['guest powered off', { agent: { ...STOPPED, reason: 'GuestShutdown' } }, 'Stopped GuestShutdown'],
   ['disk full', { agent: { state: 'paused', reason: 'NoSpace' } }, 'Failed NoSpace'],
   ['disk missing', { agent: { state: 'failed', reason: 'DiskMissing', bootCount: 0 } }, 'Lost DiskMissing'],
@@ -105,6 +108,19 @@ const CASES: [string, Changes, string, string?][] = [
   ['move while running', { spec: { ...CLAIM, ...ELSEWHERE } }, 'Running'],
   ['move while stopped', { spec: { ...CLAIM, ...ELSEWHERE }, agent: STOPPED }, 'Stopped', 'deleteVmPod'],
   ['move of a local disk', { spec: ELSEWHERE, agent: STOPPED }, 'Stopped'],
+  [
+    'agent never reports',
+    {
+      podStatus: { initContainerStatuses: [{ name: 'agent', state: { running: { startedAt: LONG_AGO } } }] },
+      instance: { agent: undefined },
+    },
+    'Unknown AgentUnresponsive',
+  ],
+  [
+    'image rewritten by a webhook',
+    { podSpec: { containers: [{ name: 'vm', image: 'mirror/qemu:1' }] }, agent: STOPPED },
+    'Stopped',
+  ],
   ['deleted', { metadata: DELETING }, 'Terminating', 'deleteVmPod'],
   ['deleted, pod terminating', { metadata: DELETING, podMetadata: DELETING }, 'Terminating'],
   ['deleted, pod gone', { metadata: DELETING, instance: NO_POD }, 'Terminating', 'releaseVm'],
@@ -159,7 +175,7 @@ test('a start waits until the kubelet has replaced the qemu container', () => {
   Object.assign(pod.metadata.annotations ?? {}, imagePatch(instance)?.metadata?.annotations);
   pod.spec.containers = [{ name: 'vm', image: 'qemu:2' }];
   vm.status.power.sequence += 1;
-  expect(metadataPatch(vm, pod)).toBeUndefined();
+  expect(metadataPatch(vm, { pod })).toBeUndefined();
   Object.assign(pod.status?.containerStatuses?.[0] ?? {}, { containerID: 'second' });
   expect(planVm(vm, instance, OPTIONS).step).toBe('updateVmPod');
 });
@@ -167,5 +183,34 @@ test('a start waits until the kubelet has replaced the qemu container', () => {
 test("podLabels are added and removed, and cannot replace Holdfast's labels", () => {
   const { vm, pod } = scenario({ spec: { podLabels: { old: 'a', kept: 'b' } } });
   vm.spec.podLabels = { kept: 'b', added: 'c', [NAME_LABEL]: 'other' };
-  expect(metadataPatch(vm, pod)?.metadata?.labels).toEqual({ old: null, added: 'c' });
+  expect(metadataPatch(vm, { pod })?.metadata?.labels).toEqual({ old: null, added: 'c' });
+});
+
+test('an upgrade that a webhook maps to the same image does not block a start', () => {
+  const { vm, pod, instance } = scenario({ runtime: { vmImage: 'qemu:2' }, agent: STOPPED });
+  Object.assign(pod.metadata.annotations ?? {}, imagePatch(instance)?.metadata?.annotations);
+  vm.status.power.sequence += 1;
+  expect(planVm(vm, instance, OPTIONS).step).toBe('updateVmPod');
+});
+
+test("a restored copy neither uses nor deletes the original's disk", () => {
+  const { vm, instance } = scenario({ placement: { owner: 'production/db' }, instance: NO_POD });
+  expect(planVm(vm, instance, OPTIONS)).toMatchObject({ step: undefined, status: { reason: 'DiskLocked' } });
+  Object.assign(vm.metadata, DELETING);
+  expect(planVm(vm, instance, OPTIONS).step).toBe('removeVmFinalizer');
+});
+
+test('a ready pod counts as a boot without a report, so that its disk is required from then on', () => {
+  const { vm, instance } = scenario({ instance: { agent: undefined } });
+  vm.status.bootCount = 0;
+  expect(planVm(vm, instance, OPTIONS).status.bootCount).toBe(1);
+});
+
+test.for([
+  ['Reserved', 'releaseVm', ['local/*']],
+  ['Bound', 'createVmPod', undefined],
+] as const)('a %s VM whose pod keeps being rejected goes on with %s', ([state, step, failedNodes]) => {
+  const { vm, instance } = scenario({ placement: { state }, instance: NO_POD });
+  vm.status.stepError = { step: 'createVmPod', reason: 'RequestRejected', message: 'exceeded quota' };
+  expect(planVm(vm, instance, OPTIONS)).toMatchObject({ step, status: { failedNodes } });
 });

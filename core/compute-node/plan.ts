@@ -1,6 +1,7 @@
 /** Computes a ComputeNode's status and next step. The status must be stored before the step runs. */
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Placement } from '../../crds/compute/compute-node-status.ts';
+import { conditionOf } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { listConditions } from './conditions.ts';
@@ -21,6 +22,7 @@ export interface VmPlan {
 }
 
 export const MAX_MESSAGE_LENGTH = 2048;
+const MAX_FAILED_NODES = 16;
 
 export function planVm(stored: ComputeNode, observation: Observation, options: PlanOptions): VmPlan {
   const { nowMs } = options;
@@ -62,14 +64,24 @@ function recordObservation(
   if (placement === undefined) return { ...status, power: { ...power, observedSequence: power.sequence } };
   if (observation.kind !== 'instance') return status;
   const { pod, agent } = observation;
+  const isRejected = status.stepError?.step === 'createVmPod';
+  const state = nextPlacementState(placement, observation, isRejected, options);
+  const isGivenUp = state === 'Releasing' && placement.state === 'Reserved';
+  // A quota or an admission policy would refuse the pod on every node of the cluster.
+  const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
+  // A ready pod proves a boot, even if its agent cannot reach the API server.
+  const provenBoots = pod !== undefined && conditionOf(pod, 'Ready')?.status === 'True' ? 1 : 0;
   return {
     ...status,
-    placement: { ...placement, state: nextPlacementState(placement, observation, options) },
+    placement: { ...placement, state },
+    failedNodes: isGivenUp
+      ? [...new Set([failed, ...(status.failedNodes ?? [])])].slice(0, MAX_FAILED_NODES)
+      : status.failedNodes,
     power: applyObservation(power, observation, options.nowMs),
     podName: pod?.metadata.name,
     address: pod?.status?.podIP,
     // An agent that lost its directory reports 0, which must not make the VM look as if it never had a disk.
-    bootCount: Math.max(status.bootCount, agent?.bootCount ?? 0),
+    bootCount: Math.max(status.bootCount, agent?.bootCount ?? provenBoots),
     crashCount: agent?.crashCount ?? status.crashCount,
     configDriveSha256: agent?.configDriveSha256 ?? status.configDriveSha256,
   };
@@ -79,11 +91,12 @@ function recordObservation(
 function nextPlacementState(
   { state, placedAt }: Placement,
   { pod, node, runtime }: Instance,
+  isRejected: boolean,
   options: PlanOptions,
 ): Placement['state'] {
   if (state !== 'Reserved') return state;
   if (pod?.spec.nodeName !== undefined) return 'Bound';
-  const isWaitingForNode = pod !== undefined || node !== 'Ready' || runtime === undefined;
+  const isWaiting = isRejected || pod !== undefined || node !== 'Ready' || runtime === undefined;
   const waitedMs = options.nowMs - Date.parse(pod?.metadata.creationTimestamp ?? placedAt);
-  return isWaitingForNode && waitedMs > options.schedulingTimeoutMs ? 'Releasing' : 'Reserved';
+  return isWaiting && waitedMs > options.schedulingTimeoutMs ? 'Releasing' : 'Reserved';
 }

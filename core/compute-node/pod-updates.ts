@@ -2,35 +2,59 @@
 import type { Container, Pod } from '../../crds/kubernetes.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { toDefinition } from './definition.ts';
-import { AGENT_CONTAINER, DEFINITION_ANNOTATION, KEY_PREFIX, POWER_REQUEST_ANNOTATION, VM_CONTAINER } from './names.ts';
+import {
+  AGENT_CONTAINER,
+  DEFINITION_ANNOTATION,
+  KEY_PREFIX,
+  POWER_REQUEST_ANNOTATION,
+  PROTECTED_LABEL,
+  VM_CONTAINER,
+} from './names.ts';
 import { type Instance, isPoweredOff, type PlacedVm, type Vm } from './observation.ts';
 import { toPowerRequest } from './power.ts';
+import type { NodeRuntime } from './protocol.ts';
 
 /** The keys that came from `spec.podLabels`, so that removing one from the spec removes it from the pod. */
 const LABEL_KEYS_ANNOTATION = `${KEY_PREFIX}pod-labels`;
-/** The ID of the qemu container that an upgrade replaces. */
+/** The images that were last requested. The pod spec can differ, because admission webhooks rewrite image names. */
+const AGENT_IMAGE_ANNOTATION = `${KEY_PREFIX}agent-image`;
+const VM_IMAGE_ANNOTATION = `${KEY_PREFIX}vm-image`;
+/** The ID and the image of the qemu container that an upgrade replaces, separated by a space. */
 const REPLACED_ANNOTATION = `${KEY_PREFIX}replaced-container`;
 
 type Values = Record<string, string | null>;
 export type PodPatch = { metadata?: { labels?: Values; annotations?: Values }; spec?: object };
 
 /** Holdfast's own labels cannot be overridden. */
-export function userLabels({ spec }: Vm): { labels: Record<string, string>; annotations: Record<string, string> } {
+function userLabels({ spec }: Vm): { labels: Record<string, string>; annotations: Record<string, string> } {
   const labels = Object.fromEntries(
     Object.entries(spec.podLabels ?? {}).filter(([key]) => !key.startsWith(KEY_PREFIX)),
   );
   return { labels, annotations: { [LABEL_KEYS_ANNOTATION]: Object.keys(labels).sort().join(',') } };
 }
 
+/** Adds what the patches below expect to find on a new pod. */
+export function withInitialMetadata(vm: Vm, pod: Pod, { agentImage, vmImage }: NodeRuntime): Pod {
+  const user = userLabels(vm);
+  const images = { [AGENT_IMAGE_ANNOTATION]: agentImage, [VM_IMAGE_ANNOTATION]: vmImage };
+  const labels = { ...user.labels, ...pod.metadata.labels };
+  const annotations = { ...pod.metadata.annotations, ...user.annotations, ...images };
+  return { ...pod, metadata: { ...pod.metadata, labels, annotations } };
+}
+
 /** Sets the power request, the definition and the labels. This also repairs edits by others. */
-export function metadataPatch(vm: PlacedVm, pod: Pod): PodPatch | undefined {
+export function metadataPatch(vm: PlacedVm, { pod, agent }: Pick<Instance, 'pod' | 'agent'>): PodPatch | undefined {
+  // A guest that started during an upgrade would be shut down again by the kubelet.
+  if (pod === undefined || isReplacingQemu(pod)) return undefined;
   const { labels: currentLabels = {}, annotations: current = {} } = pod.metadata;
-  // A guest that started now would be shut down again by the kubelet.
-  if (current[REPLACED_ANNOTATION] !== undefined && current[REPLACED_ANNOTATION] === qemuContainerId(pod))
-    return undefined;
+  const staysOff = agent?.state === 'stopped' && agent.sequence === vm.status.power.sequence;
   const user = userLabels(vm);
   const removed = Object.fromEntries((current[LABEL_KEYS_ANNOTATION] ?? '').split(',').map((key) => [key, null]));
-  const labels = changedValues(currentLabels, { ...removed, ...user.labels });
+  const labels = changedValues(currentLabels, {
+    ...removed,
+    ...user.labels,
+    [PROTECTED_LABEL]: staysOff ? null : 'true',
+  });
   const annotations = changedValues(current, {
     ...user.annotations,
     [DEFINITION_ANNOTATION]: canonicalJson(toDefinition(vm)),
@@ -48,20 +72,30 @@ function changedValues(current: Values, wanted: Values): Values | undefined {
 export function imagePatch(instance: Instance): PodPatch | undefined {
   const { pod, runtime } = instance;
   if (pod === undefined || runtime === undefined) return undefined;
-  if (imageOf(pod, AGENT_CONTAINER) !== runtime.agentImage)
-    return replaceImage(pod, AGENT_CONTAINER, runtime.agentImage);
+  const { agentImage, vmImage } = runtime;
+  if (pod.metadata.annotations?.[AGENT_IMAGE_ANNOTATION] !== agentImage)
+    return {
+      ...replaceImage(pod, AGENT_CONTAINER, agentImage),
+      metadata: { annotations: { [AGENT_IMAGE_ANNOTATION]: agentImage } },
+    };
   if (!hasOutdatedQemu(instance) || !isPoweredOff(instance)) return undefined;
   const containerId = qemuContainerId(pod);
   // Wait for an earlier replacement: after a quick revert the kubelet would keep the container.
-  if (containerId === undefined || containerId === pod.metadata.annotations?.[REPLACED_ANNOTATION]) return undefined;
-  return {
-    ...replaceImage(pod, VM_CONTAINER, runtime.vmImage),
-    metadata: { annotations: { [REPLACED_ANNOTATION]: containerId } },
+  if (containerId === undefined || isReplacingQemu(pod)) return undefined;
+  const annotations = {
+    [VM_IMAGE_ANNOTATION]: vmImage,
+    [REPLACED_ANNOTATION]: `${containerId} ${imageOf(pod, VM_CONTAINER)}`,
   };
+  return { ...replaceImage(pod, VM_CONTAINER, vmImage), metadata: { annotations } };
 }
 
 export const hasOutdatedQemu = ({ pod, runtime }: Instance): boolean =>
-  pod !== undefined && runtime !== undefined && imageOf(pod, VM_CONTAINER) !== runtime.vmImage;
+  pod !== undefined && runtime !== undefined && pod.metadata.annotations?.[VM_IMAGE_ANNOTATION] !== runtime.vmImage;
+
+function isReplacingQemu(pod: Pod): boolean {
+  const [containerId, image] = (pod.metadata.annotations?.[REPLACED_ANNOTATION] ?? '').split(' ');
+  return containerId === qemuContainerId(pod) && image !== imageOf(pod, VM_CONTAINER);
+}
 
 export const imageOf = ({ spec }: Pod, container: string): string | undefined =>
   [...spec.containers, ...(spec.initContainers ?? [])].find(({ name }) => name === container)?.image;

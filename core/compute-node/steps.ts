@@ -3,6 +3,7 @@ import { ABANDON_ANNOTATION, FINALIZER } from './names.ts';
 import {
   hasEnded,
   type Instance,
+  isCopy,
   isDeleting,
   isPlaced,
   isPoweredOff,
@@ -31,9 +32,9 @@ const MIN_POD_AGE_MS = 20_000;
 export function nextStep(vm: Vm, observation: Observation, nowMs: number): Step | undefined {
   const hasFinalizer = vm.metadata.finalizers?.includes(FINALIZER) === true;
   if (!hasFinalizer) return isDeleting(vm) ? undefined : 'addVmFinalizer';
-  if (isDeleting(vm) && (!isPlaced(vm) || isAbandoned(vm))) return 'removeVmFinalizer';
+  if (isDeleting(vm) && (!isPlaced(vm) || isAbandoned(vm) || isCopy(vm))) return 'removeVmFinalizer';
   if (!isPlaced(vm)) return vm.status.power.state === 'Running' ? 'placeVm' : undefined;
-  if (observation.kind !== 'instance') return undefined;
+  if (observation.kind !== 'instance' || isCopy(vm)) return undefined;
   const { pod } = observation;
   // Only the kubelet can confirm that qemu has exited, so a pod is never force deleted.
   if (pod !== undefined && isDeleting(pod)) return undefined;
@@ -56,7 +57,7 @@ function nextPodStep(vm: PlacedVm, instance: Instance): Step | undefined {
   if (isMoving(vm) && (isPoweredOff(instance) || pod.status?.phase === 'Pending')) return 'deleteVmPod';
   // A request must not wait in the pod for a node that returns after the request has expired.
   if (node !== 'Ready') return undefined;
-  const update = metadataPatch(vm, pod) && 'updateVmPod';
+  const update = metadataPatch(vm, instance) && 'updateVmPod';
   const upgrade = imagePatch(instance) && 'upgradeVmPod';
   // An upgrade comes before a start, unless it keeps failing and would block the start.
   return vm.status.stepError === undefined ? (upgrade ?? update) : (update ?? upgrade);

@@ -20,6 +20,9 @@ const allocationSchema = z.object({
 
 const placementSchema = allocationSchema.extend({
   instanceId: name.describe('Identifies the disk and the objects that belong to this placement.'),
+  owner: name
+    .optional()
+    .describe('`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk.'),
   state: z
     .enum(['Reserved', 'Bound', 'Releasing'])
     .describe('`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled.'),
@@ -107,7 +110,9 @@ export const computeNodeStatusSchema = z
       .array(z.string().max(507))
       .max(16)
       .optional()
-      .describe('Nodes, as `cluster/node`, on which the pod could not be scheduled. Placement tries them last.'),
+      .describe(
+        'Nodes, as `cluster/node`, on which the pod could not be scheduled, or `cluster/*` if the cluster refused it. Placement tries them last.',
+      ),
     stepError: stepErrorSchema.optional().describe('Why the next step cannot complete.'),
     conditions: listByKey(conditionSchema, 'type')
       .max(16)

@@ -821,6 +821,10 @@ spec:
                       type: string
                       maxLength: 253
                       description: Identifies the disk and the objects that belong to this placement.
+                    owner:
+                      description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                      type: string
+                      maxLength: 253
                     state:
                       type: string
                       enum:
@@ -912,7 +916,7 @@ spec:
                         maxLength: 4096
                         description: Details of the score or the filter.
                 failedNodes:
-                  description: Nodes, as `cluster/node`, on which the pod could not be scheduled. Placement tries them last.
+                  description: Nodes, as `cluster/node`, on which the pod could not be scheduled, or `cluster/*` if the cluster refused it. Placement tries them last.
                   maxItems: 16
                   type: array
                   items:

@@ -33,10 +33,14 @@ export class Launcher {
   observeProcess(id: number): ProcessState {
     // The files are read in the order in which they appear, so a step between two reads is not missed.
     if (existsSync(this.#file(id, 'queued'))) return { state: 'queued' };
-    const isStarted = existsSync(this.#file(id, 'started')) && this.observe() !== 'absent';
+    const isStarted = existsSync(this.#file(id, 'started'));
+    const isAlive = isStarted && this.observe() !== 'absent';
     const exit = this.#file(id, 'exit');
     if (existsSync(exit)) return { state: 'exited', cause: exitCause(String(readShared(exit))) };
-    return isStarted ? { state: 'started' } : { state: 'exited', cause: CONTAINER_STOPPED };
+    if (isAlive) return { state: 'started' };
+    // On cgroup v2, an out-of-memory kill ends the launcher together with qemu. A node reboot leaves no files.
+    const wasKilled = isStarted && !existsSync(join(this.#directory, 'terminating'));
+    return { state: 'exited', cause: wasKilled ? exitCause('its container was killed') : CONTAINER_STOPPED };
   }
 
   /** Removes the files of earlier processes, which must have exited. */

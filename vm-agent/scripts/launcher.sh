@@ -68,6 +68,12 @@ shut_down() {
   done
 }
 
+# An earlier container that ended without SIGTERM has crashed, for example by running out of memory.
+for started in ./*.started; do
+  boot=${started%.started}
+  if is_running && [ ! -e terminating ]; then echo 'its container was killed' >"$boot.exit"; fi
+done
+
 # Any qemu of an earlier container ended with it, and queued arguments may describe an earlier pod network.
 rm -f ./*.queued ./*.started terminating
 trap ': >terminating' TERM

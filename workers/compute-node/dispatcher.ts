@@ -44,7 +44,8 @@ export function startVmDispatcher({
         ports,
         changes,
         enqueue(vm, reason) {
-          queue.enqueue(computeNodeId(vm), reason, 'object');
+          // Inventory changes back off, because a large zone has them all the time.
+          queue.enqueue(computeNodeId(vm), reason, reason === 'node' ? 'pods' : 'object');
           if (reason === 'deleted') queue.forget(computeNodeId(vm));
           onEvent();
         },

@@ -15,6 +15,8 @@ export interface VmHandlerOptions {
   enqueue(vm: ObjectRef, reason: string): void;
 }
 
+/** A step that is backing off for one of these reasons may succeed once the inventory has changed. */
+const INVENTORY_REASONS = new Set(['NoCapacity', 'NoMatchingCluster', 'NodeAgentNotReady']);
 const CHECK_INTERVAL_MS = 1_000;
 /** A full scan finds timeouts, and repeats a request that a replica with a lagging cache had no use for. */
 const SCAN_INTERVAL_MS = 15_000;
@@ -64,8 +66,8 @@ async function scan(options: VmHandlerOptions, hasInventoryChanged: boolean): Pr
   const { computeNodes } = options.ports;
   for (const { metadata, status } of computeNodes.list()) {
     await yieldToEventLoop();
-    // A step that is backing off, such as a placement without capacity, may succeed now.
-    if (hasInventoryChanged && status?.stepError !== undefined) options.enqueue(metadata, 'node');
+    if (hasInventoryChanged && INVENTORY_REASONS.has(status?.stepError?.reason ?? ''))
+      options.enqueue(metadata, 'node');
     else enqueueIfNeeded(options, computeNodes.get(metadata), 'resync');
   }
 }

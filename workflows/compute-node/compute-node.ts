@@ -28,7 +28,7 @@ const activities = proxyActivities<VmActivities>({
 
 const MAX_HISTORY_EVENTS = 2_000;
 const FIRST_RETRY_MS = 1_000;
-const MAX_RETRY_MS = 60_000;
+const MAX_RETRY_MS = 300_000;
 
 export async function computeNode(key: VmKey): Promise<VmProgress> {
   let needsReconcile = false;
@@ -38,7 +38,7 @@ export async function computeNode(key: VmKey): Promise<VmProgress> {
   const commands = receiveCommands();
   const hasWork = (): boolean => needsReconcile || commands.length > 0;
   let progress: VmProgress | undefined;
-  let retries = 0;
+  let retryMs = FIRST_RETRY_MS;
   for (;;) {
     await recordCommands(key, commands);
     // No command is pending here, and the next run starts with a sync, so nothing needs to be carried over.
@@ -47,11 +47,11 @@ export async function computeNode(key: VmKey): Promise<VmProgress> {
     const activity: keyof VmActivities = progress?.next ?? 'syncVm';
     progress = await activities[activity](key);
     display(progress);
-    retries = progress.next === activity ? retries + 1 : 0;
     // A pending reconcile request can be for a new object with the same name.
     if (progress.phase === 'Deleted' && !hasWork()) return progress;
-    if (retries > 0) await condition(hasWork, Math.min(FIRST_RETRY_MS * 2 ** (retries - 1), MAX_RETRY_MS));
-    else if (progress.next === undefined) await condition(hasWork);
+    if (progress.next !== activity) retryMs = FIRST_RETRY_MS;
+    else if (!(await condition(hasWork, retryMs))) retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
+    if (progress.next === undefined) await condition(hasWork);
   }
 }
 

@@ -6,6 +6,7 @@ import {
   INSTANCE_LABEL,
   instanceName,
   NAME_LABEL,
+  PROTECTED_LABEL,
   USER_DATA_KEY,
 } from '../../../core/compute-node/names.ts';
 import type { PlacedVm } from '../../../core/compute-node/observation.ts';
@@ -37,12 +38,12 @@ export function renderClaim(vm: PlacedVm): Manifest {
   return { metadata: instanceMetadata(vm), spec: { accessModes: ['ReadWriteOnce'], storageClassName, resources } };
 }
 
-/** Refuses the eviction of a running VM. A stopped VM's pod is not ready, and may be evicted. */
+/** Refuses the eviction of a VM unless it is stopped. Readiness cannot decide that: it drops when the agent restarts. */
 export function renderDisruptionBudget(vm: PlacedVm): Manifest {
   const metadata = instanceMetadata(vm);
   return {
     metadata,
-    spec: { minAvailable: 1, selector: { matchLabels: metadata.labels }, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
+    spec: { minAvailable: 1, selector: { matchLabels: { ...metadata.labels, [PROTECTED_LABEL]: 'true' } } },
   };
 }
 

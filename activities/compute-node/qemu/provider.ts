@@ -4,7 +4,12 @@ import { instanceName, SYSTEM_NAMESPACE } from '../../../core/compute-node/names
 import { hasEnded, type Instance, type PlacedVm } from '../../../core/compute-node/observation.ts';
 import { cleanupPodName, renderCleanupPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { renderVmPod } from '../../../core/compute-node/pod/vm-pod.ts';
-import { imagePatch, metadataPatch, type PodPatch, userLabels } from '../../../core/compute-node/pod-updates.ts';
+import {
+  imagePatch,
+  metadataPatch,
+  type PodPatch,
+  withInitialMetadata,
+} from '../../../core/compute-node/pod-updates.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Placement } from '../../../crds/compute/compute-node-status.ts';
@@ -81,10 +86,7 @@ export class QemuProvider implements VmProvider {
     if (vm.spec.root.storage === 'PersistentVolumeClaim') await this.#prepareClaim(vm);
     await this.#ensure(podDisruptionBudgets, renderDisruptionBudget(vm));
     const pod = renderVmPod({ vm, placement: vm.status.placement, runtime, definition: toDefinition(vm) });
-    const user = userLabels(vm);
-    const labels = { ...user.labels, ...pod.metadata.labels };
-    const annotations = { ...pod.metadata.annotations, ...user.annotations };
-    await this.#ensure(pods, { ...pod, metadata: { ...pod.metadata, labels, annotations } });
+    await this.#ensure(pods, withInitialMetadata(vm, pod, runtime));
   }
 
   async #prepareNamespace(name: string): Promise<void> {
@@ -110,8 +112,8 @@ export class QemuProvider implements VmProvider {
     await this.#ensure(persistentVolumeClaims, claim);
   }
 
-  async update(vm: PlacedVm, { pod }: Instance): Promise<void> {
-    await this.#patch(pod, pod && metadataPatch(vm, pod));
+  async update(vm: PlacedVm, instance: Instance): Promise<void> {
+    await this.#patch(instance.pod, metadataPatch(vm, instance));
   }
 
   async upgrade(instance: Instance): Promise<void> {

@@ -26,7 +26,9 @@ export function fitCluster(input: FitInput, cluster: ClusterInventory): ClusterF
   if (fits.length === 0) return { reason: 'NoCapacity', message: explainNoNode(rejections, request) };
 
   const oldestFirst = vm.status?.failedNodes?.toReversed() ?? [];
-  const failureIndex = ({ node }: Fit): number => oldestFirst.indexOf(`${cluster.name}/${node}`);
+  const clusterIndex = oldestFirst.indexOf(`${cluster.name}/*`);
+  const failureIndex = ({ node }: Fit): number =>
+    Math.max(clusterIndex, oldestFirst.indexOf(`${cluster.name}/${node}`));
   const compare = (a: Fit, b: Fit): number =>
     failureIndex(a) - failureIndex(b) ||
     compareLoads(a.load, b.load, policy.tieBreak) ||

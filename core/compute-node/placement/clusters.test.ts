@@ -101,6 +101,7 @@ test('two ComputeClusters that refer to one cluster share its capacity', () => {
 test.each([
   [[], 'a/n1'],
   [['a/n1'], 'a/n2'],
+  [['a/*'], 'b/n1'],
   [['a/n1', 'a/n2'], 'b/n1'],
   [['a/n1', 'b/n1', 'a/n2'], 'a/n2'],
   [['a/n2', 'a/n1', 'b/n1'], 'b/n1'],

@@ -29,7 +29,7 @@ const agentCpuMillis = ({ cpuMillis }: Placement): number => Math.min(100, Math.
 /** Init containers use these too. They run before the agent, so they add nothing to the pod's requests. */
 const agentResources = (placement: Placement): object => ({
   requests: { cpu: `${agentCpuMillis(placement)}m`, memory: `${AGENT_MEMORY_MIB}Mi` },
-  limits: { memory: `${AGENT_MEMORY_LIMIT_MIB}Mi` },
+  limits: { cpu: '1', memory: `${AGENT_MEMORY_LIMIT_MIB}Mi` },
 });
 
 export function initContainers(input: ContainerInput): Container[] {
@@ -104,14 +104,19 @@ function agentContainer({ runtime, placement }: ContainerInput): Container {
 
 export function vmContainer({ runtime, placement, definition }: ContainerInput): Container {
   const needsDevices = definition.network.mode === 'Bridge' || runtime.accelerator === 'kvm';
-  const limits = { memory: `${placement.memoryMiB - AGENT_MEMORY_MIB}Mi`, ...(needsDevices && DEVICES) };
+  // Without a CPU limit, the default of a LimitRange would throttle the guest. The extra CPU is for qemu's I/O.
+  const limits = {
+    cpu: String(definition.vcpus + 1),
+    memory: `${placement.memoryMiB - AGENT_MEMORY_MIB}Mi`,
+    ...(needsDevices && DEVICES),
+  };
   return {
     ...CONTAINER_DEFAULTS,
     name: VM_CONTAINER,
     image: runtime.vmImage,
     args: [MOUNTS.run.mountPath],
     ports: definition.network.ports?.map(({ port, protocol }) => ({ containerPort: port, protocol })),
-    resources: { requests: { cpu: `${placement.cpuMillis - agentCpuMillis(placement)}m`, ...limits }, limits },
+    resources: { requests: { ...limits, cpu: `${placement.cpuMillis - agentCpuMillis(placement)}m` }, limits },
     // A probe on the agent's container would start as failed after each agent restart. This one keeps its result.
     readinessProbe: {
       httpGet: { path: '/readyz', port: AGENT_PORT },

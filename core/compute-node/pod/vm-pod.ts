@@ -9,6 +9,7 @@ import {
   INSTANCE_LABEL,
   instanceName,
   NAME_LABEL,
+  VM_PRIORITY_CLASS,
 } from '../names.ts';
 import { podSysctls } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
@@ -37,6 +38,7 @@ export function renderVmPod({ vm, placement, runtime, definition }: VmPodInput):
       annotations: {
         ...vm.spec.network.podAnnotations,
         'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
+        'karpenter.sh/do-not-disrupt': 'true',
         'kubectl.kubernetes.io/default-container': AGENT_CONTAINER,
         [DEFINITION_ANNOTATION]: JSON.stringify(definition),
       },
@@ -44,6 +46,7 @@ export function renderVmPod({ vm, placement, runtime, definition }: VmPodInput):
     spec: {
       affinity: affinityTo(placement.node),
       tolerations: tolerations(vm),
+      priorityClassName: VM_PRIORITY_CLASS,
       restartPolicy: 'Always',
       // With 0, the API server would remove a deleted pod before the kubelet has confirmed that qemu is gone.
       terminationGracePeriodSeconds: Math.max(1, vm.spec.terminationGracePeriodSeconds),

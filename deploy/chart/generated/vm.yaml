@@ -73,6 +73,17 @@ rules:
     verbs:
       - patch
 ---
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: holdfast-vm
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+value: 100000000
+preemptionPolicy: Never
+description: Keeps other pods from preempting a VM, which cannot move to another node.
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:

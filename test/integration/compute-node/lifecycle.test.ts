@@ -77,6 +77,17 @@ describe.concurrent('power', () => {
     await plane.whenStatus('off', { ...RUNNING, power: { sequence: 2 } });
   });
 
+  test('only a stopped VM can be evicted', async () => {
+    await plane.createVm('evicted');
+    const { podName: name } = await plane.whenStatus('evicted', RUNNING);
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
+    const evict = async () =>
+      (await plane.stack.api('POST', `/api/v1/namespaces/default/pods/${name}/eviction`, eviction)).status;
+    expect(await evict()).toBe(429);
+    await plane.workflow('evicted').signal('stop');
+    await eventually('the eviction is allowed', async () => (await evict()) === 201, WAIT);
+  });
+
   test('a terminated workflow is started again and keeps the last command', async () => {
     await plane.createVm('terminated');
     await plane.whenStatus('terminated', RUNNING);
@@ -113,6 +124,7 @@ describe.concurrent('bad input', () => {
 
   test.for([
     ['huge', { resources: { vcpus: 200, memoryMiB: 128 } }, failed('NoCapacity', 'spec.resources.vcpus')],
+    ['port', { network: { ports: [{ port: 29_800 }] } }, failed('PortReserved', 'spec.network.ports[0]')],
     ['large', { userDataSecretRef: { name: 'large' } }, failed('UserDataTooLarge', 'spec.userDataSecretRef')],
     [
       'key',

@@ -51,13 +51,13 @@ describeWith(HOST_POD_PREREQUISITES, 'the VM agent with qemu', () => {
     expect([pod.qemuPid(), pod.statuses.at(-1)]).toEqual(before);
   });
 
-  test('only the death of qemu itself is a crash, and a hard stop needs neither the API nor a responsive qemu', async () => {
+  test('a kill of qemu or of its container is a crash, and a hard stop needs neither the API nor a responsive qemu', async () => {
     const pod = await HostPod.boot();
     await pod.stop('vm');
     await pod.start();
-    await pod.expectStatus({ state: 'running', bootCount: 2, crashCount: 0 });
+    await pod.expectStatus({ state: 'running', bootCount: 2, crashCount: 1 });
     process.kill(pod.qemuPid()!, 'SIGKILL');
-    await pod.expectStatus({ state: 'running', bootCount: 3, crashCount: 1 });
+    await pod.expectStatus({ state: 'running', bootCount: 3, crashCount: 2 });
 
     const qemu = pod.qemuPid()!;
     process.kill(qemu, 'SIGSTOP');
@@ -67,7 +67,7 @@ describeWith(HOST_POD_PREREQUISITES, 'the VM agent with qemu', () => {
     pod.request('Stopped', { mode: 'Hard' });
     await eventually('qemu is gone', () => globSync(`/proc/${qemu}`).length === 0);
     rmSync(join(pod.root, 'api-down'));
-    await pod.expectStatus({ state: 'stopped', reason: 'Requested', crashCount: 1 });
+    await pod.expectStatus({ state: 'stopped', reason: 'Requested', crashCount: 2 });
   });
 
   test('a second pod waits for the lock, then for a request, and never replaces a disk that has booted', async () => {
@@ -85,6 +85,15 @@ describeWith(HOST_POD_PREREQUISITES, 'the VM agent with qemu', () => {
     await second.receiveGuestImage();
     second.request('Running');
     await second.expectStatus({ state: 'failed', reason: DISK_MISSING });
+  });
+
+  test('a request from a restored status is answered with the stored sequence', async () => {
+    const pod = await HostPod.boot();
+    pod.request('Running');
+    await pod.expectStatus({ sequence: 2 });
+    const restored = { state: 'Stopped', sequence: 1, mode: 'Hard', gracePeriodSeconds: 0 };
+    writeFileSync(join(pod.directories.podInfo, REQUEST_FILE), JSON.stringify(restored));
+    await pod.expectStatus({ state: 'stopped', sequence: 2 });
   });
 
   test('memory is bound and each vCPU is pinned, and a topology that does not fit is reported', async () => {

@@ -73,6 +73,7 @@ status:
     cpuMillis: 2000
     memoryMiB: 4393
     instanceId: c4f1a2b3
+    owner: default/db
     state: Bound
     placedAt: "2026-01-01T00:00:00Z"
   proposedPlacement:
