@@ -1,0 +1,95 @@
+/** A Debian guest with its own cloud-init and dhclient, as a ComputeNode on a real node. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import { publishImage } from '../../deploy/images/build.ts';
+import { onPath } from '../../devstack/prerequisites.ts';
+import { run } from '../../devstack/run.ts';
+import { GuestVm } from '../../devstack/vm/guest-vm.ts';
+import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { eventually } from '../support/eventually.ts';
+import { describeWith } from '../support/prerequisites.ts';
+import { DEBIAN_GUEST_PREREQUISITES, debianGuestImage } from './cloud-init/debian-guest.ts';
+import { useVmFixture } from './vm/fixture.ts';
+
+const PREREQUISITES = [
+  ...VM_PREREQUISITES,
+  ...DEBIAN_GUEST_PREREQUISITES,
+  onPath('ssh', 'the Debian guest', 'Debian package openssh-client'),
+];
+const IMAGE = 'devstack/debian:1';
+const USER_DATA = '#cloud-config\nruncmd:\n  - echo ran >>/var/user-data-runs\n';
+/** A boot takes about two minutes of CPU time under TCG, and other test files run alongside. */
+const BOOT = { timeoutMs: 720_000, intervalMs: 3000 };
+const SLOW = { timeout: 1_800_000 };
+
+describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
+  const fixture = useVmFixture();
+  const inStack = (path: string) => join(fixture.stack.dir, path);
+
+  beforeAll(async () => {
+    await publishImage(debianGuestImage, `${fixture.stack.env.DEVSTACK_REGISTRY}/${IMAGE}`);
+    await run('ssh-keygen', ['-t', 'ed25519', '-N', '', '-f', inStack('ssh-key')]);
+    await fixture.kubectl('create', 'secret', 'generic', 'debian', `--from-literal=userdata=${USER_DATA}`);
+  });
+
+  /** Fails if the VM's host key has changed, which it would if cloud-init saw a new instance. */
+  async function ssh(vm: GuestVm, command: string): Promise<string> {
+    const { address, phase, message } = await vm.status();
+    if (address === undefined) throw new Error(`no address in phase ${phase}: ${message}`);
+    const options = [
+      ...['BatchMode=yes', 'ConnectTimeout=30', 'IdentityAgent=none', 'StrictHostKeyChecking=accept-new'],
+      ...[`UserKnownHostsFile=${inStack('known-hosts')}`, `HostKeyAlias=${vm.name}`],
+    ].flatMap((option) => ['-o', option]);
+    const args = ['ssh', '-F', 'none', '-i', inStack('ssh-key'), ...options, `debian@${address}`, command];
+    return (await run(inStack('bin/in-cluster'), args)).trim();
+  }
+
+  async function expectCloudInitToSucceed(vm: GuestVm): Promise<void> {
+    // The guest does the polling, because each SSH login would take seconds of CPU time away from its boot.
+    const readResult = () => ssh(vm, 'until cat /run/cloud-init/result.json; do sleep 2; done');
+    const result = await eventually('cloud-init has finished', readResult, BOOT);
+    expect(JSON.parse(result).v1).toMatchObject({ datasource: expect.stringContaining('ConfigDrive'), errors: [] });
+  }
+
+  async function bootDebian(name: string, spec: object = {}): Promise<GuestVm> {
+    const vm = await GuestVm.create(fixture.stack, name, {
+      image: { containerDisk: IMAGE },
+      resources: { vcpus: 1, memoryMiB: 384 },
+      sshKeys: [readFileSync(inStack('ssh-key.pub'), 'utf8')],
+      userDataSecretRef: { name: 'debian' },
+      ...spec,
+    });
+    await vm.waitForPhase('Running');
+    await expectCloudInitToSucceed(vm);
+    return vm;
+  }
+
+  test('takes its host name, SSH key and static address from the drive, and runs the user data', SLOW, async () => {
+    const vm = await bootDebian('static', { hostname: 'db-1', network: { addressing: 'Static' } });
+    const { uuid, address } = await vm.status();
+    expect(await ssh(vm, 'hostname; cat /var/lib/cloud/data/instance-id /var/user-data-runs')).toBe(
+      `db-1\n${uuid}\nran`,
+    );
+    expect(await ssh(vm, 'cat /etc/network/interfaces.d/*')).toContain(`address ${address}/`);
+    expect(await ssh(vm, 'ip route')).toContain('default via');
+    expect(await ssh(vm, 'ls /var/lib/dhcp')).toBe('');
+    await vm.delete();
+  });
+
+  test('follows its pod to another address with DHCP, and stays the same instance', SLOW, async () => {
+    const vm = await bootDebian('dynamic');
+    const before = await vm.status();
+    await fixture.kubectl('delete', `pod/${before.podName}`, '--wait=false');
+    const after = await eventually('the VM runs at another address', () => vm.status(), {
+      ...BOOT,
+      until: ({ phase, address }) => phase === 'Running' && address !== before.address,
+    });
+    await expectCloudInitToSucceed(vm);
+    expect(after.configDriveSha256).toBe(before.configDriveSha256);
+    expect(await ssh(vm, 'hostname --all-ip-addresses')).toBe(after.address);
+    expect(await ssh(vm, 'hostname; cat /var/user-data-runs')).toBe('dynamic\nran');
+    const { clusterIP } = (await fixture.get('service/kubernetes')).spec;
+    expect(await ssh(vm, 'getent ahostsv4 kubernetes')).toContain(clusterIP);
+  });
+});
