@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSyn
 import { machine } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { withLock } from '../../devstack/lock.ts';
 import { run } from '../../devstack/run.ts';
 import { withScratch } from '../../devstack/scratch.ts';
 import { readVersion } from '../../workers/version.ts';
@@ -16,7 +17,10 @@ export async function installPackage(root: string, signal?: AbortSignal): Promis
   const certificates = join(root, 'etc/ssl/certs');
   for (const folder of [target, bin, certificates]) mkdirSync(folder, { recursive: true });
   await withScratch(async (scratch) => {
-    await run('npm', ['pack', '--ignore-scripts=false', '--pack-destination', scratch], { cwd: CHECKOUT, signal });
+    const pack = () =>
+      run('npm', ['pack', '--ignore-scripts=false', '--pack-destination', scratch], { cwd: CHECKOUT, signal });
+    // Packing rebuilds `dist`, so two builds from one checkout must take turns.
+    await withLock(join(CHECKOUT, 'node_modules', '.pack.lock'), () => {}, pack, signal);
     const tarball = join(scratch, `holdfast-${readVersion()}.tgz`);
     await run('tar', ['--extract', '--strip-components=1', '--file', tarball, '--directory', target], { signal });
   });

@@ -5,13 +5,12 @@ const SLOWEST_FIRST = [
   /chaos\/.*\.full/,
   /game-deployment\.test/,
   /workers\/(controller|stuck-workflows)|hooks\/(hook-run|job-)/,
-  // The VM chart test is left for later: it rebuilds `dist`, as helm-install does.
-  /e2e\/(helm-install|vm\/(?!helm)|cloud-init)/,
+  /e2e\/(helm-install|vm\/|cloud-init)/,
   /chaos\/(outages|kills)|cli\/holdfast/,
   /other-tools/,
   /demo|first-canary|write-paused|reflector/,
   /game-stateful-set/,
-  /bcs-migration|cli\/|install\/|e2e\/|chaos\//,
+  /bcs-migration|cli\/|install\/|e2e\/|chaos\/|compute-node\/|vm-(agent|network)\//,
 ];
 
 const rank = ({ moduleId }: TestSpecification): number => {
