@@ -11,7 +11,7 @@ import { DHCP_CLIENT_PORT, DHCP_PEER_ADDRESS, DHCP_SERVER_ADDRESS, DHCP_SERVER_P
 
 const TABLE = 'netdev holdfast';
 const AGENT_PORTS = `${RESERVED_PORTS.first}-${RESERVED_PORTS.last}`;
-/** By number, because nft looks names up in /etc/protocols, which the image does not have. */
+/** By number, so that the rules do not depend on /etc/protocols. */
 const TCP_OR_UDP = 'ip protocol { 6, 17 }';
 
 /** An nft script that replaces any earlier rules in one transaction. */
