@@ -1,6 +1,7 @@
 /** Wakes a waiting observation when an object related to its workload changes in the stores. Changes are coalesced. */
 
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
+import { isNodeReady } from '../../core/pods/predicates.ts';
 import { isClaimOf } from '../../core/pods/volume-claims.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -8,7 +9,6 @@ import type { Node } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { CONTROLLER_INDEX, NAMESPACE_INDEX, ORPHAN_INDEX, type Stores } from '../ports.ts';
 import { workloadStoreOf } from './kinds.ts';
-import { isNodeReady } from './sources.ts';
 
 export class ChangeNotifier {
   readonly #unsubscribes: (() => void)[];

@@ -2,6 +2,7 @@
 
 import { isAdoptable, type KnownRevisions, shouldReleasePod } from '../../core/pods/adoption.ts';
 import { ordinalOf } from '../../core/pods/ordinals.ts';
+import { isNodeReady } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
@@ -9,7 +10,7 @@ import type { ClaimSummary, NodeSummary } from '../../core/workload/plan/types.t
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
-import type { ControllerRevision, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
+import type { ControllerRevision, KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { persistentVolumeClaims, pods as podType } from '../../kubernetes/resource-types.ts';
 import { CONTROLLER_INDEX, hookRunType, NAMESPACE_INDEX, ORPHAN_INDEX, type Ports, type Stores } from '../ports.ts';
@@ -140,9 +141,6 @@ export function summarizeNodes(stores: Stores, pods: Pod[]): Record<string, Node
   }
   return nodes;
 }
-
-export const isNodeReady = (node: Node): boolean =>
-  node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
 
 export const summarizeClaims = (claims: KubernetesObject[]): Record<string, ClaimSummary> =>
   Object.fromEntries(

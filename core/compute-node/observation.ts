@@ -43,11 +43,6 @@ export const ownerOf = ({ metadata }: ComputeNode): string => `${metadata.namesp
 export const isCopy = (vm: Vm): boolean =>
   vm.spec.root.storage === 'NodeLocal' && (vm.status.placement?.owner ?? ownerOf(vm)) !== ownerOf(vm);
 
-export const isDeleting = ({ metadata }: ComputeNode | Pod): boolean => metadata.deletionTimestamp !== undefined;
-
-/** The kubelet never restarts the containers of such a pod, for example after an eviction. */
-export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded';
-
 /** True if there is no qemu process, and none can start before the controller sends another request. */
 export function isPoweredOff({ pod, agent }: Instance): boolean {
   if (agent?.state !== 'stopped') return false;

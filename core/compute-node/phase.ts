@@ -1,9 +1,9 @@
 /** Derives the phase from the observation. No decision depends on the phase. */
 import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { conditionOf } from '../pods/predicates.ts';
+import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
-import { type Cause, hasEnded, type Instance, isCopy, isDeleting, type Observation, type Vm } from './observation.ts';
+import { type Cause, type Instance, isCopy, type Observation, type Vm } from './observation.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
 import { awaitsRecovery } from './steps.ts';
@@ -18,7 +18,7 @@ const AGENT_GRACE_MS = 60_000;
 export function summarize(vm: Vm, observation: Observation, nowMs: number): Summary {
   const { phase = 'Pending', reason, message, stepError, power } = vm.status;
   const unreachable = findUnreachable(vm, observation);
-  if (isDeleting(vm)) return summarizeDeletion(unreachable, stepError);
+  if (isTerminating(vm)) return summarizeDeletion(unreachable, stepError);
   if (isCopy(vm))
     return failed({
       reason: 'DiskLocked',
@@ -67,8 +67,8 @@ function summarizeInstance(vm: Vm, { pod, agent, runtime }: Instance, nowMs: num
       message: `The node agent on ${vm.status.placement?.node} is not ready`,
     };
   if (pod === undefined) return { phase: 'Provisioning' };
-  if (isDeleting(pod)) return { phase: 'Stopping', reason: 'PodTerminating' };
-  if (hasEnded(pod)) return { phase: 'Provisioning', reason: 'PodFailed', message: pod.status?.message };
+  if (isTerminating(pod)) return { phase: 'Stopping', reason: 'PodTerminating' };
+  if (isTerminal(pod)) return { phase: 'Provisioning', reason: 'PodFailed', message: pod.status?.message };
   const scheduled = conditionOf(pod, 'PodScheduled');
   if (scheduled?.status === 'False')
     return { phase: 'Provisioning', reason: 'Unschedulable', message: scheduled.message };

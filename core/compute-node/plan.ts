@@ -1,7 +1,7 @@
 /** Computes a ComputeNode's status and next step. The status must be stored before the step runs. */
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Placement } from '../../crds/compute/compute-node-status.ts';
-import { conditionOf } from '../pods/predicates.ts';
+import { isReady } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { listConditions } from './conditions.ts';
@@ -70,7 +70,7 @@ function recordObservation(
   // A quota or an admission policy would refuse the pod on every node of the cluster.
   const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
   // A ready pod proves a boot, even if its agent cannot reach the API server.
-  const provenBoots = pod !== undefined && conditionOf(pod, 'Ready')?.status === 'True' ? 1 : 0;
+  const provenBoots = pod !== undefined && isReady(pod) ? 1 : 0;
   return {
     ...status,
     placement: { ...placement, state },

@@ -1,10 +1,11 @@
 /** Merges spec changes and commands into one power request. The latest wins. */
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import type { Power, Restart } from '../../crds/compute/compute-node-status.ts';
+import { isTerminating } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import type { PowerCommand } from './commands.ts';
 import { POWER_REQUEST_ANNOTATION } from './names.ts';
-import { type Instance, isDeleting } from './observation.ts';
+import type { Instance } from './observation.ts';
 import type { PowerRequest } from './protocol.ts';
 
 const RESTART_EXPIRY_MS = 3_600_000;
@@ -43,7 +44,7 @@ function applySpecRestart(power: Power, spec: ComputeNodeSpec, nowMs: number): P
 
 /** Returns the new `status.power`, or why the command is refused. Applying a command again changes nothing. */
 export function applyCommand(vm: ComputeNode, command: PowerCommand, nowMs: number): Power | string {
-  if (isDeleting(vm)) return 'The ComputeNode is being deleted';
+  if (isTerminating(vm)) return 'The ComputeNode is being deleted';
   const before = applySpec(vm, nowMs);
   if (command.atMs <= Date.parse(before.lastCommandAt ?? '')) return before;
   const power: Power = { ...before, source: 'Command', lastCommandAt: new Date(command.atMs).toISOString() };

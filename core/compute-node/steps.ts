@@ -1,10 +1,10 @@
 /** Chooses the next step in a VM's life. Without a current observation of its cluster there is none. */
+
+import { isTerminal, isTerminating } from '../pods/predicates.ts';
 import { ABANDON_ANNOTATION, FINALIZER } from './names.ts';
 import {
-  hasEnded,
   type Instance,
   isCopy,
-  isDeleting,
   isPlaced,
   isPoweredOff,
   type Observation,
@@ -31,16 +31,16 @@ const MIN_POD_AGE_MS = 20_000;
 
 export function nextStep(vm: Vm, observation: Observation, nowMs: number): Step | undefined {
   const hasFinalizer = vm.metadata.finalizers?.includes(FINALIZER) === true;
-  if (!hasFinalizer) return isDeleting(vm) ? undefined : 'addVmFinalizer';
-  if (isDeleting(vm) && (!isPlaced(vm) || isAbandoned(vm) || isCopy(vm))) return 'removeVmFinalizer';
+  if (!hasFinalizer) return isTerminating(vm) ? undefined : 'addVmFinalizer';
+  if (isTerminating(vm) && (!isPlaced(vm) || isAbandoned(vm) || isCopy(vm))) return 'removeVmFinalizer';
   if (!isPlaced(vm)) return vm.status.power.state === 'Running' ? 'placeVm' : undefined;
   if (observation.kind !== 'instance' || isCopy(vm)) return undefined;
   const { pod } = observation;
   // Only the kubelet can confirm that qemu has exited, so a pod is never force deleted.
-  if (pod !== undefined && isDeleting(pod)) return undefined;
-  if (isDeleting(vm) || vm.status.placement.state === 'Releasing')
+  if (pod !== undefined && isTerminating(pod)) return undefined;
+  if (isTerminating(vm) || vm.status.placement.state === 'Releasing')
     return pod === undefined ? 'releaseVm' : 'deleteVmPod';
-  if (pod !== undefined && hasEnded(pod))
+  if (pod !== undefined && isTerminal(pod))
     return nowMs - Date.parse(pod.metadata.creationTimestamp ?? '') < MIN_POD_AGE_MS ? undefined : 'deleteVmPod';
   return nextPodStep(vm, observation);
 }
@@ -63,7 +63,7 @@ function nextPodStep(vm: PlacedVm, instance: Instance): Step | undefined {
   return vm.status.stepError === undefined ? (upgrade ?? update) : (update ?? upgrade);
 }
 
-export const isAbandoned = ({ metadata }: Vm): boolean => metadata.annotations?.[ABANDON_ANNOTATION] === 'true';
+const isAbandoned = ({ metadata }: Vm): boolean => metadata.annotations?.[ABANDON_ANNOTATION] === 'true';
 
 export const wantsOtherNode = ({ spec, status: { placement } }: PlacedVm): boolean =>
   (spec.placement?.nodeName ?? placement.node) !== placement.node;

@@ -1,5 +1,5 @@
 /** Pod predicates and accessors shared by the planners. */
-import type { Condition, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
 
@@ -22,7 +22,7 @@ export const conditionOf = (pod: Pod, type: string): Condition | undefined =>
 
 export const revisionOf = (pod: Pod): string => pod.metadata.labels?.[REVISION_LABEL] ?? '';
 
-export const isTerminating = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
+export const isTerminating = ({ metadata }: KubernetesObject): boolean => metadata.deletionTimestamp !== undefined;
 
 /** Whether the pod will never run again. */
 export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded';
@@ -32,6 +32,9 @@ export const isActive = (pod: Pod): boolean => !isTerminating(pod) && !isTermina
 export const isScheduled = (pod: Pod): boolean => pod.spec.nodeName !== undefined && pod.spec.nodeName !== '';
 
 export const isReady = (pod: Pod): boolean => conditionOf(pod, 'Ready')?.status === 'True';
+
+export const isNodeReady = (node: Node): boolean =>
+  node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
 
 export const hasReadinessGate = (pod: Pod): boolean =>
   pod.spec.readinessGates?.some((gate) => gate.conditionType === READINESS_GATE) ?? false;

@@ -1,4 +1,4 @@
-/** Parses Kubernetes timestamps to epoch milliseconds. */
+/** Converts between Kubernetes timestamps and epoch milliseconds. */
 
 /** Returns NaN for a missing or invalid timestamp. The API server serializes an unset time as null. */
 export function parseTimestampMs(text: string | null | undefined): number {
@@ -44,3 +44,6 @@ function parseTwoDigits(text: string, offset: number): number {
   const ones = text.charCodeAt(offset + 1) - 48;
   return tens >= 0 && tens <= 9 && ones >= 0 && ones <= 9 ? tens * 10 + ones : Number.NaN;
 }
+
+/** RFC 3339 with whole seconds, like metav1.Time. */
+export const formatRfc3339 = (epochMs: number): string => new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');

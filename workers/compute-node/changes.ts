@@ -1,7 +1,8 @@
 /** Reduces the watch events of all clusters to the changes that can affect a ComputeNode. */
-import { type ClusterCache, isNodeReady } from '../../activities/compute-node/clusters/cache.ts';
+import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
+import { isNodeReady } from '../../core/pods/predicates.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { Listeners, type Unsubscribe } from '../../kubernetes/listeners.ts';

@@ -1,6 +1,7 @@
 /** The leader's work for VMs: it starts and wakes the computeNode workflows, and writes the status of ComputeClusters. */
+
 import type { Client } from '@temporalio/client';
-import { TypedSearchAttributes, WorkflowNotFoundError } from '@temporalio/common';
+import { TypedSearchAttributes } from '@temporalio/common';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
@@ -11,6 +12,7 @@ import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { workloadAttribute } from '../../workflows/search-attributes.ts';
 import type { FeatureDependencies } from '../feature.ts';
 import { type Dispatcher, startDispatcher } from '../watchers/dispatcher.ts';
+import { signalDeleted } from '../watchers/reconcile-sender.ts';
 import { createTerminatedWorkflowScanner } from '../watchers/terminated-workflows.ts';
 import type { ReconcileRequest } from '../watchers/work-queue.ts';
 import type { VmChanges } from './changes.ts';
@@ -71,14 +73,7 @@ export function startVmDispatcher({
 async function send({ workflow }: Client, { computeNodes }: VmPorts, { key, reason }: ReconcileRequest): Promise<void> {
   const [, namespace = '', name = ''] = key.split('/');
   const uid = computeNodes.get({ namespace, name })?.metadata.uid;
-  if (uid === undefined) {
-    return await workflow
-      .getHandle(key)
-      .signal(wake, { uid: '', reason })
-      .catch((error: unknown) => {
-        if (!(error instanceof WorkflowNotFoundError)) throw error;
-      });
-  }
+  if (uid === undefined) return await signalDeleted({ workflow }, { key, reason });
   await workflow.signalWithStart(COMPUTE_NODE_WORKFLOW, {
     workflowId: key,
     taskQueue: WORKFLOW_QUEUE,

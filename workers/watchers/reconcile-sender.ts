@@ -92,7 +92,10 @@ const buildWakeSignal = (
 });
 
 /** Never starts a workflow, because there is nothing to clean up if none is running. */
-async function signalDeleted({ workflow }: ReconcileSenderOptions['client'], { key }: ReconcileRequest): Promise<void> {
+export async function signalDeleted(
+  { workflow }: ReconcileSenderOptions['client'],
+  { key }: ReconcileRequest,
+): Promise<void> {
   try {
     await workflow.getHandle(key).signal(wake, DELETED);
   } catch (error) {

@@ -136,3 +136,15 @@ test('forgets a deleted object only after its last request was taken', () => {
   queue.enqueue(KEY, 'added', 'object');
   expect(queue.take(1)).toHaveLength(1);
 });
+
+test('forgets a deleted object once its last request is sent', () => {
+  const queue = new WorkQueue();
+  queue.enqueue('key', 'deleted', 'object');
+  queue.forget('key');
+  const requests = queue.take(0);
+  expect(requests).toEqual([{ key: 'key', reason: 'deleted' }]);
+  queue.markSent(requests[0]!);
+  // A kept entry would delay this request by its rate limit.
+  queue.enqueue('key', 'added', 'object');
+  expect(queue.take(0)).toEqual([{ key: 'key', reason: 'added' }]);
+});

@@ -1,9 +1,11 @@
 /** The nodes and pods of one cluster that runs VMs. Of other pods, only the node and the requests are kept. */
+
 import { INSTANCE_LABEL, NAME_LABEL, NODE_AGENT_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import type { Instance } from '../../../core/compute-node/observation.ts';
 import { allocatableOf, podRequests } from '../../../core/compute-node/placement/requests.ts';
 import type { NodeInventory, Resources } from '../../../core/compute-node/placement/types.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
+import { isNodeReady } from '../../../core/pods/predicates.ts';
 import type { Node, Pod } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { readNodeRuntime } from '../qemu/reports.ts';
@@ -13,9 +15,6 @@ export interface CachedPod extends Pod {
   requests?: Resources;
   runtime?: NodeRuntime;
 }
-
-export const isNodeReady = ({ status }: Node): boolean =>
-  status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') === true;
 
 export class ClusterCache {
   readonly nodes = new ObjectStore<Node>({ trim: trimNode });

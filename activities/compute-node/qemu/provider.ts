@@ -1,7 +1,7 @@
 /** Runs a VM as a pod with qemu and the agent. */
 import { toDefinition } from '../../../core/compute-node/definition.ts';
 import { instanceName, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
-import { hasEnded, type Instance, type PlacedVm } from '../../../core/compute-node/observation.ts';
+import type { Instance, PlacedVm } from '../../../core/compute-node/observation.ts';
 import { cleanupPodName, renderCleanupPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { renderVmPod } from '../../../core/compute-node/pod/vm-pod.ts';
 import {
@@ -11,6 +11,7 @@ import {
   withInitialMetadata,
 } from '../../../core/compute-node/pod-updates.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
+import { isTerminal } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Placement } from '../../../crds/compute/compute-node-status.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
@@ -150,7 +151,7 @@ export class QemuProvider implements VmProvider {
         message: `The disk cannot be deleted while the node agent on ${placement.node} is not ready`,
       });
     if (pod === undefined) await this.#ensure(pods, renderCleanupPod(placement, runtime));
-    else if (hasEnded(pod)) await this.#delete(pods, ref, { uid: pod.metadata.uid });
+    else if (isTerminal(pod)) await this.#delete(pods, ref, { uid: pod.metadata.uid });
     throw new StepError({ reason: 'DeletingDisk', message: `Waiting for pod ${ref.namespace}/${ref.name} to succeed` });
   }
 

@@ -6,7 +6,6 @@ import {
   POWER_STATUS_ANNOTATION,
   VM_CONTAINER,
 } from '../../../core/compute-node/names.ts';
-import { isDeleting } from '../../../core/compute-node/observation.ts';
 import { imageOf } from '../../../core/compute-node/pod-updates.ts';
 import {
   AGENT_STATES,
@@ -14,7 +13,7 @@ import {
   type NodeRuntime,
   type PowerStatus,
 } from '../../../core/compute-node/protocol.ts';
-import { conditionOf } from '../../../core/pods/predicates.ts';
+import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 
 /** Leaves room to count up within the int32 fields of the status. */
@@ -56,7 +55,7 @@ export const readPowerStatus = (pod: Pod): PowerStatus | undefined =>
 
 /** Returns undefined unless the node agent's pod is ready, which proves that both images work on its node. */
 export function readNodeRuntime(pod: Pod): NodeRuntime | undefined {
-  if (isDeleting(pod) || conditionOf(pod, 'Ready')?.status !== 'True') return undefined;
+  if (isTerminating(pod) || !isReady(pod)) return undefined;
   const report = parseAnnotation(pod, NODE_REPORT_ANNOTATION, nodeReportSchema);
   const [agentImage, vmImage] = [imageOf(pod, AGENT_CONTAINER), imageOf(pod, VM_CONTAINER)];
   if (report === undefined || agentImage === undefined || vmImage === undefined) return undefined;

@@ -7,13 +7,13 @@ import type { PauseReason } from '../../../crds/workload-status.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import type { RolloutView } from '../../rollout/types.ts';
 import { withoutResumeHint } from '../../rollout/view.ts';
+import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { notImplementedField, notImplementedHook } from '../not-implemented.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
 import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
 import { isSuspended } from '../suspension.ts';
 import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
-import { formatRfc3339 } from './message.ts';
 import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
 
 export interface StatusInput {

@@ -4,12 +4,14 @@
  * workers/watchers/staleness.ts compares the stored status with a recomputed one, so rewording a message reconciles
  * every workload that shows it once after the upgrade.
  */
+
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
+import { transitionTime } from '../../util/conditions.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import type { Blocker } from '../plan/types.ts';
 import type { Finding, WorkloadAssessment } from './assessment.ts';
-import { formatRfc3339, formatStatusMessage } from './message.ts';
+import { formatStatusMessage } from './message.ts';
 import { formatCommandHint } from './resume-hint.ts';
 
 interface ConditionResult extends Finding {
@@ -67,14 +69,12 @@ export function toCondition(
   generation: number,
   nowMs: number,
 ): Condition {
-  const before = previous.find((condition) => condition.type === type);
-  const since = before?.status === status ? before.lastTransitionTime : undefined;
   return {
     type,
     status,
     reason,
     message: formatStatusMessage(message),
-    lastTransitionTime: since ?? formatRfc3339(nowMs),
+    lastTransitionTime: transitionTime({ type, status }, previous, nowMs),
     observedGeneration: generation,
   };
 }

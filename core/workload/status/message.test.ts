@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { formatRfc3339, formatStatusMessage, joinWithOr, truncateToBytes, utf8ByteLength } from './message.ts';
+import { formatRfc3339 } from '../../util/timestamps.ts';
+import { formatStatusMessage, joinWithOr, truncateToBytes, utf8ByteLength } from './message.ts';
 
 describe('formatStatusMessage', () => {
   it.each([

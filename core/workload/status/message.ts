@@ -37,6 +37,3 @@ export function utf8ByteLength(text: string): number {
 export function joinWithOr(items: string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} or ${items.at(-1)}`;
 }
-
-/** RFC 3339 with whole seconds, like metav1.Time. */
-export const formatRfc3339 = (epochMs: number): string => new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');

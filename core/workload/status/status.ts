@@ -8,12 +8,12 @@ import type { Condition } from '../../../crds/kubernetes.ts';
 import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { formatLabelSelector } from '../../util/label-selector.ts';
+import { formatRfc3339 } from '../../util/timestamps.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessWorkload, isOpenView, type StatusInput } from './assessment.ts';
 import { computeConditions } from './conditions.ts';
 import { hookConditions } from './hook-conditions.ts';
-import { formatRfc3339 } from './message.ts';
 
 const MAX_CONSUMED_RESUMES = 20;
 const MAX_RESUME_LENGTH = 512;
