@@ -73,6 +73,8 @@ export interface Ports {
   stores: Stores;
   /** Used in the commands that messages suggest. Defaults to `default`. */
   temporalNamespace?: string;
+  /** The image that provides a shell to loader sidecars and pull pods. Defaults to DEFAULT_BUSYBOX_IMAGE. */
+  busyboxImage?: string;
   /** Epoch milliseconds. */
   nowMs: () => number;
   /** The same monotonic clock as `performance.now()`. */

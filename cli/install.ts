@@ -6,7 +6,7 @@ import type { Command } from 'commander';
 import { stringify } from 'yaml';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { deleteProtectionObjects } from '../deploy/delete-protection.ts';
-import { hookKindObjects, rbacObjects } from '../deploy/rbac.ts';
+import { execHookObjects, hookKindObjects, rbacObjects } from '../deploy/rbac.ts';
 import { writePausedObjects } from '../deploy/write-paused.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
@@ -19,6 +19,7 @@ import { pollUntilTrue } from './poll.ts';
 
 interface InstallFlags extends ClusterFlags, TemporalFlags, VmInstallFlags {
   deleteProtection?: boolean;
+  execHooks?: boolean;
   hookKinds?: string;
   writePaused?: boolean;
   dryRun?: boolean;
@@ -61,6 +62,7 @@ Examples:
   holdfast install --delete-protection   reject deletions that io.tencent.bcs.dev/deletion-allow does not allow
   holdfast install --hook-kinds deployments.v1.apps=Deployment,configmaps.v1=ConfigMap
                                          let the kubernetes hook provider access these kinds as well as pods
+  holdfast install --exec-hooks          let the exec hook provider run commands in pods
   holdfast install --write-paused        let the controller set paused: true on workloads with holdfast.dev/write-paused
   holdfast install --vms --vm-agent-image REGISTRY/vm-agent:TAG --vm-runtime-image REGISTRY/vm-runtime:TAG
                                          also prepare the cluster for virtual machines
@@ -81,6 +83,10 @@ export function addInstallCommand(program: Command): void {
       'also grant RBAC permissions for hooks to read and annotate these comma-separated kinds, such as deployments.v1.apps=Deployment; pass the same value to `holdfast controller`',
     )
     .option(
+      '--exec-hooks',
+      'also grant pods/exec, so that anyone who can write hooks can run commands in the pods of their namespace; pass the same flag to `holdfast controller`; undo with kubectl delete clusterrole,clusterrolebinding holdfast-exec-hooks',
+    )
+    .option(
       '--write-paused',
       'also let the controller set spec.updateStrategy.paused on workloads annotated with holdfast.dev/write-paused; undo with kubectl delete -f deploy/write-paused.yaml',
     )
@@ -95,7 +101,8 @@ async function controllerObjects(flags: InstallFlags): Promise<KubernetesObject[
   const protection = flags.deleteProtection === true ? deleteProtectionObjects() : [];
   const { hooks } = readConfig({ 'hook-kinds': flags.hookKinds }, process.env);
   const writePaused = flags.writePaused === true ? writePausedObjects() : [];
-  return [...crds, ...rbacObjects(), ...hookKindObjects(hooks.kinds), ...protection, ...writePaused];
+  const execHooks = flags.execHooks === true ? execHookObjects() : [];
+  return [...crds, ...rbacObjects(), ...hookKindObjects(hooks.kinds), ...execHooks, ...protection, ...writePaused];
 }
 
 async function install(flags: InstallFlags): Promise<void> {

@@ -9,7 +9,7 @@ import { chartValuesSchema } from './chart-values.ts';
 import { deleteProtectionObjects } from './delete-protection.ts';
 import { writeOrVerify } from './generated-files.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from './node-agent.ts';
-import { HOOK_KIND_VERBS, RULES, rbacObjects } from './rbac.ts';
+import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, RULES, rbacObjects } from './rbac.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from './vm-rbac.ts';
 import { WRITE_PAUSED_RULES, writePausedObjects } from './write-paused.ts';
 
@@ -54,6 +54,7 @@ const chart = {
 const chartRules = {
   controller: RULES,
   writePaused: WRITE_PAUSED_RULES,
+  execHooks: EXEC_HOOK_RULES,
   hookKindVerbs: HOOK_KIND_VERBS,
   vms: VM_CONTROLLER_RULES,
 };

@@ -22,20 +22,20 @@ export const WORKLOADS: readonly string[] = [GAME_DEPLOYMENT.plural, GAME_STATEF
  */
 export const RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, HOOK_TEMPLATE.plural], WATCH),
-  rule(API_GROUP, [HOOK_RUN.plural], [...WATCH, 'create', 'patch', 'delete']),
+  rule(API_GROUP, [HOOK_RUN.plural, 'imageloaders'], [...WATCH, 'create', 'patch', 'delete']),
   rule(
     API_GROUP,
-    [...WORKLOADS, HOOK_RUN.plural].map((plural) => `${plural}/status`),
+    [...WORKLOADS, HOOK_RUN.plural, 'imageloaders'].map((plural) => `${plural}/status`),
     ['update', 'patch'],
   ),
   // Required to set blockOwnerDeletion if the OwnerReferencesPermissionEnforcement admission plugin is on.
   rule(
     API_GROUP,
-    WORKLOADS.map((plural) => `${plural}/finalizers`),
+    [...WORKLOADS, 'imageloaders'].map((plural) => `${plural}/finalizers`),
     ['update'],
   ),
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
-  rule('', ['pods/status'], ['patch']),
+  rule('', ['pods/status', 'pods/resize'], ['patch']),
   // The controller creates claims but never changes or deletes them.
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create']),
   // For hooks: the Jobs of the job provider, their logs, and the Secrets that a HookTemplate references.
@@ -66,6 +66,14 @@ export function rbacObjects(): KubernetesObject[] {
     object('v1', 'ServiceAccount', { name: NAME, namespace: NAMESPACE }),
     ...boundRole(NAME, RULES),
   ];
+}
+
+/** A WebSocket upgrade is authorized as `get`, and since Kubernetes 1.35 also as `create`. */
+export const EXEC_HOOK_RULES: PolicyRule[] = [rule('', ['pods/exec'], ['get', 'create'])];
+
+/** Permissions for `--exec-hooks`. */
+export function execHookObjects(): KubernetesObject[] {
+  return boundRole(`${NAME}-exec-hooks`, EXEC_HOOK_RULES);
 }
 
 export const HOOK_KIND_VERBS: string[] = ['get', 'patch'];

@@ -29,6 +29,7 @@ rules:
       - tkex.tencent.com
     resources:
       - hookruns
+      - imageloaders
     verbs:
       - get
       - list
@@ -42,6 +43,7 @@ rules:
       - gamedeployments/status
       - gamestatefulsets/status
       - hookruns/status
+      - imageloaders/status
     verbs:
       - update
       - patch
@@ -50,6 +52,7 @@ rules:
     resources:
       - gamedeployments/finalizers
       - gamestatefulsets/finalizers
+      - imageloaders/finalizers
     verbs:
       - update
   - apiGroups:
@@ -67,6 +70,7 @@ rules:
       - ""
     resources:
       - pods/status
+      - pods/resize
     verbs:
       - patch
   - apiGroups:

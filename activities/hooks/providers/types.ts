@@ -62,6 +62,8 @@ export interface ProviderPorts {
   client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog'>;
   /** Kinds other than Pod that the `kubernetes` provider may read and patch, keyed by `group/version/Kind`. */
   kinds: ReadonlyMap<string, ResourceType>;
+  /** Whether the `exec` provider is enabled. Defaults to false. */
+  execHooks?: boolean;
 }
 
 export interface ProviderContext {

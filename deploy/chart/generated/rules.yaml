@@ -14,6 +14,7 @@ controller:
       - tkex.tencent.com
     resources:
       - hookruns
+      - imageloaders
     verbs:
       - get
       - list
@@ -27,6 +28,7 @@ controller:
       - gamedeployments/status
       - gamestatefulsets/status
       - hookruns/status
+      - imageloaders/status
     verbs:
       - update
       - patch
@@ -35,6 +37,7 @@ controller:
     resources:
       - gamedeployments/finalizers
       - gamestatefulsets/finalizers
+      - imageloaders/finalizers
     verbs:
       - update
   - apiGroups:
@@ -52,6 +55,7 @@ controller:
       - ""
     resources:
       - pods/status
+      - pods/resize
     verbs:
       - patch
   - apiGroups:
@@ -151,6 +155,14 @@ writePaused:
       - gamestatefulsets
     verbs:
       - patch
+execHooks:
+  - apiGroups:
+      - ""
+    resources:
+      - pods/exec
+    verbs:
+      - get
+      - create
 hookKindVerbs:
   - get
   - patch

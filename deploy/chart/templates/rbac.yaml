@@ -10,6 +10,9 @@
 {{- if .Values.writePaused }}
   {{- $_ := set $roles "holdfast-write-paused" $generated.writePaused }}
 {{- end }}
+{{- if (.Values.execHooks).enabled }}
+  {{- $_ := set $roles "holdfast-exec-hooks" $generated.execHooks }}
+{{- end }}
 {{- if (.Values.vm).enabled }}
   {{- $_ := set $roles "holdfast-vms" $generated.vms }}
 {{- end }}
