@@ -86,4 +86,6 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   networkPolicy: z.strictObject({ enabled: flag, metricsFrom: objects, egress: objects }),
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
   vm: vm.partial().optional(),
+  execHooks: z.strictObject({ enabled: flag.optional() }).optional(),
+  busyboxImage: text.regex(/^\S*$/).optional(),
 });

@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { z } from 'zod';
 import type { VmConfig } from '../activities/compute-node/ports.ts';
 import { type AddressRules, DENIED_BY_DEFAULT, isNetwork } from '../activities/hooks/http/addresses.ts';
+import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
 import type { ResourceType } from '../kubernetes/resource-types.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { UserFacingError } from './errors.ts';
@@ -28,6 +29,9 @@ export interface ControllerConfig {
   writes: { qps: number; burst: number };
   slots: { observe: number; move: number; hooks: number };
   hooks: HookRules;
+  /** Whether hooks may use the `exec` provider. */
+  execHooks: boolean;
+  busyboxImage: string;
   cachedWorkflows: number;
   registerSearchAttributes: boolean;
   /** Absent unless VMs are enabled. */
@@ -129,6 +133,20 @@ const HOOK_KINDS = setting(
   listOf(parseHookKind, 'is not an accepted kind (example: deployments.v1.apps=Deployment)'),
   'comma-separated kinds other than Pod that hooks may read and annotate, such as deployments.v1.apps=Deployment; pass the same value to `holdfast install`',
 );
+const EXEC_HOOKS = setting(
+  '--exec-hooks',
+  undefined,
+  'false',
+  booleanValue,
+  'let hooks run commands in pods with the exec provider; needs `holdfast install --exec-hooks`',
+);
+const BUSYBOX_IMAGE = setting(
+  '--busybox-image',
+  'image',
+  DEFAULT_BUSYBOX_IMAGE,
+  z.string().regex(/^\S+$/, { error: 'must be an image reference' }),
+  'image with a statically linked /bin/busybox, for prewarming and hot patches',
+);
 const CACHED = setting(
   '--cached-workflows',
   'n',
@@ -148,7 +166,7 @@ const REGISTER = setting(
 export const SETTINGS: readonly Setting[] = [
   ...[LISTEN, IDENTITY, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
-  ...[HOOK_DENY, HOOK_ALLOW, HOOK_KINDS],
+  ...[HOOK_DENY, HOOK_ALLOW, HOOK_KINDS, EXEC_HOOKS, BUSYBOX_IMAGE],
   ...VM_SETTINGS,
 ];
 
@@ -173,6 +191,8 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
       addresses: { deny: read<string[]>(HOOK_DENY), allow: read<string[]>(HOOK_ALLOW) },
       kinds: read<ResourceType[]>(HOOK_KINDS),
     },
+    execHooks: read<boolean>(EXEC_HOOKS),
+    busyboxImage: read<string>(BUSYBOX_IMAGE),
     cachedWorkflows: read<number>(CACHED),
     registerSearchAttributes: read<boolean>(REGISTER),
     vms: readVmConfig(read),

@@ -60,6 +60,11 @@ crds:
 hookKinds: []
 # Lets the controller read Secrets in all namespaces, because a HookTemplate may name one. VMs need it too.
 hookSecrets: true
+execHooks:
+  # Lets hooks run commands in pods. The controller gets pods/exec in all namespaces.
+  enabled: false
+# An image with a statically linked /bin/busybox, for prewarming and hot patches. If empty, busybox from Docker Hub.
+busyboxImage: ""
 # Lets the controller set `paused: true` on workloads that have the annotation holdfast.dev/write-paused.
 writePaused: false
 # Rejects the deletion of workloads unless their label io.tencent.bcs.dev/deletion-allow permits it. Needs Kubernetes 1.30.

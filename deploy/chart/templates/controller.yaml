@@ -54,6 +54,12 @@ spec:
             {{- with .Values.hookKinds }}
             - --hook-kinds={{ join "," . }}
             {{- end }}
+            {{- if (.Values.execHooks).enabled }}
+            - --exec-hooks
+            {{- end }}
+            {{- with .Values.busyboxImage }}
+            - {{ printf "--busybox-image=%s" . | quote }}
+            {{- end }}
             {{- if (.Values.vm).enabled }}
             - --vms
             {{- range $name, $value := .Values.vm.controller }}
