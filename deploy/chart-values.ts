@@ -1,6 +1,8 @@
 /** The source of the chart's values.schema.json. Defaults and descriptions are in chart/values.yaml. */
 import { z } from 'zod';
+import { REMOVAL_RUN_TTL_SECONDS } from '../core/admission/removal-run.ts';
 import { LABEL_KEY_PATTERN } from '../crds/api.ts';
+import { FAILURE_POLICIES, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';
 import { LOG_LEVELS } from '../workers/config.ts';
 import { HOOK_KIND } from '../workers/hook-kinds.ts';
 
@@ -55,6 +57,27 @@ const vm = z.strictObject({
   controller: vmController.partial(),
 });
 
+const podRemoval = z.strictObject({
+  enabled: flag,
+  resultSeconds: z.int32().min(MIN_RESULT_SECONDS).max(REMOVAL_RUN_TTL_SECONDS),
+  exemptUsers: z.array(name),
+});
+
+const admissionTls = z.strictObject({
+  secretName: text,
+  caBundle: text.regex(/^$|-----BEGIN CERTIFICATE-----/),
+  certManagerCertificate: text,
+});
+
+const admission = z.strictObject({
+  enabled: flag,
+  failurePolicy: z.enum(FAILURE_POLICIES),
+  namespaceSelector: z.strictObject({ matchLabels: labels, matchExpressions: objects }),
+  podRemoval: podRemoval.partial(),
+  hookTemplates: z.strictObject({ enabled: flag }).partial(),
+  tls: admissionTls.partial(),
+});
+
 export const chartValuesSchema: z.ZodType = z.strictObject({
   // Set when this is a subchart.
   global: object,
@@ -83,9 +106,10 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   podDisruptionBudget: z.strictObject({ enabled: flag }),
   serviceMonitor: z.strictObject({ enabled: flag, labels, interval: text.regex(/^(\d+(ms|s|m|h))+$/) }),
   prometheusRule: z.strictObject({ enabled: flag, labels }),
-  networkPolicy: z.strictObject({ enabled: flag, metricsFrom: objects, egress: objects }),
+  networkPolicy: z.strictObject({ enabled: flag, metricsFrom: objects, admissionFrom: objects, egress: objects }),
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
   vm: vm.partial().optional(),
+  admission: admission.partial().optional(),
   execHooks: z.strictObject({ enabled: flag.optional() }).optional(),
   busyboxImage: text.regex(/^\S*$/).optional(),
 });

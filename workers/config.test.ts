@@ -61,6 +61,8 @@ describe('an invalid value is reported with its flag or variable and the reason'
   const cases: [Flags, Record<string, string>, RegExp][] = [
     [{ listen: 'nowhere' }, {}, /^--listen is "nowhere": must be host:port$/],
     [{ listen: 'h:70000' }, {}, /^--listen is "h:70000": must have a port below 65536$/],
+    [{ 'admission-plugins': 'pods' }, {}, /^--admission-plugins is "pods": pods is not one of pod-removal, /],
+    [{ 'busybox-image': '' }, {}, /^--busybox-image is "": must be an image reference$/],
     [{ 'write-qps': 'many' }, {}, /^--write-qps is "many": must be a whole number$/],
     [{ 'write-qps': '1.5' }, {}, /^--write-qps is "1.5": must be a whole number$/],
     [{}, { HOLDFAST_MOVE_SLOTS: '0' }, /^HOLDFAST_MOVE_SLOTS is "0": must be between 1 and 10000$/],

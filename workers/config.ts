@@ -8,10 +8,11 @@ import type { VmConfig } from '../activities/compute-node/ports.ts';
 import { type AddressRules, DENIED_BY_DEFAULT, isNetwork } from '../activities/hooks/http/addresses.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
 import type { ResourceType } from '../kubernetes/resource-types.ts';
+import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from './admission/config.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { UserFacingError } from './errors.ts';
 import { parseHookKind } from './hook-kinds.ts';
-import { booleanValue, integerBetween, listOf, type Setting, setting } from './settings.ts';
+import { booleanValue, integerBetween, listenAddress, listOf, type Setting, setting } from './settings.ts';
 
 export interface ControllerConfig {
   /** Defaults to `$KUBECONFIG`, `~/.kube/config` or the pod's service account, in that order. */
@@ -36,6 +37,8 @@ export interface ControllerConfig {
   registerSearchAttributes: boolean;
   /** Absent unless VMs are enabled. */
   vms?: VmConfig;
+  /** Absent unless an admission plugin is enabled. */
+  admission?: AdmissionConfig;
 }
 
 /** The addresses and kinds that hooks may access. */
@@ -48,19 +51,13 @@ export interface HookRules {
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const;
 type LogLevel = (typeof LOG_LEVELS)[number];
 
-const address = z
-  .string()
-  .regex(/^(\[[0-9a-fA-F:]+\]|[^:]*):\d{1,5}$/, { error: 'must be host:port' })
-  .transform((text) => ({ host: parseHost(text), port: Number(text.slice(text.lastIndexOf(':') + 1)) }))
-  .refine(({ port }) => port < 65_536, { error: 'must have a port below 65536' });
-
 const networks = listOf((item) => (isNetwork(item) ? item : undefined), 'is not a valid network (example: 10.0.0.0/8)');
 
 const LISTEN = setting(
   '--listen',
   'host:port',
   '0.0.0.0:10251',
-  address,
+  listenAddress,
   'address that serves /metrics, /healthz and /readyz; an empty host means all IPv4 and IPv6 addresses, and port 0 any free port',
 );
 const IDENTITY = setting(
@@ -167,6 +164,7 @@ export const SETTINGS: readonly Setting[] = [
   ...[LISTEN, IDENTITY, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
   ...[HOOK_DENY, HOOK_ALLOW, HOOK_KINDS, EXEC_HOOKS, BUSYBOX_IMAGE],
+  ...ADMISSION_SETTINGS,
   ...VM_SETTINGS,
 ];
 
@@ -196,6 +194,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     cachedWorkflows: read<number>(CACHED),
     registerSearchAttributes: read<boolean>(REGISTER),
     vms: readVmConfig(read),
+    admission: readAdmissionConfig(read),
   };
 }
 
@@ -210,7 +209,3 @@ function readSetting<T>({ flag, env: variable, fallback, schema }: Setting, flag
 }
 
 const text = (value: string | boolean | undefined) => (typeof value === 'string' && value !== '' ? value : undefined);
-
-function parseHost(listen: string): string {
-  return listen.slice(0, listen.lastIndexOf(':')).replace(/^\[|\]$/g, '');
-}

@@ -8,11 +8,13 @@ import { WriteLimiter } from '../activities/pods/write-limiter.ts';
 import type { Ports } from '../activities/ports.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
+import { startAdmission } from './admission/start.ts';
 import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
 import { startComputeNodes } from './compute-node/feature.ts';
 import type { ControllerConfig } from './config.ts';
 import { formatErrorLine, UserFacingError } from './errors.ts';
-import { type HealthSource, startHealthServer } from './health-server.ts';
+import { createHealthSource, type HealthState } from './health.ts';
+import { startHealthServer } from './health-server.ts';
 import { temporalLogger } from './log.ts';
 import { createMetrics, exposeTemporal, type Metrics } from './metrics/registry.ts';
 import { withWriteTimer } from './metrics/write-timer.ts';
@@ -62,15 +64,6 @@ export async function startController(config: ControllerConfig, log: Logger): Pr
   }
 }
 
-/** The state that the health probes report. Filled in during startup. */
-interface HealthState {
-  /** The last error while waiting for the API server. */
-  clusterProblem?: string;
-  watching?: WatchedStores;
-  workers?: TaskWorkers;
-  temporalHealth: TemporalHealthCheck;
-}
-
 async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[]): Promise<Omit<Controller, 'stop'>> {
   const metrics = createMetrics();
   const temporalHealth = new TemporalHealthCheck(log);
@@ -115,17 +108,9 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   ]);
   cleanups.push(() => temporal.close());
   temporalHealth.monitor(() => checkTemporal(temporal, clusterUid, log));
-  const workers = await startWorkers({
-    config,
-    log,
-    client,
-    temporal,
-    watching,
-    metrics,
-    shared,
-    bundlePath,
-    undo: cleanups,
-  });
+  const dependencies = { config, log, client, temporal, watching, metrics, shared, bundlePath, undo: cleanups };
+  const workers = await startWorkers(dependencies);
+  await serveAdmission(dependencies, isTemporalDown);
   state.workers = workers;
   log.info(
     { url: server.url, temporal: temporal.address, namespace: temporal.namespace },
@@ -243,6 +228,17 @@ async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorke
   return workers;
 }
 
+async function serveAdmission(dependencies: WorkerDependencies, isTemporalDown: () => boolean): Promise<void> {
+  const { config, log, temporal, watching, metrics, undo: cleanups } = dependencies;
+  if (config.admission === undefined) return;
+  // A separate client, so that reviews do not time out behind the writes of a large rollout.
+  const client = openCluster(config, cleanups);
+  const { stores } = watching;
+  const ports = { client, stores, log, isTemporalDown, nowMs: Date.now, temporalNamespace: temporal.namespace };
+  const server = await startAdmission(config.admission, ports, metrics.registry);
+  cleanups.push(() => server.stop());
+}
+
 function createPorts({ config, log, client, temporal, watching, metrics, shared, undo: cleanups }: WorkerDependencies) {
   const hooks = createHookResources(client, config.hooks);
   cleanups.push(() => hooks.agents.close());
@@ -270,20 +266,5 @@ function createPorts({ config, log, client, temporal, watching, metrics, shared,
     ...shared,
     runs: createRolloutRuns(temporal.client),
     messenger: createSignalSender(temporal.client),
-  };
-}
-
-function createHealthSource(state: HealthState, { registry }: Metrics): HealthSource {
-  const unsynced = () =>
-    Object.entries(state.watching?.stores ?? {})
-      .filter(([, store]) => !store.isSynced || !store.isFresh())
-      .map(([name]) => `the ${name} cache is not up to date`);
-  const isRunning = () => state.workers?.areRunning() === true;
-  const problems = () =>
-    [state.clusterProblem, state.temporalHealth.problem].filter((problem) => problem !== undefined);
-  return {
-    unhealthy: () => (state.workers === undefined || isRunning() ? [] : ['a Temporal worker is not running']),
-    unready: () => [...(isRunning() ? [] : ['the Temporal workers are not running yet']), ...problems(), ...unsynced()],
-    metrics: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
   };
 }

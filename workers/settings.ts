@@ -29,6 +29,16 @@ export const listOf = <T>(parse: (item: string) => T | undefined, error: string)
     return parsed.map(({ value }) => value);
   });
 
+export const listenAddress = z
+  .string()
+  .regex(/^(\[[0-9a-fA-F:]+\]|[^:]*):\d{1,5}$/, { error: 'must be host:port' })
+  .transform((text) => ({ host: parseHost(text), port: Number(text.slice(text.lastIndexOf(':') + 1)) }))
+  .refine(({ port }) => port < 65_536, { error: 'must have a port below 65536' });
+
+function parseHost(listen: string): string {
+  return listen.slice(0, listen.lastIndexOf(':')).replace(/^\[|\]$/g, '');
+}
+
 export const booleanValue = z
   .enum(['true', 'false'], { error: 'must be true or false' })
   .transform((text) => text === 'true');

@@ -70,6 +70,31 @@ writePaused: false
 # Rejects the deletion of workloads unless their label io.tencent.bcs.dev/deletion-allow permits it. Needs Kubernetes 1.30.
 deleteProtection: false
 
+# Validating webhooks, served by the controllers. See docs/guides/admission.md.
+admission:
+  enabled: false
+  # While Holdfast or Temporal is unavailable, Ignore allows requests and Fail refuses them.
+  failurePolicy: Ignore
+  # A label selector. If empty, all namespaces except kube-system.
+  namespaceSelector: {}
+  # Evictions and pod deletions wait for the pod's pre-delete hook.
+  podRemoval:
+    enabled: true
+    # How long a hook's result counts, from 10 to 3600. A later request runs the hook again.
+    resultSeconds: 60
+    # More users who never wait, for example [system:serviceaccount:games:matchmaker].
+    exemptUsers: []
+  # HookTemplates are checked when they are applied.
+  hookTemplates:
+    enabled: true
+  tls:
+    # A TLS Secret for holdfast-admission.<namespace>.svc. If empty, the chart generates one and keeps it on upgrades.
+    # Set it with Argo CD or `helm template`, which would generate a new one each time.
+    secretName: ""
+    # With secretName, set one of these: the CA in PEM, or the cert-manager Certificate that writes the Secret.
+    caBundle: ""
+    certManagerCertificate: ""
+
 # For the controller's pods. The requests suit a trial; start with 1 CPU and 1Gi in production.
 resources:
   requests: { cpu: 250m, memory: 512Mi }
@@ -105,10 +130,12 @@ prometheusRule:
   labels: {}
 
 networkPolicy:
-  # Admits only metrics traffic to the controller, and only the controller to the trial Temporal.
+  # Admits only metrics and admission traffic to the controller, and only the controller to the trial Temporal.
   enabled: false
   # NetworkPolicy peers that may scrape metrics. If empty, all may.
   metricsFrom: []
+  # NetworkPolicy peers that may call the admission server. They must cover the API server. If empty, all may.
+  admissionFrom: []
   # Egress rules for the controller. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
   egress: []
 

@@ -2,6 +2,7 @@
 {{- $temporal := .Values.temporal }}
 {{- $tls := $temporal.tls }}
 {{- $mountsCertificates := or $tls.ca.secretName $tls.clientCertificate.secretName }}
+{{- $admissionPlugins := include "holdfast.admissionPlugins" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -60,6 +61,15 @@ spec:
             {{- with .Values.busyboxImage }}
             - {{ printf "--busybox-image=%s" . | quote }}
             {{- end }}
+            {{- if $admissionPlugins }}
+            - --admission-plugins={{ $admissionPlugins }}
+            {{- with .Values.admission.failurePolicy }}
+            - --admission-failure-policy={{ . }}
+            {{- end }}
+            {{- with (.Values.admission.podRemoval).resultSeconds }}
+            - --admission-result-seconds={{ . }}
+            {{- end }}
+            {{- end }}
             {{- if (.Values.vm).enabled }}
             - --vms
             {{- range $name, $value := .Values.vm.controller }}
@@ -105,6 +115,10 @@ spec:
           ports:
             - name: metrics
               containerPort: 10251
+            {{- if $admissionPlugins }}
+            - name: admission
+              containerPort: 9443
+            {{- end }}
           startupProbe:
             httpGet: { path: /healthz, port: metrics }
             periodSeconds: 2
@@ -119,10 +133,21 @@ spec:
             periodSeconds: 3
             timeoutSeconds: 3
           resources: {{ toJson (.Values.resources | default dict) }}
-      {{- if $mountsCertificates }}
+      {{- if or $mountsCertificates $admissionPlugins }}
           volumeMounts:
+            {{- if $admissionPlugins }}
+            - { name: admission-tls, mountPath: /etc/admission-tls, readOnly: true }
+            {{- end }}
+            {{- if $mountsCertificates }}
             - { name: temporal-tls, mountPath: /etc/temporal-tls, readOnly: true }
+            {{- end }}
       volumes:
+        {{- if $admissionPlugins }}
+        - name: admission-tls
+          secret:
+            secretName: {{ (.Values.admission.tls).secretName | default "holdfast-admission" | quote }}
+        {{- end }}
+        {{- if $mountsCertificates }}
         - name: temporal-tls
           projected:
             sources:
@@ -136,5 +161,6 @@ spec:
                   name: {{ quote . }}
                   items: [{ key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }]
               {{- end }}
+        {{- end }}
       {{- end }}
 {{- end }}

@@ -14,6 +14,12 @@ spec:
       {{- with .Values.networkPolicy.metricsFrom }}
       from: {{ toJson . }}
       {{- end }}
+    {{- if include "holdfast.admissionPlugins" . }}
+    - ports: [{ port: 9443, protocol: TCP }]
+      {{- with .Values.networkPolicy.admissionFrom }}
+      from: {{ toJson . }}
+      {{- end }}
+    {{- end }}
   egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
 {{- if not .Values.temporal.address }}
 ---

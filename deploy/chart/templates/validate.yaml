@@ -34,3 +34,13 @@
     {{- fail "hookKinds may not include Secrets, because HookRuns show what a hook reads" }}
   {{- end }}
 {{- end }}
+
+{{- if include "holdfast.admissionPlugins" . }}
+  {{- $tls := .Values.admission.tls | default dict }}
+  {{- $caSources := len (compact (list $tls.caBundle $tls.certManagerCertificate)) }}
+  {{- if and $tls.secretName (ne $caSources 1) }}
+    {{- fail "admission.tls.secretName needs exactly one of admission.tls.caBundle and admission.tls.certManagerCertificate" }}
+  {{- else if and $caSources (not $tls.secretName) }}
+    {{- fail "admission.tls.caBundle and admission.tls.certManagerCertificate need admission.tls.secretName" }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,44 @@
+/** The HookRun that an eviction or deletion starts (docs/adr/0028). */
+import type { HookStep } from '../../crds/hook-step.ts';
+import type { HookTemplate } from '../../crds/hook-template.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { podArguments } from '../hooks/arguments.ts';
+import { lifecycleRunName } from '../hooks/names.ts';
+import { type BuiltHookRun, buildHookRun, type HookRunPurpose } from '../hooks/new-hook-run.ts';
+import { instanceIdOf, revisionOf } from '../pods/predicates.ts';
+import { shortHash } from '../util/hash.ts';
+
+/** Replaces the hook's own TTL, which could delete a result before the next request reads it. */
+export const REMOVAL_RUN_TTL_SECONDS = 3600;
+
+function purposeOf(pod: Pod): Extract<HookRunPurpose, { type: 'gate' }> {
+  const podUid = pod.metadata.uid ?? '';
+  return {
+    type: 'gate',
+    gate: 'predelete',
+    podRevision: revisionOf(pod),
+    instanceId: instanceIdOf(pod),
+    podUid,
+    attempt: `removal-${shortHash(podUid)}`,
+  };
+}
+
+/** Every replica derives the same name, so concurrent requests start one run. */
+export const removalRunName = (pod: Pod, { templateName }: HookStep): string =>
+  lifecycleRunName({ ...purposeOf(pod), templateName });
+
+/** The pod owns the run. It is therefore deleted with the pod, and the workload's own cleanup does not see it. */
+export function buildRemovalRun(pod: Pod, hook: HookStep, template: HookTemplate): BuiltHookRun {
+  const built = buildHookRun({
+    template,
+    step: { ...hook, ttlSecondsAfterFinished: REMOVAL_RUN_TTL_SECONDS },
+    owner: pod,
+    purpose: purposeOf(pod),
+    builtIns: podArguments(pod),
+  });
+  if ('unresolved' in built) return built;
+  const { name, uid = '' } = pod.metadata;
+  // Without blockOwnerDeletion, which would need permission to update pods/finalizers.
+  built.hookRun.metadata.ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true }];
+  return built;
+}

@@ -1,0 +1,48 @@
+{{/* Defaults are repeated in the templates, because `helm upgrade --reuse-values` ignores those that a newer chart adds. */}}
+
+{{/* The enabled plugins, comma-separated. Empty if the admission server is off. */}}
+{{- define "holdfast.admissionPlugins" -}}
+{{- if and (include "holdfast.hasController" .) (.Values.admission).enabled }}
+  {{- $names := list }}
+  {{- range list "podRemoval" "hookTemplates" }}
+    {{- if dig . "enabled" true $.Values.admission }}
+      {{- $names = append $names (kebabcase .) }}
+    {{- end }}
+  {{- end }}
+  {{- join "," $names }}
+{{- end }}
+{{- end }}
+
+{{/* Fields common to all webhooks. Takes root, plugin and caBundle. */}}
+{{- define "holdfast.webhook" -}}
+{{- $admission := .root.Values.admission -}}
+admissionReviewVersions: [v1]
+failurePolicy: {{ $admission.failurePolicy | default "Ignore" }}
+timeoutSeconds: 10
+namespaceSelector:
+  {{- with $admission.namespaceSelector }}
+  {{- toYaml . | nindent 2 }}
+  {{- else }}
+  matchExpressions:
+    - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system] }
+  {{- end }}
+clientConfig:
+  service: { name: holdfast-admission, namespace: {{ quote .root.Release.Namespace }}, path: /{{ .plugin }} }
+  {{- with .caBundle }}
+  caBundle: {{ quote . }}
+  {{- end }}
+{{- end }}
+
+{{/*
+The match condition for users who never wait for a hook. It does not exempt all of kube-system, because node
+autoscalers run there.
+*/}}
+{{- define "holdfast.exemptUsersCondition" -}}
+{{- $users := list (printf "system:serviceaccount:%s:holdfast" .Release.Namespace) "system:kube-controller-manager" "system:kube-scheduler" }}
+{{- range list "namespace-controller" "generic-garbage-collector" "pod-garbage-collector" "node-controller" "device-taint-eviction-controller" }}
+  {{- $users = append $users (printf "system:serviceaccount:kube-system:%s" .) }}
+{{- end }}
+{{- $users = concat $users ((.Values.admission.podRemoval).exemptUsers | default list) -}}
+- name: user-is-not-exempt
+  expression: {{ printf "!(request.userInfo.username in %s) && !request.userInfo.username.startsWith('system:node:')" (toJson $users) | quote }}
+{{- end }}

@@ -1,0 +1,74 @@
+{{- /* The Secret and the webhooks share a file, because they must use the same generated CA. */}}
+{{- $plugins := include "holdfast.admissionPlugins" . }}
+{{- if $plugins }}
+{{- $tls := .Values.admission.tls | default dict }}
+{{- $caBundle := $tls.caBundle | default "" | b64enc }}
+{{- if not $tls.secretName }}
+  {{- $data := (lookup "v1" "Secret" .Release.Namespace "holdfast-admission").data | default dict }}
+  {{- if not (hasKey $data "ca.crt") }}
+    {{- $ca := genCA "holdfast-admission-ca" 3650 }}
+    {{- $host := printf "holdfast-admission.%s.svc" .Release.Namespace }}
+    {{- $serving := genSignedCert "holdfast-admission" nil (list $host) 3650 $ca }}
+    {{- $data = dict "ca.crt" (b64enc $ca.Cert) "tls.crt" (b64enc $serving.Cert) "tls.key" (b64enc $serving.Key) }}
+  {{- end }}
+  {{- $caBundle = get $data "ca.crt" }}
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/tls
+metadata:
+  name: holdfast-admission
+  {{- include "holdfast.metadata" . | nindent 2 }}
+data: {{ toJson $data }}
+---
+{{- end }}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  name: holdfast
+  labels:
+    {{- include "holdfast.labels" . | nindent 4 }}
+  {{- with $tls.certManagerCertificate }}
+  annotations:
+    cert-manager.io/inject-ca-from: {{ printf "%s/%s" $.Release.Namespace . | quote }}
+  {{- end }}
+# The API server evaluates matchConditions itself, so they also hold while no controller is running.
+webhooks:
+  {{- if contains "pod-removal" $plugins }}
+  {{- $common := include "holdfast.webhook" (dict "root" . "plugin" "pod-removal" "caBundle" $caBundle) }}
+  - name: pod-deletion.holdfast.dev
+    {{- $common | nindent 4 }}
+    sideEffects: NoneOnDryRun
+    rules:
+      - { operations: [DELETE], apiGroups: [""], apiVersions: [v1], resources: [pods] }
+    matchConditions:
+      {{- include "holdfast.exemptUsersCondition" . | nindent 6 }}
+      - name: pod-has-game-workload
+        expression: >-
+          has(oldObject.metadata.ownerReferences) &&
+          oldObject.metadata.ownerReferences.exists(owner, owner.kind in ['GameDeployment', 'GameStatefulSet'])
+      - name: pod-is-running
+        expression: oldObject.status.phase == 'Running' && !has(oldObject.metadata.deletionTimestamp)
+      - name: pod-has-no-override
+        expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal'].orValue('') != 'true'
+  # An Eviction has only the pod's name, so the API server cannot select game servers.
+  - name: pod-eviction.holdfast.dev
+    {{- $common | nindent 4 }}
+    sideEffects: NoneOnDryRun
+    rules:
+      - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
+    matchConditions:
+      {{- include "holdfast.exemptUsersCondition" . | nindent 6 }}
+      - name: pod-is-not-holdfast
+        expression: request.namespace != '{{ .Release.Namespace }}' || !request.name.startsWith('holdfast-')
+  {{- end }}
+  {{- if contains "hook-templates" $plugins }}
+  - name: hook-templates.holdfast.dev
+    {{- include "holdfast.webhook" (dict "root" . "plugin" "hook-templates" "caBundle" $caBundle) | nindent 4 }}
+    sideEffects: None
+    rules:
+      - { operations: [CREATE, UPDATE], apiGroups: [tkex.tencent.com], apiVersions: [v1alpha1], resources: [hooktemplates] }
+    matchConditions:
+      - name: spec-has-changed
+        expression: oldObject == null || object.?spec != oldObject.?spec
+  {{- end }}
+{{- end }}

@@ -1,0 +1,85 @@
+/** The chart's admission values and certificates. */
+import { X509Certificate } from 'node:crypto';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import { readConfig } from '../../../workers/config.ts';
+import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
+import { IMAGE, renderChart } from '../install/render-chart.ts';
+
+const WEBHOOKS = 'ValidatingWebhookConfiguration/holdfast';
+const NO_CRDS = { crds: { install: false } };
+
+let stack: Devstack;
+let cluster: Commands;
+beforeAll(async () => {
+  stack = await startDevstack({ components: ['kube-apiserver'] });
+  cluster = commandsFor(stack.env);
+});
+afterAll(() => stack?.stop());
+
+const render = (admission: object, values = {}) =>
+  renderChart(cluster, { admission: { enabled: true, ...admission }, ...NO_CRDS, ...values });
+
+test('can be enabled on a release that predates the values, and keeps its certificate on upgrades', async () => {
+  const older = join(stack.dir, 'older-chart');
+  cpSync(join(ROOT, 'deploy/chart'), older, { recursive: true });
+  const values = parse(readFileSync(join(older, 'values.yaml'), 'utf8'));
+  for (const key of ['admission', 'execHooks', 'busyboxImage']) delete values[key];
+  writeFileSync(join(older, 'values.yaml'), stringify(values));
+  await cluster.helm(['install', 'holdfast', older], { image: IMAGE, ...NO_CRDS });
+  const upgrade = (set: string) =>
+    cluster.helm(['upgrade', 'holdfast', 'deploy/chart', '--reuse-values', '--set', set]);
+
+  await upgrade('admission.enabled=true');
+  const { data } = await cluster.get('secret/holdfast-admission');
+  const read = (key: string) => new X509Certificate(Buffer.from(data[key], 'base64'));
+  expect(read('tls.crt').subjectAltName).toBe('DNS:holdfast-admission.default.svc');
+  expect(read('tls.crt').verify(read('ca.crt').publicKey)).toBe(true);
+
+  await upgrade('logLevel=debug');
+  expect((await cluster.get('secret/holdfast-admission')).data).toEqual(data);
+  const webhook = { failurePolicy: 'Ignore', clientConfig: { caBundle: data['ca.crt'] } };
+  expect((await cluster.get(WEBHOOKS)).webhooks).toMatchObject([webhook, webhook, webhook]);
+});
+
+test.each([
+  ['podRemoval', 'hook-templates', 1],
+  ['hookTemplates', 'pod-removal', 2],
+])('turning %s off leaves %s', async (off, plugin, count) => {
+  const objects = await render({ [off]: { enabled: false } });
+  const webhook = { clientConfig: { service: { path: `/${plugin}` } } };
+  expect(objects[WEBHOOKS].webhooks).toMatchObject(Array(count).fill(webhook));
+  const { args, ports, volumeMounts } = objects['Deployment/holdfast'].spec.template.spec.containers[0];
+  const flags = Object.fromEntries(args.map((arg: string) => arg.slice(2).split('=')));
+  expect(readConfig(flags, {}).admission).toMatchObject({
+    plugins: [plugin],
+    listen: { port: ports[1].containerPort },
+    certDir: volumeMounts[0].mountPath,
+  });
+});
+
+test('leaves the Secret and the CA to cert-manager, and opens the port in the NetworkPolicy', async () => {
+  const from = [{ ipBlock: { cidr: '10.0.0.0/28' } }];
+  const temporal = { address: 'temporal:7233', tls: { ca: { secretName: 'ca' } } };
+  const tls = { secretName: 'own', certManagerCertificate: 'serving' };
+  const objects = await render({ tls }, { temporal, networkPolicy: { enabled: true, admissionFrom: from } });
+  expect(JSON.stringify(objects)).not.toMatch(/caBundle|Secret\//);
+  expect(objects[WEBHOOKS].metadata.annotations).toEqual({
+    'cert-manager.io/inject-ca-from': 'holdfast-system/serving',
+  });
+  const { volumes } = objects['Deployment/holdfast'].spec.template.spec;
+  expect(volumes).toMatchObject([{ secret: { secretName: 'own' } }, { name: 'temporal-tls' }]);
+  expect(objects['NetworkPolicy/holdfast'].spec.ingress[1]).toMatchObject({ ports: [{ port: 9443 }], from });
+});
+
+test.each([
+  [{ tls: { secretName: 'own' } }, 'needs exactly one of'],
+  [{ tls: { certManagerCertificate: 'serving' } }, 'need admission.tls.secretName'],
+  [{ tls: { secretName: 'own', caBundle: 'LS0t' } }, '/admission/tls/caBundle'],
+  [{ podRemoval: { resultSeconds: 5 } }, '/admission/podRemoval/resultSeconds'],
+])('%j is rejected', async (values, message) => {
+  await expect(render(values)).rejects.toThrow(message);
+});

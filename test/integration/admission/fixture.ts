@@ -1,0 +1,94 @@
+/** A controller on loopback, which a real API server calls through the chart's webhooks. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { API_VERSION } from '../../../crds/api.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { findPorts } from '../../../devstack/ports.ts';
+import { makeCertificate } from '../../support/certificates.ts';
+import { commandsFor } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
+import type { HookTarget } from '../hooks/hook-target.ts';
+import { renderChart } from '../install/render-chart.ts';
+import { gameDeployment, type Installation } from '../workers/installation.ts';
+import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
+
+export const WAIT = { timeoutMs: 90_000, intervalMs: 200 };
+
+/** Returns the controller's environment. The webhooks fail closed, so a broken one cannot look like an allowed request. */
+export async function installWebhooks(installation: Installation): Promise<Record<string, string>> {
+  const { env, dir } = installation.stack;
+  const cluster = commandsFor(env);
+  const { cert, key } = makeCertificate({ name: 'admission' });
+  writeFileSync(join(dir, 'tls.crt'), cert);
+  writeFileSync(join(dir, 'tls.key'), key);
+  const tls = { secretName: 'unused', caBundle: cert };
+  const admission = { enabled: true, failurePolicy: 'Fail', podRemoval: { exemptUsers: ['match"maker'] }, tls };
+  const [objects] = await Promise.all([renderChart(cluster, { admission }), cluster.holdfast('install')]);
+  const listen = `127.0.0.1:${(await findPorts(['admission'])).admission}`;
+  const configuration = objects['ValidatingWebhookConfiguration/holdfast'];
+  for (const { clientConfig } of configuration.webhooks) {
+    clientConfig.url = `https://${listen}${clientConfig.service.path}`;
+    delete clientConfig.service;
+  }
+  const rbac = [objects['ClusterRole/holdfast-admission'], objects['ClusterRoleBinding/holdfast-admission']];
+  await cluster.apply(hookTemplate('stored', 'default', { successCondition: 'result ==' }));
+  await cluster.apply({ apiVersion: 'v1', kind: 'List', items: [configuration, ...rbac] });
+  return {
+    KUBECONFIG: await writeServiceAccountKubeconfig(installation),
+    HOLDFAST_ADMISSION_PLUGINS: 'pod-removal,hook-templates',
+    HOLDFAST_ADMISSION_LISTEN: listen,
+    HOLDFAST_ADMISSION_CERT_DIR: dir,
+  };
+}
+
+export function hookTemplate(name: string, namespace: string, metric: object = {}, web: object = {}) {
+  const provider = { web: { url: 'http://127.0.0.1/', jsonPath: '{$.age}', ...web } };
+  const polling = { interval: '1s', successfulLimit: 1, consecutiveErrorLimit: 1 };
+  return {
+    apiVersion: API_VERSION,
+    kind: 'HookTemplate',
+    metadata: { name, namespace },
+    spec: { metrics: [{ name: 'players', ...polling, successCondition: 'asInt(result) == 0', provider, ...metric }] },
+  };
+}
+
+/** Creates a namespace with the workload `game`. Its one pod has a player, until `setPlayers(0)`. */
+export async function createGame(
+  { stack }: Installation,
+  target: HookTarget,
+  namespace: string,
+  { nodeName = 'node-1', kind = 'GameDeployment' } = {},
+) {
+  const cluster = commandsFor(stack.env);
+  const setPlayers = (value: number | string) => target.respond(`/${namespace}`, () => ({ value }));
+  setPlayers(1);
+  const workload = { ...gameDeployment('game', 'game:1'), kind, metadata: { name: 'game', namespace } };
+  Object.assign(workload.spec, { replicas: 1, preDeleteUpdateStrategy: { hook: { templateName: 'drain' } } });
+  Object.assign(workload.spec.template.spec, { nodeName, terminationGracePeriodSeconds: 1 });
+  if (kind === 'GameStatefulSet') Object.assign(workload.spec, { serviceName: 'game' });
+  const template = hookTemplate('drain', namespace, {}, { url: `${target.origin}/${namespace}` });
+  const items = [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, template, workload];
+  await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
+
+  const list = async <T>(path: string) => ((await stack.api('GET', path)).body as { items: T[] }).items;
+  const podsPath = `/api/v1/namespaces/${namespace}/pods`;
+  const runs = () => list<HookRun>(`/apis/${API_VERSION}/namespaces/${namespace}/hookruns`);
+  const findRunning = async () => (await list<Pod>(podsPath)).find(({ status }) => status?.phase === 'Running');
+  const { name, uid } = (await eventually('the pod runs', findRunning, WAIT)).metadata;
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
+  const isRemoved = async () =>
+    (await list<Pod>(podsPath)).every(({ metadata }) => metadata.uid !== uid || metadata.deletionTimestamp);
+  return {
+    name,
+    runs,
+    setPlayers,
+    kubectl: (...args: string[]) => cluster.kubectl(`--namespace=${namespace}`, ...args),
+    evict: (deleteOptions = {}) => stack.api('POST', `${podsPath}/${name}/eviction`, { ...eviction, deleteOptions }),
+    delete: () => stack.api('DELETE', `${podsPath}/${name}`),
+    deleteCollection: () => stack.api('DELETE', podsPath),
+    untilRemoved: () => eventually('the pod is deleted', isRemoved, WAIT),
+    untilRun: (phase: string) =>
+      eventually(`a run is ${phase}`, async () => (await runs()).find(({ status }) => status?.phase === phase), WAIT),
+  };
+}

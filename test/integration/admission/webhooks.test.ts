@@ -1,0 +1,178 @@
+/** Both plugins behind a real API server. The devstack's Kubernetes components act as admin, who is not exempt. */
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import { stopNode } from '../../../devstack/nodes.ts';
+import { type Commands, commandsFor } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
+import { IS_FULL } from '../../support/tier.ts';
+import { HookTarget } from '../hooks/hook-target.ts';
+import { Installation } from '../workers/installation.ts';
+import { createGame, hookTemplate, installWebhooks, WAIT } from './fixture.ts';
+
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 300_000, maxConcurrency: 6 });
+
+let installation: Installation;
+let cluster: Commands;
+let target: HookTarget;
+let controller: Awaited<ReturnType<Installation['controller']>>;
+
+beforeAll(async () => {
+  target = await HookTarget.open();
+  installation = await Installation.open({ nodes: 4 });
+  cluster = commandsFor(installation.stack.env);
+  controller = await installation.controller(await installWebhooks(installation));
+});
+afterAll(async () => {
+  await controller?.kill();
+  await Promise.all([installation?.close(), target?.close()]);
+});
+
+const newGame = (namespace: string, options = {}) => createGame(installation, target, namespace, options);
+const refused = (status: number, text: string) => ({ status, body: { message: expect.stringContaining(text) } });
+const EVICTED = { status: 201 };
+const OVERRIDE = 'holdfast.dev/allow-removal=true';
+
+function backdate({ metadata: { name, namespace } }: HookRun) {
+  const patch = `--patch=${JSON.stringify({ status: { finishedAt: new Date(Date.now() - 61_000) } })}`;
+  return cluster.kubectl('patch', 'hookrun', name, `-n=${namespace}`, '--subresource=status', '--type=merge', patch);
+}
+
+describe.concurrent('pod removal', () => {
+  test.each(['GameDeployment', 'GameStatefulSet'])('requests for a pod of a %s wait for one run', async (kind) => {
+    const game = await newGame(kind.toLowerCase(), { kind });
+    const replies = await Promise.all([game.evict(), game.evict(), game.delete(), game.deleteCollection()]);
+    expect(replies).toMatchObject([429, 429, 403, 403].map((status) => refused(status, OVERRIDE)));
+    expect(await game.runs()).toHaveLength(1);
+    game.setPlayers(0);
+    await game.untilRun('Successful');
+    expect(await game.evict()).toMatchObject(EVICTED);
+  });
+
+  test('an old failure and an old success each run the hook again', async () => {
+    const game = await newGame('old-results');
+    game.setPlayers('not a number');
+    await game.evict();
+    const failed = await game.untilRun('Error');
+    expect(await game.evict()).toMatchObject(refused(429, 'ended as Error. To run it again'));
+    await backdate(failed);
+    game.setPlayers(0);
+    expect(await game.evict()).toMatchObject(refused(429, 'has started again'));
+    await backdate(await game.untilRun('Successful'));
+    game.setPlayers(2);
+    expect(await Promise.all([game.delete(), game.delete()])).toMatchObject([{ status: 403 }, { status: 403 }]);
+    await game.untilRun('Running');
+  });
+
+  test('dry runs and evictions of another UID start nothing, and the override counts at once', async () => {
+    const game = await newGame('dry-run', { nodeName: 'node-4' });
+    await game.kubectl('delete', 'pod', game.name, '--dry-run=server');
+    await game.kubectl('drain', 'node-4', '--dry-run=server');
+    expect(await game.evict({ preconditions: { uid: 'other' } })).toMatchObject({ status: 409 });
+    await game.kubectl('annotate', 'pod', game.name, OVERRIDE);
+    expect(await game.evict()).toMatchObject(EVICTED);
+    expect(await game.runs()).toEqual([]);
+  });
+
+  test('a PodDisruptionBudget still applies after the hook', async () => {
+    const game = await newGame('budget');
+    await game.kubectl('create', 'pdb', 'game', '--selector=app=game', '--min-available=1');
+    game.setPlayers(0);
+    await game.evict();
+    await game.untilRun('Successful');
+    expect(await game.evict()).toMatchObject(refused(429, 'disruption budget'));
+    expect(await game.delete()).toMatchObject({ status: 200 });
+  });
+
+  test('follows the run of a scale-in, and lets Holdfast delete the pod after a skip', async () => {
+    const game = await newGame('scale-in');
+    await game.kubectl('scale', 'gamedeployment/game', '--replicas=0');
+    const { name } = (await game.untilRun('Running')).metadata;
+    expect(await game.evict()).toMatchObject(refused(429, `HookRun ${name} is running`));
+    game.setPlayers('not a number');
+    await game.untilRun('Error');
+    expect(await game.evict()).toMatchObject(refused(429, 'holdfast retry gamedeployment/game'));
+    expect(await game.runs()).toHaveLength(1);
+    const skip = () => cluster.holdfast('skip', 'gamedeployment/game', '--namespace=scale-in', `--pod=${game.name}`);
+    await eventually('the skip is accepted', skip, WAIT);
+    await game.untilRemoved();
+  });
+
+  test.each([
+    ['namespace-deletion', 'node-1', 'delete namespace namespace-deletion --wait=false'],
+    ['garbage-collection', 'node-1', 'delete gamedeployment game'],
+    ['taint-eviction', 'node-2', 'taint node node-2 broken:NoExecute'],
+  ])('does not block %s while the hook runs', async (namespace, nodeName, command) => {
+    const game = await newGame(namespace, { nodeName });
+    expect(await game.evict()).toMatchObject({ status: 429 });
+    await game.kubectl(...command.split(' '));
+    // The garbage collector takes up to 30 s to discover a new CRD, so the test sends its request.
+    if (namespace === 'garbage-collection')
+      await eventually('allowed', async () => (await game.delete()).status !== 403);
+    await game.untilRemoved();
+  });
+
+  test('does not block the drain of a dead node', async () => {
+    const game = await newGame('dead-node', { nodeName: 'node-3' });
+    expect(await game.evict()).toMatchObject({ status: 429 });
+    await stopNode(installation.stack.api, 'node-3');
+    await eventually('the pod is evicted', game.evict, { ...WAIT, until: ({ status }) => status === 201 });
+  });
+
+  test('does not block an unrelated pod', async () => {
+    await cluster.kubectl('run', 'plain', '--image=plain', '--overrides={"spec":{"nodeName":"node-1"}}');
+    await cluster.waitFor('pod/plain', 'Ready');
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'plain' } };
+    const path = '/api/v1/namespaces/default/pods/plain/eviction';
+    expect(await installation.stack.api('POST', path, eviction)).toMatchObject(EVICTED);
+  });
+});
+
+describe('HookTemplates', () => {
+  test('a refusal names each invalid field, and is counted', async () => {
+    const invalid = hookTemplate('new', 'default', { successCondition: 'result >' }, { jsonPath: '{$.a[}' });
+    const applied = cluster.apply(invalid);
+    await expect(applied).rejects.toThrow('spec.metrics[0].successCondition: ');
+    await expect(applied).rejects.toThrow('spec.metrics[0].provider.web.jsonPath: ');
+    const metrics = await (await fetch(`${controller.url}/metrics`)).text();
+    expect(metrics).toContain('holdfast_admission_requests_total{plugin="hook-templates",result="refused"} 1');
+    expect(metrics).not.toMatch(/holdfast_admission_requests_total.*"error"/);
+  });
+
+  test('an invalid stored template accepts a label or a fix, but no other invalid spec', async () => {
+    await cluster.kubectl('label', 'hooktemplate/stored', 'team=a');
+    const invalid = hookTemplate('stored', 'default', { successCondition: 'result <' });
+    await expect(cluster.apply(invalid)).rejects.toThrow('denied the request');
+    expect(await cluster.apply(hookTemplate('stored', 'default'))).toContain('configured');
+  });
+});
+
+describe('outages', () => {
+  let game: Awaited<ReturnType<typeof newGame>>;
+  beforeAll(async () => {
+    game = await newGame('outage');
+  });
+
+  if (IS_FULL) {
+    test('the plugin fails open while Temporal is unavailable', async () => {
+      const other = await newGame('no-temporal');
+      expect(await other.evict()).toMatchObject({ status: 429 });
+      await installation.stack.process('temporal').kill();
+      await eventually('the pod is evicted', other.evict, { ...WAIT, until: ({ status }) => status === 201 });
+    });
+  }
+
+  test('without a controller, webhooks that fail closed still honor the exemptions', async () => {
+    await controller.kill();
+    const deleteAs = (user: string) =>
+      game.kubectl('delete', 'pod', game.name, '--dry-run=server', `--as=${user}`, '--as-group=system:masters');
+    const system = 'system:serviceaccount:kube-system';
+    await expect(deleteAs(`${system}:cluster-autoscaler`)).rejects.toThrow('failed calling webhook');
+    const exempt = [`${system}:namespace-controller`, 'system:kube-scheduler', 'system:node:node-1', 'match"maker'];
+    await Promise.all(exempt.map(deleteAs));
+    await cluster.kubectl('label', 'hooktemplate/stored', 'outage=true');
+    await cluster.kubectl('run', 'unrelated', '--image=plain');
+    await cluster.kubectl('delete', 'pod/unrelated', '--wait=false');
+    await game.kubectl('annotate', 'pod', game.name, OVERRIDE);
+    expect(await game.delete()).toMatchObject({ status: 200 });
+  });
+});

@@ -1,0 +1,63 @@
+/** The controller's settings for the admission server. */
+import { z } from 'zod';
+import { REMOVAL_RUN_TTL_SECONDS } from '../../core/admission/removal-run.ts';
+import { integerBetween, listenAddress, listOf, type Setting, setting } from '../settings.ts';
+
+const PLUGIN_NAMES = ['pod-removal', 'hook-templates'] as const;
+export type PluginName = (typeof PLUGIN_NAMES)[number];
+
+export const FAILURE_POLICIES = ['Ignore', 'Fail'] as const;
+/** `kubectl drain` retries every 5 s, and must not miss a result. */
+export const MIN_RESULT_SECONDS = 10;
+
+export interface AdmissionConfig {
+  plugins: PluginName[];
+  listen: { host: string; port: number };
+  certDir: string;
+  failurePolicy: (typeof FAILURE_POLICIES)[number];
+  resultValidMs: number;
+}
+
+const PLUGINS = setting(
+  '--admission-plugins',
+  'names',
+  '',
+  listOf((item) => PLUGIN_NAMES.find((name) => name === item), `is not one of ${PLUGIN_NAMES.join(', ')}`),
+  `comma-separated admission plugins to serve: ${PLUGIN_NAMES.join(', ')}; if empty, the admission server is off`,
+);
+const LISTEN = setting('--admission-listen', 'host:port', ':9443', listenAddress, 'address of the admission server');
+const CERT_DIR = setting(
+  '--admission-cert-dir',
+  'path',
+  '/etc/admission-tls',
+  z.string().min(1, { error: 'must be a path' }),
+  "directory with the admission server's tls.crt and tls.key, which are reloaded when they change",
+);
+const FAILURE_POLICY = setting(
+  '--admission-failure-policy',
+  'policy',
+  'Ignore',
+  z.enum(FAILURE_POLICIES, { error: 'must be Ignore or Fail' }),
+  'when a plugin cannot decide, Ignore allows the request and Fail refuses it',
+);
+const RESULT_SECONDS = setting(
+  '--admission-result-seconds',
+  'n',
+  '60',
+  integerBetween(MIN_RESULT_SECONDS, REMOVAL_RUN_TTL_SECONDS),
+  "how long a pre-delete hook's result decides evictions and deletions; a later request runs the hook again",
+);
+
+export const ADMISSION_SETTINGS: readonly Setting[] = [PLUGINS, LISTEN, CERT_DIR, FAILURE_POLICY, RESULT_SECONDS];
+
+/** Returns undefined if no plugin is enabled. The other settings are validated either way. */
+export function readAdmissionConfig(read: <T>(definition: Setting) => T): AdmissionConfig | undefined {
+  const config: AdmissionConfig = {
+    plugins: read(PLUGINS),
+    listen: read(LISTEN),
+    certDir: read(CERT_DIR),
+    failurePolicy: read(FAILURE_POLICY),
+    resultValidMs: read<number>(RESULT_SECONDS) * 1000,
+  };
+  return config.plugins.length > 0 ? config : undefined;
+}

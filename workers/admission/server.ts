@@ -1,0 +1,93 @@
+/** The HTTPS server that the API server calls. Each plugin is served at `POST /<name>`. */
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { z } from 'zod';
+import { formatErrorLine, UserFacingError } from '../errors.ts';
+import { readKeyPair, reloadKeyPair } from './certificate.ts';
+import type { AdmissionConfig } from './config.ts';
+import { type AdmissionPlugin, admissionRequestSchema } from './plugin.ts';
+import { type ReviewOptions, review } from './review.ts';
+
+export interface AdmissionServerOptions extends ReviewOptions, Pick<AdmissionConfig, 'listen' | 'certDir'> {
+  plugins: ReadonlyMap<string, AdmissionPlugin>;
+  certificatePollMs: number;
+  /** How long `stop` keeps serving. */
+  shutdownDelayMs: number;
+}
+
+export interface AdmissionServer {
+  port: number;
+  stop(): Promise<void>;
+}
+
+/** A review holds up to two objects, and the API server limits each to 3 MiB. */
+export const MAX_BODY_BYTES = 7 * 1024 * 1024;
+
+const TIMEOUTS = {
+  handshakeTimeout: 10_000,
+  requestTimeout: 10_000,
+  connectionsCheckingInterval: 5_000,
+  // Longer than the API server's 90 s. Closing first would race with its next request, which it does not retry.
+  keepAliveTimeout: 120_000,
+};
+
+const reviewSchema = z.object({ apiVersion: z.literal('admission.k8s.io/v1'), request: admissionRequestSchema });
+
+/** @throws UserFacingError if the certificate cannot be loaded or the address cannot be bound. */
+export async function startAdmissionServer(options: AdmissionServerOptions): Promise<AdmissionServer> {
+  const { listen, certDir, log } = options;
+  let isStopping = false;
+  const server = createServer({ ...TIMEOUTS, ...(await readKeyPair(certDir)) }, async (request, response) => {
+    const { status, body } = await handle(request, options).catch((error) => reject(400, formatErrorLine(error)));
+    if (isStopping || status !== 200) response.setHeader('connection', 'close');
+    response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+  });
+  try {
+    await once(server.listen(listen.port, listen.host || undefined), 'listening');
+  } catch (cause) {
+    const message = `Cannot listen on ${listen.host}:${listen.port} (--admission-listen): ${formatErrorLine(cause)}`;
+    throw new UserFacingError(message, { cause });
+  }
+  reloadKeyPair(server, certDir, options.certificatePollMs, log);
+  return {
+    port: (server.address() as AddressInfo).port,
+    async stop() {
+      isStopping = true;
+      await delay(options.shutdownDelayMs);
+      const timer = setTimeout(() => server.closeAllConnections(), options.timeoutMs);
+      await once(server.close(), 'close');
+      clearTimeout(timer);
+    },
+  };
+}
+
+interface Reply {
+  status: number;
+  body: object;
+}
+
+const reject = (status: number, message: string): Reply => ({ status, body: { message } });
+
+/** @throws if the body is incomplete or is not JSON. */
+async function handle(request: IncomingMessage, options: AdmissionServerOptions): Promise<Reply> {
+  const name = request.url?.split('?', 1)[0]?.slice(1) ?? '';
+  const plugin = options.plugins.get(name);
+  if (plugin === undefined) return reject(404, 'this plugin is not in --admission-plugins');
+  if (request.method !== 'POST') return reject(405, 'the method must be POST');
+  const parsed = reviewSchema.safeParse(await json(limitSize(request)));
+  if (!parsed.success) return reject(400, z.prettifyError(parsed.error));
+  return { status: 200, body: await review(name, plugin, parsed.data.request, options) };
+}
+
+async function* limitSize(request: IncomingMessage): AsyncGenerator<Buffer> {
+  let size = 0;
+  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    size += chunk.length;
+    if (size > MAX_BODY_BYTES) throw new Error(`the body is larger than ${MAX_BODY_BYTES} bytes`);
+    yield chunk;
+  }
+}

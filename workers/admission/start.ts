@@ -1,0 +1,43 @@
+/** Registers the admission plugins and serves the enabled ones. Every replica does this, not only the leader. */
+import { Counter, type Registry } from 'prom-client';
+import type { AdmissionConfig, PluginName } from './config.ts';
+import { reviewHookTemplate } from './hook-templates.ts';
+import type { AdmissionPlugin } from './plugin.ts';
+import { type PodRemovalPorts, reviewPodRemoval } from './pod-removal.ts';
+import { type AdmissionServer, startAdmissionServer } from './server.ts';
+
+/** Less than the webhooks' timeoutSeconds, so that the requester learns the reason. */
+const REVIEW_TIMEOUT_MS = 8_000;
+const CERTIFICATE_POLL_MS = 10_000;
+/**
+ * A terminating pod gets requests until its endpoint is removed. A drain often evicts a controller together with game
+ * servers, and one failed call would let a game server go without its hook.
+ */
+const SHUTDOWN_DELAY_MS = 5_000;
+
+export function startAdmission(
+  config: AdmissionConfig,
+  ports: Omit<PodRemovalPorts, 'resultValidMs'>,
+  registry: Registry,
+): Promise<AdmissionServer> {
+  const { resultValidMs } = config;
+  const plugins: Record<PluginName, AdmissionPlugin> = {
+    'pod-removal': (request, signal) => reviewPodRemoval({ ...ports, resultValidMs }, request, signal),
+    'hook-templates': reviewHookTemplate,
+  };
+  const requests = new Counter({
+    name: 'holdfast_admission_requests_total',
+    help: 'Admission requests, by plugin. result is allowed, refused or error (the failure policy decided).',
+    registers: [registry],
+    labelNames: ['plugin', 'result'],
+  });
+  return startAdmissionServer({
+    ...config,
+    plugins: new Map(config.plugins.map((name) => [name, plugins[name]])),
+    timeoutMs: REVIEW_TIMEOUT_MS,
+    certificatePollMs: CERTIFICATE_POLL_MS,
+    shutdownDelayMs: SHUTDOWN_DELAY_MS,
+    log: ports.log,
+    onResult: (plugin, result) => requests.inc({ plugin, result }),
+  });
+}
