@@ -179,8 +179,25 @@ const kubernetesProviderSchema = z.object({
 });
 
 const execProviderSchema = z.object({
-  container: z.string().max(63).optional().describe('Container in which to run the command. Not implemented.'),
-  command: z.array(text).max(256).optional().describe('The command and its arguments. Not implemented.'),
+  container: z
+    .string()
+    .max(63)
+    .optional()
+    .describe(
+      'Container in which to run the command. May contain `{{ args.NAME }}`. Defaults to the container named by ' +
+        "the pod's `kubectl.kubernetes.io/default-container` annotation, or else the first.",
+    ),
+  command: z
+    .array(text)
+    .max(256)
+    .optional()
+    .describe(
+      'The program and its arguments, run without a shell. Each item may contain `{{ args.NAME }}` and stays one ' +
+        'argument. If unset, the run ends with phase Error.',
+    ),
+  timeoutSeconds: count
+    .optional()
+    .describe('How long to wait for the command, in seconds, at most 600. Defaults to 30 if 0 or unset.'),
 });
 
 const jobProviderSchema = z.object({
@@ -230,7 +247,10 @@ const providerShape = z.object({
     ),
   exec: execProviderSchema
     .optional()
-    .describe('Not implemented. The field is accepted, but a workload that needs this hook reports `NotImplemented`.'),
+    .describe(
+      "Runs a command in the pod named by the `PodName` argument, in the HookRun's namespace. A non-zero exit code " +
+        'is Failed; otherwise `result` is the trimmed standard output. Requires `--exec-hooks`.',
+    ),
 });
 
 const PROVIDER_NAMES = ['web', 'prometheus', 'kubernetes', 'job', 'exec'] as const;
@@ -250,5 +270,6 @@ export type WebHeader = z.infer<typeof headerShape>;
 export type WebProvider = z.infer<typeof webShape>;
 export type PrometheusProvider = z.infer<typeof prometheusShape>;
 export type KubernetesProvider = z.infer<typeof kubernetesProviderSchema>;
+export type ExecProvider = z.infer<typeof execProviderSchema>;
 export type JobProvider = z.infer<typeof jobProviderSchema>;
 export type MetricProvider = z.infer<typeof metricProviderSchema>;

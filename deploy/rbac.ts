@@ -1,5 +1,5 @@
 /** The controller's least-privilege RBAC permissions. The source of deploy/rbac.yaml and the chart's rules. */
-import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE } from '../crds/api.ts';
+import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE, IMAGE_LOADER } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { object } from './objects.ts';
 
@@ -21,17 +21,17 @@ export const WORKLOADS: readonly string[] = [GAME_DEPLOYMENT.plural, GAME_STATEF
  * exception.
  */
 export const RULES: PolicyRule[] = [
-  rule(API_GROUP, [...WORKLOADS, HOOK_TEMPLATE.plural], WATCH),
-  rule(API_GROUP, [HOOK_RUN.plural, 'imageloaders'], [...WATCH, 'create', 'patch', 'delete']),
+  rule(API_GROUP, [...WORKLOADS, HOOK_TEMPLATE.plural, IMAGE_LOADER.plural], WATCH),
+  rule(API_GROUP, [HOOK_RUN.plural], [...WATCH, 'create', 'patch', 'delete']),
   rule(
     API_GROUP,
-    [...WORKLOADS, HOOK_RUN.plural, 'imageloaders'].map((plural) => `${plural}/status`),
+    [...WORKLOADS, HOOK_RUN.plural, IMAGE_LOADER.plural].map((plural) => `${plural}/status`),
     ['update', 'patch'],
   ),
   // Required to set blockOwnerDeletion if the OwnerReferencesPermissionEnforcement admission plugin is on.
   rule(
     API_GROUP,
-    [...WORKLOADS, 'imageloaders'].map((plural) => `${plural}/finalizers`),
+    WORKLOADS.map((plural) => `${plural}/finalizers`),
     ['update'],
   ),
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),

@@ -21,6 +21,7 @@ rules:
       - gamedeployments
       - gamestatefulsets
       - hooktemplates
+      - imageloaders
     verbs:
       - get
       - list
@@ -29,7 +30,6 @@ rules:
       - tkex.tencent.com
     resources:
       - hookruns
-      - imageloaders
     verbs:
       - get
       - list
@@ -52,7 +52,6 @@ rules:
     resources:
       - gamedeployments/finalizers
       - gamestatefulsets/finalizers
-      - imageloaders/finalizers
     verbs:
       - update
   - apiGroups:

@@ -5,6 +5,7 @@
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type CallOptions, RestClient, type ThrottleListener } from './calls.ts';
 import type { KubeconfigSource } from './credentials.ts';
+import type { ExecOptions, ExecResult } from './exec.ts';
 import { stringifyLikeGo } from './json-text.ts';
 import { contentTypeOf, type Patch, serializePatch } from './patches.ts';
 import {
@@ -110,11 +111,13 @@ export interface KubernetesClient {
   ): Promise<T | undefined>;
   /** Reads a container's log. Fails if the kubelet is unreachable. */
   readLog(pod: ObjectRef, options: LogOptions): Promise<string>;
+  /** Runs a command in a container. Fails if it cannot start or exceeds a limit, but not on a non-zero exit code. */
+  exec(pod: ObjectRef, options: ExecOptions): Promise<ExecResult>;
   /** Yields events until the server closes the watch, the caller stops iterating or the signal is aborted. */
   watch<T extends KubernetesObject>(type: ResourceType<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>>;
   /** Returns whether the server responds on the watch connections. Never throws. */
   probe(timeoutMs: number, signal?: AbortSignal): Promise<boolean>;
-  /** Closes all connections, including those in use. */
+  /** Closes all pooled connections, including those in use. To end an `exec`, abort its signal. */
   close(): Promise<void>;
 }
 
@@ -221,6 +224,10 @@ class HttpKubernetesClient implements KubernetesClient {
     const limits = { tailLines: String(tailLines), limitBytes: String(limitBytes) };
     const query = new URLSearchParams({ container, ...limits });
     return this.#restClient.sendForText({ method: 'GET', path: objectPath(pods, pod, 'log'), query }, options);
+  }
+
+  exec(pod: ObjectRef, options: ExecOptions): Promise<ExecResult> {
+    return this.#transport.exec(objectPath(pods, pod, 'exec'), options);
   }
 
   watch<T extends KubernetesObject>(type: ResourceType<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>> {

@@ -22,6 +22,8 @@ export interface RestConfig {
   /** Path prefix of the API. Empty in most clusters. */
   basePath: string;
   proxyUrl: string | undefined;
+  /** Connects through `proxyUrl`. For WebSockets, which do not use the connection pools. */
+  proxyAgent?: RequestOptions['agent'];
   tls: { ca?: Buffer; cert?: Buffer; key?: Buffer; rejectUnauthorized?: boolean; servername?: string };
   headers: Record<string, string>;
   fingerprint: string;
@@ -95,7 +97,8 @@ async function buildRestConfig(config: KubeConfig): Promise<RestConfig> {
     servername: options.servername,
   });
   const endpoint = { origin: url.origin, basePath: url.pathname.replace(/\/+$/, ''), proxyUrl: cluster.proxyUrl, tls };
-  return { ...endpoint, headers: buildHeaders(options), fingerprint: fingerprintOf(endpoint) };
+  const proxyAgent = cluster.proxyUrl ? options.agent : undefined;
+  return { ...endpoint, proxyAgent, headers: buildHeaders(options), fingerprint: fingerprintOf(endpoint) };
 }
 
 function buildHeaders(options: RequestOptions): Record<string, string> {

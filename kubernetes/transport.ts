@@ -4,6 +4,8 @@ import { AgentPools } from './agents.ts';
 import { Credentials, type KubeconfigSource, type RestConfig } from './credentials.ts';
 import { startDeadline } from './deadline.ts';
 import { errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
+import { isApiError } from './errors.ts';
+import { type ExecOptions, type ExecResult, runCommand } from './exec.ts';
 
 interface TransportOptions extends KubeconfigSource {
   userAgent: string;
@@ -80,6 +82,27 @@ export class Transport {
       }
     } catch (error) {
       throw errorFromTransport(error, describe(request), deadline.ended());
+    } finally {
+      deadline.release();
+    }
+  }
+
+  /** @throws ApiError unless the command ran and exited. */
+  async exec(path: string, options: ExecOptions): Promise<ExecResult> {
+    const deadline = startDeadline(options.timeoutMs, options.signal);
+    const run = (config: RestConfig): Promise<ExecResult> => {
+      const headers = { 'user-agent': this.#userAgent, ...config.headers };
+      return runCommand({ ...config, headers }, path, { ...options, signal: deadline.signal });
+    };
+    try {
+      const config = await this.#loadConfig();
+      return await run(config).catch(async (error: unknown) => {
+        if (!isApiError(error, 'unauthorized')) throw error;
+        await this.#credentials.invalidate(config);
+        return run(await this.#loadConfig());
+      });
+    } catch (error) {
+      throw errorFromTransport(error, describe({ method: 'GET', path }), deadline.ended());
     } finally {
       deadline.release();
     }

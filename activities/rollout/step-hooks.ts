@@ -101,9 +101,10 @@ async function readTemplate(
     const template = await client.get(hookTemplates, { namespace, name });
     const problems = validateHookTemplate(template.spec);
     if (problems.length === 0) return template;
-    const isUnsupported = problems.every(({ kind }) => kind === 'NotImplemented');
-    const reason = isUnsupported ? 'NotImplemented' : 'HookTemplateInvalid';
-    return blocked(reason, `${path} names HookTemplate ${name}, which cannot be run: ${describeProblems(problems)}`);
+    return blocked(
+      'HookTemplateInvalid',
+      `${path} names HookTemplate ${name}, which cannot be run: ${describeProblems(problems)}`,
+    );
   } catch (error) {
     if (!isApiError(error, 'notFound')) throw error;
     return blocked('HookTemplateMissing', `${path} names HookTemplate ${name}, which does not exist`);

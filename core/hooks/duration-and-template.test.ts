@@ -94,6 +94,6 @@ describe('templates', () => {
     const metrics = [15, 15, 17].map((times, index) => ({ name: `m${index}`, provider: web(times) }));
     const problems = validateHookRun({ metrics, args: [{ name: 'a', value: 'x'.repeat(65_536) }] });
     const message = `${TOO_LONG.charAt(0).toUpperCase()}${TOO_LONG.slice(1)}.`;
-    expect(problems).toEqual([{ kind: 'Invalid', path: 'spec.metrics[2].provider.web.body', message }]);
+    expect(problems).toEqual([{ path: 'spec.metrics[2].provider.web.body', message }]);
   });
 });

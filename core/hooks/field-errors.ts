@@ -5,16 +5,14 @@ import { FieldPathError } from './field-path.ts';
 import { JsonPathError } from './json-path.ts';
 import { TemplateError } from './template.ts';
 
-/** `NotImplemented` means that the manifest is valid but uses a feature this version lacks. */
 export interface HookProblem {
-  kind: 'Invalid' | 'NotImplemented';
   /** Such as `spec.metrics[0].successCondition`. */
   path: string;
   /** Does not include the path. */
   message: string;
 }
 
-export type ReportHookProblem = (path: string, message: string, kind?: HookProblem['kind']) => void;
+export type ReportHookProblem = (path: string, message: string) => void;
 
 /** Argument values during validation. They are known for a HookRun and unknown for a HookTemplate. */
 export interface ArgumentContext {

@@ -160,9 +160,7 @@ describe('reports the path of an invalid field', () => {
       'kept as long as',
     ],
   ])('%s', (_name, provider, path, message) => {
-    expect(problemsOf(provider)).toEqual([
-      { kind: 'Invalid', path: `${PROVIDER}.${path}`, message: expect.stringContaining(message) },
-    ]);
+    expect(problemsOf(provider)).toEqual([{ path: `${PROVIDER}.${path}`, message: expect.stringContaining(message) }]);
   });
 
   it.each(['{{ args.a }}/x', 'http://{{ args.a }}:8080', 'http{{ args.a }}://game', 'https://g{{ args.a }}:8/'])(
@@ -184,7 +182,7 @@ describe('reports the path of an invalid field', () => {
   it('requires PodName for the kubernetes provider in a run but not in a template', () => {
     const provider = field('metadata.name', 'get');
     expect(problemsOf(provider, [])).toEqual([
-      { kind: 'Invalid', path: `${PROVIDER}.kubernetes`, message: expect.stringContaining('argument PodName') },
+      { path: `${PROVIDER}.kubernetes`, message: expect.stringContaining('argument PodName') },
     ]);
     expect(validateHookTemplate({ metrics: [{ name: 'm', provider }] })).toEqual([]);
   });

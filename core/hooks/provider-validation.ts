@@ -2,6 +2,7 @@
 
 import type { Metric } from '../../crds/metric.ts';
 import type {
+  ExecProvider,
   JobProvider,
   KubernetesProvider,
   MetricProvider,
@@ -25,6 +26,8 @@ interface ValidationContext extends ArgumentContext {
 type Check<P> = (provider: P, context: ValidationContext) => void;
 
 const MAX_TIMEOUT_SECONDS = 600;
+/** The command is sent in a URL. Percent-encoded, this length stays below the API server's limit of 1 MiB. */
+const MAX_COMMAND_LENGTH = 65_536;
 const HTTP_URL = /^https?:\/\/[^/?#]/i;
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 const CONTROL = /[^\t\P{Cc}]/u;
@@ -34,7 +37,7 @@ const CHECKS: { [Name in keyof MetricProvider]-?: Check<NonNullable<MetricProvid
   prometheus: checkPrometheus,
   kubernetes: checkKubernetes,
   job: checkJob,
-  exec: (_exec, { path, report }) => report(path, 'The provider exec is not implemented.', 'NotImplemented'),
+  exec: checkExec,
 };
 
 /** `path` is the field path of `metric.provider`. */
@@ -95,14 +98,10 @@ function checkPrometheus(prometheus: PrometheusProvider, context: ValidationCont
   checkTls(tls, path, report);
 }
 
-function checkKubernetes(
-  { function: verb, fields = [] }: KubernetesProvider,
-  { path, report, args }: ValidationContext,
-): void {
+function checkKubernetes({ function: verb, fields = [] }: KubernetesProvider, context: ValidationContext): void {
+  const { path, report } = context;
   if (fields.length === 0) report(`${path}.fields`, 'At least one field is needed.');
-  if (args !== undefined && !args.get('PodName')) {
-    report(path, 'The argument PodName, which names the target object, has no value.');
-  }
+  checkPodName(context);
   const parse = verb === 'patch' ? parsePatchPath : parseFieldPath;
   for (const [index, field] of fields.entries()) {
     reportParseError(`${path}.fields[${index}].path`, report, () => parse(field.path ?? ''));
@@ -119,6 +118,26 @@ function checkJob({ spec }: JobProvider, context: ValidationContext): void {
     checkTemplate(text, { ...context, path: `${path}.spec.${subpath}` });
     return text;
   });
+}
+
+function checkExec({ container = '', command = [], timeoutSeconds }: ExecProvider, context: ValidationContext): void {
+  const { path, report } = context;
+  const rendered = command.map((text, index) => checkTemplate(text, { ...context, path: `${path}.command[${index}]` }));
+  if (command.length === 0 || rendered[0] === '') report(`${path}.command`, 'A command is needed.');
+  if (rendered.join('').length > MAX_COMMAND_LENGTH) {
+    report(`${path}.command`, `Must not be longer than ${MAX_COMMAND_LENGTH} characters in total.`);
+  }
+  for (const [index, text] of rendered.entries()) {
+    if (text?.includes('\0')) report(`${path}.command[${index}]`, 'A command cannot hold a NUL character.');
+  }
+  checkTemplate(container, { ...context, path: `${path}.container` });
+  checkPodName(context);
+  checkTimeout(timeoutSeconds, path, report);
+}
+
+function checkPodName({ path, report, args }: ValidationContext): void {
+  if (args === undefined || args.get('PodName')) return;
+  report(path, 'The argument PodName, which names the target object, has no value.');
 }
 
 /** Checks only the URL prefix if argument values are unknown. */

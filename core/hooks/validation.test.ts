@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { HookRunSpec } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import type { WebProvider } from '../../crds/provider.ts';
-import { describeProblems, validateHookRun, validateHookTemplate } from './validation.ts';
+import { validateHookRun, validateHookTemplate } from './validation.ts';
 
 const web = (fields: Partial<WebProvider> = {}): Metric['provider'] => ({
   web: { url: 'http://localhost', ...fields },
@@ -53,7 +53,7 @@ describe('a HookRun', () => {
     ['condition', run({ successCondition: 'result >' }), 'spec.metrics[0].successCondition', 'column 9'],
     ['unknown variable', run({ failureCondition: 'x' }), 'spec.metrics[0].failureCondition', 'X is not defined'],
     ['no provider', run({ provider: {} }), 'spec.metrics[0].provider', 'Exactly one provider is needed, not 0.'],
-    ['two providers', run({ provider: { ...web(), exec: {} } }), 'spec.metrics[0].provider', 'not 2.'],
+    ['two providers', run({ provider: { ...web(), prometheus: {} } }), 'spec.metrics[0].provider', 'not 2.'],
     ['unresolved argument', run({}, { args: [{ name: 'a' }] }), 'spec.args[0].value', 'The argument a has no value.'],
     [
       'unknown argument',
@@ -73,15 +73,7 @@ describe('a HookRun', () => {
   ];
   it.each(table)('%s', (_title, spec, path, message) => {
     const problems = validateHookRun(spec);
-    expect(problems).toEqual([{ kind: 'Invalid', path, message: expect.stringContaining(message) }]);
-  });
-
-  it('reports the exec provider as not implemented', () => {
-    const problems = validateHookRun(run({ provider: { exec: {} } }));
-    const path = 'spec.metrics[0].provider.exec';
-    const message = 'The provider exec is not implemented.';
-    expect(problems).toEqual([{ kind: 'NotImplemented', path, message }]);
-    expect(describeProblems(problems)).toBe(`${path}: ${message}`);
+    expect(problems).toEqual([{ path, message: expect.stringContaining(message) }]);
   });
 });
 
@@ -91,7 +83,6 @@ describe('a HookTemplate', () => {
     expect(validateHookTemplate({ metrics, args: [{ name: 'room' }] })).toEqual([]);
     expect(validateHookTemplate({ metrics })).toEqual([
       {
-        kind: 'Invalid',
         path: 'spec.metrics[0].provider.web.url',
         message: 'The argument room is not declared in spec.args.',
       },
@@ -104,5 +95,5 @@ it.each([
   ['HookRun', validateHookRun],
 ])('reports an internal error while validating a %s instead of throwing', (_kind, validate) => {
   const message = 'Validation failed: internal error: TypeError.';
-  expect(validate({ metrics: [null as never] })).toEqual([{ kind: 'Invalid', path: 'spec', message }]);
+  expect(validate({ metrics: [null as never] })).toEqual([{ path: 'spec', message }]);
 });

@@ -18,6 +18,9 @@ import { argumentNames, templateRenderer } from './template.ts';
 /** One year. Longer delays are not useful, and much longer ones overflow Date. */
 const MAX_DURATION_MS = 8760 * 3_600_000;
 
+const EXEC_DISABLED =
+  'Exec hooks are disabled. Set the chart value execHooks.enabled, or pass --exec-hooks to holdfast install and holdfast controller.';
+
 /** Arguments may lack values, but every tag must reference a declared or built-in argument. */
 export function validateHookTemplate(spec: HookTemplateSpec): HookProblem[] {
   const declared = new Set((spec.args ?? []).map(({ name }) => name));
@@ -32,8 +35,8 @@ export function validateHookTemplate(spec: HookTemplateSpec): HookProblem[] {
   });
 }
 
-/** Unlike in a template, every argument must have a value. */
-export function validateHookRun(spec: HookRunSpec): HookProblem[] {
+/** Unlike in a template, every argument must have a value, and every provider must be enabled. */
+export function validateHookRun(spec: HookRunSpec, { execHooks = false }: { execHooks?: boolean } = {}): HookProblem[] {
   const args = argumentMap(spec.args);
   return collectProblems((report) => {
     for (const [index, { name, value }] of (spec.args ?? []).entries()) {
@@ -42,6 +45,8 @@ export function validateHookRun(spec: HookRunSpec): HookProblem[] {
     if (!['', 'Parallel', 'Ordered'].includes(spec.policy ?? '')) {
       report('spec.policy', 'The policy must be Parallel or Ordered.');
     }
+    const execIndex = spec.metrics?.findIndex(({ provider }) => provider?.exec !== undefined) ?? -1;
+    if (execIndex >= 0 && !execHooks) report(`spec.metrics[${execIndex}].provider.exec`, EXEC_DISABLED);
     checkMetrics(spec.metrics, report, () => {
       const render = templateRenderer(args);
       return { fill: (_path, text) => render(text), args };
@@ -61,7 +66,7 @@ export function argumentMap(args: readonly HookArgument[] = []): ReadonlyMap<str
 
 function collectProblems(check: (report: ReportHookProblem) => void): HookProblem[] {
   const problems: HookProblem[] = [];
-  const report: ReportHookProblem = (path, message, kind = 'Invalid') => problems.push({ kind, path, message });
+  const report: ReportHookProblem = (path, message) => problems.push({ path, message });
   try {
     check(report);
   } catch (error) {

@@ -543,20 +543,26 @@ spec:
                                     x-kubernetes-preserve-unknown-fields: true
                                 x-kubernetes-preserve-unknown-fields: true
                           exec:
-                            description: Not implemented. The field is accepted, but a workload that needs this hook reports `NotImplemented`.
+                            description: Runs a command in the pod named by the `PodName` argument, in the HookRun's namespace. A non-zero exit code is Failed; otherwise `result` is the trimmed standard output. Requires `--exec-hooks`.
                             type: object
                             properties:
                               container:
-                                description: Container in which to run the command. Not implemented.
+                                description: Container in which to run the command. May contain `{{ args.NAME }}`. Defaults to the container named by the pod's `kubectl.kubernetes.io/default-container` annotation, or else the first.
                                 type: string
                                 maxLength: 63
                               command:
-                                description: The command and its arguments. Not implemented.
+                                description: The program and its arguments, run without a shell. Each item may contain `{{ args.NAME }}` and stays one argument. If unset, the run ends with phase Error.
                                 maxItems: 256
                                 type: array
                                 items:
                                   type: string
                                   maxLength: 65536
+                              timeoutSeconds:
+                                description: How long to wait for the command, in seconds, at most 600. Defaults to 30 if 0 or unset.
+                                type: integer
+                                minimum: 0
+                                maximum: 2147483647
+                                format: int32
                 policy:
                   description: "`Parallel` (the default) measures all metrics concurrently. `Ordered` starts each metric after the previous one has succeeded."
                   type: string

@@ -2,6 +2,7 @@
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
+import { formatOutputTail, maskPodSecrets } from './pod-output.ts';
 import type { Job, ProviderContext } from './types.ts';
 
 interface JobPod extends KubernetesObject {
@@ -20,9 +21,6 @@ interface ContainerStatus {
 const PODS = pods as unknown as ResourceType<JobPod>;
 const TAIL_LINES = 5;
 const LIMIT_BYTES = 16_384;
-const MAX_LOG_LENGTH = 360;
-/** Deeper than any Secret reference in a pod spec. */
-const MAX_DEPTH = 32;
 
 /** `reason` comes from the Job's Failed condition. An unavailable log does not throw. */
 export async function describeJobEnd(job: Job, reason: string, context: ProviderContext): Promise<string> {
@@ -34,7 +32,7 @@ export async function describeJobEnd(job: Job, reason: string, context: Provider
   const exit = container?.state?.terminated;
   const ended =
     exit === undefined || exit.exitCode === 0 ? '' : `container ${container?.name} exited with code ${exit.exitCode}`;
-  await Promise.all(secretNames(job).map((secret) => context.secrets.maskAll(secret)));
+  await maskPodSecrets(job.spec.template.spec, context.secrets);
   const log = await readTail(context, { namespace, name: pod.metadata.name }, container?.name ?? firstContainer(job));
   return joinParts(start, ended, log);
 }
@@ -64,7 +62,7 @@ async function readTail(context: ProviderContext, pod: { namespace?: string; nam
     const log = await ports.client.readLog(pod, { container, tailLines: TAIL_LINES, limitBytes: LIMIT_BYTES, signal });
     // Measure before redacting, which changes the length.
     const isTruncated = Buffer.byteLength(log) >= LIMIT_BYTES;
-    const text = lastLines(secrets.redact(log), isTruncated);
+    const text = formatOutputTail(secrets.redact(log), isTruncated);
     if (text !== '') return `log: ${text}`;
     return isTruncated ? `the last line of pod ${pod.name} is too long to be shown` : `pod ${pod.name} wrote no log`;
   } catch (error) {
@@ -72,31 +70,5 @@ async function readTail(context: ProviderContext, pod: { namespace?: string; nam
     signal.throwIfAborted();
     const reason = error.reason === 'forbidden' ? 'the controller may not read it' : 'its node did not return it';
     return `the log of pod ${pod.name} is not shown, ${reason}`;
-  }
-}
-
-function lastLines(log: string, isTruncated: boolean): string {
-  const lines = log.split('\n').map((line) => line.replace(/\p{Cc}+/gu, ' ').trim());
-  // A truncated last line may end in a partial secret, which redaction cannot match.
-  if (isTruncated) lines.pop();
-  const text = lines.filter((line) => line !== '').join(' | ');
-  return text.length > MAX_LOG_LENGTH ? `…${text.slice(-MAX_LOG_LENGTH)}` : text;
-}
-
-/** Returns the name of every Secret that the Job's pods can read. */
-function secretNames(job: Job): string[] {
-  const names = new Set<string>();
-  collectSecretNames(job.spec.template.spec, names);
-  return [...names];
-}
-
-/** Recursively finds Secret references in env, envFrom, volumes and projected volumes. */
-function collectSecretNames(value: unknown, names: Set<string>, depth = 0): void {
-  if (typeof value !== 'object' || value === null || depth > MAX_DEPTH) return;
-  for (const [key, child] of Object.entries(value)) {
-    const isReference = ['secretKeyRef', 'secretRef', 'secret'].includes(key);
-    const { name, secretName } = (typeof child === 'object' && child !== null ? child : {}) as Record<string, unknown>;
-    for (const found of [name, secretName]) if (isReference && typeof found === 'string') names.add(found);
-    collectSecretNames(child, names, depth + 1);
   }
 }

@@ -4,22 +4,19 @@
  */
 import { FieldPathError, parseFieldPath, parsePatchPath } from '../../../core/hooks/field-path.ts';
 import { JsonPathError, readJsonPath } from '../../../core/hooks/json-path.ts';
-import { isObjectName } from '../../../core/hooks/object-name.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { KubernetesProvider } from '../../../crds/provider.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
-import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
+import { readTarget, resolveTarget, translateErrors } from './target.ts';
+import { type MeasureProvider, ProviderError, type ProviderResult } from './types.ts';
 
 const FIELD = 'provider.kubernetes';
 
 /** Sends one GET, followed by one PATCH for the `patch` function. */
 export const measureKubernetes: MeasureProvider<KubernetesProvider> = async (kubernetes, context) => {
-  const target = resolveTarget(context);
-  const read = () => context.ports.client.get(target.type, target.ref, { signal: context.signal });
-  const object = await translateErrors(context, target, read);
-  assertSamePod(context, target, object);
+  const target = resolveTarget(context, resolveType(context.args, context.ports.kinds), FIELD);
+  const object = await readTarget(context, target);
   if (kubernetes.function === 'get') return compare(kubernetes, object);
   const patch = buildPatch(kubernetes, object);
   await translateErrors(context, target, () =>
@@ -28,29 +25,7 @@ export const measureKubernetes: MeasureProvider<KubernetesProvider> = async (kub
   return { phase: 'Successful' };
 };
 
-interface Target {
-  type: ResourceType;
-  ref: { namespace: string; name: string };
-  /** Such as `Pod default/lobby-0`. */
-  title: string;
-}
-
-/** Uses the PodName and PodNamespace arguments, plus Group, Version and Kind for other kinds. */
-function resolveTarget({ args, run, ports }: ProviderContext): Target {
-  const type = resolveType(args, ports.kinds);
-  const name = args.get('PodName') ?? '';
-  const namespace = args.get('PodNamespace') ?? run.namespace;
-  if (!isObjectName(name)) {
-    const reason =
-      name === '' ? 'has no value' : `is ${JSON.stringify(name.slice(0, 60))}, which is not a valid object name`;
-    throw new ProviderError(FIELD, `the argument PodName ${reason}`);
-  }
-  if (namespace !== run.namespace) {
-    throw new ProviderError(FIELD, `the argument PodNamespace is not ${run.namespace}, the namespace of the HookRun`);
-  }
-  return { type, ref: { namespace, name }, title: `${type.kind} ${namespace}/${name}` };
-}
-
+/** The Group, Version and Kind arguments select a kind other than Pod. */
 function resolveType(args: ReadonlyMap<string, string>, kinds: ReadonlyMap<string, ResourceType>): ResourceType {
   const isPod = !['Group', 'Version', 'Kind'].some((name) => args.get(name));
   if (isPod) return pods;
@@ -60,26 +35,6 @@ function resolveType(args: ReadonlyMap<string, string>, kinds: ReadonlyMap<strin
   if (type !== undefined) return type;
   const kind = JSON.stringify(gvk.replace(/^\//, '').slice(0, 120));
   throw new ProviderError(FIELD, `hooks may not access objects of ${kind} in this installation (--hook-kinds)`);
-}
-
-/** @throws ProviderError in place of an ApiError. */
-async function translateErrors<T>({ signal }: ProviderContext, { title }: Target, call: () => Promise<T>): Promise<T> {
-  try {
-    return await call();
-  } catch (error) {
-    signal.throwIfAborted();
-    if (isApiError(error, 'notFound')) throw new ProviderError(FIELD, `${title} does not exist`);
-    if (isApiError(error, 'forbidden'))
-      throw new ProviderError(FIELD, `the controller lacks permission for this operation on ${title}`);
-    if (isApiError(error)) throw new ProviderError(FIELD, `${title}: ${error.message}`);
-    throw error;
-  }
-}
-
-/** A lifecycle hook belongs to one pod UID. A replacement pod with the same name must not satisfy it. */
-function assertSamePod({ run }: ProviderContext, { type, title }: Target, { metadata }: KubernetesObject): void {
-  if (type !== pods || run.podUid === undefined || metadata.uid === run.podUid) return;
-  throw new ProviderError(FIELD, `${title} is not the pod that this hook was started for`);
 }
 
 /** A missing field is an Error. A different value is Failed. */

@@ -1,5 +1,6 @@
 /** Maps each provider to its measure function. Register new providers here. */
 import type { MetricProvider } from '../../../crds/provider.ts';
+import { measureExec } from './exec.ts';
 import { measureJob } from './job.ts';
 import { measureKubernetes } from './kubernetes.ts';
 import { measurePrometheus } from './prometheus.ts';
@@ -11,9 +12,7 @@ const PROVIDERS: { [Name in keyof MetricProvider]-?: MeasureProvider<NonNullable
   prometheus: measurePrometheus,
   kubernetes: measureKubernetes,
   job: measureJob,
-  exec: async () => {
-    throw new ProviderError('provider.exec', 'this provider is not implemented');
-  },
+  exec: measureExec,
 };
 
 /** Calls the metric's provider. @throws ProviderError, the abort reason, or an internal error. */

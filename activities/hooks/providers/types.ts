@@ -59,7 +59,7 @@ export interface ProviderPorts {
   nowMs: () => number;
   log: Pick<Logger, 'warn'>;
   agents: HookAgents;
-  client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog'>;
+  client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog' | 'exec'>;
   /** Kinds other than Pod that the `kubernetes` provider may read and patch, keyed by `group/version/Kind`. */
   kinds: ReadonlyMap<string, ResourceType>;
   /** Whether the `exec` provider is enabled. Defaults to false. */

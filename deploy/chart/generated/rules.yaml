@@ -6,6 +6,7 @@ controller:
       - gamedeployments
       - gamestatefulsets
       - hooktemplates
+      - imageloaders
     verbs:
       - get
       - list
@@ -14,7 +15,6 @@ controller:
       - tkex.tencent.com
     resources:
       - hookruns
-      - imageloaders
     verbs:
       - get
       - list
@@ -37,7 +37,6 @@ controller:
     resources:
       - gamedeployments/finalizers
       - gamestatefulsets/finalizers
-      - imageloaders/finalizers
     verbs:
       - update
   - apiGroups:

@@ -128,10 +128,10 @@ describe('failing to create a HookRun', () => {
       new RegExp(`^${path}\\.templateName names HookTemplate expression-broken, .*successCondition.*\\.$`),
     ],
     [
-      'provider-later',
-      { metrics: [{ name: 'shell', provider: { exec: { container: 'game', command: ['true'] } } }] },
-      'NotImplemented',
-      new RegExp(`^${path}\\.templateName names HookTemplate provider-later, .*provider\\.exec.*\\.$`),
+      'command-missing',
+      { metrics: [{ name: 'shell', provider: { exec: { container: 'game' } } }] },
+      'HookTemplateInvalid',
+      new RegExp(`^${path}\\.templateName names HookTemplate command-missing, .*provider\\.exec\\.command.*\\.$`),
     ],
   ])('%s: returns a message with the field path', async (name, template, reason, message) => {
     if (template !== null) await createTemplate(name, template);

@@ -38,10 +38,9 @@ test('alerts use only documented metrics and valid Ready reasons', () => {
 });
 
 test('the conditions reference lists every Ready reason', () => {
-  /** Never set, because image pre-pulling is not implemented. */
-  const UNUSED = ['PausedByPrewarm'];
+  const EVENT_ONLY = ['HotPatchRestarted'];
   const missing = [...READY_REASONS].filter((reason) => !CONDITIONS.includes(`| \`${reason}\``));
-  expect(missing).toEqual(UNUSED);
+  expect(missing.filter((reason) => !EVENT_ONLY.includes(reason))).toEqual([]);
 });
 
 test('documented search attributes and workflow names match the code', () => {

@@ -1,16 +1,12 @@
-/** Checks the manual against the code: fields, manifests, unimplemented features, links and source paths. */
+/** Checks the manual against the code: fields, manifests, links and source paths. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { notImplementedField, notImplementedHook } from '../../../core/workload/not-implemented.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import { gameDeploymentDefinition } from '../../../crds/game-deployment.ts';
 import { gameStatefulSetDefinition } from '../../../crds/game-stateful-set.ts';
-import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { HookTemplate } from '../../../crds/hook-template.ts';
 import { type StructuralSchema, toStructural } from '../../../crds/structural.ts';
-import { makeGameDeployment, makeGameStatefulSet } from '../crds/objects.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
@@ -35,45 +31,6 @@ test.each([
   const fields = [definition.spec, definition.status!].flatMap((schema) => fieldNames(toStructural(schema)));
   expect(fields).toEqual(expect.arrayContaining(['templateName', 'observedGeneration']));
   expect(fields.filter((field) => !names.has(field))).toEqual([]);
-});
-
-const [, NOT_IMPLEMENTED = ''] =
-  /## Not implemented\n([\s\S]*?)(\n## |$)/.exec(read('docs/reference/workloads.md')) ?? [];
-const PREWARM = 'imageloader.webhook.bkbcs.tencent.com';
-const HOOK = { hook: { templateName: 'check' } };
-
-const workload = (makeObject: () => unknown, spec: object, annotations = {}): GameWorkload => {
-  const object = makeObject() as GameWorkload;
-  return {
-    ...object,
-    metadata: { ...object.metadata, annotations },
-    spec: { ...object.spec, ...spec },
-  } as GameWorkload;
-};
-const templatesWith = (provider: string) =>
-  ({ check: { spec: { metrics: [{ name: 'one', provider: { [provider]: {} } }] } } }) as unknown as Record<
-    string,
-    HookTemplate
-  >;
-
-describe('"Not implemented" lists exactly what the code rejects', () => {
-  const requests: { name: string; spec: object; annotations?: object; provider?: string }[] = [
-    { name: 'preDeleteUpdateStrategy.hook', spec: { preDeleteUpdateStrategy: HOOK } },
-    { name: 'preInplaceUpdateStrategy.hook', spec: { preInplaceUpdateStrategy: HOOK } },
-    { name: 'postInplaceUpdateStrategy.hook', spec: { postInplaceUpdateStrategy: HOOK } },
-    { name: PREWARM, spec: {}, annotations: { [PREWARM]: '1' } },
-    ...['web', 'prometheus', 'kubernetes', 'job', 'exec'].map((provider) => ({
-      ...{ name: provider, spec: { preDeleteUpdateStrategy: HOOK }, provider },
-    })),
-  ];
-
-  test.each(requests)('$name', ({ name, spec, annotations, provider = 'web' }) => {
-    const isRejected = [makeGameDeployment, makeGameStatefulSet].map((makeObject) => {
-      const object = workload(makeObject, spec, annotations);
-      return (notImplementedField(object) ?? notImplementedHook(object, templatesWith(provider))) !== null;
-    });
-    expect(isRejected).toEqual([namesIn(NOT_IMPLEMENTED).has(name), namesIn(NOT_IMPLEMENTED).has(name)]);
-  });
 });
 
 /** The anchor that GitHub gives a heading. */

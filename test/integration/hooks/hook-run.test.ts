@@ -64,10 +64,10 @@ describe('the result of a HookRun', () => {
     await fixture.replay(handle);
   });
 
-  test('is Error with the field path if the provider is not implemented', async () => {
+  test('is Error with the field path and the option if exec hooks are disabled', async () => {
     const exec = { name: 'm', provider: { exec: { command: ['true'] } } };
-    const handle = await fixture.start('unable', { metrics: [exec] });
-    const message = 'spec.metrics[0].provider.exec: The provider exec is not implemented.';
+    const handle = await fixture.start('unable', { metrics: [exec], args: [{ name: 'PodName', value: 'lobby-0' }] });
+    const message = expect.stringMatching(/^spec\.metrics\[0\]\.provider\.exec: .*execHooks\.enabled.*--exec-hooks/);
     expect(await handle.result()).toMatchObject({ phase: 'Error', message });
     expect((await fixture.read('unable')).status).toMatchObject({ phase: 'Error', message });
   });
