@@ -36,6 +36,7 @@ Examples:
   holdfast get hooks                       list HookRuns with their metric, last value and next measurement
   holdfast get hook/drain-lobby-0          show a HookRun with its recent measurements
   holdfast get hooks -n games -o json      list HookRuns as JSON
+  holdfast get imageloaders                list ImageLoaders with their progress
   holdfast get computenodes                list VMs
   holdfast get vm/db-1                     show a VM with its placement and conditions`;
 
@@ -47,7 +48,7 @@ export function addGetCommand(program: Command): void {
     )
     .argument(
       '<kind[/name]>',
-      'gamedeployment (gd), gamestatefulset (gsts), hookrun (hook, hr) or computenode (vm), optionally followed by /<name>',
+      'gamedeployment (gd), gamestatefulset (gsts), hookrun (hook, hr), imageloader or computenode (vm), optionally followed by /<name>',
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-w, --watch', 'keep running and refresh the output when it changes')

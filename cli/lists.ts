@@ -3,13 +3,14 @@
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
-import { COMPUTE_NODE, HOOK_RUN } from '../crds/api.ts';
+import { COMPUTE_NODE, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { HookRun } from '../crds/hook-run.ts';
+import type { ImageLoader } from '../crds/image-loader.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
-import { computeNodes, hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
+import { computeNodes, hookRuns, imageLoaders, type ResourceType } from '../kubernetes/resource-types.ts';
 import { UserFacingError } from '../workers/errors.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
 import { renderHookRun } from './hook-page.ts';
@@ -20,6 +21,8 @@ import type { Target } from './targets.ts';
 /** Lists all objects of the kind, or only the named one. An undefined `namespace` means all namespaces. */
 export async function readList(client: KubernetesClient, { kind, name }: Target, namespace: string | undefined) {
   if (kind === COMPUTE_NODE.kind) return await readComputeNodes(client, name, namespace);
+  if (kind === IMAGE_LOADER.kind)
+    return renderList(await listObjects(client, imageLoaders, name, namespace), imageLoaderColumns, namespace);
   return kind === HOOK_RUN.kind
     ? appendMeasurements(
         renderList(await listObjects(client, hookRuns, name, namespace), hookRunColumns, namespace),
@@ -77,11 +80,20 @@ export function formatRolloutColumn({ spec, status }: GameWorkload): string {
   const stalled = conditions.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
   if (stalled) return stalled.reason ?? 'Stalled';
   if (status?.updateRevision === status?.currentRevision) return status?.moving === true ? 'Moving' : 'Done';
+  if (status?.prewarm?.phase === 'Pulling') return `Prewarming ${status.prewarm.succeeded}/${status.prewarm.desired}`;
   const { length } = spec.updateStrategy?.canary?.steps ?? [];
   const step = length === 0 ? '' : ` at step ${status?.currentStepIndex ?? 0} of ${length}`;
   const isPaused = (status?.pauseConditions ?? []).length > 0 || spec.updateStrategy?.paused === true;
   return `${isPaused ? 'Paused' : 'Progressing'}${step}`;
 }
+
+const imageLoaderColumns: Columns<ImageLoader> = {
+  NAME: ({ metadata }) => metadata.name,
+  STATE: ({ status }) => status?.conditions?.[0]?.reason ?? 'Pending',
+  NODES: ({ status }) => `${status?.succeeded ?? 0}/${Math.max(0, status?.desired ?? 0)}`,
+  AGE: ({ metadata }, nowMs) => formatTimeSince(metadata.creationTimestamp, nowMs),
+  MESSAGE: ({ status }) => status?.conditions?.[0]?.message ?? '',
+};
 
 const hookRunColumns: Columns<HookRun> = {
   NAME: ({ metadata }) => metadata.name,

@@ -2,13 +2,14 @@
  * `holdfast pause`, `resume`, `skip`, `retry`, `abort` and `promote`. Commands are sent as Temporal updates instead of
  * signals, so that the CLI can print the workflow's response. A rejected command exits with code 1.
  */
+import type { Client } from '@temporalio/client';
 import type { Command } from 'commander';
 import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../core/rollout/types.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { pods } from '../kubernetes/resource-types.ts';
 import { UserFacingError } from '../workers/errors.ts';
-import { rolloutId, workloadId } from '../workflows/ids.ts';
+import { type ObjectKey, prewarmId, rolloutId, workloadId } from '../workflows/ids.ts';
 import { getContextNamespace, type NamespaceFlags, withCluster } from './cluster.ts';
 import {
   addClusterOptions,
@@ -33,7 +34,8 @@ const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses a rollout at its current step.',
   resume: 'Resumes a paused rollout.',
   skip: 'Skips the hook or pause of the current rollout step, or failed lifecycle hooks of pods.',
-  retry: 'Retries a failed step hook or failed lifecycle hooks of pods, or restarts an aborted rollout.',
+  retry:
+    'Retries a failed step hook, failed lifecycle hooks of pods or failed image pulls, or restarts an aborted rollout.',
   abort: 'Aborts a rollout and returns all pods to the stable revision, without changing the spec.',
   promote: 'Skips all remaining steps of a rollout.',
 };
@@ -90,9 +92,7 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   await withTemporal(flags, async (client) => {
     if (typeof client === 'string') throw new UserFacingError(client);
     // The workload workflow owns lifecycle hooks, so `--pod` bypasses the rollout workflow.
-    const rolloutResponse = flags.pod
-      ? undefined
-      : await sendUpdate<string>(client, commandName, message, rolloutId(key));
+    const rolloutResponse = flags.pod ? undefined : await sendToRollout(client, commandName, message, key);
     const isForWorkload = flags.pod !== undefined || WORKLOAD_COMMANDS.has(commandName);
     const response =
       rolloutResponse ??
@@ -112,6 +112,24 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   // The hook of a deleted pod may still be waiting for a command, so a missing pod is not an error. Warn in case of a
   // typo.
   if (isPodMissing) process.stderr.write(`holdfast: there is no pod ${flags.pod} in namespace ${namespace}\n`);
+}
+
+/** A `retry` that the rollout has no use for goes to the prewarm workflow, which owns failed image pulls. */
+async function sendToRollout(
+  client: Client,
+  commandName: RolloutCommand,
+  message: CommandInput,
+  key: ObjectKey,
+): Promise<string | undefined> {
+  try {
+    return await sendUpdate<string>(client, commandName, message, rolloutId(key));
+  } catch (error) {
+    const isRejected = ((error as Error).cause as Error | undefined)?.name === 'WorkflowUpdateFailedError';
+    if (!isRejected || commandName !== 'retry' || message.step !== undefined) throw error;
+    const nodes = await sendUpdate<number>(client, commandName, message, prewarmId(key));
+    if (!nodes) throw error;
+    return `the images will be pulled again on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`;
+  }
 }
 
 /** Returns false if the lookup fails, for example because the user may not read pods. */

@@ -1,5 +1,6 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 
+import { describePulls } from '../core/prewarm/progress.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
@@ -15,6 +16,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number): string 
   return [
     renderWorkloadHeader(overview),
     renderRolloutHeader(overview, nowMs),
+    renderPrewarm(overview),
     renderSteps(overview, nowMs),
     renderRevisions(overview),
     renderConditions(overview),
@@ -50,12 +52,16 @@ function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: numb
         `Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${view.phase} for ${formatTimeSince(rollout.startedAt, nowMs)}`,
         `Waiting for: ${view.message}`,
       ];
-      if (blocked)
+      // The rollout keeps the first message of a blocker, so its node count would be out of date.
+      if (blocked && blocked.reason !== 'Prewarming')
         lines.push(`Blocked for ${formatAge(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);
       return lines.join('\n');
     }
   }
 }
+
+const renderPrewarm = ({ workload: { status } }: RolloutOverview): string =>
+  status?.prewarm === undefined ? '' : `Prewarm: ${status.prewarm.phase}, ${describePulls(status.prewarm)}`;
 
 const formatProgressingMessage = (conditions: Condition[] = []): string => {
   const progressing = conditions.find(({ type }) => type === 'Progressing');

@@ -1,9 +1,9 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
-import { COMPUTE_NODE, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN } from '../crds/api.ts';
+import { COMPUTE_NODE, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
 import { UserFacingError } from '../workers/errors.ts';
 
 type WorkloadKind = typeof GAME_DEPLOYMENT.kind | typeof GAME_STATEFUL_SET.kind;
-export type TargetKind = WorkloadKind | typeof HOOK_RUN.kind | typeof COMPUTE_NODE.kind;
+export type TargetKind = WorkloadKind | typeof HOOK_RUN.kind | typeof COMPUTE_NODE.kind | typeof IMAGE_LOADER.kind;
 
 /** A target without a name means all objects of the kind. */
 export interface Target {
@@ -16,6 +16,7 @@ const KIND_ALIASES: readonly { kind: TargetKind; aliases: readonly string[] }[] 
   { kind: GAME_STATEFUL_SET.kind, aliases: [GAME_STATEFUL_SET.singular, GAME_STATEFUL_SET.plural, 'gsts'] },
   { kind: HOOK_RUN.kind, aliases: [HOOK_RUN.singular, HOOK_RUN.plural, 'hr', 'hook', 'hooks'] },
   { kind: COMPUTE_NODE.kind, aliases: [COMPUTE_NODE.singular, COMPUTE_NODE.plural, 'vm', 'vms'] },
+  { kind: IMAGE_LOADER.kind, aliases: [IMAGE_LOADER.singular, IMAGE_LOADER.plural] },
 ];
 
 /** Parses `<kind>/<name>`, `<kind> <name>` or `<kind>`. @throws UserFacingError with exit code 2 for other input. */
@@ -34,6 +35,8 @@ export function parseTarget(args: readonly string[]): Target {
   return name === undefined ? { kind: known.kind } : { kind: known.kind, name };
 }
 
+const withArticle = (kind: TargetKind): string => `${kind === IMAGE_LOADER.kind ? 'An' : 'A'} ${kind}`;
+
 export const isWorkloadKind = (kind: TargetKind): kind is WorkloadKind =>
   kind === GAME_DEPLOYMENT.kind || kind === GAME_STATEFUL_SET.kind;
 
@@ -41,14 +44,16 @@ export const isWorkloadKind = (kind: TargetKind): kind is WorkloadKind =>
 export function parseVmName(arg: string): string {
   const { kind, name } = parseTarget([arg.includes('/') ? arg : `vm/${arg}`]);
   if (kind === COMPUTE_NODE.kind && name !== undefined) return name;
-  throw new UserFacingError(`A ${kind} is not a VM: name a computenode`, { exitCode: 2 });
+  throw new UserFacingError(`${withArticle(kind)} is not a VM: name a computenode`, { exitCode: 2 });
 }
 
 /** @throws UserFacingError with exit code 2 if the name is missing or the kind is not a workload. */
 export function parseWorkloadTarget(args: readonly string[]): { kind: WorkloadKind; name: string } {
   const { kind, name } = parseTarget(args);
   if (!isWorkloadKind(kind)) {
-    throw new UserFacingError(`A ${kind} has no rollouts: name a gamedeployment or a gamestatefulset`, { exitCode: 2 });
+    throw new UserFacingError(`${withArticle(kind)} has no rollouts: name a gamedeployment or a gamestatefulset`, {
+      exitCode: 2,
+    });
   }
   if (name !== undefined) return { kind, name };
   throw new UserFacingError(`Missing name: use ${kind.toLowerCase()}/<name>`, { exitCode: 2 });

@@ -17,6 +17,7 @@ export const GAME_STATEFUL_SET = {
 } as const;
 export const HOOK_TEMPLATE = { kind: 'HookTemplate', plural: 'hooktemplates', singular: 'hooktemplate' } as const;
 export const HOOK_RUN = { kind: 'HookRun', plural: 'hookruns', singular: 'hookrun' } as const;
+export const IMAGE_LOADER = { kind: 'ImageLoader', plural: 'imageloaders', singular: 'imageloader' } as const;
 
 export const COMPUTE_GROUP = 'compute.holdfast.dev';
 export const COMPUTE_API_VERSION = `${COMPUTE_GROUP}/${API_VERSION_NAME}` as const;

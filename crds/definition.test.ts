@@ -84,7 +84,8 @@ describe.each(generatedFiles())('$path', ({ content }) => {
         ['spec.replicas', 1],
         ['status', { observedGeneration: -1 }],
       ];
-      expect(defaults).toEqual(schema.properties?.spec?.properties?.replicas ? workloadDefaults : []);
+      const others = schema.properties?.spec?.properties?.images ? [['status', { observedGeneration: -1 }]] : [];
+      expect(defaults).toEqual(schema.properties?.spec?.properties?.replicas ? workloadDefaults : others);
     });
   }
 

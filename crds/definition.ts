@@ -7,6 +7,7 @@ import { gameDeploymentDefinition } from './game-deployment.ts';
 import { gameStatefulSetDefinition } from './game-stateful-set.ts';
 import { hookRunDefinition } from './hook-run.ts';
 import { hookTemplateDefinition } from './hook-template.ts';
+import { imageLoaderDefinition } from './image-loader.ts';
 import { type StructuralSchema, toStructural } from './structural.ts';
 
 /** Every kind that Holdfast defines. */
@@ -15,6 +16,7 @@ export const KIND_DEFINITIONS: readonly KindDefinition[] = [
   gameStatefulSetDefinition,
   hookTemplateDefinition,
   hookRunDefinition,
+  imageLoaderDefinition,
   computeNodeDefinition,
   computeClusterDefinition,
 ];

@@ -22,7 +22,7 @@ const pauseConditionSchema = z.object({
     .describe(
       'Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step ' +
         'hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` ' +
-        'is reserved.',
+        'appears only in the `Paused` condition.',
     ),
   startTime: timestamp.optional().describe('Time at which the pause started.'),
 });
@@ -52,6 +52,13 @@ const effectiveStrategySchema = z.object({
   partition: count.describe('Number of pods to keep at the old revision, from the spec or the current canary step.'),
   maxUnavailable: count.describe('The effective `maxUnavailable`, as a number of pods.'),
   maxSurge: count.describe('The effective `maxSurge`, as a number of pods.'),
+});
+
+const prewarmStatusSchema = z.object({
+  phase: z.enum(['Pulling', 'Succeeded', 'Failed']).describe('State of the pulls.'),
+  desired: count.describe('Number of nodes that need the new images.'),
+  succeeded: count.describe('Number of nodes that have pulled them.'),
+  failed: count.describe('Number of nodes on which the pull failed.'),
 });
 
 const podHookConditions = z.array(podHookConditionSchema).max(10_000).optional();
@@ -175,6 +182,9 @@ export const workloadStatusFields = {
     .optional()
     .describe('Hash of the canary steps that `currentStepIndex` refers to.'),
   canary: canaryStatusSchema.optional().describe('State of the canary rollout.'),
+  prewarm: prewarmStatusSchema
+    .optional()
+    .describe('Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.'),
   consumedResume: z
     .array(z.string().max(512))
     .max(20)
@@ -195,5 +205,6 @@ export const workloadStatusFields = {
 export type PauseCondition = z.infer<typeof pauseConditionSchema>;
 export type PauseReason = PauseCondition['reason'];
 export type PodHookCondition = z.infer<typeof podHookConditionSchema>;
+export type PrewarmStatus = z.infer<typeof prewarmStatusSchema>;
 export type CanaryStatus = z.infer<typeof canaryStatusSchema>;
 export type EffectiveStrategy = z.infer<typeof effectiveStrategySchema>;

@@ -9,6 +9,7 @@ import {
   GAME_STATEFUL_SET,
   HOOK_RUN,
   HOOK_TEMPLATE,
+  IMAGE_LOADER,
 } from '../crds/api.ts';
 import type { ComputeCluster } from '../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
@@ -16,6 +17,7 @@ import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { HookTemplate } from '../crds/hook-template.ts';
+import type { ImageLoader } from '../crds/image-loader.ts';
 import type { ControllerRevision, KubernetesObject, Node, Pod, Secret } from '../crds/kubernetes.ts';
 
 /** A GroupVersionResource with its kind and scope. `T` is the object type, used only at compile time. */
@@ -36,7 +38,7 @@ export interface ObjectRef {
   name: string;
 }
 
-export type Subresource = 'status' | 'scale' | 'eviction' | 'binding' | 'log';
+export type Subresource = 'status' | 'scale' | 'eviction' | 'binding' | 'log' | 'resize' | 'exec';
 
 export const pods: ResourceType<Pod> = core('pods', 'Pod', true);
 export const nodes: ResourceType<Node> = core('nodes', 'Node', false);
@@ -64,6 +66,7 @@ export const gameDeployments: ResourceType<GameDeployment> = tkex(GAME_DEPLOYMEN
 export const gameStatefulSets: ResourceType<GameStatefulSet> = tkex(GAME_STATEFUL_SET);
 export const hookTemplates: ResourceType<HookTemplate> = tkex(HOOK_TEMPLATE);
 export const hookRuns: ResourceType<HookRun> = tkex(HOOK_RUN);
+export const imageLoaders: ResourceType<ImageLoader> = tkex(IMAGE_LOADER);
 export const computeNodes: ResourceType<ComputeNode> = {
   ...COMPUTE_NODE,
   group: COMPUTE_GROUP,

@@ -10,6 +10,8 @@ export interface ObjectKey {
 export const workloadId = ({ kind, namespace, name }: ObjectKey) => `${kind.toLowerCase()}/${namespace}/${name}`;
 /** `gamedeployment/default/lobby/rollout`: one run per rollout. */
 export const rolloutId = (key: ObjectKey) => `${workloadId(key)}/rollout`;
+/** `gamedeployment/default/lobby/prewarm` or `imageloader/default/season-2/prewarm` */
+export const prewarmId = (key: ObjectKey): string => `${workloadId(key)}/prewarm`;
 /** `hookrun/default/canary-lobby-6f7-1-drain` */
 export const hookRunId = (namespace: string, name: string) => `hookrun/${namespace}/${name}`;
 /** `computenode/default/db-1` */

@@ -4,6 +4,7 @@ import { withoutPromiseStacks } from './promise-stacks.ts';
 export { computeNode } from './compute-node/compute-node.ts';
 export { dispatcher as doorbell } from './dispatcher/dispatcher.ts';
 export { hookRun } from './hooks/hook-run.ts';
+export { prewarm } from './prewarm/prewarm.ts';
 export { rollout } from './rollout/rollout.ts';
 export { workload } from './workload/workload.ts';
 

@@ -8,6 +8,8 @@ export const OBSERVE_QUEUE = 'holdfast-observe';
 export const MOVE_QUEUE = 'holdfast-move';
 /** Measurements of HookRuns. */
 export const HOOK_QUEUE = 'holdfast-hooks';
+/** Image pulls. */
+export const PREWARM_QUEUE = 'holdfast-prewarm';
 /** The leader election activity. */
 export const DISPATCHER_QUEUE = 'holdfast-doorbell';
 /** The steps of ComputeNodes. */

@@ -162,6 +162,7 @@ function buildObservedState(
   const input: PlanInput<GameWorkload> = {
     workload,
     revisions,
+    controllerRevisions,
     updateRevision,
     stableRevision,
     allowance: context.allowance,

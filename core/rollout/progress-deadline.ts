@@ -6,6 +6,10 @@ const CLOCK_STOPS_FOR: ReadonlySet<string> = new Set([
   'GateWaiting',
   'GateFailed',
   'PostInplaceHookFailed',
+  'HotPatchFailed',
+  'ResizeFailed',
+  'Prewarming',
+  'PrewarmFailed',
   'Suspended',
   'WaitsForDeletion',
 ]);
@@ -14,6 +18,7 @@ const CLOCK_STOPS_FOR: ReadonlySet<string> = new Set([
 const HOOK_CANNOT_RUN: ReadonlySet<string> = new Set([
   'HookTemplateMissing',
   'HookArgumentUnresolved',
+  // Only in the histories of earlier releases.
   'NotImplemented',
 ]);
 

@@ -7,6 +7,7 @@ import {
   noProgressDelayMs,
   recordAllowance,
   recordObservation,
+  recordRestartWarning,
   recordWaveResults,
   resetBackoffs,
 } from './state-updates.ts';
@@ -237,4 +238,13 @@ describe('backoff', () => {
     );
     expect(noProgressDelayMs(state)).toBe(0);
   });
+});
+
+it('warns of a restart by a hot patch once per revision', () => {
+  const state = newWorkloadState();
+  for (const revision of ['r2', 'r2', 'r3']) {
+    state.updateRevision = revision;
+    recordRestartWarning(state, [{ reason: 'HotPatchRestarted', message: revision, isNotice: true }]);
+  }
+  expect(state.events.map(({ message }) => message)).toEqual(['r2', 'r3']);
 });

@@ -2,7 +2,7 @@
 
 import type { RolloutView } from '../rollout/types.ts';
 import { pruneHookCommands } from './hook-commands.ts';
-import type { Allowance, BackOff, Counts, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
+import type { Allowance, BackOff, Blocker, Counts, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
 import { toIssuedPod } from './plan/unresolved-writes.ts';
 import type { RolloutLink, WorkloadState } from './state.ts';
 
@@ -100,6 +100,14 @@ export function recordObservation(state: WorkloadState, observation: ObservedWri
   if (observation.createdInFull === true) state.createdInFull = true;
   if (observation.counts.ready > 0) delete state.hasNeverServed;
   pruneHookCommands(state, observation);
+}
+
+/** Queues the event from the observation, because the notice may be gone by the time the status is written. */
+export function recordRestartWarning(state: WorkloadState, blockers: Blocker[]): void {
+  const notice = blockers.find(({ reason }) => reason === 'HotPatchRestarted');
+  if (notice === undefined || state.sent.restartWarning === state.updateRevision) return;
+  state.sent.restartWarning = state.updateRevision;
+  state.events.push({ type: 'Warning', reason: notice.reason, message: notice.message });
 }
 
 interface Outcome {

@@ -97,6 +97,8 @@ export interface WorkloadState {
     progress?: PeakProgress;
     /** The mark of the last pause that was signaled as lifted. */
     lifted?: string;
+    /** The revision of the last HotPatchRestarted event. */
+    restartWarning?: string;
   };
   /** Revision name collisions. */
   collisionCount?: number;

@@ -833,7 +833,7 @@ spec:
                           - PausedByStepBasedHook
                           - PausedByPrewarm
                           - PausedByLostRun
-                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` is reserved."
+                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
                         type: string
@@ -866,6 +866,40 @@ spec:
                       description: Name of the current step's HookRun, if any.
                       type: string
                       maxLength: 253
+                prewarm:
+                  description: Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.
+                  type: object
+                  required:
+                    - phase
+                    - desired
+                    - succeeded
+                    - failed
+                  properties:
+                    phase:
+                      type: string
+                      enum:
+                        - Pulling
+                        - Succeeded
+                        - Failed
+                      description: State of the pulls.
+                    desired:
+                      type: integer
+                      description: Number of nodes that need the new images.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    succeeded:
+                      type: integer
+                      description: Number of nodes that have pulled them.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    failed:
+                      type: integer
+                      description: Number of nodes on which the pull failed.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
                 consumedResume:
                   description: The last 20 processed values of the `holdfast.dev/resume` annotation, oldest first. A listed value does not resume a rollout again.
                   maxItems: 20

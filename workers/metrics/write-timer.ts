@@ -42,6 +42,7 @@ export function withWriteTimer(client: KubernetesClient, listeners: ((write: Tim
     list: (type, options) => client.list(type, options),
     latestVersion: (type, options) => client.latestVersion(type, options),
     readLog: (pod, options) => client.readLog(pod, options),
+    exec: (pod, options) => client.exec(pod, options),
     watch: (type, options) => client.watch(type, options),
     probe: (timeoutMs, signal) => client.probe(timeoutMs, signal),
     close: () => client.close(),

@@ -5,6 +5,8 @@ import { listCachedWorkloads, ownerKeyOf, WORKLOAD_KINDS, workloadStoreOf } from
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isClaimOf } from '../../core/pods/volume-claims.ts';
+import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
+import { isOptedIn } from '../../core/prewarm/settings.ts';
 import { getReferencedRevisionNames } from '../../core/revisions/revisions.ts';
 import { hasController } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -46,6 +48,7 @@ export function addEventHandlers({ stores, queue, onEvent }: EventHandlerOptions
     ),
     stores.pods.onChange(withNotify((change) => onPodChange(queue, stores, change))),
     stores.controllerRevisions.onChange(withNotify((change) => onRevisionChange(queue, stores, change))),
+    stores.controllerRevisions.onChange(withNotify((change) => onPrewarmProgress(queue, change))),
     stores.hookRuns.onChange(withNotify((change) => onHookRunChange(queue, change))),
     stores.hookTemplates.onChange(withNotify((change) => onTemplateChange(queue, stores, change))),
     stores.persistentVolumeClaims.onChange(withNotify((change) => onClaimChange(queue, stores, change))),
@@ -59,7 +62,8 @@ export function addEventHandlers({ stores, queue, onEvent }: EventHandlerOptions
 function onWorkloadChange(queue: WorkQueue, change: StoreChange<GameWorkload>): void {
   const { object } = change;
   const key = workloadKey(object);
-  if (hasChanged(change, workloadProjection)) queue.enqueue(key, change.kind, 'object');
+  if (hasChanged(change, workloadProjection) || hasChanged(change, isOptedIn))
+    queue.enqueue(key, change.kind, 'object');
   if (change.kind === 'deleted') {
     queue.forget(key);
     return;
@@ -97,6 +101,15 @@ function onRevisionChange(queue: WorkQueue, stores: Stores, change: StoreChange<
   const workload = workloadStoreOf(stores, owner.kind).get(owner);
   if (workload !== undefined && getReferencedRevisionNames(workload.status).has(metadata.name))
     queue.enqueue(workloadKey(workload), 'revision', 'pods');
+}
+
+/** Progress backs off like pod events. The end of the pulls does not, because the rollout is waiting for it. */
+function onPrewarmProgress(queue: WorkQueue, change: StoreChange<ControllerRevision>): void {
+  if (change.kind !== 'modified' || !hasChanged(change, ({ metadata }) => metadata.annotations?.[RECORD_ANNOTATION]))
+    return;
+  const key = ownerKey(change.object);
+  if (key !== undefined)
+    queue.enqueue(key, 'prewarm', readRecord(change.object).active.length === 0 ? 'object' : 'pods');
 }
 
 function onHookRunChange(queue: WorkQueue, change: StoreChange<HookRun>): void {
@@ -140,6 +153,6 @@ function onNodeChange(queue: WorkQueue, { pods }: Stores, change: StoreChange<No
   for (const key of owners) if (key !== undefined) queue.enqueue(key, 'node', 'pods');
 }
 
-function hasChanged<T>(change: StoreChange<T>, projection: (object: T) => string): boolean {
+function hasChanged<T>(change: StoreChange<T>, projection: (object: T) => unknown): boolean {
   return change.kind !== 'modified' || projection(change.previous) !== projection(change.object);
 }

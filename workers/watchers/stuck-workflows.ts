@@ -16,20 +16,20 @@ import { workloadKey } from './queue-keys.ts';
 
 const QUERY =
   "TemporalReportedProblems IN ('category=WorkflowTaskFailed', 'category=WorkflowTaskTimedOut') AND ExecutionStatus = 'Running'";
-const ROLLOUT_SUFFIX = /\/rollout$/;
+const WORKLOAD_ID_SEGMENTS = 3;
 
 export interface StuckWorkflowPorts extends StallPorts {
   temporal: Pick<Client, 'workflow'>;
   stores: WorkloadStores;
 }
 
-/** The result is keyed by workload. A stuck rollout is attributed to its workload. */
+/** The result is keyed by workload. A stuck rollout or prewarm is attributed to its workload. */
 async function listStuckWorkflows({ temporal }: StuckWorkflowPorts): Promise<Map<string, StuckWorkflow>> {
   const runs = new Map<string, StuckWorkflow>();
   const temporalNamespace = temporal.workflow.options.namespace;
   for await (const { workflowId, searchAttributes } of temporal.workflow.list({ query: QUERY })) {
     const problems = (searchAttributes.TemporalReportedProblems ?? []).map(String);
-    runs.set(workflowId.replace(ROLLOUT_SUFFIX, ''), { workflowId, problems, temporalNamespace });
+    runs.set(workflowId.split('/', WORKLOAD_ID_SEGMENTS).join('/'), { workflowId, problems, temporalNamespace });
   }
   return runs;
 }

@@ -22,7 +22,12 @@ import {
 } from '../../core/workload/rollout-notifications.ts';
 import { observeSpecPause } from '../../core/workload/spec-pause.ts';
 import { newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
-import { noProgressDelayMs, recordObservation, resetBackoffs } from '../../core/workload/state-updates.ts';
+import {
+  noProgressDelayMs,
+  recordObservation,
+  recordRestartWarning,
+  resetBackoffs,
+} from '../../core/workload/state-updates.ts';
 import { type CarriedState, fromCarriedState, toCarriedState } from './carried-state.ts';
 import { renderWorkloadDetails } from './details.ts';
 import { registerHandlers, type WorkloadContext } from './handlers.ts';
@@ -196,6 +201,7 @@ class Reconciler {
 
   /** Signals the rollout and writes the status. Returns true if the caller must write the status after the wave. */
   async #report(basis: PlanBasis, observation: Observation): Promise<boolean> {
+    recordRestartWarning(this.#state, observation.blockers);
     const isUrgent = hasNewUrgentBlocker(observation.blockers, this.#state.sent.blockers);
     const expectsAllowance = await signalProgress(this.#key, this.#state, basis, observation);
     if (await syncSpecPause(this.#key, this.#state, observation)) return false;

@@ -27,9 +27,11 @@ import {
 } from './in-place-progress.ts';
 import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './kind-planner.ts';
 import type { PodView } from './pod-view.ts';
+import { getResizeDeadlinesMs } from './resize.ts';
 import { planScaleIn, planTerminalDeletes } from './scale-in.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
+import { getUpdateFailureBlockers } from './update-failures.ts';
 import { planUpdates, type UpdatePlan } from './updates.ts';
 
 /** The combined result of the planning stages. */
@@ -75,15 +77,20 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
     retired: decision.retired,
     counts: countPods(snapshot),
     resolved: { replicas, partition, maxUnavailable, maxSurge },
-    reached: !decision.moves.some(isAdoption) && kind.isAllowanceReached(snapshot, decision.moves),
+    reached:
+      !snapshot.prewarm.isHolding &&
+      !decision.moves.some(isAdoption) &&
+      kind.isAllowanceReached(snapshot, decision.moves),
     blockers: summarizeBlockers([
+      ...getUpdateFailureBlockers(snapshot),
       ...creation.blockers,
       ...decision.blockers,
       ...unavailable,
       ...getUnconfirmedUpdateBlockers(snapshot),
       ...onDelete,
     ]),
-    inTransition: unavailable.length > 0 || hasPendingHooks || decision.extras.isWaiting,
+    inTransition:
+      unavailable.length > 0 || hasPendingHooks || decision.extras.isWaiting || snapshot.resizing.length > 0,
     freeBudget: Math.max(0, snapshot.budget.free),
     remaining: decision.update.chosen.size,
     replacesFailed: decision.replacesFailed,
@@ -91,6 +98,8 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
       ...decision.extras.deadlinesMs,
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
+      ...getResizeDeadlinesMs(snapshot),
+      ...(snapshot.isFrozen ? [] : snapshot.prewarm.deadlinesMs),
     ]),
   };
 }
@@ -142,7 +151,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   const existingPodMoves = [...withUnmarks, ...postUpdate.moves, ...planReleases(snapshot.input)];
   const fences = planFences(snapshot, uidsOf(existingPodMoves));
 
-  const blockers = [scaleIn, update, creates, extras, postUpdate].flatMap((part) => part.blockers);
+  const blockers = [scaleIn, update, creates, extras, postUpdate, snapshot.prewarm].flatMap((part) => part.blockers);
   return {
     moves: [...existingPodMoves, ...fences, ...creates.moves],
     blockers: [...blockers, ...getRejectedWriteBlockers(snapshot), ...getAbandonedUpdateBlockers(snapshot, busyUids)],

@@ -2,8 +2,8 @@
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
+import { assessPrewarm, type PrewarmHold } from '../../prewarm/hold.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
-import { notImplementedField } from '../not-implemented.ts';
 import { isSuspended } from '../suspension.ts';
 import { Budget } from './budget.ts';
 import type { WorkloadLimits } from './limits.ts';
@@ -22,11 +22,12 @@ export interface PlanSnapshot extends PodGroups {
   stable: string;
   /** No update starts. Scaling and pod replacement continue. */
   isPaused: boolean;
+  prewarm: PrewarmHold;
   /** The update strategy is OnDelete: a pod is updated only when the user deletes it. */
   isOnDelete: boolean;
   /**
    * While paused, a percentage partition splits new pods between revisions. An integer one creates them all at
-   * `stable`.
+   * `stable`. So does a prewarm, because the target's images may not exist.
    */
   isPercentPartition: boolean;
   /** The workload is suspended or being deleted, so no pod is created, deleted or updated. */
@@ -49,7 +50,7 @@ function resolveTarget(input: PlanInput<GameWorkload>): { target: string; isPaus
   // Without an allowance nothing is updated or rolled back, because existing canary pods may still be wanted.
   const isCurrent = allowance !== null && (target === stableRevision || target === updateRevision);
   const pausedByUser = workload.spec.updateStrategy?.paused === true;
-  const isBlocked = notImplementedField(workload) !== null || target === input.invalidRevision;
+  const isBlocked = target === input.invalidRevision;
   return { target, isPaused: pausedByUser || allowance?.paused === true || !isCurrent || isBlocked };
 }
 
@@ -58,6 +59,7 @@ export function buildPlanSnapshot(input: PlanInput<GameWorkload>, { limits, part
   const groups = groupPodsByState(views);
   const { active } = groups;
   const { target, isPaused } = resolveTarget(input);
+  const prewarm = assessPrewarm(input);
   return {
     input,
     limits,
@@ -66,9 +68,10 @@ export function buildPlanSnapshot(input: PlanInput<GameWorkload>, { limits, part
     old: active.filter(({ revision }) => revision !== target),
     target,
     stable: input.stableRevision,
-    isPaused,
+    isPaused: isPaused || prewarm.isHolding,
+    prewarm,
     isOnDelete: input.workload.spec.updateStrategy?.type === 'OnDelete',
-    isPercentPartition: partition !== undefined && isPercent(partition),
+    isPercentPartition: partition !== undefined && isPercent(partition) && !prewarm.isHolding,
     isFrozen: isSuspended(input.workload.metadata) || input.workload.metadata.deletionTimestamp !== undefined,
     revisions: new Map(input.revisions.map((revision) => [revision.name, revision])),
     budget: new Budget(active, limits.replicas - limits.maxUnavailable),

@@ -3,7 +3,7 @@ import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
-import type { IntOrString, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { ControllerRevision, IntOrString, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
 
 /**
@@ -87,6 +87,8 @@ export type Move =
   | (PodItem & { act: 'patch-images'; revision: string; spends: boolean; isHot?: true })
   /** Patches only the template metadata and the revision label. No container restarts. */
   | (PodItem & { act: 'patch-metadata'; revision: string })
+  /** Changes CPU and memory to those of `revision`, without a restart. The pod's own revision undoes a resize. */
+  | (PodItem & { act: 'resize'; revision: string })
   /** Sets the readiness gate to True on a new pod, or after an update completes or is canceled. */
   | (PodItem & { act: 'open-gate' })
   /** Writes the mark and creates its HookRun. If the mark exists, only creates the missing HookRun. */
@@ -163,6 +165,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   workload: W;
   /** All revisions of the workload, in any order. */
   revisions: Revision[];
+  /** The objects behind `revisions`, which also hold the prewarm progress. */
+  controllerRevisions?: ControllerRevision[];
   /** The revision of the template in the spec. */
   updateRevision: string;
   /** The last revision that finished its rollout. */
@@ -243,7 +247,11 @@ export interface Blocker {
     | 'PodTerminating'
     | 'ClaimTerminating'
     | 'Suspended'
-    | 'NotImplemented'
+    | 'HotPatchFailed'
+    | 'HotPatchRestarted'
+    | 'ResizeFailed'
+    | 'Prewarming'
+    | 'PrewarmFailed'
     | 'ProgressDeadlineExceeded'
     | 'RevisionMissing';
   message: string;

@@ -9,7 +9,6 @@ import type { RolloutView } from '../../rollout/types.ts';
 import { withoutResumeHint } from '../../rollout/view.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
-import { notImplementedField, notImplementedHook } from '../not-implemented.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
 import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
 import { isSuspended } from '../suspension.ts';
@@ -48,7 +47,6 @@ export interface WorkloadAssessment {
   isOpen: boolean;
   /** The workload is new and none of its pods has been ready yet. */
   isCreating: boolean;
-  notImplemented: Finding | null;
   invalid: Finding | null;
   suspended: Finding | null;
   isAborted: boolean;
@@ -67,9 +65,11 @@ export const isOpenView = (view: RolloutView | null): view is RolloutView =>
 export function assessWorkload(input: StatusInput): WorkloadAssessment {
   const { planInput, plan, view, invalid, since = {} } = input;
   const { workload, updateRevision, stableRevision } = planInput;
-  const unimplemented = notImplementedField(workload) ?? notImplementedHook(workload, planInput.hookTemplates);
   const isOpen = isOpenView(view) || updateRevision !== stableRevision;
-  const blockers = plan.blockers.map((blocker) => withFirstSeenTime(blocker, since, planInput.nowMs));
+  // HotPatchRestarted is reported only as an event.
+  const blockers = plan.blockers
+    .filter(({ reason }) => reason !== 'HotPatchRestarted')
+    .map((blocker) => withFirstSeenTime(blocker, since, planInput.nowMs));
   return {
     workload,
     plan,
@@ -77,16 +77,20 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     updateRevision,
     isOpen,
     isCreating: planInput.hasNeverServed === true && plan.resolved.replicas > 0 && plan.counts.ready === 0,
-    notImplemented: unimplemented === null ? null : { reason: 'NotImplemented', message: unimplemented.message },
     invalid:
       invalid?.revision === updateRevision ? { reason: 'InvalidTemplate', message: formatBlockedSince(invalid) } : null,
     suspended: describeSuspension(workload, blockers),
     isAborted: view?.phase === 'Aborted',
-    pause: appendPauseError(describePause(input), input.pauseTrouble),
+    pause: appendPauseError(describePause(input), input.pauseTrouble) ?? describePrewarmPause(blockers),
     deadline: isOpenView(view) ? describeExceededDeadline(workload, view) : null,
     blockers: blockers.map((blocker) => ({ ...blocker, message: formatBlockedSince(blocker) })),
     isHeldByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
+}
+
+function describePrewarmPause(blockers: Blocker[]): Finding<PauseReason> | null {
+  const failure = blockers.find(({ reason, isNotice }) => reason === 'PrewarmFailed' && !isNotice);
+  return failure === undefined ? null : { reason: 'PausedByPrewarm', message: formatBlockedSince(failure) };
 }
 
 function describeSuspension({ metadata }: GameWorkload, blockers: Blocker[]): Finding | null {

@@ -21,6 +21,9 @@ interface ConditionResult extends Finding {
 const DEGRADED_REASONS: Blocker['reason'][] = [
   'GateFailed',
   'PostInplaceHookFailed',
+  'HotPatchFailed',
+  'ResizeFailed',
+  'PrewarmFailed',
   'HookTemplateMissing',
   'HookArgumentUnresolved',
   'InPlaceNotPossible',
@@ -30,6 +33,9 @@ const DEGRADED_REASONS: Blocker['reason'][] = [
 const USER_ACTION_REASONS: Blocker['reason'][] = [
   'GateFailed',
   'PostInplaceHookFailed',
+  'HotPatchFailed',
+  'ResizeFailed',
+  'PrewarmFailed',
   'HookTemplateMissing',
   'HookArgumentUnresolved',
   'RevisionMissing',
@@ -82,7 +88,7 @@ export function toCondition(
 /** Returns the cause that a user would have to address first, or null if the workload is ready. */
 function findNotReadyCause(assessment: WorkloadAssessment): Finding | null {
   const { plan, isOpen, pause, blockers, isHeldByPartition } = assessment;
-  const cause = assessment.notImplemented ?? assessment.invalid ?? assessment.suspended ?? describeAbort(assessment);
+  const cause = assessment.invalid ?? assessment.suspended ?? describeAbort(assessment);
   if (cause !== null) return cause;
   if (isOpen && pause !== null) return pause;
   const worst = blockers.find(needsUserAction) ?? blockers[0];
@@ -194,7 +200,6 @@ function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
 function computeStalled(assessment: WorkloadAssessment): ConditionResult | null {
   const { blockers, pause } = assessment;
   const cause =
-    assessment.notImplemented ??
     assessment.invalid ??
     describeAbort(assessment) ??
     assessment.deadline ??

@@ -80,12 +80,6 @@ describe('computeStatusEvents', () => {
       makeInput(due, { view: makeView({ stepIndex: 1, pause: { ...pause, reason: 'PausedByStepBasedHook' } }) }),
       ['Warning PausedByStepBasedHook'],
     ],
-    [
-      'a feature is not implemented',
-      null,
-      makeInput({ annotations: { 'imageloader.webhook.bkbcs.tencent.com': '1' } }),
-      ['Warning NotImplemented'],
-    ],
   ])('%s', (_name, first, second, want) => {
     expect(eventsBetween(first, second)).toEqual(want);
   });

@@ -29,7 +29,6 @@ export function computeStatusEvents(
     ...progressChanged(before.Progressing, after.Progressing, hadRollout),
     ...becameTrue(before.Degraded, after.Degraded),
     ...revisionMissing(before.Stalled, after.Stalled),
-    ...notImplemented(before.Ready, after.Ready),
   ];
   return all.filter(({ message }, index) => all.findIndex((other) => other.message === message) === index);
 }
@@ -98,8 +97,3 @@ const becameTrue = (before: Condition | undefined, after: Condition | undefined)
 /** RevisionMissing is the only Stalled reason that does not get an event from another condition. */
 const revisionMissing = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
   after?.reason === 'RevisionMissing' ? becameTrue(before, after) : [];
-
-const notImplemented = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
-  after?.reason === 'NotImplemented' && hasChanged(before, after)
-    ? event('Warning', 'NotImplemented', after.message)
-    : [];

@@ -5,7 +5,7 @@ import { REVISION_REFUSED } from './stalled.ts';
 import { WORKFLOW_TASK_FAILED } from './stuck-workflow.ts';
 
 /** A Record, so that the compiler reports any reason of the union that is missing here. */
-export const BLOCKER_REASONS: Record<Blocker['reason'], true> = {
+export const BLOCKER_REASONS: Record<Exclude<Blocker['reason'], 'HotPatchRestarted'>, true> = {
   PodsNotReady: true,
   GateWaiting: true,
   GateFailed: true,
@@ -20,7 +20,10 @@ export const BLOCKER_REASONS: Record<Blocker['reason'], true> = {
   PodTerminating: true,
   ClaimTerminating: true,
   Suspended: true,
-  NotImplemented: true,
+  HotPatchFailed: true,
+  ResizeFailed: true,
+  Prewarming: true,
+  PrewarmFailed: true,
   ProgressDeadlineExceeded: true,
   RevisionMissing: true,
   PostInplaceHookFailed: true,

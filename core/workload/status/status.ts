@@ -5,6 +5,7 @@
 import type { GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import { assessPrewarm } from '../../prewarm/hold.ts';
 import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { formatLabelSelector } from '../../util/label-selector.ts';
@@ -40,6 +41,7 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
       ? preserveRolloutConditions(conditions, previous.conditions ?? [])
       : conditions,
     ...rolloutFields(input),
+    prewarm: assessPrewarm(input.planInput).status,
     consumedResume: mergeConsumedResumes(input),
     ...hookConditions(input.planInput.pods, input.planInput.hookRuns, previous),
   });

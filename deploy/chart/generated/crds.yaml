@@ -762,7 +762,7 @@ spec:
                           - PausedByStepBasedHook
                           - PausedByPrewarm
                           - PausedByLostRun
-                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` is reserved."
+                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
                         type: string
@@ -795,6 +795,40 @@ spec:
                       description: Name of the current step's HookRun, if any.
                       type: string
                       maxLength: 253
+                prewarm:
+                  description: Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.
+                  type: object
+                  required:
+                    - phase
+                    - desired
+                    - succeeded
+                    - failed
+                  properties:
+                    phase:
+                      type: string
+                      enum:
+                        - Pulling
+                        - Succeeded
+                        - Failed
+                      description: State of the pulls.
+                    desired:
+                      type: integer
+                      description: Number of nodes that need the new images.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    succeeded:
+                      type: integer
+                      description: Number of nodes that have pulled them.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    failed:
+                      type: integer
+                      description: Number of nodes on which the pull failed.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
                 consumedResume:
                   description: The last 20 processed values of the `holdfast.dev/resume` annotation, oldest first. A listed value does not resume a rollout again.
                   maxItems: 20
@@ -1730,7 +1764,7 @@ spec:
                           - PausedByStepBasedHook
                           - PausedByPrewarm
                           - PausedByLostRun
-                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` is reserved."
+                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
                         type: string
@@ -1763,6 +1797,40 @@ spec:
                       description: Name of the current step's HookRun, if any.
                       type: string
                       maxLength: 253
+                prewarm:
+                  description: Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.
+                  type: object
+                  required:
+                    - phase
+                    - desired
+                    - succeeded
+                    - failed
+                  properties:
+                    phase:
+                      type: string
+                      enum:
+                        - Pulling
+                        - Succeeded
+                        - Failed
+                      description: State of the pulls.
+                    desired:
+                      type: integer
+                      description: Number of nodes that need the new images.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    succeeded:
+                      type: integer
+                      description: Number of nodes that have pulled them.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    failed:
+                      type: integer
+                      description: Number of nodes on which the pull failed.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
                 consumedResume:
                   description: The last 20 processed values of the `holdfast.dev/resume` annotation, oldest first. A listed value does not resume a rollout again.
                   maxItems: 20
@@ -2414,20 +2482,26 @@ spec:
                                     x-kubernetes-preserve-unknown-fields: true
                                 x-kubernetes-preserve-unknown-fields: true
                           exec:
-                            description: Not implemented. The field is accepted, but a workload that needs this hook reports `NotImplemented`.
+                            description: Runs a command in the pod named by the `PodName` argument, in the HookRun's namespace. A non-zero exit code is Failed; otherwise `result` is the trimmed standard output. Requires `--exec-hooks`.
                             type: object
                             properties:
                               container:
-                                description: Container in which to run the command. Not implemented.
+                                description: Container in which to run the command. May contain `{{ args.NAME }}`. Defaults to the container named by the pod's `kubectl.kubernetes.io/default-container` annotation, or else the first.
                                 type: string
                                 maxLength: 63
                               command:
-                                description: The command and its arguments. Not implemented.
+                                description: The program and its arguments, run without a shell. Each item may contain `{{ args.NAME }}` and stays one argument. If unset, the run ends with phase Error.
                                 maxItems: 256
                                 type: array
                                 items:
                                   type: string
                                   maxLength: 65536
+                              timeoutSeconds:
+                                description: How long to wait for the command, in seconds, at most 600. Defaults to 30 if 0 or unset.
+                                type: integer
+                                minimum: 0
+                                maximum: 2147483647
+                                format: int32
                 policy:
                   description: "`Parallel` (the default) measures all metrics concurrently. `Ordered` starts each metric after the previous one has succeeded."
                   type: string
@@ -3014,20 +3088,26 @@ spec:
                                     x-kubernetes-preserve-unknown-fields: true
                                 x-kubernetes-preserve-unknown-fields: true
                           exec:
-                            description: Not implemented. The field is accepted, but a workload that needs this hook reports `NotImplemented`.
+                            description: Runs a command in the pod named by the `PodName` argument, in the HookRun's namespace. A non-zero exit code is Failed; otherwise `result` is the trimmed standard output. Requires `--exec-hooks`.
                             type: object
                             properties:
                               container:
-                                description: Container in which to run the command. Not implemented.
+                                description: Container in which to run the command. May contain `{{ args.NAME }}`. Defaults to the container named by the pod's `kubectl.kubernetes.io/default-container` annotation, or else the first.
                                 type: string
                                 maxLength: 63
                               command:
-                                description: The command and its arguments. Not implemented.
+                                description: The program and its arguments, run without a shell. Each item may contain `{{ args.NAME }}` and stays one argument. If unset, the run ends with phase Error.
                                 maxItems: 256
                                 type: array
                                 items:
                                   type: string
                                   maxLength: 65536
+                              timeoutSeconds:
+                                description: How long to wait for the command, in seconds, at most 600. Defaults to 30 if 0 or unset.
+                                type: integer
+                                minimum: 0
+                                maximum: 2147483647
+                                format: int32
                 policy:
                   description: "`Parallel` (the default) measures all metrics concurrently. `Ordered` starts each metric after the previous one has succeeded. Any other value ends the run with phase Error."
                   type: string
@@ -3206,6 +3286,383 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                         format: int32
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: imageloaders.tkex.tencent.com
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: tkex.tencent.com
+  names:
+    kind: ImageLoader
+    listKind: ImageLoaderList
+    plural: imageloaders
+    singular: imageloader
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: DESIRED
+          type: integer
+          jsonPath: .status.desired
+          description: Selected nodes.
+        - name: ACTIVE
+          type: integer
+          jsonPath: .status.active
+          description: Nodes that are pulling.
+        - name: COMPLETED
+          type: integer
+          jsonPath: .status.completed
+          description: Nodes that succeeded or failed.
+        - name: SUCCEEDED
+          type: integer
+          jsonPath: .status.succeeded
+          description: Nodes that have the images.
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: ImageLoader pulls images on a set of nodes ahead of a release, once for each version of its spec.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Specification of the ImageLoader.
+              type: object
+              required:
+                - images
+              properties:
+                images:
+                  minItems: 1
+                  maxItems: 64
+                  type: array
+                  description: The images to pull on each node, at most 64.
+                  items:
+                    type: string
+                    maxLength: 1024
+                    pattern: ^\S+$
+                imagePullSecrets:
+                  description: Registry credentials. Defaults to those of the namespace's `default` ServiceAccount.
+                  maxItems: 64
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        description: Name of a Secret in the same namespace.
+                        type: string
+                        maxLength: 253
+                imagePullPolicy:
+                  description: As in a container. Defaults to `Always`.
+                  type: string
+                  enum:
+                    - Always
+                    - IfNotPresent
+                    - Never
+                podSelector:
+                  description: Selects the nodes of the matching pods in this namespace. If there are none, `nodeSelector` applies if set.
+                  type: object
+                  properties:
+                    matchLabels:
+                      description: Labels that a pod must have, with exactly these values.
+                      type: object
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && key.indexOf('/') <= 253)
+                          message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                          reason: FieldValueInvalid
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                            message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                            reason: FieldValueInvalid
+                    matchExpressions:
+                      description: Label requirements that a pod must all meet, in addition to `matchLabels`.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - key
+                          - operator
+                        x-kubernetes-validations:
+                          - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                            message: In and NotIn need values; Exists and DoesNotExist take none.
+                            reason: FieldValueInvalid
+                            fieldPath: .values
+                        properties:
+                          key:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253
+                                message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                                reason: FieldValueInvalid
+                            description: The label key that the requirement applies to.
+                          operator:
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                            description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
+                          values:
+                            description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
+                            maxItems: 256
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                                  message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                                  reason: FieldValueInvalid
+                nodeSelector:
+                  description: Selects the nodes that match both fields. Without any selector, all nodes are selected.
+                  type: object
+                  properties:
+                    names:
+                      description: Names of nodes.
+                      maxItems: 20000
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                    matchLabels:
+                      description: Labels that a node must have, with exactly these values.
+                      type: object
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && key.indexOf('/') <= 253)
+                          message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                          reason: FieldValueInvalid
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                            message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                            reason: FieldValueInvalid
+                tolerations:
+                  description: Tolerations of the pull pods. Nodes with any other `NoExecute` taint are left out.
+                  maxItems: 64
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      key:
+                        description: Key of the taint. Empty matches all keys, with `Exists`.
+                        type: string
+                        maxLength: 317
+                      operator:
+                        description: "`Equal` (the default) or `Exists`."
+                        type: string
+                        maxLength: 16
+                      value:
+                        description: Value of the taint, for `Equal`.
+                        type: string
+                        maxLength: 63
+                      effect:
+                        description: Effect of the taint. Empty matches all effects.
+                        type: string
+                        maxLength: 16
+                      tolerationSeconds:
+                        description: How long a `NoExecute` taint is tolerated.
+                        type: integer
+                        format: int64
+                jobTimeout:
+                  description: Time limit of one attempt on one node, in seconds. Absent or 0 means 600.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                backoffLimit:
+                  description: Number of retries on a node before it counts as failed. Defaults to 3.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                parallelism:
+                  description: Number of nodes that pull at once, up to 100. Defaults to 10.
+                  type: integer
+                  minimum: 1
+                  maximum: 100
+                  format: int32
+            status:
+              description: Most recently observed state. Written by the controller.
+              default:
+                observedGeneration: -1
+              type: object
+              properties:
+                observedGeneration:
+                  description: The `metadata.generation` that this status describes, or -1 before the first reconcile.
+                  type: integer
+                  minimum: -1
+                  format: int64
+                revision:
+                  description: Hash of the spec.
+                  type: string
+                  maxLength: 253
+                startTime:
+                  description: Time at which pulling started for this generation.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                completionTime:
+                  description: Time at which pulling ended, with or without failures.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                desired:
+                  description: Number of selected nodes that are Ready, or -1 if there are none.
+                  type: integer
+                  minimum: -1
+                  maximum: 2147483647
+                  format: int32
+                active:
+                  description: Number of nodes that are pulling.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                completed:
+                  description: Number of nodes that have succeeded or failed.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                succeeded:
+                  description: Number of nodes that have pulled all images.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                loadedNodes:
+                  description: The nodes that have pulled all images.
+                  maxItems: 20000
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 253
+                failedNodes:
+                  description: The nodes on which every attempt failed.
+                  maxItems: 20000
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 253
+                activePulls:
+                  description: The nodes that are pulling.
+                  maxItems: 100
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - node
+                      - attempt
+                      - startTime
+                    properties:
+                      node:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        description: Name of the node.
+                      attempt:
+                        type: integer
+                        description: Number of the attempt, from 1.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      startTime:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: Time at which the attempt starts.
+                failedStatuses:
+                  description: The error of each failed node.
+                  maxItems: 20000
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      node:
+                        description: Name of the node.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      name:
+                        description: The image, if the failure concerns a single one.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: The error of the last attempt.
+                        type: string
+                        maxLength: 32768
+                conditions:
+                  description: The `Ready` condition, and `Stalled` after a failure.
+                  maxItems: 64
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        type: string
+                        minLength: 1
+                        maxLength: 316
+                        description: Type of the condition, such as `Ready`.
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        description: "`True`, `False` or `Unknown`."
+                      reason:
+                        description: Machine-readable reason for the status, in CamelCase.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: Human-readable explanation of the status.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: Time at which the condition last changed its status.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition was computed from.
+                        type: integer
+                        minimum: 0
+                        format: int64
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -13,7 +13,6 @@ import { invalidInput } from './invalid-input.ts';
 import { kubectlOutput } from './kubectl-output.ts';
 import { lifecycle } from './lifecycle.ts';
 import { manualUpdates } from './manual-updates.ts';
-import { notImplemented } from './not-implemented.ts';
 import { pauses } from './pauses.ts';
 import { podReplacement } from './pod-replacement.ts';
 import { preDeleteHooks } from './pre-delete-hooks.ts';
@@ -51,7 +50,6 @@ const SUITES = {
   ...{
     invalidInput,
     rejectedFirstTemplate,
-    notImplemented,
     lifecycle,
     kubectlOutput,
     costs,

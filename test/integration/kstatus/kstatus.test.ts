@@ -21,7 +21,6 @@ const blocked = (reason: WorkloadAssessment['blockers'][number]['reason']) => ({
   blockers: [{ reason, message: `${reason}.` }],
 });
 const pausedByUser = { spec: { updateStrategy: { paused: true } } };
-const notImplemented = { reason: 'NotImplemented', message: 'This version does not implement it.' };
 
 /** Title, status input, expected result, reason of the condition whose message kstatus returns, and overrides. */
 type Row = [string, StatusInput, KstatusResult['status'], string, Partial<WorkloadAssessment>?];
@@ -83,7 +82,6 @@ const ROWS: Row[] = [
     'Failed',
     'InvalidTemplate',
   ],
-  ['not implemented', makeInput(), 'Failed', 'NotImplemented', { notImplemented }],
 ];
 
 const buildObject = (kind: string, status: object | undefined, metadata: object = {}) => ({

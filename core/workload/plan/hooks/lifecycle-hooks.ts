@@ -12,7 +12,6 @@ import { instanceIdOf } from '../../../pods/predicates.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../../rollout/command-text.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import { ATTEMPT_LABEL, POD_UID_LABEL } from '../../../well-known-keys.ts';
-import { notImplementedHook } from '../../not-implemented.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Blocker, HookCommandState, HookCommandTimes, Mark, Move } from '../types.ts';
@@ -73,10 +72,6 @@ function findConfigurationError(
   if (template === undefined) {
     const message = `${path}.templateName: HookTemplate "${hook.templateName}" does not exist in this namespace.`;
     return { reason: 'HookTemplateMissing', message, pod: view.name };
-  }
-  if (notImplementedHook(input.workload, { [hook.templateName]: template }) !== null) {
-    const message = `${path}.templateName: HookTemplate "${hook.templateName}" uses a provider that is not implemented.`;
-    return { reason: 'NotImplemented', message, pod: view.name };
   }
   const builtIns = getBuiltInHookArguments(view.pod, purpose, input.revisions);
   const resolution = resolveArguments(template.spec.args ?? [], hook.args ?? [], builtIns);

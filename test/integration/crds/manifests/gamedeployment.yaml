@@ -75,6 +75,7 @@ spec:
           restartPolicy: Always
     templateFieldOfTheFuture: kept
 status:
+  prewarm: { phase: Pulling, desired: 3, succeeded: 1, failed: 0 }
   observedGeneration: 3
   replicas: 20
   readyReplicas: 18

@@ -71,6 +71,7 @@ spec:
       status:
         phase: Pending
 status:
+  prewarm: { phase: Pulling, desired: 3, succeeded: 1, failed: 0 }
   observedGeneration: 1
   replicas: 3
   readyReplicas: 3

@@ -1,0 +1,92 @@
+/**
+ * Implements `pullImages`. Each pass stores the progress before it creates or deletes pods, so another replica can take
+ * over at any point. It also reads the job again, which is how a newer template supersedes it.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import {
+  advancePulls,
+  describePullFailure,
+  describePulls,
+  isPausedByFailure,
+  summarizePulls,
+} from '../../core/prewarm/progress.ts';
+import type { PullProgress } from '../../core/prewarm/types.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { referenceTo } from '../../kubernetes/event-format.ts';
+import { createLoaderJobReader } from './loader-job.ts';
+import { isCachedNodeReady, type PrewarmPorts, type StoredJob } from './ports.ts';
+import { PullPods } from './pull-pods.ts';
+import type { PrewarmReport, PrewarmRequest } from './types.ts';
+import { forgetUnfinishedPulls, getWorkloadJob } from './workload-job.ts';
+
+/** A pass reads only caches, and writes the progress at most once. */
+const PASS_INTERVAL_MS = 500;
+const REPORT_INTERVAL_MS = 60_000;
+
+/** @throws ApiError (retryable), or the signal's reason. */
+export async function pullImages(
+  ports: PrewarmPorts,
+  request: PrewarmRequest,
+  signal: AbortSignal,
+): Promise<PrewarmReport> {
+  const pods = new PullPods(ports, request, signal);
+  const readJob =
+    request.kind === 'ImageLoader'
+      ? createLoaderJobReader(ports, request, signal)
+      : () => getWorkloadJob(ports, request);
+  const pass = async (): Promise<PrewarmReport> => {
+    const stored = await readJob();
+    if (stored !== undefined) return await advanceJob(ports, stored, pods, signal);
+    await forgetUnfinishedPulls(ports, request, signal);
+    await pods.deleteExcept([]);
+    return { phase: 'NotNeeded', message: 'There is nothing to pull' };
+  };
+  const progressStore = request.kind === 'ImageLoader' ? ports.imageLoaders : ports.stores.controllerRevisions;
+  const endsAtMs = ports.nowMs() + REPORT_INTERVAL_MS;
+  let report: PrewarmReport = { phase: 'Pulling', message: 'Waiting for up-to-date caches' };
+  while (ports.nowMs() < endsAtMs) {
+    try {
+      // With a stale cache, finished pulls would seem to time out.
+      if (ports.pullPods.isFresh() && progressStore.isFresh()) report = await pass();
+    } catch (error) {
+      if (!isApiError(error, 'conflict', 'notFound')) throw error;
+    }
+    if (report.phase !== 'Pulling') break;
+    await delay(PASS_INTERVAL_MS, undefined, { signal });
+  }
+  return report;
+}
+
+async function advanceJob(
+  ports: PrewarmPorts,
+  stored: StoredJob,
+  pods: PullPods,
+  signal: AbortSignal,
+): Promise<PrewarmReport> {
+  const { job, progress } = stored;
+  const next = advancePulls(job, progress, {
+    resultOf: (pull) => pods.resultOf(job, pull),
+    isNodeReady: (node) => isCachedNodeReady(ports, node),
+    nowMs: ports.nowMs(),
+  });
+  await stored.save(next, signal);
+  recordEvents(ports, stored, next);
+  await pods.sync(job, next.active);
+  const summary = summarizePulls(job, next);
+  const isPaused = summary.phase === 'Failed' && isPausedByFailure(job, next);
+  return { phase: isPaused ? 'Paused' : summary.phase, message: `${job.owner.name}: ${describePulls(summary)}` };
+}
+
+/** Uses the event reasons of the BCS webhook. */
+function recordEvents({ recorder }: PrewarmPorts, { subject, job, progress }: StoredJob, next: PullProgress): void {
+  const record = (type: 'Normal' | 'Warning', reason: string, note: string): void =>
+    recorder.record({ regarding: referenceTo(subject), action: 'Prewarm', type, reason, note });
+  const { phase, desired, succeeded } = summarizePulls(job, next);
+  const onNodes = (count: number): string =>
+    `${job.images.map(({ image }) => image).join(', ')} on ${count} ${count === 1 ? 'node' : 'nodes'}`;
+  const wasPulling = progress.active.length > 0;
+  if (!wasPulling && phase === 'Pulling') record('Normal', 'ImageLoading', `Pulling ${onNodes(desired - succeeded)}.`);
+  if (wasPulling && phase === 'Succeeded') record('Normal', 'ImageLoaded', `Pulled ${onNodes(succeeded)}.`);
+  if (progress.failed.length === 0 && next.failed.length > 0)
+    record('Warning', 'ImageNotFound', describePullFailure(next));
+}

@@ -1,0 +1,91 @@
+/** Keeps one pod for each active pull of a workflow, and no others. */
+import { isTerminating } from '../../core/pods/predicates.ts';
+import type { PullResult } from '../../core/prewarm/progress.ts';
+import { buildPullPod, PULL_RESOURCES, pullPodName, readPullResult } from '../../core/prewarm/pull-pod.ts';
+import type { PullJob } from '../../core/prewarm/types.ts';
+import { parseTimestampMs } from '../../core/util/timestamps.ts';
+import type { ActivePull } from '../../crds/image-loader.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
+import { type PrewarmPorts, WORKFLOW_INDEX } from './ports.ts';
+import type { PrewarmRequest } from './types.ts';
+
+export class PullPods {
+  readonly #ports: PrewarmPorts;
+  readonly #request: PrewarmRequest;
+  readonly #signal: AbortSignal;
+  /** The errors of rejected creates, by pod name. After a restart, the create is simply sent again. */
+  readonly #rejections = new Map<string, string>();
+
+  constructor(ports: PrewarmPorts, request: PrewarmRequest, signal: AbortSignal) {
+    this.#ports = ports;
+    this.#request = request;
+    this.#signal = signal;
+  }
+
+  resultOf(job: PullJob, pull: ActivePull): PullResult {
+    const name = pullPodName(job, pull);
+    const pod = this.#get(name);
+    if (pod !== undefined) return readPullResult(pod);
+    const rejection = this.#rejections.get(name);
+    if (rejection === undefined) return 'pulling';
+    const willFreeQuota = rejection.includes('exceeded quota') && this.#list().some((each) => !isTerminating(each));
+    return willFreeQuota ? 'postponed' : { message: `the pull pod was rejected: ${rejection}` };
+  }
+
+  async sync(job: PullJob, active: ActivePull[]): Promise<void> {
+    await this.deleteExcept(active.map((pull) => pullPodName(job, pull)));
+    const due = active.filter(({ startTime }) => parseTimestampMs(startTime) <= this.#ports.nowMs());
+    const missing = due.filter((pull) => this.#get(pullPodName(job, pull)) === undefined);
+    await Promise.all(missing.map((pull) => this.#create(job, pull)));
+  }
+
+  /** A pull pod has nothing to shut down, and on a dead node a graceful deletion would never finish. */
+  async deleteExcept(names: string[]): Promise<void> {
+    const unwanted = this.#list().filter((pod) => !names.includes(pod.metadata.name) && needsDeletion(pod));
+    const deletions = unwanted.map(async ({ metadata }) => {
+      try {
+        await this.#ports.client.delete(pods, metadata, {
+          uid: metadata.uid,
+          gracePeriodSeconds: 0,
+          signal: this.#signal,
+        });
+      } catch (error) {
+        if (!isApiError(error, 'notFound', 'conflict')) throw error;
+      }
+    });
+    await Promise.all(deletions);
+  }
+
+  /** A LimitRange can reject the zero requests. A pod without resources then gets the defaults of that LimitRange. */
+  async #create(job: PullJob, pull: ActivePull): Promise<void> {
+    const options = { ...this.#request, busyboxImage: this.#ports.busyboxImage };
+    let rejection = await this.#tryCreate(buildPullPod(job, pull, { ...options, resources: PULL_RESOURCES }));
+    if (/ per (Container|Pod) /.test(rejection ?? ''))
+      rejection = await this.#tryCreate(buildPullPod(job, pull, { ...options, resources: {} }));
+    if (rejection !== undefined) this.#rejections.set(pullPodName(job, pull), rejection);
+  }
+
+  /** Returns the reason if the pod is rejected. */
+  async #tryCreate(pod: Pod): Promise<string | undefined> {
+    try {
+      await this.#ports.client.create(pods, pod, { signal: this.#signal });
+    } catch (error) {
+      if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) return error.message;
+      if (!isApiError(error, 'alreadyExists')) throw error;
+    }
+    return undefined;
+  }
+
+  #get(name: string): Pod | undefined {
+    return this.#ports.pullPods.get({ namespace: this.#request.namespace, name });
+  }
+
+  #list(): readonly Pod[] {
+    return this.#ports.pullPods.byIndex(WORKFLOW_INDEX, this.#request.workflowId);
+  }
+}
+
+/** False if only a finalizer keeps the pod. */
+export const needsDeletion = ({ metadata }: Pod): boolean => metadata.deletionGracePeriodSeconds !== 0;

@@ -1,0 +1,54 @@
+/** Reads and writes the prewarm progress of a workload. */
+import { formatRecord, RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
+import type { PullProgress } from '../../core/prewarm/types.ts';
+import { findPrewarmTarget, mayPrewarm, resolveWorkloadPrewarm } from '../../core/prewarm/workload-job.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { ControllerRevision } from '../../crds/kubernetes.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { controllerRevisions } from '../../kubernetes/resource-types.ts';
+import { CONTROLLER_INDEX } from '../ports.ts';
+import { workloadStoreOf } from '../workload/kinds.ts';
+import { FENCE_WAIT_MS } from '../workload/store-fence.ts';
+import { isCachedNodeReady, type PrewarmPorts, type StoredJob } from './ports.ts';
+import type { PrewarmKey } from './types.ts';
+
+const getWorkload = ({ stores }: PrewarmPorts, key: PrewarmKey): GameWorkload | undefined =>
+  key.kind === 'ImageLoader' ? undefined : workloadStoreOf(stores, key.kind).get(key);
+
+export function getWorkloadJob(ports: PrewarmPorts, key: PrewarmKey): StoredJob | undefined {
+  const workload = getWorkload(ports, key);
+  if (workload === undefined || !mayPrewarm(workload)) return undefined;
+  const { uid = '' } = workload.metadata;
+  const prewarm = resolveWorkloadPrewarm({
+    workload,
+    controllerRevisions: ports.stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid),
+    pods: ports.stores.pods.byIndex(CONTROLLER_INDEX, uid),
+    target: findPrewarmTarget(workload),
+    stable: workload.status?.currentRevision,
+    isNodeReady: (node) => isCachedNodeReady(ports, node),
+  });
+  if (prewarm === undefined || prewarm.problem !== undefined) return undefined;
+  const { job, progress, revision } = prewarm;
+  return { subject: workload, job, progress, save: (next, signal) => saveRecord(ports, revision, next, signal) };
+}
+
+/** A rollout that starts again after an abort must not find the old failures, or pulls that have timed out since. */
+export async function forgetUnfinishedPulls(ports: PrewarmPorts, key: PrewarmKey, signal: AbortSignal): Promise<void> {
+  const name = getWorkload(ports, key)?.status?.updateRevision ?? '';
+  const revision = ports.stores.controllerRevisions.get({ namespace: key.namespace, name });
+  if (revision !== undefined)
+    await saveRecord(ports, revision, { ...readRecord(revision), active: [], failed: [] }, signal);
+}
+
+async function saveRecord(
+  { client, stores }: PrewarmPorts,
+  revision: ControllerRevision,
+  progress: PullProgress,
+  signal: AbortSignal,
+): Promise<void> {
+  const record = formatRecord(revision, progress);
+  if (record === formatRecord(revision, readRecord(revision))) return;
+  const patch = mergePatch(revision.metadata, { metadata: { annotations: { [RECORD_ANNOTATION]: record } } });
+  const { metadata } = await client.patch(controllerRevisions, revision.metadata, patch, { signal });
+  await stores.controllerRevisions.whenReached(metadata.resourceVersion ?? '0', { timeoutMs: FENCE_WAIT_MS, signal });
+}

@@ -1,0 +1,142 @@
+import { describe, expect, it } from 'vitest';
+import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { createdRevisions } from '../../test/support/fixtures/plans.ts';
+import { aPod, aWorkload, planInput, pods, templateOf } from '../../test/support/fixtures/pods.ts';
+import { newControllerRevision } from '../revisions/revisions.ts';
+import { planGameDeployment } from '../workload/plan/game-deployment/planner.ts';
+import type { PlanInput } from '../workload/plan/types.ts';
+import { assessPrewarm } from './hold.ts';
+import { NO_PROGRESS } from './progress.ts';
+import { formatRecord, RECORD_ANNOTATION } from './record.ts';
+import { FAILURE_ANNOTATION, PARALLELISM_ANNOTATION, PREWARM_ANNOTATION, TIMEOUT_ANNOTATION } from './settings.ts';
+import type { PullProgress } from './types.ts';
+import { resolveWorkloadPrewarm } from './workload-job.ts';
+
+type Case = Parameters<typeof planInput>[0] & {
+  annotations?: Record<string, string>;
+  from?: PodTemplateSpec;
+  to?: PodTemplateSpec;
+  progress?: Partial<PullProgress>;
+};
+
+const OPT_IN = { [PREWARM_ANNOTATION]: '' };
+const CONTINUE = { ...OPT_IN, [FAILURE_ANNOTATION]: 'continue' };
+const failure = { node: 'node-1', message: 'not found' };
+const FAILED = { failed: [failure] };
+
+function inputOf({
+  annotations = OPT_IN,
+  from = templateOf('game:r1'),
+  to = templateOf('game:r2'),
+  progress,
+  ...rest
+}: Case): PlanInput {
+  const stable = newControllerRevision(aWorkload({ template: from }), 1, 'r1');
+  const target = newControllerRevision(aWorkload({ template: to }), 2, 'r2');
+  if (progress)
+    target.metadata.annotations = { [RECORD_ANNOTATION]: formatRecord(target, { ...NO_PROGRESS, ...progress }) };
+  const input = planInput({
+    pods: pods(2, 'r1'),
+    controllerRevisions: [stable, target],
+    ...rest,
+    spec: { replicas: 2, template: to, ...rest.spec },
+  });
+  input.workload.metadata.annotations = annotations;
+  return input;
+}
+
+const hotPatched = (image: string, path = '/rules'): PodTemplateSpec => ({
+  ...templateOf(image),
+  metadata: {
+    annotations: { 'holdfast.dev/hot-patch': JSON.stringify({ container: 'game', paths: [path], signal: 'SIGHUP' }) },
+  },
+});
+
+describe('assessPrewarm', () => {
+  it.each<[string, Case, boolean, string?]>([
+    ['no annotation', { annotations: {} }, false],
+    ['no record yet', {}, true, 'Prewarming'],
+    ['the same image under another name', { to: templateOf('docker.io/library/game:r1') }, false],
+    ['no scheduled pod', { pods: [aPod('r1').node(undefined).build()] }, false],
+    ['a dead node', { nodes: { 'node-1': { ready: false } } }, false],
+    ['a deleted node', { nodes: {} }, false],
+    ['all nodes pulled', { progress: { loaded: ['node-1'] } }, false],
+    ['a pod on a new node', { progress: { loaded: ['node-2'] } }, true, 'Prewarming'],
+    ['a failure', { progress: FAILED }, true, 'PrewarmFailed'],
+    ['a failure with continue', { progress: FAILED, annotations: CONTINUE }, false, 'PrewarmFailed'],
+    [
+      'a missing path with continue',
+      { progress: { failed: [{ ...failure, isFatal: true }] }, annotations: CONTINUE },
+      true,
+      'PrewarmFailed',
+    ],
+    [
+      'an abort',
+      { progress: FAILED, pods: pods(2, 'r2'), allowance: { revision: 'r1', partition: 0, paused: false } },
+      false,
+    ],
+    ['a hot patch', { annotations: {}, from: hotPatched('game:1'), to: hotPatched('game:2') }, true, 'Prewarming'],
+    [
+      'new hot patch paths',
+      { annotations: {}, from: hotPatched('game:1'), to: hotPatched('game:1', '/maps') },
+      true,
+      'Prewarming',
+    ],
+    ['an unchanged hot patch', { annotations: {}, from: hotPatched('game:1'), to: hotPatched('game:1') }, false],
+  ])('%s', (_name, given, isHolding, reason) => {
+    const hold = assessPrewarm(inputOf(given));
+    expect([hold.isHolding, hold.blockers[0]?.reason]).toEqual([isHolding, reason]);
+  });
+
+  it.each([
+    [FAILURE_ANNOTATION, 'ignore'],
+    [PARALLELISM_ANNOTATION, '0'],
+    [PARALLELISM_ANNOTATION, '101'],
+    [TIMEOUT_ANNOTATION, '10m'],
+  ])('names %s: %s', (key, value) => {
+    const blockers = [{ message: expect.stringContaining(`["${key}"] is "${value}"`) }];
+    expect(assessPrewarm(inputOf({ annotations: { ...OPT_IN, [key]: value } }))).toMatchObject({
+      isHolding: true,
+      blockers,
+    });
+  });
+});
+
+describe('the planner', () => {
+  it.each(['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate'] as const)(
+    'starts no %s or surge before the pull',
+    (type) => {
+      const spec = { updateStrategy: { type, maxSurge: 1, maxUnavailable: 1 } };
+      expect(planGameDeployment(inputOf({ spec })).moves).toEqual([]);
+      expect(planGameDeployment(inputOf({ spec, progress: { loaded: ['node-1'] } })).moves).not.toEqual([]);
+    },
+  );
+
+  it.each([0, '50%'])('replaces even the last pod at the stable revision, at partition %s', (partition) => {
+    const input = inputOf({ pods: [], progress: FAILED, allowance: { revision: 'r2', partition, paused: false } });
+    expect(createdRevisions(planGameDeployment(input))).toEqual(['r1', 'r1']);
+  });
+});
+
+it('pulls each new image once, with the credentials and tolerations of the template', () => {
+  const podSpec = {
+    serviceAccountName: 'game',
+    imagePullSecrets: [{ name: 'registry' }],
+    tolerations: [{ operator: 'Exists' }],
+  };
+  const initContainers = [
+    { name: 'setup', image: 'tools:2' },
+    { name: 'agent', image: 'tools:2', restartPolicy: 'Always' },
+  ];
+  const input = inputOf({
+    to: { spec: { ...templateOf('game:r1').spec, ...podSpec, initContainers, hostNetwork: true } },
+  });
+  const { job } = resolveWorkloadPrewarm({
+    controllerRevisions: [],
+    ...input,
+    target: 'r2',
+    stable: 'r1',
+    isNodeReady: () => true,
+  })!;
+  expect([job.images, job.nodes, job.podSpec]).toEqual([[{ image: 'tools:2' }], ['node-1'], podSpec]);
+});

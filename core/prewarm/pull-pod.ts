@@ -1,0 +1,129 @@
+/** The pod that makes one kubelet pull a job's images, and how to read its result. */
+import type { ActivePull } from '../../crds/image-loader.ts';
+import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import { HOT_PATCH_CONFIG_ANNOTATION } from '../hot-patch/config.ts';
+import {
+  BUSYBOX,
+  BUSYBOX_MOUNT,
+  BUSYBOX_VOLUME,
+  buildBusyboxInstaller,
+  RESTRICTED_SECURITY_CONTEXT,
+} from '../pods/busybox.ts';
+import { isTerminal } from '../pods/predicates.ts';
+import { shortHash } from '../util/hash.ts';
+import { type Fields, itemsOf } from '../util/plain-json.ts';
+import type { PullResult } from './progress.ts';
+import type { PullError, PullImage, PullJob } from './types.ts';
+
+/** The only label of a pull pod. The annotation with the same key has the ID of its workflow. */
+export const PULL_POD_KEY = 'holdfast.dev/prewarm';
+
+/** Explicit zero requests satisfy a ResourceQuota, and fit on a node whose CPU and memory are fully requested. */
+export const PULL_RESOURCES: Fields = { requests: { cpu: '0', memory: '0' }, limits: { cpu: '250m', memory: '64Mi' } };
+
+const CONTAINER_PREFIX = 'pull-';
+const FIRST_PATH_EXIT_CODE = 64;
+/** The exit code identifies the path. One that this unprivileged user cannot reach is left for the loader to check. */
+const CHECK_DIRECTORIES = `code=${FIRST_PATH_EXIT_CODE}
+for path; do
+  [ -d "$path" ] || ${BUSYBOX} stat -L "$path" 2>&1 | ${BUSYBOX} grep -q 'Permission denied' || exit $code
+  code=$((code + 1))
+done`;
+
+const STARTING_REASONS: ReadonlySet<string> = new Set(['', 'ContainerCreating', 'PodInitializing']);
+
+export interface PullPodOptions {
+  namespace: string;
+  workflowId: string;
+  busyboxImage?: string;
+  resources: Fields;
+}
+
+/** The name follows from the stored progress, so a repeated create cannot start a second pull. */
+export function pullPodName({ owner, number }: PullJob, { node, attempt, startTime }: ActivePull): string {
+  const prefix = owner.name.slice(0, 39).replace(/[-.]+$/, '');
+  return `prewarm-${prefix}-${shortHash(node)}${shortHash([owner.uid, number, node, attempt, startTime].join())}`;
+}
+
+export function buildPullPod(
+  job: PullJob,
+  pull: ActivePull,
+  { namespace, workflowId, busyboxImage, resources }: PullPodOptions,
+): Pod {
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      namespace,
+      name: pullPodName(job, pull),
+      labels: { [PULL_POD_KEY]: 'true' },
+      annotations: { [PULL_POD_KEY]: workflowId, 'sidecar.istio.io/inject': 'false', 'linkerd.io/inject': 'disabled' },
+      ownerReferences: [{ ...job.owner, controller: true }],
+    },
+    spec: {
+      ...job.podSpec,
+      // Bypasses the scheduler, because pods on a cordoned node are updated too.
+      nodeName: pull.node,
+      restartPolicy: 'Never',
+      terminationGracePeriodSeconds: 1,
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      volumes: [BUSYBOX_VOLUME],
+      initContainers: [{ ...buildBusyboxInstaller(busyboxImage), resources }],
+      containers: job.images.map((image, index) => ({ ...buildContainer(image, index), resources })),
+    },
+  };
+}
+
+const buildContainer = ({ directories, ...image }: PullImage, index: number): Container => ({
+  name: `${CONTAINER_PREFIX}${index}`,
+  ...image,
+  ...(directories === undefined
+    ? { command: [BUSYBOX, 'true'] }
+    : { command: [BUSYBOX, 'sh', '-c', CHECK_DIRECTORIES, 'check'], args: directories }),
+  workingDir: '/',
+  securityContext: RESTRICTED_SECURITY_CONTEXT,
+  volumeMounts: [{ ...BUSYBOX_MOUNT, readOnly: true }],
+});
+
+/** Does not wait for the pod to succeed, which an injected sidecar would prevent. */
+export function readPullResult(pod: Pod): PullResult {
+  const { containerStatuses = [], initContainerStatuses = [], reason, message } = pod.status ?? {};
+  const results = pod.spec.containers
+    .filter(({ name }) => name.startsWith(CONTAINER_PREFIX))
+    .map((container) =>
+      readContainerResult(
+        container,
+        containerStatuses.find(({ name }) => name === container.name),
+      ),
+    );
+  if (results.every((result) => result === 'pulled')) return 'pulled';
+  if (isTerminal(pod) && reason !== undefined)
+    return { message: `the pull pod failed: ${joinDetails(reason, message)}` };
+  const error = [...initContainerStatuses.map(findContainerError), ...results].find((each) => typeof each === 'object');
+  return error ?? (isTerminal(pod) ? { message: 'the pull pod ended before its containers started' } : 'pulling');
+}
+
+function readContainerResult({ image = '', args }: Container, status: ContainerStatus | undefined): PullResult {
+  if (status === undefined) return 'pulling';
+  const { running, terminated } = status.state ?? {};
+  const directories = itemsOf(args);
+  // A container that was created proves the pull, even if it could not run.
+  if (terminated?.exitCode === 0 || (directories.length === 0 && (running || status.containerID))) return 'pulled';
+  const missing = directories[(terminated?.exitCode ?? 0) - FIRST_PATH_EXIT_CODE];
+  if (missing === undefined) return findContainerError({ ...status, image }) ?? 'pulling';
+  return {
+    image,
+    isFatal: true,
+    message: `path ${missing} of ${HOT_PATCH_CONFIG_ANNOTATION} is not a directory in image ${image}`,
+  };
+}
+
+function findContainerError({ image, state: { waiting, terminated } = {} }: ContainerStatus): PullError | undefined {
+  if (terminated?.exitCode)
+    return { image, message: joinDetails(`image ${image}`, `exit code ${terminated.exitCode}`, terminated.message) };
+  if (STARTING_REASONS.has(waiting?.reason ?? '')) return undefined;
+  return { image, message: joinDetails(`image ${image}`, waiting?.reason, waiting?.message) };
+}
+
+const joinDetails = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(': ');

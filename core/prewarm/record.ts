@@ -1,0 +1,39 @@
+/** Stores a workload's prewarm progress in an annotation of the target ControllerRevision (docs/adr/0026). */
+import type { ControllerRevision } from '../../crds/kubernetes.ts';
+import { shortHash } from '../util/hash.ts';
+import { type Fields, fieldsOf, itemsOf } from '../util/plain-json.ts';
+import { NO_PROGRESS } from './progress.ts';
+import type { PullProgress } from './types.ts';
+
+export const RECORD_ANNOTATION = 'holdfast.dev/prewarm-progress';
+
+/** The names of 5,000 nodes would not fit in an annotation. No node name starts with `#`. */
+const hashNode = (node: string): string => (node.startsWith('#') ? node : `#${shortHash(node)}`);
+
+export const formatRecord = ({ revision }: ControllerRevision, progress: PullProgress): string =>
+  JSON.stringify({ revision, ...progress, loaded: progress.loaded.map(hashNode) });
+
+/**
+ * Resolves the hashes of `nodes` to their names. A malformed record counts as none. So does the record of an earlier
+ * rollout to this revision, which had another number: the kubelets may have removed the images since.
+ */
+export function readRecord(revision: ControllerRevision, nodes: string[] = []): PullProgress {
+  const record = parseObject(revision.metadata.annotations?.[RECORD_ANNOTATION]);
+  if (record.revision !== revision.revision) return NO_PROGRESS;
+  const names = Map.groupBy(nodes, hashNode);
+  const withNode = (list: unknown): unknown[] =>
+    itemsOf(list).filter((item) => typeof fieldsOf(item).node === 'string');
+  return {
+    loaded: [...new Set(itemsOf(record.loaded).map(String))].flatMap((hash) => names.get(hash) ?? hash),
+    active: withNode(record.active) as PullProgress['active'],
+    failed: withNode(record.failed) as PullProgress['failed'],
+  };
+}
+
+function parseObject(text = '{}'): Fields {
+  try {
+    return fieldsOf(JSON.parse(text));
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,52 @@
+/** What workloads and ImageLoaders have in common: the images to pull, and how far the nodes are. */
+import type { ActivePull } from '../../crds/image-loader.ts';
+import type { OwnerReference } from '../../crds/kubernetes.ts';
+import type { Fields } from '../util/plain-json.ts';
+
+export interface PullImage {
+  image: string;
+  imagePullPolicy?: unknown;
+  /** Hot patch paths, which must be directories of the image. */
+  directories?: string[];
+}
+
+export interface PullSettings {
+  parallelism: number;
+  timeoutSeconds: number;
+  attempts: number;
+  /** With `pause`, no further node starts after a failure. */
+  onFailure: 'pause' | 'continue';
+}
+
+export interface PullJob extends PullSettings {
+  /** The object that stores the progress and owns the pull pods. */
+  owner: OwnerReference;
+  /** Distinguishes the jobs of one owner. */
+  number: number;
+  images: PullImage[];
+  /** The fields of a pod spec that affect a pull. */
+  podSpec: Fields;
+  /** The Ready nodes that need the images. */
+  nodes: string[];
+}
+
+export interface PullError {
+  message: string;
+  image?: string;
+  /** The image is unusable, so neither a retry nor `continue` helps. */
+  isFatal?: true;
+}
+
+export interface PullProgress {
+  /** Node names. In a workload, a hash stands for a node that has no pod left to update. */
+  loaded: string[];
+  active: ActivePull[];
+  failed: (PullError & { node: string })[];
+}
+
+export interface PullSummary {
+  phase: 'Pulling' | 'Succeeded' | 'Failed';
+  desired: number;
+  succeeded: number;
+  failed: number;
+}

@@ -1,0 +1,82 @@
+/** Starts image prewarming, for workloads and ImageLoaders. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { createPrewarmActivities } from '../../activities/prewarm/activities.ts';
+import { type PrewarmPorts, WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
+import { PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
+import type { ImageLoader } from '../../crds/image-loader.ts';
+import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { type Reflector, startReflector } from '../../kubernetes/reflector.ts';
+import { imageLoaders, pods, type ResourceType } from '../../kubernetes/resource-types.ts';
+import { ApiServerProber } from '../../kubernetes/server-health.ts';
+import { ObjectStore } from '../../kubernetes/store.ts';
+import { PREWARM_QUEUE } from '../../workflows/queues.ts';
+import { formatErrorLine } from '../errors.ts';
+import type { Feature, FeatureDependencies } from '../feature.ts';
+import { parsePrewarmId, startPrewarmDispatcher } from './dispatcher.ts';
+
+const INSTALL_CHECK_INTERVAL_MS = 15_000;
+/** Each prewarm holds a slot while it waits for its pods. */
+const ACTIVITY_SLOTS = 1_000;
+
+export function startPrewarming(
+  dependencies: FeatureDependencies & Pick<PrewarmPorts, 'stores' | 'busyboxImage'>,
+): Feature {
+  const { client, log, metrics } = dependencies;
+  const prober = new ApiServerProber(client);
+  const watch = <T extends KubernetesObject>(
+    type: ResourceType<T>,
+    store: ObjectStore<T>,
+    labelSelector?: string,
+  ): Reflector => {
+    const onWatchError = (problem: Error): void => {
+      metrics.watchFailed(type.plural);
+      log.warn({ resource: type.plural, problem: formatErrorLine(problem) }, 'watch failed; retrying');
+    };
+    return startReflector({ client, type, store, prober, labelSelector, onWatchError });
+  };
+  const onError = (err: unknown): void => log.warn({ err }, 'store event handler failed');
+  const ports = {
+    ...dependencies,
+    pullPods: new ObjectStore<Pod>({ indexes: { [WORKFLOW_INDEX]: workflowIdsOf }, onError }),
+    imageLoaders: new ObjectStore<ImageLoader>({ onError }),
+  };
+  const stopped = new AbortController();
+  const podWatch = watch(pods, ports.pullPods, PULL_POD_KEY);
+  const loaderWatch = waitForImageLoaders(dependencies, stopped.signal).then(
+    () => watch(imageLoaders, ports.imageLoaders),
+    () => undefined,
+  );
+  const worker = {
+    taskQueue: PREWARM_QUEUE,
+    activities: createPrewarmActivities(ports),
+    maxConcurrentActivityTaskExecutions: ACTIVITY_SLOTS,
+  };
+  return {
+    worker,
+    startDispatcher: () => startPrewarmDispatcher(ports),
+    async stop() {
+      stopped.abort();
+      await Promise.all([podWatch.stop(), (await loaderWatch)?.stop()]);
+    },
+  };
+}
+
+/** A pod cannot claim to belong to a workflow of another namespace. */
+function workflowIdsOf({ metadata }: Pod): string[] {
+  const id = metadata.annotations?.[PULL_POD_KEY] ?? '';
+  return parsePrewarmId(id)?.namespace === metadata.namespace ? [id] : [];
+}
+
+/** An installation from an earlier release lacks the CRD and its permissions. @throws only if the signal is aborted. */
+async function waitForImageLoaders({ client, log }: FeatureDependencies, signal: AbortSignal): Promise<void> {
+  const isMissing = (): Promise<boolean> =>
+    client.latestVersion(imageLoaders, { signal }).then(
+      () => false,
+      (error: unknown) => isApiError(error, 'notFound', 'forbidden'),
+    );
+  if (!(await isMissing())) return;
+  log.info({}, 'ImageLoaders are ignored until `holdfast install` or the chart adds their CRD and permissions');
+  do await delay(INSTALL_CHECK_INTERVAL_MS, undefined, { signal });
+  while (await isMissing());
+}
