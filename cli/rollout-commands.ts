@@ -114,22 +114,23 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   if (isPodMissing) process.stderr.write(`holdfast: there is no pod ${flags.pod} in namespace ${namespace}\n`);
 }
 
-/** A `retry` that the rollout has no use for goes to the prewarm workflow, which owns failed image pulls. */
+/** `retry` also goes to the prewarm workflow, because the rollout knows nothing about failed image pulls. */
 async function sendToRollout(
   client: Client,
   commandName: RolloutCommand,
   message: CommandInput,
   key: ObjectKey,
 ): Promise<string | undefined> {
-  try {
-    return await sendUpdate<string>(client, commandName, message, rolloutId(key));
-  } catch (error) {
-    const isRejected = ((error as Error).cause as Error | undefined)?.name === 'WorkflowUpdateFailedError';
-    if (!isRejected || commandName !== 'retry' || message.step !== undefined) throw error;
-    const nodes = await sendUpdate<number>(client, commandName, message, prewarmId(key));
-    if (!nodes) throw error;
-    return `the images will be pulled again on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`;
-  }
+  const isForPulls = commandName === 'retry' && message.step === undefined;
+  const nodes = isForPulls ? await sendUpdate<number>(client, commandName, message, prewarmId(key)) : 0;
+  const response = sendUpdate<string>(client, commandName, message, rolloutId(key));
+  if (!nodes) return await response;
+  // The rollout rejects the command if it has nothing of its own to retry.
+  const lines = [
+    `The images will be pulled again on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`,
+    await response.catch(() => ''),
+  ];
+  return lines.filter(Boolean).join('\n');
 }
 
 /** Returns false if the lookup fails, for example because the user may not read pods. */

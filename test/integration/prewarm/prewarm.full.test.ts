@@ -122,6 +122,15 @@ test.concurrent.each([
   await untilWorkflow(name, 'COMPLETED');
 });
 
+test.concurrent('holdfast retry reaches failed pulls at a pause step', async () => {
+  const workload = await start('stepped', {
+    spec: { replicas: 1, updateStrategy: { canary: { steps: [{ pause: {} }] } } },
+  });
+  await cluster.setImage(workload, 'game:404');
+  await untilReason(cluster, workload, 'PausedByPrewarm');
+  expect(await cluster.holdfast('retry', workload)).toContain('pulled again on 1 node');
+});
+
 test.concurrent('a terminated workflow starts again, and ends with its workload', async () => {
   const workload = await start('terminated', { spec: { replicas: 1 } });
   await cluster.setImage(workload, 'game:404');
