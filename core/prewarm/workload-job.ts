@@ -31,9 +31,9 @@ export interface WorkloadPrewarm {
 /** The runtime class is included because it can select another snapshotter. */
 const POD_FIELDS = ['imagePullSecrets', 'serviceAccountName', 'serviceAccount', 'tolerations', 'runtimeClassName'];
 
-/** A cheap test that rules out most workloads. */
+/** A cheap test that rules out most workloads. It must not throw for an object that an older CRD let through. */
 export const mayPrewarm = (workload: GameWorkload): boolean =>
-  isOptedIn(workload) || workload.spec.template.metadata?.annotations?.[HOT_PATCH_CONFIG_ANNOTATION] !== undefined;
+  isOptedIn(workload) || workload.spec?.template?.metadata?.annotations?.[HOT_PATCH_CONFIG_ANNOTATION] !== undefined;
 
 /** The revision to pull for, according to the status. A paused rollout still pulls, so that it can resume at once. */
 export function findPrewarmTarget({ metadata, status }: GameWorkload): string | undefined {
