@@ -18,6 +18,7 @@ import { startHealthServer } from './health-server.ts';
 import { temporalLogger } from './log.ts';
 import { createMetrics, exposeTemporal, type Metrics } from './metrics/registry.ts';
 import { withWriteTimer } from './metrics/write-timer.ts';
+import { startPrewarming } from './prewarm/feature.ts';
 import { reportRejectedStatus } from './rejected-status.ts';
 import { retryTransientErrors } from './startup-retry.ts';
 import { startWatching, type WatchedStores } from './stores.ts';
@@ -199,6 +200,7 @@ async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorke
   const ports = createPorts(dependencies);
   const features =
     config.vms === undefined ? [] : [await startComputeNodes({ ...ports, temporal: temporal.client }, config.vms)];
+  features.push(startPrewarming({ ...ports, temporal: temporal.client }));
   cleanups.push(...features.map((feature) => () => feature.stop()));
   const open = (): Dispatcher => {
     const dispatchers = [
