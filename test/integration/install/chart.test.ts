@@ -39,6 +39,8 @@ describe('rendering', () => {
     expect(objects['PodDisruptionBudget/holdfast'].spec.selector.matchLabels).toEqual(template.metadata.labels);
     expect(Object.keys(objects)).toContain('StatefulSet/holdfast-temporal');
     expect(Object.keys(objects).join()).not.toMatch(/ServiceMonitor|PrometheusRule|NetworkPolicy|Admission|paused/);
+    expect(JSON.stringify(objects['ClusterRole/holdfast'])).not.toContain('pods/exec');
+    expect(Object.keys(objects).join()).not.toMatch(/exec|Webhook/);
   });
 
   test('an address turns the trial Temporal off, and crds.install the CRDs', async () => {
@@ -51,13 +53,20 @@ describe('rendering', () => {
   });
 
   test('CRDs, RBAC and policies equal those of holdfast install', async () => {
-    const objects = await renderChart(cluster, { hookKinds: HOOK_KINDS, writePaused: true, deleteProtection: true });
-    const flags = [`--hook-kinds=${HOOK_KINDS}`, '--write-paused', '--delete-protection'];
+    const objects = await renderChart(cluster, {
+      hookKinds: HOOK_KINDS,
+      writePaused: true,
+      deleteProtection: true,
+      execHooks: { enabled: true },
+    });
+    const flags = [`--hook-kinds=${HOOK_KINDS}`, '--write-paused', '--delete-protection', '--exec-hooks'];
     const documents = parseAllDocuments(await cluster.holdfast('install', '--dry-run', ...flags));
     const wanted = documents.map((document) => document.toJS()).filter(({ kind }) => kind !== 'Namespace');
     expect(wanted.length).toBeGreaterThan(10);
     for (const object of wanted) expect(objects[`${object.kind}/${object.metadata.name}`]).toMatchObject(object);
-    expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].args).toContain(flags[0]);
+    expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].args).toEqual(
+      expect.arrayContaining([flags[0], '--exec-hooks']),
+    );
   });
 
   test('hookSecrets: false removes only the permission to read Secrets', async () => {
@@ -147,7 +156,7 @@ describe('a release', () => {
     const before = await cluster.get('gamedeployment/arena');
     await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
     expect((await cluster.get('deployments', NAMESPACE)).items).toEqual([]);
-    expect((await cluster.get('crds')).items).toHaveLength(6);
+    expect((await cluster.get('crds')).items).toHaveLength(7);
     await upgrade(CHART, {});
     expect(await cluster.get('gamedeployment/arena')).toEqual(before);
   });

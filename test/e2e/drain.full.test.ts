@@ -1,0 +1,106 @@
+/** `kubectl drain` against the chart's admission webhooks, on two real nodes. */
+import { afterAll, beforeAll, expect, onTestFailed, test, vi } from 'vitest';
+import { API_VERSION } from '../../crds/api.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { publishImage } from '../../deploy/images/build.ts';
+import { temporalImage } from '../../deploy/images/temporal.ts';
+import { Player } from '../../devstack/arena/client.ts';
+import { publishGameServer } from '../../devstack/arena/image.ts';
+import { gameWorkload } from '../../devstack/arena/workload.ts';
+import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
+import { type Devstack, startDevstack } from '../../devstack/stack.ts';
+import { type Commands, commandsFor } from '../support/commands.ts';
+import { eventually } from '../support/eventually.ts';
+import { describeWith } from '../support/prerequisites.ts';
+
+vi.setConfig({ testTimeout: 900_000, hookTimeout: 1_500_000 });
+
+const SYSTEM = '--namespace=holdfast-system';
+const WAIT = { timeoutMs: 240_000, intervalMs: 2_000 };
+const web = { url: 'http://{{ args.PodIP }}:8080/status', jsonPath: '{$.players}' };
+const NO_PLAYERS = {
+  apiVersion: API_VERSION,
+  kind: 'HookTemplate',
+  metadata: { name: 'no-players' },
+  spec: {
+    args: [{ name: 'PodIP' }],
+    metrics: [
+      {
+        name: 'players',
+        interval: '1s',
+        successfulLimit: 1,
+        successCondition: 'asInt(result) == 0',
+        provider: { web },
+      },
+    ],
+  },
+};
+
+let stack: Devstack;
+let cluster: Commands;
+
+const podsOn = async (node: string, ...args: string[]): Promise<Pod[]> =>
+  (await cluster.get('pods', `--field-selector=spec.nodeName=${node}`, ...args)).items;
+const runs = async (): Promise<HookRun[]> => (await cluster.get('hookruns')).items;
+
+/** Puts Temporal and a controller on real-1, and the game server and a second controller on real-2. */
+async function install(): Promise<void> {
+  const registry = stack.env.DEVSTACK_REGISTRY;
+  await Promise.all([
+    cluster.exec('npm', ['run', 'image', '--', 'holdfast', `--push=${registry}`]),
+    publishImage(temporalImage, `${registry}/temporal:test`),
+    publishGameServer(stack, 1),
+  ]);
+  await cluster.kubectl('cordon', 'real-2');
+  await cluster.helm(['install', 'holdfast', 'deploy/chart', SYSTEM, '--create-namespace', '--wait', '--timeout=8m'], {
+    image: { repository: `${registry}/holdfast` },
+    trialTemporal: { image: { repository: `${registry}/temporal`, tag: 'test' } },
+    replicas: 1,
+    admission: { enabled: true },
+  });
+  await cluster.kubectl('cordon', 'real-1');
+  await cluster.kubectl('uncordon', 'real-2');
+  await cluster.helm(['upgrade', 'holdfast', 'deploy/chart', SYSTEM, '--reuse-values', '--set=replicas=2', '--wait']);
+  await cluster.apply(NO_PLAYERS);
+  const spec = { preDeleteUpdateStrategy: { hook: { templateName: 'no-players' } } };
+  await cluster.apply(gameWorkload('arena', { spec }));
+  await cluster.waitFor('gamedeployment/arena', 'Ready');
+  await cluster.kubectl('uncordon', 'real-1');
+}
+
+describeWith(REAL_NODE_PREREQUISITES, 'the admission server, installed with Helm', () => {
+  beforeAll(async () => {
+    stack = await startDevstack({ realNodes: 2, components: [] });
+    cluster = commandsFor(stack.env);
+    await install();
+  });
+  afterAll(() => stack?.stop());
+
+  test('kubectl drain evicts a controller at once, and a game server only after its player has left', async () => {
+    onTestFailed(async () => {
+      console.log(await cluster.kubectl('get', 'pods,hookruns,events', '--all-namespaces'));
+      console.log(await cluster.kubectl('logs', SYSTEM, '--selector=app.kubernetes.io/name=holdfast', '--tail=30'));
+    });
+    const [pod] = await podsOn('real-2');
+    const player = await Player.connect(stack, pod?.status?.podIP ?? '');
+    expect(await podsOn('real-2', SYSTEM)).toHaveLength(1);
+
+    const onExit = vi.fn();
+    const drain = cluster.kubectl('drain', 'real-2', '--delete-emptydir-data', '--timeout=10m');
+    drain.then(onExit, onExit);
+    await eventually('the controller has left', async () => (await podsOn('real-2', SYSTEM)).length === 0, WAIT);
+    const polls = async () => (await runs())[0]?.status?.metricResults?.[0]?.count ?? 0;
+    const before = await polls();
+    await eventually('the drain has had time for two more attempts', async () => (await polls()) > before + 10, WAIT);
+    await expect(cluster.kubectl('delete', `pod/${pod?.metadata.name}`)).rejects.toThrow('its pre-delete hook');
+    expect(await runs()).toMatchObject([{ status: { phase: 'Running', value: '1' } }]);
+    expect(await player.send('version')).toBe('1');
+    expect(onExit).not.toHaveBeenCalled();
+
+    player.close();
+    expect(await drain).toContain('node/real-2 drained');
+    await eventually('the run is deleted with its pod', async () => (await runs()).length === 0, WAIT);
+    await eventually('the pod is replaced', async () => (await podsOn('real-1'))[0]?.status?.phase === 'Running', WAIT);
+  });
+});
