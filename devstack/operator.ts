@@ -1,6 +1,6 @@
 /**
  * Runs the operator on a devstack as a user would: `holdfast install`, then `holdfast controller` as a child process.
- * Used by the demo, the benchmarks and the VM tests.
+ * Used by the demo, the benchmarks and the tests on real nodes.
  */
 import { execFile } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { connectTemporal } from '../workers/temporal/connection.ts';
 import type { Log } from './build.ts';
 import { childEnvironment } from './child-environment.ts';
 import { findPorts } from './ports.ts';
-import { type CrashListener, ServerProcess } from './process.ts';
+import { type CrashListener, type ProcessSpec, ServerProcess } from './process.ts';
 import { run } from './run.ts';
 import { type Devstack, type DevstackOptions, startDevstack } from './stack.ts';
 import { startWatchdog } from './watchdog.ts';
@@ -32,11 +32,14 @@ export interface OperatorFlags {
   controller?: readonly string[];
 }
 
-export interface OperatorOptions extends Pick<DevstackOptions, 'components' | 'nodes' | 'realNodes' | 'audit'> {
+export interface OperatorOptions
+  extends Pick<DevstackOptions, 'components' | 'nodes' | 'realNodes' | 'kubernetes' | 'audit'> {
   /** Runs before `holdfast install`. */
   prepare?: (stack: Devstack) => Promise<OperatorFlags>;
   /** Runs the controller with the permissions that `holdfast install` grants, instead of as admin. */
   useServiceAccount?: boolean;
+  /** Runs the controller in the network of the real nodes, where its hooks reach pods and the API server reaches it. */
+  useClusterNetwork?: boolean;
   log: Log;
   /** Identifies the writes of `Operator.cluster` in the audit log. */
   userAgent: string;
@@ -82,7 +85,7 @@ const getTemporalOptions = ({ env }: Devstack) => ({
 
 async function startController(
   stack: Devstack,
-  { prepare, useServiceAccount }: OperatorOptions,
+  { prepare, useServiceAccount, useClusterNetwork }: OperatorOptions,
   cleanups: Cleanup[],
   onCrash: CrashListener,
 ): Promise<ServerProcess> {
@@ -106,13 +109,21 @@ async function startController(
   };
   const watchdog = startWatchdog();
   cleanups.unshift(() => watchdog.close());
-  const controller = new ServerProcess(spec, watchdog, onCrash);
+  const placed = useClusterNetwork ? await moveToClusterNetwork(stack, spec, metrics) : spec;
+  const controller = new ServerProcess(placed, watchdog, onCrash);
   cleanups.unshift(() => controller.stop(15_000));
   await controller.start();
   return controller;
 }
 
-async function writeControllerKubeconfig({ binaries, dir, env, kubeconfig }: Devstack): Promise<string> {
+async function moveToClusterNetwork(stack: Devstack, spec: ProcessSpec, metricsPort: number): Promise<ProcessSpec> {
+  const { network, sockets } = stack.realCluster();
+  await sockets.exposeToNamespace(stack.ports.temporal);
+  await sockets.exposeToHost(metricsPort);
+  return network.wrapNetwork(spec);
+}
+
+export async function writeControllerKubeconfig({ binaries, dir, env, kubeconfig }: Devstack): Promise<string> {
   const path = join(dir, 'controller.kubeconfig');
   copyFileSync(kubeconfig, path);
   const kubectl = (...args: string[]) =>

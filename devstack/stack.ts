@@ -72,6 +72,8 @@ export interface Devstack {
   running(): ServerProcess[];
   /** Simulates a power cycle of a real node. It keeps `/var/lib`, `/var/log` and its volumes. */
   rebootNode(name: string): Promise<void>;
+  /** The network and the registry of the real nodes. @throws Error if the stack has none. */
+  realCluster(): Pick<RealCluster, 'network' | 'sockets' | 'registry'>;
   /** Stops every server and removes the temporary directory. */
   stop(): Promise<void>;
 }
@@ -106,7 +108,6 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     ? new RealCluster(context, (spec) => new ServerProcess(spec, watchdog, onCrash))
     : undefined;
   const processes = makeProcesses(context, watchdog, onCrash, cluster);
-  const isTemporary = options.dir === undefined;
   const shutDown = async (keepDir: boolean) => {
     await stopProcesses(processes);
     await cluster?.stop();
@@ -124,7 +125,7 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     await unlessAborted(start(), options.signal);
   } catch (error) {
     // Keep the logs after a failure, but not after an abort.
-    await shutDown(!isTemporary || !options.signal?.aborted);
+    await shutDown(options.dir !== undefined || !options.signal?.aborted);
     throw error;
   }
   return {
@@ -138,8 +139,9 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     api: api.call,
     process: (name) => cluster?.findServer(name) ?? requireProcess(processes, name),
     running: () => [...processes.values()].filter(({ isRunning }) => isRunning),
-    rebootNode: (name) => cluster?.rebootNode(name) ?? Promise.reject(new Error('this devstack has no real nodes')),
-    stop: () => shutDown(!isTemporary),
+    rebootNode: async (name) => requireRealCluster(cluster).rebootNode(name),
+    realCluster: () => requireRealCluster(cluster),
+    stop: () => shutDown(options.dir !== undefined),
   };
 }
 
@@ -234,6 +236,11 @@ function makeProcesses(
 
 async function restartIfRunning(server: ServerProcess | undefined): Promise<void> {
   if (server?.isRunning) await server.restart('SIGKILL');
+}
+
+function requireRealCluster(cluster: RealCluster | undefined): RealCluster {
+  if (cluster === undefined) throw new Error('this devstack has no real nodes');
+  return cluster;
 }
 
 function requireProcess(processes: ReadonlyMap<string, ServerProcess>, name: string): ServerProcess {

@@ -32,3 +32,22 @@ export async function waitFor<T>(check: () => Promise<T | undefined | false>, op
 
 /** Thrown by a check that can no longer succeed. `waitFor` rethrows it immediately. */
 export class StopWaitingError extends Error {}
+
+/** Calls `sample` repeatedly until `work` settles, and once more afterwards. @throws the first error of either. */
+export async function sampleDuring<T>(
+  work: Promise<unknown>,
+  intervalMs: number,
+  sample: () => Promise<T>,
+): Promise<T[]> {
+  let isSettled = false;
+  const collect = async (): Promise<T[]> => {
+    const samples: T[] = [];
+    while (!isSettled) {
+      samples.push(await sample());
+      await delay(intervalMs);
+    }
+    return [...samples, await sample()];
+  };
+  const [samples] = await Promise.all([collect(), work.finally(() => (isSettled = true))]);
+  return samples;
+}

@@ -4,6 +4,8 @@ export const MAX_REAL_NODES = 16;
 
 /** The API server, the registry, DNS, and the nodes' default gateway. */
 export const CONTROL_PLANE_IP = '10.200.0.1';
+/** Where nodes pull images. */
+export const REGISTRY_PROXY_PORT = 5000;
 export const SERVICE_CIDR = '10.0.0.0/16';
 export const POD_CIDR = '10.201.0.0/16';
 

@@ -4,18 +4,18 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { publishImage } from '../../deploy/images/build.ts';
 import type { Log } from '../build.ts';
 import { waitForNode } from '../nodes.ts';
 import type { ProcessSpec, ServerProcess } from '../process.ts';
 import { run } from '../run.ts';
 import { respondsOk, type ServerContext } from '../servers.ts';
 import { waitFor } from '../wait.ts';
-import { CONTROL_PLANE_IP, type NodeAddresses, nodeAddresses, SERVICE_CIDR } from './addresses.ts';
-import { busyboxImage } from './busybox.ts';
+import { CONTROL_PLANE_IP, type NodeAddresses, nodeAddresses, REGISTRY_PROXY_PORT, SERVICE_CIDR } from './addresses.ts';
+import { publishBusybox } from './busybox.ts';
 import { Namespaces } from './namespaces.ts';
-import { BUSYBOX_IMAGE, CONTAINERD_SOCKET, writeNodeConfig } from './node-config.ts';
-import { relayPorts } from './port-relay.ts';
+import { CONTAINERD_SOCKET, writeNodeConfig } from './node-config.ts';
+import { RegistryProxy } from './registry-proxy.ts';
+import { NamespaceSockets } from './sockets.ts';
 import { createVolumes } from './volumes.ts';
 
 const PORTS = { dns: 53, kubelet: 10250, kubeProxy: 10256 };
@@ -23,6 +23,9 @@ const PORTS = { dns: 53, kubelet: 10250, kubeProxy: 10256 };
 export class RealCluster {
   /** The control plane's namespaces. Nodes, pods and Services are reachable from there. */
   readonly network: Namespaces;
+  /** Connects this process to `network`. */
+  readonly sockets: NamespaceSockets;
+  readonly registry: RegistryProxy;
   readonly #context: ServerContext;
   readonly #createProcess: (spec: ProcessSpec) => ServerProcess;
   readonly #servers: ServerProcess[] = [];
@@ -34,6 +37,9 @@ export class RealCluster {
     this.#context = context;
     this.#createProcess = createProcess;
     this.network = this.#addMachine('in-cluster');
+    this.sockets = new NamespaceSockets(this.network);
+    const nodeNameOf = (ip: string): string => [...this.#nodes].find(([, node]) => node.addresses.ip === ip)?.[0] ?? ip;
+    this.registry = new RegistryProxy(context.ports.registry, nodeNameOf);
   }
 
   /** Call before etcd and the API server start. */
@@ -45,7 +51,8 @@ export class RealCluster {
       ip link add nodes address 02:00:00:00:00:01 up type bridge
       ip address add ${CONTROL_PLANE_IP}/24 dev nodes
       ip route add ${SERVICE_CIDR} via ${nodeAddresses(1).ip}`);
-    await relayPorts(this.network, [etcd, apiserver, registry]);
+    for (const port of [etcd, apiserver, registry]) await this.sockets.exposeToHost(port);
+    this.registry.serve(await this.sockets.listen(REGISTRY_PROXY_PORT));
   }
 
   /** Call when the API server is ready. Returns when all nodes are Ready. */
@@ -78,7 +85,7 @@ export class RealCluster {
   }
 
   async #startRegistry(): Promise<void> {
-    const { dir, ports } = this.#context;
+    const { binaries, dir, ports } = this.#context;
     const address = `127.0.0.1:${ports.registry}`;
     const config = join(dir, 'registry.json');
     const storage = { filesystem: { rootdirectory: join(dir, 'registry') } };
@@ -86,7 +93,7 @@ export class RealCluster {
     await this.#start(this.network, 'registry', ['docker-registry', 'serve', config], () =>
       respondsOk(`http://${address}/v2/`),
     );
-    await publishImage(busyboxImage, `${address}/${BUSYBOX_IMAGE}`, this.#stopped.signal);
+    await publishBusybox(address, binaries.crane, this.#stopped.signal);
   }
 
   async #startDns(): Promise<void> {

@@ -38,6 +38,12 @@ export class Namespaces {
     return { ...spec, command: this.enter, args: [spec.command, ...spec.args] };
   }
 
+  /** The same server, with only its network inside. Its PID stays that of the child process. */
+  wrapNetwork(spec: ProcessSpec): ProcessSpec {
+    const args = ['--target', this.pid, '--net', '--', spec.command, ...spec.args];
+    return { ...spec, command: 'nsenter', args, env: { ...spec.env, NO_PROXY: '*', no_proxy: '*' } };
+  }
+
   /** Runs a shell script inside, with `args` as $1, $2 and so on. */
   shell(script: string, ...args: string[]): Promise<string> {
     return run(this.enter, ['sh', '-ec', script, 'sh', ...args]);

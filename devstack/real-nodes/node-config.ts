@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { renderKubeconfig } from '../credentials.ts';
 import type { ServerContext } from '../servers.ts';
-import { CONTROL_PLANE_IP, type NodeAddresses, POD_CIDR } from './addresses.ts';
+import { CONTROL_PLANE_IP, type NodeAddresses, POD_CIDR, REGISTRY_PROXY_PORT } from './addresses.ts';
 import { CNI_PLUGINS } from './prerequisites.ts';
 
 export interface NodeSettings extends NodeAddresses {
@@ -24,7 +24,7 @@ export function writeNodeConfig(node: NodeSettings, { ports, credentials }: Serv
     ),
     'containerd.toml': containerdConfig(node),
     // Whatever registry an image names, it is pulled from the local one.
-    'registries/_default/hosts.toml': `server = "http://${CONTROL_PLANE_IP}:${ports.registry}"\n[host]\n`,
+    'registries/_default/hosts.toml': `server = "http://${CONTROL_PLANE_IP}:${REGISTRY_PROXY_PORT}"\n[host]\n`,
     'cni/pods.conflist': JSON.stringify(cniConfig(node)),
     'kubelet.json': JSON.stringify(kubeletConfig(node)),
     'kube-proxy.json': JSON.stringify(kubeProxyConfig(node)),

@@ -10,7 +10,8 @@ spec:
       successCondition: asInt(result) > 0
       provider:
         web:
-          url: http://{{ args.PodIP }}:8080/cgi-bin/match?save
+          url: http://{{ args.PodIP }}:8080/save
+          method: POST
           jsonPath: "{$.saves}"
 ---
 apiVersion: tkex.tencent.com/v1alpha1

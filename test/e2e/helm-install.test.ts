@@ -6,12 +6,13 @@ import { parse } from 'yaml';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { publishImage } from '../../deploy/images/build.ts';
 import { temporalImage } from '../../deploy/images/temporal.ts';
+import { readGameStatus, sendOnce } from '../../devstack/arena/client.ts';
+import { publishGameServer } from '../../devstack/arena/image.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
 import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
-import { publishGameServer } from './game-server.ts';
 
 vi.setConfig({ testTimeout: 420_000, hookTimeout: 900_000 });
 
@@ -37,11 +38,11 @@ const describeRollout = async () =>
   JSON.parse(await eventually('Temporal responds', () => runWorkflowCommand('describe', '--output=json')))
     .workflowExecutionInfo;
 
-/** Sends a request to every game server, and returns each match with the identity of its pod. */
-async function matches(query = (_pod: string) => '') {
+/** Returns the match of every game server, with the identity of its pod. */
+async function matches() {
   const request = async ({ metadata, status }: Pod) => {
-    const url = `http://${status?.podIP}:8080/cgi-bin/match?${query(metadata.name)}`;
-    const match = JSON.parse(await cluster.kubectl('exec', metadata.name, '--', 'wget', '-qO-', url));
+    const { version, score, saves } = await readGameStatus(stack, status!.podIP!);
+    const match = { version, score, saves };
     return { ...match, uid: metadata.uid, ip: status?.podIP, restarts: status?.containerStatuses?.[0]?.restartCount };
   };
   return Promise.all((await pods()).map(request));
@@ -85,8 +86,9 @@ describeWith(REAL_NODE_PREREQUISITES, 'Holdfast installed with Helm on a real no
   test('a canary updates one game server in place, and pauses', async () => {
     await cluster.kubectl('apply', '-f', 'test/e2e/arena.yaml');
     await cluster.waitFor(ARENA, 'Ready');
-    original = await matches((pod) => `move=${pod}`);
-    expect(original).toMatchObject(Array(3).fill({ version: 1, saves: 0, moves: expect.stringMatching(/^arena-/) }));
+    for (const { ip } of await matches()) await sendOnce(stack, ip!, 'hit sword');
+    original = await matches();
+    expect(original).toMatchObject(Array(3).fill({ version: 1, saves: 0, score: 10 }));
     await cluster.setImage(ARENA, 'example/arena:2');
     await cluster.waitFor(ARENA, 'Paused');
     expect((await matches()).map(({ version }) => version).sort()).toEqual([1, 1, 2]);

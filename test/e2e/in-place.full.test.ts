@@ -1,5 +1,6 @@
 /** In-place updates whose container status is ambiguous, on real kubelets with and without observedGeneration. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { publishGameServer } from '../../devstack/arena/image.ts';
 import { NEWEST_KUBERNETES, OLDEST_KUBERNETES } from '../../devstack/binaries.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { gameDeployment, Installation } from '../integration/workers/installation.ts';
@@ -7,7 +8,6 @@ import { type Commands, commandsFor } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import type { ControllerProcess } from '../support/faults/process.ts';
 import { describeWith, MICROMAMBA } from '../support/prerequisites.ts';
-import { publishGameServer } from './game-server.ts';
 
 for (const kubernetes of [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {
   describeWith([...REAL_NODE_PREREQUISITES, MICROMAMBA], `kubelet ${kubernetes}`, () => {
@@ -23,7 +23,7 @@ for (const kubernetes of [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {
       for (const version of [1, 2, 3]) digests[version] = await publishGameServer(stack, version);
       const repository = `${stack.env.DEVSTACK_REGISTRY}/example/arena`;
       await cluster.exec('crane', ['tag', `${repository}:1`, 'stable']);
-      await cluster.exec('crane', ['mutate', `${repository}:1`, '--entrypoint=false', `--tag=${repository}:crashing`]);
+      await cluster.exec('crane', ['tag', await publishGameServer(stack, 4, { rules: 'invalid' }), 'crashing']);
       await cluster.holdfast('install');
       controller = await installation.controller();
     });
@@ -47,7 +47,7 @@ for (const kubernetes of [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {
         async update(next: string) {
           await cluster.setImage(workload, next);
           await cluster.waitFor(workload, 'Ready');
-          return Number(await cluster.kubectl('exec', metadata.name, '--', 'sh', '-c', 'echo $GAME_VERSION'));
+          return Number(await cluster.kubectl('exec', metadata.name, '--', '/game/server', 'build'));
         },
       };
     }

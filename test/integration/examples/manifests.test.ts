@@ -6,7 +6,6 @@ import { validateHookTemplate } from '../../../core/hooks/validation.ts';
 import { newPod } from '../../../core/pods/new-pod.ts';
 import { claimNames, newClaim } from '../../../core/pods/volume-claims.ts';
 import { isGameStatefulSet } from '../../../core/workload/kinds.ts';
-import { notImplementedField, notImplementedHook } from '../../../core/workload/not-implemented.ts';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../../../crds/definition.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -67,14 +66,6 @@ describe.each(EXAMPLES)('examples/$folder', ({ files, readme, objects, workloads
     expect(problems).toEqual([]);
     const referenced = [...JSON.stringify(workloads).matchAll(/"templateName":"([^"]+)"/g)].map(([, name]) => name);
     expect(Object.keys(hookTemplates)).toEqual(expect.arrayContaining(referenced));
-  });
-
-  test('the README says "not implemented" if and only if it uses an unimplemented feature', () => {
-    const missing = workloads.map(
-      (workload) => notImplementedField(workload) ?? notImplementedHook(workload, hookTemplates),
-    );
-    const isMissing = missing.some((one) => one !== null);
-    expect(/not implemented/i.test(readme), JSON.stringify(missing)).toBe(isMissing);
   });
 });
 

@@ -1,11 +1,10 @@
 /** Applies every example with the operator running, and checks the Ready condition of each workload. */
 import { expect, test } from 'vitest';
-import { notImplementedField, notImplementedHook } from '../../../core/workload/not-implemented.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { type Operator, withOperator } from '../../../devstack/operator.ts';
 import { eventually } from '../../support/eventually.ts';
-import { commandsOf, type Example, readExamples } from './read-examples.ts';
+import { commandsOf, readExamples } from './read-examples.ts';
 import { shell } from './shell.ts';
 
 /** The slowest example creates 40 pods in four consecutive batches. */
@@ -24,18 +23,13 @@ async function createVolumes({ stack }: Operator): Promise<void> {
   }
 }
 
-const getExpectedReady = (workload: GameWorkload, { hookTemplates }: Example): string => {
-  const missing = notImplementedField(workload) ?? notImplementedHook(workload, hookTemplates);
-  return missing === null ? 'True AllPodsAvailable' : 'False NotImplemented';
-};
-
 async function getReadyCondition(operator: Operator, { kind, metadata: { name } }: GameWorkload): Promise<string> {
   const { status } = JSON.parse(await shell(operator, `kubectl get ${kind} ${name} -o json`)) as GameWorkload;
   const ready = status?.conditions?.find(({ type }: Condition) => type === 'Ready');
   return `${ready?.status} ${ready?.reason}`;
 }
 
-test('every example becomes Ready or reports NotImplemented', { timeout: 600_000 }, async () => {
+test('every example becomes Ready', { timeout: 600_000 }, async () => {
   const options = { log: () => {}, userAgent: 'examples', signal: new AbortController().signal };
   await withOperator(options, async (operator) => {
     await createVolumes(operator);
@@ -43,18 +37,10 @@ test('every example becomes Ready or reports NotImplemented', { timeout: 600_000
       line.startsWith('kubectl apply'),
     );
     for (const command of applied) await shell(operator, command);
-    for (const example of EXAMPLES) {
-      for (const workload of example.workloads) {
-        const want = getExpectedReady(workload, example);
-        await eventually(
-          `${workload.kind} ${workload.metadata.name} is ${want}`,
-          () => getReadyCondition(operator, workload),
-          {
-            ...WAIT_OPTIONS,
-            until: (actual) => actual === want,
-          },
-        );
-      }
+    for (const workload of EXAMPLES.flatMap((example) => example.workloads)) {
+      const ready = () => getReadyCondition(operator, workload);
+      const until = (actual: string) => actual === 'True AllPodsAvailable';
+      await eventually(`${workload.kind} ${workload.metadata.name} is Ready`, ready, { ...WAIT_OPTIONS, until });
     }
     const pods = await shell(operator, 'kubectl get pods -l app=bots -o json');
     const indexes = [...pods.matchAll(/"tkex.bkbcs.tencent.com\/gamedeployment-index-id": "(\d+)"/g)];

@@ -1,0 +1,61 @@
+// Arena is a small game server. Players connect over TCP, and probes and hooks use HTTP.
+package main
+
+import (
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+const (
+	playerAddress = ":7000"
+	adminAddress  = ":8080"
+)
+
+func main() {
+	var err error
+	if len(os.Args) > 1 {
+		err = printStatusField(os.Args[1])
+	} else {
+		err = serve()
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func serve() error {
+	// Subscribe before the first load, so that a hot patch during startup is not missed.
+	reload, stop := make(chan os.Signal, 1), make(chan os.Signal, 1)
+	signal.Notify(reload, syscall.SIGHUP)
+	signal.Notify(stop, syscall.SIGTERM, syscall.SIGINT)
+
+	game, err := newGame()
+	if err != nil {
+		return err
+	}
+	// The players' port opens first, so that /ready implies that players can connect.
+	listener, err := net.Listen("tcp", playerAddress)
+	if err != nil {
+		return err
+	}
+	failed := make(chan error)
+	go func() { failed <- acceptPlayers(listener, game) }()
+	go func() { failed <- http.ListenAndServe(adminAddress, adminHandler(game)) }()
+
+	for {
+		select {
+		case <-reload:
+			if err := game.loadRules(); err != nil {
+				log.Printf("keeping the old rules: %v", err)
+			}
+		case <-stop:
+			return nil
+		case err := <-failed:
+			return err
+		}
+	}
+}

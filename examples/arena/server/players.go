@@ -1,0 +1,53 @@
+package main
+
+import (
+	"bufio"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+)
+
+func acceptPlayers(listener net.Listener, game *Game) error {
+	for {
+		connection, err := listener.Accept()
+		if err != nil {
+			return err
+		}
+		go game.servePlayer(connection)
+	}
+}
+
+// servePlayer answers each line with one line. Every open connection counts as a player.
+func (game *Game) servePlayer(connection net.Conn) {
+	defer connection.Close()
+	game.addPlayers(1)
+	defer game.addPlayers(-1)
+	for lines := bufio.NewScanner(connection); lines.Scan(); {
+		fmt.Fprintln(connection, game.answer(lines.Text()))
+	}
+}
+
+func (game *Game) addPlayers(count int) {
+	game.Lock()
+	defer game.Unlock()
+	game.players += count
+}
+
+func (game *Game) answer(line string) string {
+	game.Lock()
+	defer game.Unlock()
+	switch command, weapon, _ := strings.Cut(line, " "); command {
+	case "version":
+		return strconv.Itoa(game.rules.Version)
+	case "hit":
+		damage, known := game.rules.Damage[weapon]
+		if !known {
+			return fmt.Sprintf("error: unknown weapon %q", weapon)
+		}
+		game.match.Score += damage
+		return fmt.Sprintf("damage %d, score %d", damage, game.match.Score)
+	default:
+		return `error: expected "version" or "hit WEAPON"`
+	}
+}
