@@ -14,6 +14,7 @@ describe('bench arguments', () => {
     ['--pods', 'many'],
     ['--slow-pods', '1.5'],
     ['--slow-seconds', '0'],
+    ['--downtime-rounds', '0'],
     ['--workloads', '-1'],
   ])('rejects %s %s and names the flag', (flag, value) => {
     expect(() => readBenchArguments([`${flag}=${value}`])).toThrow(`${flag} must be a whole number`);
@@ -33,7 +34,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, placement, vm or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, placement, vm, downtime or all',
     );
   });
 });

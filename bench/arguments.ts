@@ -5,7 +5,7 @@ import { KINDS, type Kind } from './workloads.ts';
 /** These share one cluster with simulated nodes. `herd` is the benchmark with many small workloads. */
 export const WORKLOAD_PARTS = ['speed', 'slow', 'hooks', 'large', 'herd'] as const;
 /** In execution order. */
-export const PARTS = [...WORKLOAD_PARTS, 'placement', 'vm'] as const;
+export const PARTS = [...WORKLOAD_PARTS, 'placement', 'vm', 'downtime'] as const;
 export type Part = (typeof PARTS)[number];
 
 export interface BenchArguments {
@@ -30,6 +30,8 @@ export interface BenchArguments {
   idleSeconds: number;
   /** How often the `vm` part repeats each measurement. */
   vmRounds: number;
+  /** How often the `downtime` part repeats each update. */
+  downtimeRounds: number;
   json: boolean;
   help: boolean;
 }
@@ -39,7 +41,7 @@ export const HELP = `Usage: npm run bench -- [options]
 Starts a local cluster and compares the operator with a baseline loop that sends the same pod writes.
 Progress goes to standard error.
 
-  --parts A,B        parts to run, or "all" (default, 40 minutes); times are for 2 otherwise idle CPUs
+  --parts A,B        parts to run, or "all" (default, 45 minutes); times are for 2 otherwise idle CPUs
                        speed      one workload: create, update in place, scale to zero      2 minutes
                        slow       history size of a rollout whose pods restart slowly       8 minutes
                        hooks      poll delay and cost of HookRuns that poll every second    3 minutes
@@ -47,6 +49,7 @@ Progress goes to standard error.
                        herd       like speed, with many small workloads, plus idle cost    12 minutes
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
+                       downtime   downtime per pod of each update method; needs root too    5 minutes
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
   --pods N           speed: number of pods (default 500)
   --slow-pods N      slow: number of pods (default 1000)
@@ -58,6 +61,8 @@ Progress goes to standard error.
   --pods-each N      herd: pods per workload (default 10)
   --idle-seconds N   herd: idle measurement time (default 60)
   --vm-rounds N      vm: repetitions of each measurement (default 5)
+  --downtime-rounds N
+                     downtime: repetitions of each update (default 3)
   --json             print the results as JSON instead of tables
   --help             show this text
 `;
@@ -79,6 +84,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
       'pods-each': { type: 'string', default: '10' },
       'idle-seconds': { type: 'string', default: '60' },
       'vm-rounds': { type: 'string', default: '5' },
+      'downtime-rounds': { type: 'string', default: '3' },
       json: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
@@ -96,6 +102,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     podsEach: readCount('--pods-each', values['pods-each'], 1),
     idleSeconds: readCount('--idle-seconds', values['idle-seconds'], 1),
     vmRounds: readCount('--vm-rounds', values['vm-rounds'], 1),
+    downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
     json: values.json,
     help: values.help,
   };

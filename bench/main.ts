@@ -2,10 +2,13 @@
 import { availableParallelism } from 'node:os';
 import { abortOnInterrupt } from '../devstack/interruption.ts';
 import { type Operator, withOperator } from '../devstack/operator.ts';
-import { checkPrerequisites, missingPrerequisites } from '../devstack/prerequisites.ts';
+import { checkPrerequisites, go, missingPrerequisites, type Prerequisite } from '../devstack/prerequisites.ts';
+import { REAL_NODE_PREREQUISITES } from '../devstack/real-nodes/prerequisites.ts';
 import type { ComponentName } from '../devstack/servers.ts';
 import { withVmOperator } from '../devstack/vm/operator.ts';
 import { type BenchArguments, HELP, type Part, readBenchArguments, WORKLOAD_PARTS } from './arguments.ts';
+import { type DowntimeResult, measureDowntime } from './downtime/measure.ts';
+import { formatDowntimeReport } from './downtime/report.ts';
 import { measureHooks } from './hooks.ts';
 import { measureSlowRollout, peakMemoryMib } from './measurements.ts';
 import { formatPlacementTime, measurePlacement } from './placement.ts';
@@ -78,12 +81,26 @@ function runWorkloadParts(options: BenchArguments, signal: AbortSignal): Promise
 }
 
 /** A missing prerequisite is an error only if no other part was requested. */
-async function runVmPart({ parts, vmRounds }: BenchArguments, signal: AbortSignal): Promise<VmResult | undefined> {
-  if (parts.length === 1) checkPrerequisites(VM_BENCH_PREREQUISITES);
-  const missing = missingPrerequisites(VM_BENCH_PREREQUISITES);
-  if (missing.length > 0) return void log(`skipping the vm part, which needs ${missing.join(', ')}`);
+function shouldRun(part: Part, prerequisites: readonly Prerequisite[], { parts }: BenchArguments): boolean {
+  if (!parts.includes(part)) return false;
+  if (parts.length === 1) checkPrerequisites(prerequisites);
+  const missing = missingPrerequisites(prerequisites);
+  if (missing.length > 0) log(`skipping the ${part} part, which needs ${missing.join(', ')}`);
+  return missing.length === 0;
+}
+
+async function runVmPart(options: BenchArguments, signal: AbortSignal): Promise<VmResult | undefined> {
+  if (!shouldRun('vm', VM_BENCH_PREREQUISITES, options)) return undefined;
   return withVmOperator({ log, signal, userAgent: 'bench', audit: 'metadata' }, (operator) =>
-    measureVm(operator, vmRounds, log),
+    measureVm(operator, options.vmRounds, log),
+  );
+}
+
+async function runDowntimePart(options: BenchArguments, signal: AbortSignal): Promise<DowntimeResult | undefined> {
+  if (!shouldRun('downtime', [...REAL_NODE_PREREQUISITES, go('the game server')], options)) return undefined;
+  const setup = { components: ['temporal'], realNodes: 1, audit: 'metadata', useClusterNetwork: true } as const;
+  return withOperator({ ...setup, log, signal, userAgent: 'bench' }, (operator) =>
+    measureDowntime(operator, options.downtimeRounds, log),
   );
 }
 
@@ -103,10 +120,12 @@ async function main(): Promise<void> {
   if (workloads) print(formatBenchReport(workloads));
   const placement = parts.includes('placement') ? measurePlacement() : undefined;
   if (placement) print(formatPlacementTime(placement));
-  const vm = parts.includes('vm') ? await runVmPart(options, signal) : undefined;
+  const vm = await runVmPart(options, signal);
   if (vm) print(formatVmReport(vm));
-  if (json)
-    console.log(JSON.stringify({ processors: availableParallelism(), ...workloads, placement, vm }, undefined, 2));
+  const downtime = await runDowntimePart(options, signal);
+  if (downtime) print(formatDowntimeReport(downtime));
+  const results = { processors: availableParallelism(), ...workloads, placement, vm, downtime };
+  if (json) console.log(JSON.stringify(results, undefined, 2));
 }
 
 main().then(

@@ -1,14 +1,11 @@
 /** Builds the benchmark workloads and changes them with kubectl, as a user would. */
-import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { READINESS_GATE } from '../core/well-known-keys.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { Pod } from '../crds/kubernetes.ts';
 import type { Operator } from '../devstack/operator.ts';
+import { run } from '../devstack/run.ts';
 import { waitFor } from '../devstack/wait.ts';
 import { gameDeployments, gameStatefulSets, pods as podType, type ResourceType } from '../kubernetes/resource-types.ts';
 import { runConcurrently } from './concurrency.ts';
@@ -61,11 +58,12 @@ export function buildWorkload({
   return { ...object, kind: 'GameStatefulSet', spec: { ...common, ...statefulSetFields, updateStrategy } };
 }
 
-export async function applyWorkload({ stack }: Operator, workload: BenchWorkloadOptions): Promise<void> {
-  const path = join(stack.dir, `${workload.name}.json`);
-  await writeFile(path, JSON.stringify(buildWorkload(workload)));
-  await kubectl(stack, ['apply', '-f', path]);
+export async function applyObject({ stack }: Operator, object: object): Promise<void> {
+  await kubectl(stack, ['apply', '-f', '-'], JSON.stringify(object));
 }
+
+export const applyWorkload = (operator: Operator, workload: BenchWorkloadOptions): Promise<void> =>
+  applyObject(operator, buildWorkload(workload));
 
 /** Starts a rollout. */
 export async function changeImage({ stack }: Operator, { kind, name }: BenchWorkloadRef, image: string): Promise<void> {
@@ -127,6 +125,10 @@ export async function setRestartDelays({ cluster }: Operator, name: string, maxD
 /** Golden-ratio sequence: evenly distributed over [0, 1) in a scattered order. */
 const fraction = (index: number): number => (index * 0.618_033_988_75) % 1;
 
-async function kubectl({ binaries, kubeconfig }: Operator['stack'], args: readonly string[]): Promise<void> {
-  await promisify(execFile)(binaries.kubectl, ['--kubeconfig', kubeconfig, ...args]);
+async function kubectl(
+  { binaries, kubeconfig }: Operator['stack'],
+  args: readonly string[],
+  input?: string,
+): Promise<void> {
+  await run(binaries.kubectl, ['--kubeconfig', kubeconfig, ...args], { input });
 }

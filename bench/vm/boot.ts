@@ -8,8 +8,8 @@ import { runInGuest } from '../../devstack/vm/guest.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { waitFor } from '../../devstack/wait.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
+import { median } from '../median.ts';
 import { BARE_GUEST_ADDRESS, enterNode } from './bare-qemu.ts';
-import { median } from './median.ts';
 
 /** All in seconds since the request. */
 export interface BootTime {

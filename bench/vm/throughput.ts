@@ -2,8 +2,8 @@
 import { run } from '../../devstack/run.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { runInGuest } from '../../devstack/vm/guest.ts';
+import { median } from '../median.ts';
 import { BARE_GUEST_ADDRESS, enterNode } from './bare-qemu.ts';
-import { median } from './median.ts';
 
 /** Medians, in MiB/s. */
 export interface Throughput {
