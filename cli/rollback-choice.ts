@@ -1,5 +1,6 @@
 /** Chooses the target revision of a rollback and describes the effect on pods. */
-import { diffRevisions } from '../core/pods/in-place/state.ts';
+import { findContainer } from '../core/pods/containers.ts';
+import { diffRevisions, resizeOf } from '../core/pods/in-place/diff.ts';
 import { equalTemplates } from '../core/revisions/normalize-template.ts';
 import { stepsOf } from '../core/rollout/steps-hash.ts';
 import { SUSPEND_ANNOTATION } from '../core/well-known-keys.ts';
@@ -72,13 +73,15 @@ function describeChange({ workload }: History, { template }: HistoryEntry): stri
   const diff = diffRevisions(from, template);
   const isInPlace = type === 'InplaceUpdate' || type === 'HotPatchUpdate';
   const recreation = type === 'OnDelete' ? 'pods are updated only when they are deleted' : 'pods are recreated';
+  const isResized = resizeOf(diff) !== undefined;
   switch (diff.kind) {
     case 'images':
       return `Changes: ${Object.keys(diff.images)
         .map((name) => formatImageChange(from, name, diff.images[name]))
-        .join(', ')}; ${isInPlace ? 'pods are updated in place' : recreation}.`;
+        .join(', ')}${isResized ? ', CPU or memory' : ''}; ${isInPlace ? 'pods are updated in place' : recreation}.`;
     case 'metadata':
     case 'none':
+      if (isResized) return `Changes: CPU or memory; ${isInPlace ? 'pods are resized where possible' : recreation}.`;
       return `Changes: labels or annotations; ${isInPlace ? 'pods are kept' : recreation}.`;
     case 'restart':
       return `Changes: the restart timestamp; ${recreation}.`;
@@ -91,6 +94,6 @@ function describeChange({ workload }: History, { template }: HistoryEntry): stri
 }
 
 function formatImageChange({ spec }: PodTemplateSpec, name: string, image = ''): string {
-  const before = spec.containers.find((container) => container.name === name)?.image ?? 'none';
+  const before = findContainer(spec, name)?.image ?? 'none';
   return `the image of ${name} (${before} → ${image})`;
 }

@@ -97,6 +97,8 @@ export interface ContainerStatus {
   started?: boolean;
   state?: ContainerState;
   lastState?: ContainerState;
+  /** The requests and limits in effect. Only kubelets that can resize pods report them. */
+  resources?: unknown;
 }
 
 export type PodPhase = 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';

@@ -80,15 +80,15 @@ const inPlaceUpdateStrategySchema = z.object({
     .enum(['Recreate', 'Fail'])
     .optional()
     .describe(
-      'Action if the template changes more than container images, labels and annotations. `Recreate` (the ' +
+      'Action if the template changes more than images, CPU, memory, labels and annotations. `Recreate` (the ' +
         'default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.',
     ),
 });
 
 export const UPDATE_TYPE_DESCRIPTION =
   'How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes ' +
-  'container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, if the ' +
-  'kubelet supports it, without a restart. `OnDelete` updates a pod only after you delete it.';
+  'container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, with the pod ' +
+  'annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.';
 
 export const updateStrategyFields = {
   paused: z

@@ -1,15 +1,17 @@
 /** Builds `dist`, the code of the npm package. Node does not strip types below `node_modules`, so the package ships JavaScript. */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DefaultLogger } from '@temporalio/worker';
 import { bundleWorkflows, PREBUILT_BUNDLE } from '../workers/temporal/workflow-bundle.ts';
 
 const ROOT = dirname(import.meta.dirname);
 const DIST = join(ROOT, 'dist');
+const LOADER_SCRIPT = 'activities/hot-patch/loader.sh';
 
 rmSync(DIST, { recursive: true, force: true });
 execFileSync('tsc', ['-p', 'tsconfig.build.json'], { cwd: ROOT, stdio: 'inherit' });
 chmodSync(join(DIST, 'cli', 'main.js'), 0o755);
+copyFileSync(join(ROOT, LOADER_SCRIPT), join(DIST, LOADER_SCRIPT));
 const { code } = await bundleWorkflows(join(ROOT, 'workflows', 'index.ts'), new DefaultLogger('WARN'));
 writeFileSync(join(DIST, PREBUILT_BUNDLE), code);

@@ -95,6 +95,7 @@ const ACTION_PHRASES: Readonly<Record<MoveAction, string>> = {
   delete: 'Deleting',
   'close-gate': 'Closing the readiness gate of',
   'patch-images': 'Changing the images of',
+  resize: 'Resizing',
   'patch-metadata': 'Changing the metadata of',
   'open-gate': 'Opening the readiness gate of',
   mark: 'Marking',

@@ -34,7 +34,7 @@ import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { PodPatch } from './writes.ts';
 
 /** The moves that patch a pod. */
-export type PatchMove = Exclude<Move, { act: 'create' } | { act: 'delete' } | { act: 'end-hook' }>;
+export type PatchMove = Exclude<Move, { act: 'create' | 'delete' | 'end-hook' | 'resize' }>;
 type MoveOf<A extends Move['act']> = Extract<Move, { act: A }>;
 
 export interface PatchContext {
@@ -94,11 +94,12 @@ function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchC
 function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
   const { revisions, policy, nowMs, workload } = context;
   const hookAfter = getLifecycleHook(workload, 'postinplace')?.templateName;
+  const isLoadOnly = isHot || workload.spec.updateStrategy?.type === 'HotPatchUpdate';
   return {
     body: (pod) => {
       const from = templateOf(revisions, revisionOf(pod));
       const to = { name: revision, template: templateOf(revisions, revision) };
-      return buildImagePatch(pod, { from, to, policy, isHot, hookAfter }, nowMs());
+      return buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter }, nowMs());
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.
@@ -180,13 +181,13 @@ function release({ metadata: { uid: owner } }: GameWorkload): BasePatch {
   };
 }
 
-function templateOf(revisions: Revision[], name: string): PodTemplateSpec {
+export function templateOf(revisions: Revision[], name: string): PodTemplateSpec {
   const revision = revisions.find((candidate) => candidate.name === name);
   if (revision === undefined) throw new RevisionMissing(`Revision ${name} is not recorded.`);
   return revision.template;
 }
 
-const annotate = (pod: Pod, annotations: Record<string, string | null>): object => ({
+export const annotate = (pod: Pod, annotations: Record<string, string | null>): object => ({
   metadata: { uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion, annotations },
 });
 

@@ -5,6 +5,7 @@ import type { Move } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
+import { injectLoader } from '../hot-patch/inject-loader.ts';
 import type { Ports } from '../ports.ts';
 import type { ObservedState } from '../workload/plan-input.ts';
 import { confirmNodeUnreachable } from './lost-nodes.ts';
@@ -13,6 +14,7 @@ import type { MoveResultCollector } from './move-results.ts';
 import { resolveNameConflict } from './name-conflicts.ts';
 import type { NewPodGates } from './new-pod-gates.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
+import { resizePod } from './resize.ts';
 import { createClaims } from './volume-claims.ts';
 import type { WriteOutcome } from './write-outcome.ts';
 import { createPod, deletePod, type PodPatch, patchPod, type WriteTools } from './writes.ts';
@@ -58,6 +60,7 @@ async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
     if (hookRun === undefined) return { item, outcome: { result: 'moved' } };
     return { item, outcome: await terminateHookRun(context.tools, hookRun, context.results) };
   }
+  if (item.act === 'resize') return { item, outcome: await performResize(item, context) };
   if (item.act === 'adopt' && !(await context.canAdopt())) return { item, outcome: { result: 'moved' } };
   const patch = buildMovePatch(item, patchContext(context));
   const target = await getPodForPatch(item, patch, context);
@@ -72,8 +75,8 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   if (revision === undefined) throw new RevisionMissing(`Revision ${item.revision} is not recorded.`);
   const claimFailure =
     item.claims === undefined ? undefined : await createClaims(item.claims, item.pod, { ...context, workload });
-  const outcome =
-    claimFailure ?? (await createPod(context.tools, withIndex(newPod(workload, revision, item.pod), item)));
+  const pod = injectLoader(withIndex(newPod(workload, revision, item.pod), item), revision, context.ports);
+  const outcome = claimFailure ?? (await createPod(context.tools, pod));
   if (outcome.result === 'done' && outcome.pod !== undefined) context.gates.add(outcome.pod);
   return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;
 }
@@ -91,6 +94,14 @@ async function performDelete(item: Extract<Move, { act: 'delete' }>, context: Mo
   const outcome = await deletePod(tools, { ...item, namespace });
   if (outcome.result === 'done') await deleteConsumedHookRuns(context, before);
   return outcome;
+}
+
+async function performResize(item: Extract<Move, { act: 'resize' }>, context: MoveContext): Promise<WriteOutcome> {
+  const pod = await readPod(item, context);
+  if (pod === 'unreadable') return { result: 'moved' };
+  if (pod?.metadata.uid !== item.uid) return { result: 'gone' };
+  if (pod.metadata.resourceVersion !== item.resourceVersion) return { result: 'moved', pod };
+  return resizePod(context.tools, pod, item.revision, context.observed.input.revisions);
 }
 
 interface PodPatchContext extends MoveContext {
@@ -153,7 +164,7 @@ async function getPodForPatch(
   return !patch.isDisruptive && patch.isStillWanted(pod) ? { pod } : { result: 'moved', pod };
 }
 
-async function readPod(item: PatchMove, { ports, namespace }: MoveContext): Promise<Pod | undefined | 'unreadable'> {
+async function readPod(item: Move, { ports, namespace }: MoveContext): Promise<Pod | undefined | 'unreadable'> {
   try {
     return await ports.client.get(podType, { namespace, name: item.pod });
   } catch (error) {

@@ -3,6 +3,7 @@
  * accept a dry-run create of such a pod.
  */
 
+import { validateHotPatch } from '../../core/hot-patch/config.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../core/pods/ordinals.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
@@ -14,6 +15,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
+import { injectLoader } from '../hot-patch/inject-loader.ts';
 import type { Ports } from '../ports.ts';
 
 /** Has the length of a real instance ID, so that the dry run also catches names that are too long. */
@@ -29,15 +31,15 @@ function dryRunPodName(workload: GameWorkload): string {
   return ordinalPodName(name, firstOrdinals(Math.max(1, replicas), new Set(reserveOrders)).at(-1) ?? 0);
 }
 
-type DryRunPorts = Pick<Ports, 'client' | 'limiter'>;
+type DryRunPorts = Pick<Ports, 'client' | 'limiter' | 'busyboxImage'>;
 
 function dryRunCreate(
-  { client, limiter }: DryRunPorts,
+  { client, limiter, busyboxImage }: DryRunPorts,
   workload: GameWorkload,
   revision: Revision,
   signal: AbortSignal,
 ) {
-  const pod = newPod(workload, revision, dryRunPodName(workload));
+  const pod = injectLoader(newPod(workload, revision, dryRunPodName(workload)), revision, { busyboxImage });
   const { namespace = '' } = workload.metadata;
   const send = (): Promise<Pod> => client.create(pods, pod, { dryRun: true, signal });
   return limiter.runDryRun(namespace, () => signal.aborted, send);
@@ -73,8 +75,8 @@ export async function validatePodTemplate(
   revision: Revision,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const mismatch = validateSelector(workload);
-  if (mismatch !== undefined) return formatStatusMessage(mismatch);
+  const problem = validateSelector(workload) ?? validateHotPatch(revision.template);
+  if (problem !== undefined) return formatStatusMessage(problem);
   try {
     await dryRunCreate(ports, workload, revision, signal);
     return undefined;

@@ -32,14 +32,16 @@ export function hotPatchConfigOf(template: PodTemplateSpec): HotPatchConfig | un
 }
 
 /** Returns a message that names the invalid field, if there is one. */
-export function validateHotPatch({ metadata, spec }: GameWorkload): string | undefined {
-  const key = `annotations["${HOT_PATCH_CONFIG_ANNOTATION}"]`;
-  const config = tryParse(spec.template);
-  if (typeof config === 'string') return `spec.template.metadata.${key} is invalid: ${config}`;
-  // Ignoring it would restart the containers that the user meant to keep running.
-  const isMisplaced = config === undefined && metadata.annotations?.[HOT_PATCH_CONFIG_ANNOTATION] !== undefined;
-  return isMisplaced ? `metadata.${key} must be in spec.template.metadata.annotations` : undefined;
+export function validateHotPatch(template: PodTemplateSpec): string | undefined {
+  const config = tryParse(template);
+  if (typeof config !== 'string') return undefined;
+  return `spec.template.metadata.annotations["${HOT_PATCH_CONFIG_ANNOTATION}"] is invalid: ${config}`;
 }
+
+/** Whether the annotation is on the workload instead of its pod template. */
+export const isHotPatchMisplaced = ({ metadata, spec }: GameWorkload): boolean =>
+  metadata.annotations?.[HOT_PATCH_CONFIG_ANNOTATION] !== undefined &&
+  spec.template.metadata?.annotations?.[HOT_PATCH_CONFIG_ANNOTATION] === undefined;
 
 function tryParse({ metadata, spec }: PodTemplateSpec): HotPatchConfig | string | undefined {
   const text = metadata?.annotations?.[HOT_PATCH_CONFIG_ANNOTATION];

@@ -104,6 +104,14 @@ export function describeContainerFailure(pod: Pod): string | undefined {
   return undefined;
 }
 
+/** Like `describeContainerFailure`, for init containers and native sidecars. Having exited is no failure for these. */
+export function describeInitContainerFailure({ status }: Pod): string | undefined {
+  const failing = status?.initContainerStatuses?.find(({ state }) =>
+    FAILURE_WAITING_REASONS.has(state?.waiting?.reason ?? ''),
+  );
+  return failing && `${failing.name}: ${getFailureReason(failing)}`;
+}
+
 /**
  * Whether the pod itself is failing, so that disrupting it does not count against maxUnavailable. A pod on a node that
  * is not Ready never counts as broken.

@@ -1,7 +1,7 @@
 /** Stores a workload's prewarm progress in an annotation of the target ControllerRevision (docs/adr/0026). */
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { shortHash } from '../util/hash.ts';
-import { type Fields, fieldsOf, itemsOf } from '../util/plain-json.ts';
+import { fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
 import { NO_PROGRESS } from './progress.ts';
 import type { PullProgress } from './types.ts';
 
@@ -19,7 +19,7 @@ export const formatRecord = ({ revision }: ControllerRevision, progress: PullPro
  */
 export function readRecord(revision: ControllerRevision, nodes: string[] = []): PullProgress {
   const record = parseObject(revision.metadata.annotations?.[RECORD_ANNOTATION]);
-  if (record.revision !== revision.revision) return NO_PROGRESS;
+  if (record?.revision !== revision.revision) return NO_PROGRESS;
   const names = Map.groupBy(nodes, hashNode);
   const withNode = (list: unknown): unknown[] =>
     itemsOf(list).filter((item) => typeof fieldsOf(item).node === 'string');
@@ -28,12 +28,4 @@ export function readRecord(revision: ControllerRevision, nodes: string[] = []): 
     active: withNode(record.active) as PullProgress['active'],
     failed: withNode(record.failed) as PullProgress['failed'],
   };
-}
-
-function parseObject(text = '{}'): Fields {
-  try {
-    return fieldsOf(JSON.parse(text));
-  } catch {
-    return {};
-  }
 }

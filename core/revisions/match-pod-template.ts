@@ -5,6 +5,7 @@
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { withLoadedImage } from '../hot-patch/loader-status.ts';
 import { newPod } from '../pods/new-pod.ts';
 import { INDEX_VARIABLE } from '../pods/pod-index.ts';
 import { isClaimOf } from '../pods/volume-claims.ts';
@@ -51,7 +52,8 @@ const isSameItem = (expected: Fields, actual: unknown): boolean =>
   expected.name === fieldsOf(actual).name && isSubset(expected, actual);
 
 /** Removes the fields that differ between pods of the same template. */
-function toComparableSpec(workload: GameWorkload, { spec }: Pod): Fields {
+function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
+  const { spec } = withLoadedImage(pod);
   const templateFields = Object.fromEntries(
     Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !PER_POD_FIELDS.includes(key)),
   );

@@ -27,3 +27,14 @@ export const mapObject =
   (change: (fields: Fields) => Fields) =>
   (value: unknown): unknown =>
     isFields(value) ? change(value) : value;
+
+/** Undefined if the text is missing, malformed or a JSON scalar. */
+export function parseObject(text: string | undefined): Fields | undefined {
+  if (text === undefined) return undefined;
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === 'object' && value !== null ? (value as Fields) : undefined;
+  } catch {
+    return undefined;
+  }
+}

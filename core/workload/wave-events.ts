@@ -63,6 +63,7 @@ const EVENT_RULES: readonly EventRule[] = [
     reason: 'SuccessfulUpdatePodInPlace',
     prefix: 'Changed labels and annotations of',
   },
+  { matches: isAct('resize'), reason: 'ResizingPod', prefix: 'Requested a resize of' },
   { matches: isAct('open-gate'), reason: 'SuccessfulUpdatePodInPlace', prefix: 'Opened the readiness gate of' },
   {
     matches: (move) => isAct('mark')(move) && !startsPostUpdateHook(move),
@@ -109,6 +110,7 @@ function failureReason(move: Move): string {
       return isHot(move) ? 'FailedUpdatePodHotPatch' : 'FailedUpdatePodInPlace';
     case 'close-gate':
     case 'patch-metadata':
+    case 'resize':
     case 'open-gate':
       return 'FailedUpdatePodInPlace';
     case 'mark':

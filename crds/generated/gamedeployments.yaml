@@ -270,7 +270,7 @@ spec:
                       fieldPath: .maxUnavailable
                   properties:
                     type:
-                      description: How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, if the kubelet supports it, without a restart. `OnDelete` updates a pod only after you delete it.
+                      description: How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, with the pod annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.
                       type: string
                       enum:
                         - RollingUpdate
@@ -325,7 +325,7 @@ spec:
                             - OrderedReady
                             - OrderedUpdated
                         fallback:
-                          description: Action if the template changes more than container images, labels and annotations. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
+                          description: Action if the template changes more than images, CPU, memory, labels and annotations. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
                           type: string
                           enum:
                             - Recreate

@@ -8,7 +8,7 @@ try {
   for (const name of readdirSync(folder)) {
     if (!/^\d+$/.test(name)) throw new Error(`${join(folder, name)}: the name must be a version number`);
     const rules = JSON.parse(readFileSync(join(folder, name, 'rules.json'), 'utf8'));
-    await publishGameServer(process, Number(name), { rules });
+    await publishGameServer({ env: { DEVSTACK_REGISTRY: process.env.DEVSTACK_REGISTRY } }, Number(name), { rules });
     console.log(`pushed ${gameImage(Number(name))}`);
   }
 } catch (error) {

@@ -10,6 +10,7 @@
 #   game:1-alias     docker.io/library/game:1   the same: "-alias" makes a second tag of the same image
 #   game@sha256:<d>  sha256:<image ID>          docker.io/library/game@sha256:<d>
 # A container restarts when the text of its spec image changes. kwok keeps no state, so the container ID ends in "#<spec image>".
+# A native sidecar restarts within one status update, so it is never seen unready. Init container images are always pullable.
 # A pod created with the annotation holdfast.dev/kwok-observed-generation: "false" gets no status.observedGeneration, as on a
 # kubelet before 1.34.
 ---
@@ -145,7 +146,7 @@ spec:
         type: strategic
         template: '{{ $step := "back-off" }}@include status.tpl'
 ---
-# Updates the status after a readiness gate change, or a spec change that restarts no container.
+# Updates the status after a readiness gate change, or a spec change that restarts no regular container.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:

@@ -35,6 +35,7 @@
 
 {{- $known := dict }}
 {{- range .status.containerStatuses }}{{ $_ := set $known .name . }}{{ end }}
+{{- range .status.initContainerStatuses }}{{ $_ := set $known .name . }}{{ end }}
 
 {{- /* Containers. */}}
 {{- $statuses := list }}
@@ -146,15 +147,22 @@ status:
   podIP: {{ $podIP | Quote }}
   podIPs: [{ ip: {{ $podIP | Quote }} }]
   {{- end }}
-  {{- if and $starts .spec.initContainers (not .status.initContainerStatuses) }}
+  {{- if and .spec.initContainers (not $ends) (or $starts .status.initContainerStatuses) }}
   initContainerStatuses:
   {{- range .spec.initContainers }}
-  {{- $id := printf "containerd://%s" (sha256sum (printf "%s/init/%s" $pod.metadata.uid .name)) }}
+  {{- $before := default dict (get $known .name) }}
+  {{- $count := ternary 0 (add1 (toString $before.restartCount)) (empty $before) }}
+  {{- $id := printf "containerd://%s#%s" (sha256sum (printf "%s/init/%s/%d" $pod.metadata.uid .name $count)) .image }}
   {{- $exit := dict "exitCode" 0 "reason" "Completed" "startedAt" $now "finishedAt" $now "containerID" $id }}
   {{- $isSidecar := eq (default "" .restartPolicy) "Always" }}
   {{- $state := ternary (dict "running" (dict "startedAt" $now)) (dict "terminated" $exit) $isSidecar }}
-  {{- $status := dict "name" .name "containerID" $id "restartCount" 0 "ready" true "started" $isSidecar "state" $state }}
+  {{- $status := dict "name" .name "containerID" $id "restartCount" $count "ready" true "started" $isSidecar "state" $state }}
   {{- template "setImage" (list $status .image) }}
+  {{- if and $before $isSidecar (not (hasSuffix (print "#" .image) (default "" $before.containerID))) }}
+    {{- $_ := set $status "lastState" (dict "terminated" (set $exit "containerID" $before.containerID)) }}
+  {{- else if $before }}
+    {{- $status = $before }}
+  {{- end }}
   - {{ toJson $status }}
   {{- end }}
   {{- end }}

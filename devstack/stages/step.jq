@@ -26,9 +26,15 @@ def wanted_ready:
   | all((.status.containerStatuses // [])[]; .ready)
     and all((.spec.readinessGates // [])[]; .conditionType as $gate | $pod | condition($gate) == "True");
 
+def has_changed_sidecar:
+  (.status.initContainerStatuses // []) as $statuses
+  | any(.spec.initContainers[]? | select(.restartPolicy == "Always");
+      . as $c | any($statuses[]; .name == $c.name and (.containerID // "" | endswith("#" + $c.image) | not)));
+
 # An absent observedGeneration is never stale: API servers before 1.34 drop the field.
 def is_stale:
   (condition("Ready") == "True") != wanted_ready
+  or has_changed_sidecar
   or (.status.observedGeneration // .metadata.generation) != .metadata.generation;
 
 def step:

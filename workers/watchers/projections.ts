@@ -3,6 +3,7 @@
  * ignored.
  */
 
+import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import {
   HOT_PATCH_STATE_ANNOTATION,
@@ -57,12 +58,13 @@ export function podProjection(pod: Pod): string {
   const conditions = (status?.conditions ?? [])
     .filter(({ type }) => POD_CONDITIONS.has(type))
     .map(({ type, status: value }) => `${type}=${value}`);
-  const containers = (status?.containerStatuses ?? []).map(
+  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].map(
     ({ name, ready, restartCount, containerID, image, imageID, state }) => [
       ...[name, ready, restartCount, containerID, image, imageID],
       state === undefined ? '' : Object.keys(state).join(),
     ],
   );
+  const resize = resizeRecordOf(pod);
   const annotationValues = POD_ANNOTATIONS.map((key) => annotations?.[key]);
   const controller = ownerReferences?.find(({ controller: isController }) => isController === true)?.uid;
   return JSON.stringify([
@@ -77,6 +79,7 @@ export function podProjection(pod: Pod): string {
     annotationValues,
     // Covers status.observedGeneration only when it completes a patch or sets its deadline. Time 0 keeps this pure.
     patchStageOf(pod, 0),
+    resize && getResizeProgress(pod, resize, 0),
   ]);
 }
 

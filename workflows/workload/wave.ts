@@ -36,6 +36,7 @@ const ACTIVITY_OF: Record<MoveAction, MoveActivity> = {
   'close-gate': 'updatePodsInPlace',
   'patch-images': 'updatePodsInPlace',
   'patch-metadata': 'updatePodsInPlace',
+  resize: 'updatePodsInPlace',
   'open-gate': 'updatePodsInPlace',
   mark: 'markPods',
   unmark: 'markPods',

@@ -6,6 +6,7 @@
  */
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
+import { containerStatusOf, findContainer } from '../containers.ts';
 import { digestOf, sameImage } from '../images.ts';
 
 /** How long a kubelet may take to receive a pod update and report the result, including clock skew. */
@@ -67,11 +68,7 @@ interface Evidence {
   stopMs: number;
 }
 
-export const containerStatusOf = (pod: Pod, name: string): ContainerStatus | undefined =>
-  pod.status?.containerStatuses?.find((status) => status.name === name);
-
-const specImageOf = (pod: Pod, name: string): string | undefined =>
-  pod.spec.containers.find((container) => container.name === name)?.image;
+const specImageOf = (pod: Pod, name: string): string | undefined => findContainer(pod.spec, name)?.image;
 
 /** Records a container whose image is about to be patched. `previous` is the pod's last image patch. */
 export function recordContainer(

@@ -5,6 +5,8 @@
 import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
 import { lifecycleRunName } from '../../hooks/names.ts';
+import { type Images, routeToLoader } from '../../hot-patch/load-request.ts';
+import { hasLoader, withLoadedImage } from '../../hot-patch/loader-status.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_ANNOTATION,
@@ -17,12 +19,15 @@ import {
   REVISION_LABEL,
   UPDATED_ANNOTATION,
 } from '../../well-known-keys.ts';
-import { conditionOf, instanceIdOf } from '../predicates.ts';
+import { buildContainersPatch, runningContainers } from '../containers.ts';
+import { conditionOf, instanceIdOf, revisionOf } from '../predicates.ts';
 import { type RecordedContainer, recordContainer } from './completion.ts';
-import { diffRevisions, type ImagePatch, type InPlaceState, imagePatchOf, isPatchPending } from './state.ts';
+import { diffRevisions } from './diff.ts';
+import { RESIZE_ANNOTATION } from './resize.ts';
+import { type ImagePatch, type InPlaceState, imagePatchOf, isPatchPending } from './state.ts';
 
 /** Included in the metadata of every patch, so that the patch fails if the pod changed after it was read. */
-const preconditions = (pod: Pod) => ({ uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion });
+export const preconditions = (pod: Pod) => ({ uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion });
 
 const timestamp = (nowMs: number): string => new Date(nowMs).toISOString().replace(/\.\d{3}Z$/, 'Z');
 
@@ -94,14 +99,15 @@ export interface ImageChange {
   to: { name: string; template: PodTemplateSpec };
   /** The order in which containers are updated. By default, all at once. */
   policy?: InPlacePolicy;
-  /** A hot patch: all images are replaced at once and without a restart, if the kubelet supports it. */
+  /** A hot patch: all images are replaced at once, and no hook follows. */
   isHot?: boolean;
+  /** A container that has a loader gets the new image's files, and is not restarted. */
+  isLoadOnly?: boolean;
   /** The HookTemplate name of the post-update hook, if any. */
   hookAfter?: string;
 }
 
 export type InPlacePolicy = NonNullable<InPlaceUpdateStrategy['policy']>;
-type Images = [container: string, image: string][];
 
 /** The images to patch now, and the containers left for later patches. */
 interface ContainerBatch {
@@ -113,7 +119,7 @@ interface ContainerBatch {
 }
 
 const imagesOf = (to: PodTemplateSpec): Images =>
-  to.spec.containers.flatMap(({ name, image }): Images => (image === undefined ? [] : [[name, image]]));
+  runningContainers(to.spec).flatMap(({ name, image }): Images => (image === undefined ? [] : [[name, image]]));
 
 /**
  * Returns the images that differ between the revisions, plus those that an unfinished update has not patched yet. A pod
@@ -124,7 +130,7 @@ function imagesToWrite(pod: Pod, { from, to }: ImageChange, nowMs: number): Imag
   const differing = new Set('images' in diff ? Object.keys(diff.images) : []);
   const unpatched = new Set(getPendingPatch(pod, nowMs)?.pending);
   const isBcsGracePeriod = isInBcsGracePeriod(pod);
-  const current = new Map(pod.spec.containers.map(({ name, image }) => [name, image]));
+  const current = new Map(runningContainers(withLoadedImage(pod).spec).map(({ name, image }) => [name, image]));
   return imagesOf(to.template).filter(
     ([name, image]) =>
       (isBcsGracePeriod || differing.has(name) || unpatched.has(name)) &&
@@ -209,9 +215,15 @@ function buildPostUpdateMark(
  */
 export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): object {
   const { from, to } = change;
-  const batch = getNextBatch(pod, change, nowMs);
+  const next = getNextBatch(pod, change, nowMs);
+  const load = routeToLoader(pod, next.now, change.isLoadOnly === true);
+  const batch = { ...next, now: load.images };
+  // A loader must restart, even on a kubelet that could replace its image without that.
+  const isLeftToKubelet = change.isHot && !hasLoader(pod);
   const { labels, annotations } = metadataChanges(pod, from, to.template);
   const bookkeeping = {
+    ...load.annotations,
+    ...(revisionOf(pod) === to.name ? {} : withoutAnnotation(pod, RESIZE_ANNOTATION)),
     [IN_PLACE_GRACE_ANNOTATION]: null,
     [MOVE_ANNOTATION]: null,
     [POD_DELETING_ANNOTATION]: null,
@@ -222,13 +234,13 @@ export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): o
       ...preconditions(pod),
       labels: { ...labels, [REVISION_LABEL]: to.name },
       annotations: {
-        ...buildStateAnnotations(pod, buildState(pod, to.name, batch, nowMs), change.isHot),
+        ...buildStateAnnotations(pod, buildState(pod, to.name, batch, nowMs), isLeftToKubelet),
         ...annotations,
         ...buildPostUpdateMark(pod, change, nowMs),
         ...bookkeeping,
       },
     },
-    ...(containers.length > 0 ? { spec: { containers } } : {}),
+    ...(containers.length > 0 ? { spec: buildContainersPatch(pod, containers) } : {}),
   };
 }
 
@@ -245,6 +257,7 @@ export function buildMetadataPatch(
       labels: { ...labels, [REVISION_LABEL]: to.name },
       annotations: {
         ...withoutAnnotation(pod, HOT_PATCH_STATE_ANNOTATION),
+        ...withoutAnnotation(pod, RESIZE_ANNOTATION),
         ...annotations,
         [IN_PLACE_STATE_ANNOTATION]: null,
         [MOVE_ANNOTATION]: null,

@@ -1,12 +1,10 @@
 /**
- * Compares revisions and derives the stage of a pod's in-place update. All state is read from the pod, so an update can
- * continue after a controller crash at any point.
+ * Derives the stage of a pod's in-place update. All state is read from the pod, so an update can continue after
+ * a controller crash at any point.
  */
-import type { Condition, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
-import { normalizeTemplate } from '../../revisions/normalize-template.ts';
-import { canonicalJson } from '../../util/canonical-json.ts';
-import { fieldsOf } from '../../util/plain-json.ts';
-import { parseTimestampMs } from '../../util/timestamps.ts';
+import type { Condition, Pod } from '../../../crds/kubernetes.ts';
+import { getLoadFailure, LOADER_CONTAINER } from '../../hot-patch/loader-status.ts';
+import { fieldsOf, parseObject } from '../../util/plain-json.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_STATE_ANNOTATION,
@@ -14,87 +12,9 @@ import {
   IN_PLACE_STATE_ANNOTATION,
   READINESS_GATE,
 } from '../../well-known-keys.ts';
+import { containerStatusOf } from '../containers.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
-import { APPLIED, appliedAtMs, containerStatusOf, NOT_APPLIED, type RecordedContainer } from './completion.ts';
-
-const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
-
-/**
- * The difference between two revisions.
- * `other` requires a new pod, and `where` is the first field that cannot change in place.
- * `restart` means that `kubectl.kubernetes.io/restartedAt` requests a new pod, whether or not images differ too.
- */
-export type RevisionDiff =
-  | { kind: 'none' }
-  | { kind: 'metadata' }
-  | { kind: 'images'; images: Record<string, string> }
-  | { kind: 'restart'; images: Record<string, string> }
-  | { kind: 'other'; where: string };
-
-const sameJson = (a: unknown, b: unknown): boolean => canonicalJson(a) === canonicalJson(b);
-
-const normalizeForDiff = (template: PodTemplateSpec): PodTemplateSpec => {
-  const { metadata, spec } = normalizeTemplate(template);
-  return { metadata, spec } as PodTemplateSpec;
-};
-
-function firstDifference(a: Record<string, unknown>, b: Record<string, unknown>, path: string): string {
-  const keys = [...new Set([...Object.keys(a), ...Object.keys(b)])].sort();
-  const differing = keys.find((key) => !sameJson(a[key], b[key]));
-  return differing === undefined ? path : `${path}.${differing}`;
-}
-
-function diffImages(from: PodTemplateSpec, to: PodTemplateSpec): Record<string, string> | string {
-  const images: Record<string, string> = {};
-  if (from.spec.containers.length !== to.spec.containers.length) return 'spec.containers';
-  for (const [index, desired] of to.spec.containers.entries()) {
-    const current = from.spec.containers[index]!;
-    const path = `spec.containers[${index}]`;
-    if (current.name !== desired.name) return `${path}.name`;
-    const rest = { ...current, image: desired.image };
-    if (!sameJson(rest, { ...desired })) return firstDifference(rest, desired, path);
-    if (current.image !== desired.image && desired.image !== undefined) images[desired.name] = desired.image;
-  }
-  return images;
-}
-
-/** Recorded templates never change, so each pair is compared once. */
-const diffCache = new WeakMap<PodTemplateSpec, WeakMap<PodTemplateSpec, RevisionDiff>>();
-
-/** Both templates must come from revisions. A pod's spec is not comparable, because admission may have changed it. */
-export function diffRevisions(from: PodTemplateSpec, to: PodTemplateSpec): RevisionDiff {
-  const diffs = diffCache.get(from) ?? new WeakMap<PodTemplateSpec, RevisionDiff>();
-  diffCache.set(from, diffs);
-  const diff = diffs.get(to) ?? compareTemplates(from, to);
-  diffs.set(to, diff);
-  return diff;
-}
-
-/** Removing the annotation, or setting an earlier or equivalent timestamp, does not request a restart. */
-function requestsRestart(from: PodTemplateSpec, to: PodTemplateSpec): boolean {
-  const before = from.metadata?.annotations?.[RESTARTED_AT];
-  const now = to.metadata?.annotations?.[RESTARTED_AT];
-  return now !== undefined && now !== before && !(parseTimestampMs(now) <= parseTimestampMs(before));
-}
-
-/** Drops the restart request from a rollback's diff. The old revision's restartedAt is not a new request. */
-export function withoutRestart(diff: RevisionDiff): RevisionDiff {
-  if (diff.kind !== 'restart') return diff;
-  return Object.keys(diff.images).length > 0 ? { kind: 'images', images: diff.images } : { kind: 'metadata' };
-}
-
-function compareTemplates(fromTemplate: PodTemplateSpec, toTemplate: PodTemplateSpec): RevisionDiff {
-  const from = normalizeForDiff(fromTemplate);
-  const to = normalizeForDiff(toTemplate);
-  const images = diffImages(from, to);
-  if (typeof images === 'string') return { kind: 'other', where: images };
-  const restFrom = { ...from.spec, containers: [] };
-  const restTo = { ...to.spec, containers: [] };
-  if (!sameJson(restFrom, restTo)) return { kind: 'other', where: firstDifference(restFrom, restTo, 'spec') };
-  if (requestsRestart(from, to)) return { kind: 'restart', images };
-  if (Object.keys(images).length > 0) return { kind: 'images', images };
-  return sameJson(from.metadata, to.metadata) ? { kind: 'none' } : { kind: 'metadata' };
-}
+import { APPLIED, appliedAtMs, NOT_APPLIED, type RecordedContainer } from './completion.ts';
 
 /** The JSON value of the `inplace-update-state` and `hotpatch-update-state` annotations. */
 export interface InPlaceState {
@@ -109,16 +29,6 @@ export interface InPlaceState {
   pending?: string[];
   /** Whether the next container waits for the previous one to be ready, or only to run its new image. */
   policy?: 'OrderedReady' | 'OrderedUpdated';
-}
-
-function parseObject(text: string | undefined): Record<string, unknown> | undefined {
-  if (text === undefined) return undefined;
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /**
@@ -248,6 +158,7 @@ const hasNextContainer = ({ pending = [] }: ImagePatch): boolean => pending.leng
 function completesAtMs(pod: Pod, patch: ImagePatch): number {
   const mustBeReady = !hasNextContainer(patch) || patch.policy !== 'OrderedUpdated';
   const times = Object.keys(patch.lastContainerStatuses).map((name) => {
+    if (name === LOADER_CONTAINER && getLoadFailure(pod) !== undefined) return NOT_APPLIED;
     const status = containerStatusOf(pod, name);
     const isUp = status?.state?.running !== undefined && (status.ready || !mustBeReady);
     return isUp ? appliedAtMs(pod, name, patch) : NOT_APPLIED;

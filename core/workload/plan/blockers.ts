@@ -1,7 +1,7 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
 import { completionDeadlineMs } from '../../pods/in-place/state.ts';
-import { conditionOf, describeContainerFailure } from '../../pods/predicates.ts';
+import { conditionOf, describeContainerFailure, describeInitContainerFailure } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -28,7 +28,7 @@ export function getUnconfirmedUpdateBlockers({ unavailable, updating }: PlanSnap
 function describeUnavailability(view: PodView): string {
   const { pod } = view;
   if (!view.isScheduled) return conditionOf(pod, 'PodScheduled')?.message ?? 'it is not scheduled yet';
-  const error = describeContainerFailure(pod);
+  const error = describeContainerFailure(pod) ?? describeInitContainerFailure(pod);
   if (error !== undefined) return `container ${error}`;
   if (!view.isNodeReady) return `its node ${pod.spec.nodeName} is not Ready`;
   if (view.stage.stage === 'grace') return 'it is in its grace period';

@@ -7,6 +7,7 @@ import { getReadinessGateState, hasReadinessGate, isReady } from '../../pods/pre
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
+import { planResizeReverts } from './resize.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
 
@@ -89,7 +90,7 @@ export function planNextContainers(snapshot: PlanSnapshot, toDelete: PodView[]):
 }
 
 export function planInPlaceProgress(snapshot: PlanSnapshot, chosen: Set<string>, moving: Set<string>): Move[] {
-  return snapshot.updating.flatMap((view): Move[] => {
+  const moves = snapshot.updating.flatMap((view): Move[] => {
     if (moving.has(view.uid)) return [];
     switch (view.stage.stage) {
       case 'grace':
@@ -104,4 +105,7 @@ export function planInPlaceProgress(snapshot: PlanSnapshot, chosen: Set<string>,
         return [];
     }
   });
+  const isLeftAlone = ({ uid, name }: PodView) =>
+    !chosen.has(uid) && !moving.has(uid) && !moves.some(({ pod }) => pod === name);
+  return [...moves, ...planResizeReverts(snapshot, snapshot.resizing.filter(isLeftAlone))];
 }

@@ -1,6 +1,6 @@
 /** The decisions that differ between GameDeployment and GameStatefulSet. planner.ts holds the shared logic. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { RevisionDiff } from '../../pods/in-place/state.ts';
+import type { RevisionDiff } from '../../pods/in-place/diff.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move, PlanInput } from './types.ts';
@@ -17,7 +17,7 @@ export interface PodSelection {
 }
 
 /** Returns the difference between a revision and the target revision. */
-export type DiffLookup = (revision: string) => RevisionDiff;
+export type DiffLookup = (view: PodView) => RevisionDiff;
 
 /** Additional moves and blockers that are specific to one kind. */
 export interface Extras extends PartialPlan {

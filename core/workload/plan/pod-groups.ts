@@ -9,6 +9,7 @@ export interface PodGroups {
   unavailable: PodView[];
   /** Pods with an in-place update in progress. */
   updating: PodView[];
+  resizing: ViewWith<'resize'>[];
   /** Pods chosen for deletion or update, which must pass a lifecycle hook first. */
   marked: ViewWith<'mark'>[];
   awaitingPostUpdateHook: ViewWith<'postUpdateMark'>[];
@@ -22,6 +23,7 @@ export function groupPodsByState(views: readonly PodView[]): PodGroups {
     active: [],
     unavailable: [],
     updating: [],
+    resizing: [],
     marked: [],
     awaitingPostUpdateHook: [],
     withUnresolvedWrite: [],
@@ -38,6 +40,7 @@ function addActivePod(groups: PodGroups, view: PodView): void {
   groups.active.push(view);
   if (!view.isAvailable) groups.unavailable.push(view);
   if (view.stage.stage !== 'none') groups.updating.push(view);
+  if (has(view, 'resize')) groups.resizing.push(view);
   if (has(view, 'mark')) groups.marked.push(view);
   if (has(view, 'postUpdateMark')) groups.awaitingPostUpdateHook.push(view);
   if (has(view, 'unresolved')) groups.withUnresolvedWrite.push(view);

@@ -2,6 +2,7 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isSelectedForDeletionByBcs } from '../../hooks/inherited-runs.ts';
+import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
 import {
   BROKEN_AFTER_MS,
@@ -48,6 +49,7 @@ export interface PodView {
   /** Epoch milliseconds, or 0 if the pod is not ready. */
   readySinceMs: number;
   stage: InPlaceStage;
+  resize?: ResizeRecord;
   mark?: Mark;
   /** Set from an in-place update until the post-update hook passes. */
   postUpdateMark?: Mark;
@@ -134,6 +136,7 @@ function buildPodView(
     createdAtMs: parseTimestampMs(pod.metadata.creationTimestamp) || 0,
     readySinceMs: readySince ?? 0,
     stage: inPlaceStageOf(pod, input.nowMs),
+    resize: resizeRecordOf(pod),
     mark: getMoveMark(pod),
     postUpdateMark: getPostUpdateMark(pod),
     isChosenByBcs: isSelectedForDeletionByBcs(pod, input.hookRuns),

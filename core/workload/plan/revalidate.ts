@@ -38,6 +38,7 @@ export function isMoveStillValid(pod: Pod, move: Move, nowMs: number): boolean {
     case 'delete':
     case 'mark':
     case 'patch-metadata':
+    case 'resize':
     case 'adopt':
     case 'release':
       return false;

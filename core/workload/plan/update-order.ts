@@ -13,6 +13,7 @@ export function sortForUpdate(views: PodView[], { stable, target }: { stable: st
     ({ mark }: PodView) => mark?.kind === 'update',
     (view: PodView) => view.isChosenByBcs,
     ({ stage }: PodView) => stage.stage === 'grace',
+    ({ resize }: PodView) => resize?.revision === target,
     ({ revision }: PodView) => revision !== stable,
     ({ isBroken, isServing }: PodView) => isBroken && !isServing,
     ...[isUnscheduled, isPending, isNotReady],

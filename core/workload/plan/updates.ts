@@ -1,5 +1,9 @@
 /** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
-import { diffRevisions, isPatchPending, type RevisionDiff, withoutRestart } from '../../pods/in-place/state.ts';
+
+import { isHotPatchMisplaced } from '../../hot-patch/config.ts';
+import { loadedContainerOf } from '../../hot-patch/loader-status.ts';
+import { diffRevisions, type RevisionDiff, withoutRestart } from '../../pods/in-place/diff.ts';
+import { isPatchPending } from '../../pods/in-place/state.ts';
 import { hasReadinessGate } from '../../pods/predicates.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
@@ -7,6 +11,7 @@ import { getPreUpdateHookType } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
+import { planResize, withResizeOutcome } from './resize.ts';
 import { planGuardedMove, planPodDeletion } from './scale-in.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
@@ -26,7 +31,7 @@ const isRollback = ({ target, stable, input }: PlanSnapshot): boolean =>
 export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
   const cache = new Map<string, RevisionDiff>();
   const target = snapshot.revisions.get(snapshot.target);
-  return (revision) => {
+  const compare = (revision: string): RevisionDiff => {
     const cached = cache.get(revision);
     if (cached !== undefined) return cached;
     const from = snapshot.revisions.get(revision);
@@ -38,6 +43,7 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     cache.set(revision, diff);
     return diff;
   };
+  return (view) => withResizeOutcome(snapshot, view, compare(view.revision));
 }
 
 const getStrategyType = ({ input }: PlanSnapshot) => input.workload.spec.updateStrategy?.type;
@@ -56,10 +62,15 @@ export const isRestartedOrRecreated = (snapshot: PlanSnapshot, diff: RevisionDif
 const isFallbackFail = ({ input }: PlanSnapshot): boolean =>
   input.workload.spec.updateStrategy?.inPlaceUpdateStrategy?.fallback === 'Fail';
 
-function buildNotInPlaceBlocker(snapshot: PlanSnapshot, view: PodView, field: string): Blocker {
+function buildNotInPlaceBlocker(
+  snapshot: PlanSnapshot,
+  view: PodView,
+  { where, cause }: Extract<RevisionDiff, { kind: 'other' }>,
+): Blocker {
   const isKept = isFallbackFail(snapshot);
   const consequence = isKept ? 'the pod is kept' : 'the pod is recreated';
-  const message = `Pod ${view.name} cannot be updated in place because ${field} differs; ${consequence}.`;
+  const detail = cause === undefined ? '' : ` (${cause})`;
+  const message = `Pod ${view.name} cannot be updated in place because ${where} differs${detail}; ${consequence}.`;
   return { reason: 'InPlaceNotPossible', message, pod: view.name, ...(isKept ? {} : { isNotice: true }) };
 }
 
@@ -85,8 +96,8 @@ function updateInPlace(snapshot: PlanSnapshot, view: PodView): PodDecision {
 }
 
 /**
- * A hot patch is a single write, with no readiness gate change and no hook. The kubelet either restarts the container
- * or swaps its image.
+ * A hot patch is a single write, with no readiness gate change and no hook. If the pod has no loader, the kubelet
+ * either restarts the container or swaps its image.
  */
 function hotPatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const { budget, target } = snapshot;
@@ -100,6 +111,13 @@ function hotPatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
   return { move: { act: 'patch-images', ...item, isHot: true } };
 }
 
+/** A loader serves one container. The others must restart, so their update needs the hooks and the readiness gate. */
+function isHotPatch(snapshot: PlanSnapshot, { pod }: PodView, images: Record<string, string>): boolean {
+  if (getStrategyType(snapshot) !== 'HotPatchUpdate') return false;
+  const loaded = loadedContainerOf(pod);
+  return loaded === undefined || Object.keys(images).every((name) => name === loaded);
+}
+
 function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision {
   const { target: revision } = snapshot;
   // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
@@ -110,6 +128,8 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
     isPatchPending(view.pod, snapshot.input.nowMs)
       ? {}
       : { move: { act: 'patch-metadata', ...buildMoveBase(view, reason), revision: snapshot.target } };
+  const resize = isRecreated(snapshot, diff) ? undefined : planResize(snapshot, view, diff);
+  if (resize !== undefined) return resize;
   // Revisions recorded by an earlier release can be equivalent under the current rules. A different name alone must not
   // restart a pod.
   if (diff.kind === 'none') return relabel('both revisions define the same pod');
@@ -118,12 +138,12 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
     case 'metadata':
       return relabel('only metadata differs');
     case 'images':
-      return getStrategyType(snapshot) === 'HotPatchUpdate' ? hotPatch(snapshot, view) : updateInPlace(snapshot, view);
+      return isHotPatch(snapshot, view, diff.images) ? hotPatch(snapshot, view) : updateInPlace(snapshot, view);
     case 'restart':
       return recreate();
     case 'other':
       // A blocker from the hook is more urgent and overrides this one.
-      return { blocker: buildNotInPlaceBlocker(snapshot, view, diff.where), ...recreate() };
+      return { blocker: buildNotInPlaceBlocker(snapshot, view, diff), ...recreate() };
   }
 }
 
@@ -151,8 +171,8 @@ export function isUpdatable(snapshot: PlanSnapshot, view: PodView, diffOf: DiffL
   return !isOnUnreachableNode(view) && !mayAlreadyMatchTarget(snapshot, view) && !isKept(snapshot, view, diffOf);
 }
 
-const isKept = (snapshot: PlanSnapshot, { revision }: PodView, diffOf: DiffLookup): boolean =>
-  isInPlaceStrategy(snapshot) && isFallbackFail(snapshot) && diffOf(revision).kind === 'other';
+const isKept = (snapshot: PlanSnapshot, view: PodView, diffOf: DiffLookup): boolean =>
+  isInPlaceStrategy(snapshot) && isFallbackFail(snapshot) && diffOf(view).kind === 'other';
 
 /**
  * Returns the pods that the update takes out of service, and that therefore need a surge. Excludes pods kept by
@@ -160,8 +180,7 @@ const isKept = (snapshot: PlanSnapshot, { revision }: PodView, diffOf: DiffLooku
  */
 export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]): PodView[] {
   const diffOf = createDiffLookup(snapshot);
-  const isDisrupted = ({ revision, stage }: PodView) =>
-    stage.stage !== 'none' || isRestartedOrRecreated(snapshot, diffOf(revision));
+  const isDisrupted = (view: PodView) => view.stage.stage !== 'none' || isRestartedOrRecreated(snapshot, diffOf(view));
   return old.filter((view) => isDisrupted(view) && !isKept(snapshot, view, diffOf));
 }
 
@@ -169,7 +188,10 @@ const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idl
 
 /** Whether no update may start until the user intervenes or a failed post-update hook succeeds. */
 export const areUpdatesHalted = (snapshot: PlanSnapshot): boolean =>
-  snapshot.isPaused || isBlockedByPostUpdateHook(snapshot);
+  snapshot.isPaused ||
+  isBlockedByPostUpdateHook(snapshot) ||
+  // Ignoring the annotation would restart the containers that the user meant to keep running.
+  isHotPatchMisplaced(snapshot.input.workload);
 
 /**
  * Starts nothing while updates are halted. Pods that wait for a hook then stay chosen, and `planInPlaceProgress`
@@ -187,7 +209,7 @@ export function planUpdates(
   if (areUpdatesHalted(snapshot)) return { moves: [], blockers: [], chosen, idle: chosen };
   const decisions = candidates.now
     .filter((view) => !isInGracePeriodFor(view, snapshot.target))
-    .map((view) => updatePod(snapshot, view, diffOf(view.revision)));
+    .map((view) => updatePod(snapshot, view, diffOf(view)));
   const { moves, blockers } = collectDecisions(decisions);
   return {
     moves,
@@ -206,7 +228,7 @@ function getIdleUids({ chosen, now }: PodSelection): Set<string> {
 function getKeptPodBlockers(snapshot: PlanSnapshot, diffOf: DiffLookup): Blocker[] {
   if (!isInPlaceStrategy(snapshot) || !isFallbackFail(snapshot)) return [];
   return snapshot.old.flatMap((view) => {
-    const diff = diffOf(view.revision);
-    return diff.kind === 'other' ? [buildNotInPlaceBlocker(snapshot, view, diff.where)] : [];
+    const diff = diffOf(view);
+    return diff.kind === 'other' ? [buildNotInPlaceBlocker(snapshot, view, diff)] : [];
   });
 }

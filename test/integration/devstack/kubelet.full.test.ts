@@ -36,6 +36,24 @@ const createReadyPod = async (name: string, options?: Parameters<typeof createPo
 };
 const waitingReason = (pod: Pod, name: string) => container(pod, name).state.waiting?.reason;
 
+test('a new image restarts a native sidecar, but not a finished init container', async () => {
+  const initContainers = (image: string) => [
+    { name: 'setup', image },
+    { name: 'proxy', image, restartPolicy: 'Always' },
+  ];
+  const before = await createReadyPod('sidecar', { initContainers: initContainers('tool:0') });
+  for (const restarts of [1, 2]) {
+    await patchPod(stack, 'sidecar', { spec: { initContainers: initContainers(`tool:${restarts}`) } });
+    const hasRestarted = (pod: Pod) => pod.status.initContainerStatuses?.[1]?.restartCount === restarts;
+    const { status } = await waitForPod(stack, 'sidecar', 'a restart', hasRestarted);
+    expect(status.initContainerStatuses).toMatchObject([
+      before.status.initContainerStatuses![0],
+      { image: `docker.io/library/tool:${restarts}`, ready: true },
+    ]);
+    expect(status.containerStatuses).toEqual(before.status.containerStatuses);
+  }
+});
+
 describe('a new pod', () => {
   test('is scheduled, gets addresses and reports each container as running', async () => {
     const pod = await createReadyPod('plain', { images: ['game:1', 'registry:5000/team/side:2'] });

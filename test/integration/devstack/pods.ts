@@ -44,12 +44,14 @@ export interface Pod {
     startTime?: string;
     observedGeneration?: number;
     conditions?: Condition[];
+    initContainerStatuses?: ContainerStatus[];
     containerStatuses?: ContainerStatus[];
   };
 }
 
 export interface PodOptions {
   images?: readonly string[];
+  initContainers?: readonly object[];
   gates?: readonly string[];
   annotations?: Record<string, string>;
   nodeName?: string;
@@ -67,6 +69,7 @@ export async function createPod(stack: Devstack, name: string, options: PodOptio
     metadata: { name, annotations: options.annotations, finalizers: options.finalizers },
     spec: {
       nodeName: options.nodeName,
+      initContainers: options.initContainers,
       containers: images.map((image, index) => ({ name: `c${index}`, image })),
       readinessGates: options.gates?.map((conditionType) => ({ conditionType })),
     },

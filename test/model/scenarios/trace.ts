@@ -27,6 +27,8 @@ function formatAction(move: Move): string {
       return 'readiness gate on';
     case 'mark':
       return move.mark.kind === 'updated' ? 'start hook after update' : `start hook before ${move.mark.kind}`;
+    case 'resize':
+      return 'resize';
     case 'unmark':
       return 'unmark';
     case 'end-hook':

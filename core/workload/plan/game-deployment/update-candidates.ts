@@ -9,7 +9,7 @@ import type { DeploymentSnapshot } from './types.ts';
 
 /** An invalid index range blocks creates, so it must also block updates that recreate the pod. */
 const canBeReplaced = (snapshot: DeploymentSnapshot, view: PodView, diffOf: DiffLookup): boolean =>
-  snapshot.indexing.kind !== 'refused' || !isRecreated(snapshot, diffOf(view.revision));
+  snapshot.indexing.kind !== 'refused' || !isRecreated(snapshot, diffOf(view));
 
 /** Returns the updatable pods in update order, and how many of them the partition allows. */
 function buildUpdateQueue(snapshot: DeploymentSnapshot, toDelete: PodView[], diffOf: DiffLookup) {

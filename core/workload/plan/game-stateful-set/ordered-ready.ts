@@ -13,7 +13,7 @@ function findPodsBeingRepaired(snapshot: StatefulSetSnapshot): ReadonlySet<PodVi
   if (isPaused || isOnDelete || !old.some(({ isBroken }) => isBroken)) return new Set();
   const diffOf = createDiffLookup(snapshot);
   const broken = getChosenPods(snapshot, diffOf).filter(({ isBroken }) => isBroken);
-  return new Set(broken.filter(({ revision }) => isRestartedOrRecreated(snapshot, diffOf(revision))));
+  return new Set(broken.filter((view) => isRestartedOrRecreated(snapshot, diffOf(view))));
 }
 
 const isInService = (view: PodView): boolean => view.isActive && view.isAvailable && !isRestartPending(view);
@@ -120,8 +120,7 @@ export function choosePodsToUpdate(snapshot: StatefulSetSnapshot, diffOf: DiffLo
   const refillable = getRefillableSlots(snapshot);
   if (choice.now.length === 0 || refillable.length === snapshot.slots.length) return choice;
   const recreatable = new Set(refillable.map(({ view }) => view));
-  const mustWait = (view: PodView) =>
-    !recreatable.has(view) && !isDown(view) && isRecreated(snapshot, diffOf(view.revision));
+  const mustWait = (view: PodView) => !recreatable.has(view) && !isDown(view) && isRecreated(snapshot, diffOf(view));
   return { ...choice, now: choice.now.filter((view) => !mustWait(view)) };
 }
 

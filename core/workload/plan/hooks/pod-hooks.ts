@@ -4,7 +4,10 @@ import type { HookStep } from '../../../../crds/hook-step.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { type GivenArgument, podArguments } from '../../../hooks/arguments.ts';
 import type { LifecycleHookType } from '../../../hooks/names.ts';
-import { diffRevisions, imagePatchOf } from '../../../pods/in-place/state.ts';
+import { LOADER_CONTAINER } from '../../../hot-patch/loader-status.ts';
+import { runningContainers } from '../../../pods/containers.ts';
+import { diffRevisions } from '../../../pods/in-place/diff.ts';
+import { imagePatchOf } from '../../../pods/in-place/state.ts';
 import { revisionOf } from '../../../pods/predicates.ts';
 import type { Mark, Revision } from '../types.ts';
 
@@ -32,18 +35,22 @@ export const getHookTypeForMark = ({ kind, gate }: Pick<Mark, 'kind' | 'gate'>):
 export const getPreUpdateHookType = (workload: Pick<GameWorkload, 'spec'>): LifecycleHookType =>
   getLifecycleHook(workload, 'preinplace') === undefined ? 'predelete' : 'preinplace';
 
+/** Leaves out the loader, which is not in the user's template. */
+const getContainerNames = ({ spec }: Pod): string[] =>
+  runningContainers(spec).flatMap(({ name }) => (name === LOADER_CONTAINER ? [] : [name]));
+
 /** Returns the containers whose image the update will change, in template order. */
 function getContainersToModify(pod: Pod, target: string | undefined, revisions: readonly Revision[]): string[] {
   const templateOf = (name: string | undefined) => revisions.find((revision) => revision.name === name)?.template;
   const [from, to] = [templateOf(revisionOf(pod)), templateOf(target)];
   const diff = from === undefined || to === undefined ? undefined : diffRevisions(from, to);
   const images = diff?.kind === 'images' ? diff.images : {};
-  return to?.spec.containers.map(({ name }) => name).filter((name) => name in images) ?? [];
+  return getContainerNames(pod).filter((name) => name in images);
 }
 
 function getModifiedContainers(pod: Pod): string[] {
   const changed = imagePatchOf(pod)?.lastContainerStatuses ?? {};
-  return pod.spec.containers.map(({ name }) => name).filter((name) => name in changed);
+  return getContainerNames(pod).filter((name) => name in changed);
 }
 
 /** Returns the built-in arguments for the mark's HookRun. */

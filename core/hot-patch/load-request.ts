@@ -1,0 +1,30 @@
+/** Turns a container's new image into a request to its loader. */
+import type { Pod } from '../../crds/kubernetes.ts';
+import { containerStatusOf } from '../pods/containers.ts';
+import { LOAD_ANNOTATION, LOADER_CONTAINER, loadedContainerOf } from './loader-status.ts';
+
+export type Images = [container: string, image: string][];
+
+/**
+ * Returns the images and annotations to write. The loader always gets its container's image, because its files hide
+ * those of the image. Unless `isLoadOnly`, the container gets the image too, and restarts.
+ */
+export function routeToLoader(
+  pod: Pod,
+  images: Images,
+  isLoadOnly: boolean,
+): { images: Images; annotations?: Record<string, string> } {
+  const loaded = loadedContainerOf(pod);
+  const change = images.find(([name]) => name === loaded);
+  if (change === undefined) return { images };
+  const [container, image] = change;
+  const status = containerStatusOf(pod, container);
+  // A container that has never started has nothing to lose, and its old image may be the reason.
+  const keepsImage = isLoadOnly && status?.containerID !== undefined;
+  // A server that is down cannot reload. It still needs the files, which may be the fix for its crash.
+  const mayBeDown = !keepsImage || status?.ready !== true;
+  return {
+    images: [[LOADER_CONTAINER, image], ...images.filter((each) => each !== change || !keepsImage)],
+    annotations: { [LOAD_ANNOTATION]: `${pod.metadata.resourceVersion}${mayBeDown ? '-unready' : ''}` },
+  };
+}

@@ -1,0 +1,99 @@
+/** Adds the loader sidecar and its volumes to a new pod. See docs/adr/0027-hot-patch-loader.md. */
+import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import {
+  BUSYBOX,
+  BUSYBOX_MOUNT,
+  BUSYBOX_VOLUME,
+  buildBusyboxInstaller,
+  RESTRICTED_SECURITY_CONTEXT,
+} from '../pods/busybox.ts';
+import { quantityOf } from '../pods/in-place/resources.ts';
+import { fieldsOf, itemsOf } from '../util/plain-json.ts';
+import { canonicalQuantity } from '../util/quantity.ts';
+import { type HotPatchConfig, RELOAD_SIGNALS } from './config.ts';
+import { FILES_VOLUME, LOAD_ANNOTATION, LOADER_CONTAINER } from './loader-status.ts';
+
+const FILES_MOUNT = { name: FILES_VOLUME, mountPath: '/.holdfast/hot-patch' };
+
+/** The kubelet reports nothing about the pod until this hook ends, so the pod stays Ready while the loader restarts. */
+const WAIT_FOR_LOAD = `until [ -e "${FILES_MOUNT.mountPath}/finished/load$LOAD_ID" ]; do ${BUSYBOX} sleep 0.1; done`;
+
+export interface LoaderProgram {
+  script: string;
+  busyboxImage?: string;
+}
+
+/** Everything is appended, so that indexes in the API server's errors still match the template. */
+export function withLoader(pod: Pod, config: HotPatchConfig, { script, busyboxImage }: LoaderProgram): Pod {
+  const { spec } = pod;
+  const target = spec.containers.find(({ name }) => name === config.container)!;
+  const resources = getLoaderResources(target);
+  const installer = {
+    ...buildBusyboxInstaller(busyboxImage),
+    securityContext: getInstallerContext(spec, target),
+    resources,
+  };
+  return {
+    ...pod,
+    spec: {
+      ...spec,
+      ...('signal' in config && { shareProcessNamespace: true }),
+      initContainers: [
+        ...(spec.initContainers ?? []),
+        installer,
+        { ...buildLoader(target, config, script), resources },
+      ],
+      containers: spec.containers.map((container) => (container === target ? withFiles(target, config) : container)),
+      volumes: [...itemsOf(spec.volumes), BUSYBOX_VOLUME, { name: FILES_VOLUME, emptyDir: {} }],
+    },
+  };
+}
+
+function withFiles(target: Container, { paths }: HotPatchConfig): Container {
+  const views = paths.map((mountPath) => ({ name: FILES_VOLUME, mountPath, subPath: `views${mountPath}` }));
+  const mounts = [FILES_MOUNT, ...views].map((mount) => ({ ...mount, readOnly: true }));
+  return { ...target, volumeMounts: [...itemsOf(target.volumeMounts), ...mounts] };
+}
+
+/** With the target's image and security context, the loader can read the same files and signal its process. */
+function buildLoader(
+  { image, imagePullPolicy, securityContext }: Container,
+  config: HotPatchConfig,
+  script: string,
+): Container {
+  // A static busybox may be unable to resolve names.
+  const reload =
+    'signal' in config ? String(RELOAD_SIGNALS[config.signal]) : config.url.replace('//localhost', '//127.0.0.1');
+  return {
+    name: LOADER_CONTAINER,
+    image,
+    imagePullPolicy,
+    securityContext,
+    restartPolicy: 'Always',
+    // The kubelet expands `$(NAME)` in a command, and turns `$$` into `$`.
+    command: [BUSYBOX, 'sh', '-c', script.split('$').join('$$'), LOADER_CONTAINER],
+    args: [reload, ...config.paths],
+    env: [{ name: 'LOAD_ID', valueFrom: { fieldRef: { fieldPath: `metadata.annotations['${LOAD_ANNOTATION}']` } } }],
+    lifecycle: { postStart: { exec: { command: [BUSYBOX, 'sh', '-c', WAIT_FOR_LOAD] } } },
+    volumeMounts: [BUSYBOX_MOUNT, FILES_MOUNT],
+  };
+}
+
+/** Uses the workload's user if it names one, because a policy may allow no other. */
+function getInstallerContext(spec: PodSpec, target: Container): object {
+  const runAsUser = fieldsOf(target.securityContext).runAsUser ?? fieldsOf(spec.securityContext).runAsUser;
+  return { ...RESTRICTED_SECURITY_CONTEXT, ...(runAsUser ? { runAsUser } : {}) };
+}
+
+/** Follows the target, so that the pod keeps its QoS class and passes a ResourceQuota that requires these values. */
+function getLoaderResources(target: Container): object | undefined {
+  const amounts = (['cpu', 'memory'] as const).map((resource) => ({
+    request: canonicalQuantity(quantityOf(target, { list: 'requests', resource })),
+    limit: canonicalQuantity(quantityOf(target, { list: 'limits', resource })),
+  }));
+  if (amounts.every(({ request }) => request === undefined)) return undefined;
+  const isGuaranteed = amounts.every(({ request, limit }) => limit !== undefined && request === limit);
+  return isGuaranteed
+    ? { limits: { cpu: '100m', memory: '64Mi' } }
+    : { requests: { cpu: '10m', memory: '16Mi' }, limits: { cpu: '250m', memory: '64Mi' } };
+}

@@ -1,0 +1,43 @@
+/** Reads from a pod what its loader serves, and whether the last load failed. See docs/adr/0027-hot-patch-loader.md. */
+import type { Container, Pod } from '../../crds/kubernetes.ts';
+import { containerStatusOf } from '../pods/containers.ts';
+import { fieldsOf, itemsOf } from '../util/plain-json.ts';
+
+export const LOADER_CONTAINER = 'holdfast-loader';
+export const FILES_VOLUME = 'holdfast-hot-patch';
+/** Identifies one load. It is written with the loader's image, and the loader reads it when it starts. */
+export const LOAD_ANNOTATION = 'holdfast.dev/hot-patch-load';
+
+const loaderOf = ({ spec }: Pod): Container | undefined =>
+  spec.initContainers?.find(({ name }) => name === LOADER_CONTAINER);
+
+export const hasLoader = (pod: Pod): boolean => loaderOf(pod) !== undefined;
+
+const mountsFiles = ({ volumeMounts }: Container): boolean =>
+  itemsOf(volumeMounts).some((mount) => fieldsOf(mount).name === FILES_VOLUME);
+
+/** The name of the container that gets its files from the loader. Read from the spec, which nobody can edit. */
+export const loadedContainerOf = (pod: Pod): string | undefined =>
+  hasLoader(pod) ? pod.spec.containers.find(mountsFiles)?.name : undefined;
+
+/** Gives that container the loader's image, which makes the pod comparable with a template. */
+export function withLoadedImage(pod: Pod): Pod {
+  const image = loaderOf(pod)?.image;
+  if (image === undefined) return pod;
+  const containers = pod.spec.containers.map((container) =>
+    mountsFiles(container) ? { ...container, image } : container,
+  );
+  return { ...pod, spec: { ...pod.spec, containers } };
+}
+
+/** The loader reports a failure by exiting with the termination message `load <id> failed: <reason>`. */
+export function getLoadFailure(pod: Pod): string | undefined {
+  const status = containerStatusOf(pod, LOADER_CONTAINER);
+  if (status === undefined) return undefined;
+  const id = pod.metadata.annotations?.[LOAD_ANNOTATION];
+  // Only a pod's first load is retried, so a loader that runs has succeeded since.
+  if (id === undefined && status.state?.running !== undefined) return undefined;
+  const prefix = `load ${id ?? 'initial'} failed: `;
+  const { message } = status.state?.terminated ?? status.lastState?.terminated ?? {};
+  return message?.startsWith(prefix) ? message.slice(prefix.length).trim() : undefined;
+}

@@ -1,0 +1,109 @@
+/** How pods with a loader are built, patched and planned. test/e2e runs the loader itself. */
+import { expect, it } from 'vitest';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { plan } from '../../test/support/fixtures/plans.ts';
+import { aPod, NOW, planInput, revision } from '../../test/support/fixtures/pods.ts';
+import { merge } from '../../test/support/strategic-merge.ts';
+import { diffRevisions } from '../pods/in-place/diff.ts';
+import { buildImagePatch } from '../pods/in-place/patches.ts';
+import { conflictsWithRevision } from '../revisions/match-pod-template.ts';
+import { planGameDeployment } from '../workload/plan/game-deployment/planner.ts';
+import { getBuiltInHookArguments } from '../workload/plan/hooks/pod-hooks.ts';
+import { HOT_PATCH_CONFIG_ANNOTATION, type HotPatchConfig } from './config.ts';
+import { withLoader } from './loader-pod.ts';
+import { LOAD_ANNOTATION, LOADER_CONTAINER } from './loader-status.ts';
+
+const CONFIG: HotPatchConfig = { container: 'game', paths: ['/rules'], signal: 'SIGHUP' };
+const spec = { replicas: 2, updateStrategy: { type: 'HotPatchUpdate' as const, maxUnavailable: 1 } };
+const [r1, r2] = [revision('r1', 1), revision('r2', 2)];
+
+function loaderPod(resources?: object): Pod {
+  const pod = aPod('r1').build();
+  pod.spec.containers[0]!.resources = resources;
+  pod.status!.initContainerStatuses = [{ ...pod.status!.containerStatuses![0]!, name: LOADER_CONTAINER }];
+  return withLoader(pod, CONFIG, { script: 'echo $(id) $$' });
+}
+
+const patch = (pod: Pod, isHot = true) =>
+  merge(pod, buildImagePatch(pod, { from: r1.template, to: r2, isHot, isLoadOnly: isHot }, NOW)) as Pod;
+const imagesOf = ({ spec }: Pod) => [spec.initContainers![1]!.image, spec.containers[0]!.image];
+
+function restartedLoader(message: string): Pod {
+  const pod = patch(loaderPod());
+  const restart = { imageID: 'sha256:r2', containerID: 'containerd://new', lastState: { terminated: { message } } };
+  Object.assign(pod.status!.initContainerStatuses![0]!, restart);
+  return pod;
+}
+
+it('protects the script from variable expansion by the kubelet', () => {
+  expect(loaderPod().spec.initContainers![1]!.command).toContain('echo $$(id) $$$$');
+});
+
+it.each([
+  ['BestEffort', undefined, []],
+  ['Burstable', { requests: { cpu: 1 } }, ['requests', 'limits']],
+  ['Guaranteed', { requests: { cpu: '1000m' }, limits: { cpu: 1, memory: '1Gi' } }, ['limits']],
+])('keeps the QoS class %s', (_name, resources, lists) => {
+  expect(loaderPod(resources).spec.initContainers!.map((each) => Object.keys(each.resources ?? {}))).toEqual([
+    lists,
+    lists,
+  ]);
+});
+
+it('patches only the loader, and does not ask a modified kubelet to keep it running', () => {
+  const pod = patch(loaderPod());
+  expect(imagesOf(pod)).toEqual(['game:r2', 'game:r1']);
+  expect(Object.keys(pod.metadata.annotations!).sort()).toEqual([LOAD_ANNOTATION, 'inplace-update-state']);
+  expect(conflictsWithRevision(planInput({}).workload, r2, pod)).toBe(false);
+});
+
+it('patches both in an in-place update, and names only the game to hooks', () => {
+  const pod = patch(loaderPod(), false);
+  expect(imagesOf(pod)).toEqual(['game:r2', 'game:r2']);
+  expect(pod.metadata.annotations![LOAD_ANNOTATION]).toBe('100-unready');
+  expect(JSON.stringify(getBuiltInHookArguments(pod, { kind: 'updated' }, []))).not.toContain(LOADER_CONTAINER);
+});
+
+it('stops at a failed load, but not for the failure of an earlier load', () => {
+  const failed = plan({ spec, pods: [restartedLoader('load 100 failed: no space\n'), loaderPod()] });
+  expect(failed).toMatchObject({
+    moves: [],
+    blockers: [{ reason: 'HotPatchFailed', message: expect.stringContaining(': no space.') }],
+  });
+  const passed = plan({ spec, pods: [restartedLoader('load 10 failed: no space'), loaderPod()] });
+  expect(passed).toMatchObject({ moves: [{ isHot: true }], blockers: [] });
+});
+
+it('takes the pod out of service if another container must restart', () => {
+  const revisions = structuredClone([r1, r2]);
+  for (const { name, template } of revisions) template.spec.containers.push({ name: 'proxy', image: `proxy:${name}` });
+  expect(plan({ spec, revisions, pods: [loaderPod(), loaderPod()] }).moves).toMatchObject([{ act: 'close-gate' }]);
+});
+
+it('needs new pods if the meaning of the annotation changes', () => {
+  const annotated = (config: object, indent = 0) => ({
+    ...r1.template,
+    metadata: { annotations: { [HOT_PATCH_CONFIG_ANNOTATION]: JSON.stringify(config, null, indent) } },
+  });
+  const targets = [r1.template, annotated({ ...CONFIG, paths: ['/maps'] }), annotated(CONFIG, 2)];
+  expect(targets.map((to) => diffRevisions(annotated(CONFIG), to).kind)).toEqual(['other', 'other', 'metadata']);
+});
+
+it('updates no pod while the annotation is on the workload instead of its template', () => {
+  const input = planInput({ spec, pods: [aPod('r1').build(), aPod('r1').build()] });
+  input.workload.metadata.annotations = { [HOT_PATCH_CONFIG_ANNOTATION]: JSON.stringify(CONFIG) };
+  expect(planGameDeployment(input)).toMatchObject({
+    moves: [],
+    blockers: [{ message: expect.stringContaining('spec.template.metadata') }],
+  });
+});
+
+it('warns without a loader only if the container has restarted', () => {
+  const reasonsAfter = (status: object) => {
+    const pod = patch(aPod('r1').build());
+    Object.assign(pod.status!.containerStatuses![0]!, { imageID: 'sha256:r2' }, status);
+    return plan({ spec, pods: [pod, aPod('r1').build()] }).blockers.map(({ reason }) => reason);
+  };
+  expect(reasonsAfter({})).toEqual([]);
+  expect(reasonsAfter({ containerID: 'containerd://new' })).toEqual(['HotPatchRestarted']);
+});

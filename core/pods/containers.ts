@@ -1,0 +1,22 @@
+/** Treats a pod's containers and its native sidecars alike: both keep running, and both can be updated in place. */
+import type { Container, ContainerStatus, Pod, PodSpec } from '../../crds/kubernetes.ts';
+
+export const isSidecar = (initContainer: Container): boolean => initContainer.restartPolicy === 'Always';
+
+/** Native sidecars, then containers: the order in which the kubelet starts them. */
+export const runningContainers = ({ initContainers, containers }: PodSpec): Container[] =>
+  initContainers ? [...initContainers.filter(isSidecar), ...containers] : containers;
+
+export const findContainer = (spec: PodSpec, name: string): Container | undefined =>
+  runningContainers(spec).find((container) => container.name === name);
+
+export const containerStatusOf = ({ status }: Pod, name: string): ContainerStatus | undefined =>
+  status?.containerStatuses?.find((each) => each.name === name) ??
+  status?.initContainerStatuses?.find((each) => each.name === name);
+
+/** The `spec` of a strategic merge patch, with each change in the list that has its container. */
+export const buildContainersPatch = ({ spec }: Pod, changes: Container[]): Partial<PodSpec> => ({
+  ...Object.groupBy(changes, ({ name }) =>
+    spec.containers.some((container) => container.name === name) ? 'containers' : 'initContainers',
+  ),
+});
