@@ -3,7 +3,7 @@
  * accept a dry-run create of such a pod.
  */
 
-import { validateHotPatch } from '../../core/hot-patch/config.ts';
+import { hotPatchConfigOf, validateHotPatch } from '../../core/hot-patch/config.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../core/pods/ordinals.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
@@ -82,6 +82,9 @@ export async function validatePodTemplate(
     return undefined;
   } catch (error) {
     if (isApiError(error, 'invalid', 'badRequest')) return describeRejection(workload, error);
+    // The loader's resources are fixed, so a LimitRange that excludes them would reject every replacement.
+    if (isApiError(error, 'forbidden') && hotPatchConfigOf(revision.template) && /per Container/.test(error.message))
+      return formatStatusMessage(`A LimitRange rejects the pod with its hot patch loader: ${error.message}`);
     if (isApiError(error, ...REJECTION_REASONS)) return undefined;
     throw error;
   }

@@ -19,8 +19,8 @@ export function routeToLoader(
   if (change === undefined) return { images };
   const [container, image] = change;
   const status = containerStatusOf(pod, container);
-  // A container that has never started has nothing to lose, and its old image may be the reason.
-  const keepsImage = isLoadOnly && status?.containerID !== undefined;
+  // A container that is not running has nothing to lose, and its old image may be the reason.
+  const keepsImage = isLoadOnly && status?.state?.running !== undefined;
   // A server that is down cannot reload. It still needs the files, which may be the fix for its crash.
   const mayBeDown = !keepsImage || status?.ready !== true;
   return {

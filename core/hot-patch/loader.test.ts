@@ -9,6 +9,7 @@ import { buildImagePatch } from '../pods/in-place/patches.ts';
 import { conflictsWithRevision } from '../revisions/match-pod-template.ts';
 import { planGameDeployment } from '../workload/plan/game-deployment/planner.ts';
 import { getBuiltInHookArguments } from '../workload/plan/hooks/pod-hooks.ts';
+import { STARTUP_WAIT_MS } from '../workload/plan/hot-patch.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, type HotPatchConfig } from './config.ts';
 import { withLoader } from './loader-pod.ts';
 import { LOAD_ANNOTATION, LOADER_CONTAINER } from './loader-status.ts';
@@ -106,4 +107,47 @@ it('warns without a loader only if the container has restarted', () => {
   };
   expect(reasonsAfter({})).toEqual([]);
   expect(reasonsAfter({ containerID: 'containerd://new' })).toEqual(['HotPatchRestarted']);
+});
+
+function withGame(status: object): Pod {
+  const pod = loaderPod();
+  pod.status!.conditions!.find(({ type }) => type === 'Ready')!.status = 'False';
+  Object.assign(pod.status!.containerStatuses![0]!, { ready: false }, status);
+  return pod;
+}
+
+it('replaces the program of a crashed container, but not of one that is only unready', () => {
+  expect(imagesOf(patch(withGame({ state: { waiting: { reason: 'CrashLoopBackOff' } } })))).toEqual([
+    'game:r2',
+    'game:r2',
+  ]);
+  expect(imagesOf(patch(withGame({})))).toEqual(['game:r2', 'game:r1']);
+});
+
+it('waits for a server that is starting', () => {
+  const planAfter = (runningMs: number, started = true) => {
+    const state = { running: { startedAt: new Date(NOW - runningMs).toISOString() } };
+    return plan({ spec: { ...spec, replicas: 1 }, pods: [withGame({ state, started })] });
+  };
+  expect(planAfter(STARTUP_WAIT_MS - 1000)).toMatchObject({ moves: [], lookAgainAtMs: NOW + 1000 });
+  expect(planAfter(STARTUP_WAIT_MS, false).moves).toEqual([]);
+  expect(planAfter(STARTUP_WAIT_MS).moves).toMatchObject([{ isHot: true }]);
+});
+
+it.each([0, 1])('creates no surge pod, and patches one pod at a time with maxUnavailable %i', (maxUnavailable) => {
+  const surging = { ...spec, updateStrategy: { ...spec.updateStrategy, maxUnavailable, maxSurge: 2 } };
+  expect(plan({ spec: surging, pods: [loaderPod(), loaderPod()] }).moves).toMatchObject([{ isHot: true }]);
+  expect(plan({ spec: surging, pods: [patch(loaderPod()), loaderPod()] }).moves).toEqual([]);
+});
+
+it('keeps reporting a failed load if the next template has the same image', () => {
+  const r3 = revision('r3', 3, 'game:r2');
+  r3.template.metadata = { ...r3.template.metadata, annotations: { note: 'new' } };
+  const next = {
+    revisions: [r1, r2, r3],
+    updateRevision: 'r3',
+    allowance: { revision: 'r3', partition: 0, paused: false },
+  };
+  const { blockers } = plan({ spec, ...next, pods: [restartedLoader('load 100 failed: no space'), loaderPod()] });
+  expect(blockers).toMatchObject([{ reason: 'HotPatchFailed' }]);
 });

@@ -142,6 +142,19 @@ describeWith(REAL_NODE_PREREQUISITES, 'hot patch', () => {
     expect(await waitForEvent(cluster, 'plain', 'HotPatchRestarted')).toMatchObject({ type: 'Warning' });
   });
 
+  test.concurrent('names a LimitRange that excludes the loader', async () => {
+    await cluster.kubectl('create', 'namespace', 'limited');
+    const metadata = { name: 'limited', namespace: 'limited' };
+    const limits = [{ type: 'Container', min: { cpu: '50m' } }];
+    await cluster.apply({ apiVersion: 'v1', kind: 'LimitRange', metadata, spec: { limits } });
+    await cluster.apply({
+      ...hotWorkload('limited', 1, { container: { resources: { requests: { cpu: '50m' } } } }),
+      metadata,
+    });
+    const read = async () => JSON.stringify((await cluster.get('gamedeployment', 'limited', '-n', 'limited')).status);
+    await eventually('the template is rejected', read, { ...SLOW, until: (text) => text.includes('hot patch loader') });
+  });
+
   test('keeps the patched files when the node reboots', async () => {
     await cluster.kubectl('delete', 'gamedeployments', '--all', '--cascade=foreground');
     await deploy('reboot', 1);

@@ -2,7 +2,12 @@
 import type { PatchBody } from '../../kubernetes/patches.ts';
 
 /** Merge keys of the lists that Holdfast patches. */
-const MERGE_KEYS: Readonly<Record<string, string>> = { conditions: 'type', containers: 'name', ownerReferences: 'uid' };
+const MERGE_KEYS: Readonly<Record<string, string>> = {
+  conditions: 'type',
+  containers: 'name',
+  initContainers: 'name',
+  ownerReferences: 'uid',
+};
 
 export function merge(target: unknown, patch: unknown, field = ''): unknown {
   if (Array.isArray(patch)) return mergeList(Array.isArray(target) ? target : [], patch, MERGE_KEYS[field]);

@@ -19,6 +19,7 @@ import { countPods } from './counts.ts';
 import { checkCreationDeadline } from './creation-deadline.ts';
 import { isAwaitingPostUpdateHook, planPostUpdateHooks } from './hooks/post-update.ts';
 import { planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
+import { getHotPatchDeadlinesMs } from './hot-patch.ts';
 import {
   getAbandonedUpdateBlockers,
   getGracePeriodEndMs,
@@ -99,6 +100,7 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
       ...getResizeDeadlinesMs(snapshot),
+      ...getHotPatchDeadlinesMs(snapshot),
       ...(snapshot.isFrozen ? [] : snapshot.prewarm.deadlinesMs),
     ]),
   };

@@ -128,6 +128,22 @@ describe('planning a resize', () => {
     ]);
   });
 
+  it('runs the hook before it resizes for a new image', () => {
+    const spec = {
+      replicas: 1,
+      updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 1 },
+      preInplaceUpdateStrategy: { hook: { templateName: 'drain' } },
+    };
+    const withHook = { spec, hookTemplates: { drain: { metadata: { name: 'drain' }, spec: { metrics: [] } } } };
+    const withImage = { revisions: [revisions[0], sized('r2', { resources: cpu('2'), image: 'game:r2' })] };
+    expect(actsFor([podWith('1', '1')], {}, { ...withHook, ...withImage })).toEqual(['mark']);
+  });
+
+  it('takes a pod without a loader out of service for a hot patch with new resources', () => {
+    const withImage = { revisions: [revisions[0], sized('r2', { resources: cpu('2'), image: 'game:r2' })] };
+    expect(actsFor([podWith('2', '2', {})], { type: 'HotPatchUpdate' }, withImage)).toEqual(['close-gate']);
+  });
+
   it('neither retries nor recreates with fallback Fail', () => {
     const result = planFor([rejected()], { inPlaceUpdateStrategy: { fallback: 'Fail' } });
     expect(result).toMatchObject({ moves: [], blockers: [{ message: expect.stringContaining('exceeded quota') }] });

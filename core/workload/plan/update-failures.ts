@@ -7,6 +7,7 @@ import type { PodView } from './pod-view.ts';
 import { isRevertRejected } from './resize.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
+import { createDiffLookup, isRestartedOrRecreated } from './updates.ts';
 
 const MISPLACED: Blocker = {
   reason: 'HotPatchFailed',
@@ -20,12 +21,14 @@ export const getUpdateFailureBlockers = (snapshot: PlanSnapshot): Blocker[] => [
   ...getRestartNotice(snapshot),
 ];
 
-/** Covers new pods too. A failure for an earlier target is left out, because the next patch replaces that load. */
-function getLoadFailures({ updating, unavailable, target }: PlanSnapshot): Blocker[] {
-  return [...new Set([...updating, ...unavailable])].flatMap(({ pod, name, revision }): Blocker[] => {
-    const failure = revision === target ? getLoadFailure(pod) : undefined;
-    if (failure === undefined) return [];
-    return [{ reason: 'HotPatchFailed', message: `Pod ${name} did not load ${target}: ${failure}.`, pod: name }];
+/** Covers new pods too. A failure for an earlier target is left out if the next update replaces that load. */
+function getLoadFailures(snapshot: PlanSnapshot): Blocker[] {
+  const diffOf = createDiffLookup(snapshot);
+  return [...new Set([...snapshot.updating, ...snapshot.unavailable])].flatMap((view): Blocker[] => {
+    const failure = getLoadFailure(view.pod);
+    if (failure === undefined || isRestartedOrRecreated(snapshot, diffOf(view))) return [];
+    const message = `Pod ${view.name} did not load ${view.revision}: ${failure}. Change the image, or delete the pod.`;
+    return [{ reason: 'HotPatchFailed', message, pod: view.name }];
   });
 }
 

@@ -1,14 +1,20 @@
 /** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
 
 import { isHotPatchMisplaced } from '../../hot-patch/config.ts';
-import { loadedContainerOf } from '../../hot-patch/loader-status.ts';
 import { diffRevisions, type RevisionDiff, withoutRestart } from '../../pods/in-place/diff.ts';
 import { isPatchPending } from '../../pods/in-place/state.ts';
 import { hasReadinessGate } from '../../pods/predicates.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
-import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
+import {
+  buildMoveBase,
+  collectDecisions,
+  evaluatePodHook,
+  type GuardedOperation,
+  type PodDecision,
+} from './hooks/lifecycle-hooks.ts';
 import { getPreUpdateHookType } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
+import { isHotPatch, isPatchedByLoader, planHotPatch } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import { planResize, withResizeOutcome } from './resize.ts';
@@ -86,36 +92,22 @@ function buildInPlaceMove(snapshot: PlanSnapshot, view: PodView): Move {
   return { act: 'close-gate', ...item, thenPatch };
 }
 
-function updateInPlace(snapshot: PlanSnapshot, view: PodView): PodDecision {
-  const { input, target } = snapshot;
+function getInPlaceOperation({ input, target }: PlanSnapshot): GuardedOperation {
   const hookField = getPreUpdateHookType(input.workload) === 'preinplace' ? ({ gate: 'preinplace' } as const) : {};
-  const purpose = { kind: 'update', revision: target, ...hookField } as const;
-  const markReason = `run its hook before the update to ${target}`;
+  return { purpose: { kind: 'update', revision: target, ...hookField }, isInPlace: true };
+}
+
+function updateInPlace(snapshot: PlanSnapshot, view: PodView): PodDecision {
+  const markReason = `run its hook before the update to ${snapshot.target}`;
   const move = () => buildInPlaceMove(snapshot, view);
-  return planGuardedMove(snapshot, view, { purpose, isInPlace: true, markReason, isFree: false, move });
+  return planGuardedMove(snapshot, view, { ...getInPlaceOperation(snapshot), markReason, isFree: false, move });
 }
 
-/**
- * A hot patch is a single write, with no readiness gate change and no hook. If the pod has no loader, the kubelet
- * either restarts the container or swaps its image.
- */
-function hotPatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
-  const { budget, target } = snapshot;
-  const isGranted = view.mark === undefined ? budget.take(view) : budget.takeReserved(view);
-  if (!isGranted) return {};
-  const item = {
-    ...buildMoveBase(view, `${view.revision} becomes ${target}`),
-    revision: target,
-    spends: view.isServing,
-  };
-  return { move: { act: 'patch-images', ...item, isHot: true } };
-}
-
-/** A loader serves one container. The others must restart, so their update needs the hooks and the readiness gate. */
-function isHotPatch(snapshot: PlanSnapshot, { pod }: PodView, images: Record<string, string>): boolean {
-  if (getStrategyType(snapshot) !== 'HotPatchUpdate') return false;
-  const loaded = loadedContainerOf(pod);
-  return loaded === undefined || Object.keys(images).every((name) => name === loaded);
+/** The old process keeps its resources while its hook runs, which can take a whole match. */
+function isWaitingForHook(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean {
+  if (diff.kind !== 'images' || diff.resize === undefined || isHotPatch(snapshot, view, diff)) return false;
+  const { state } = evaluatePodHook(snapshot, view, getInPlaceOperation(snapshot));
+  return state !== 'exempt' && state !== 'passed';
 }
 
 function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision {
@@ -128,7 +120,8 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
     isPatchPending(view.pod, snapshot.input.nowMs)
       ? {}
       : { move: { act: 'patch-metadata', ...buildMoveBase(view, reason), revision: snapshot.target } };
-  const resize = isRecreated(snapshot, diff) ? undefined : planResize(snapshot, view, diff);
+  const mayResize = !isRecreated(snapshot, diff) && !isWaitingForHook(snapshot, view, diff);
+  const resize = mayResize ? planResize(snapshot, view, diff) : undefined;
   if (resize !== undefined) return resize;
   // Revisions recorded by an earlier release can be equivalent under the current rules. A different name alone must not
   // restart a pod.
@@ -138,7 +131,7 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
     case 'metadata':
       return relabel('only metadata differs');
     case 'images':
-      return isHotPatch(snapshot, view, diff.images) ? hotPatch(snapshot, view) : updateInPlace(snapshot, view);
+      return isHotPatch(snapshot, view, diff) ? planHotPatch(snapshot, view) : updateInPlace(snapshot, view);
     case 'restart':
       return recreate();
     case 'other':
@@ -176,12 +169,15 @@ const isKept = (snapshot: PlanSnapshot, view: PodView, diffOf: DiffLookup): bool
 
 /**
  * Returns the pods that the update takes out of service, and that therefore need a surge. Excludes pods kept by
- * `fallback: Fail`. Also excludes metadata-only updates, unless an earlier update of the pod is unfinished.
+ * `fallback: Fail` or patched by their loader. Also excludes metadata-only updates, unless an earlier update of the
+ * pod is unfinished.
  */
 export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]): PodView[] {
   const diffOf = createDiffLookup(snapshot);
   const isDisrupted = (view: PodView) => view.stage.stage !== 'none' || isRestartedOrRecreated(snapshot, diffOf(view));
-  return old.filter((view) => isDisrupted(view) && !isKept(snapshot, view, diffOf));
+  return old.filter(
+    (view) => isDisrupted(view) && !isKept(snapshot, view, diffOf) && !isPatchedByLoader(snapshot, view, diffOf(view)),
+  );
 }
 
 const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idle: new Set() };

@@ -1,0 +1,53 @@
+/** Plans hot patches. A hot patch is a single write, with no readiness gate change and no hook. */
+import { hasLoader, loadedContainerOf } from '../../hot-patch/loader-status.ts';
+import { containerStatusOf } from '../../pods/containers.ts';
+import type { RevisionDiff } from '../../pods/in-place/diff.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
+import { buildMoveBase, type PodDecision } from './hooks/lifecycle-hooks.ts';
+import type { PodView } from './pod-view.ts';
+import type { PlanSnapshot } from './snapshot.ts';
+
+/** How long an unready server without a startup probe counts as starting. */
+export const STARTUP_WAIT_MS = 60_000;
+
+/**
+ * A loader serves one container. The others must restart, so their update needs the hooks and the readiness gate. So
+ * does a new image with new resources in a pod without a loader, which earlier releases drained and recreated.
+ */
+export function isHotPatch({ input }: PlanSnapshot, { pod }: PodView, diff: RevisionDiff): boolean {
+  if (input.workload.spec.updateStrategy?.type !== 'HotPatchUpdate' || diff.kind !== 'images') return false;
+  const loaded = loadedContainerOf(pod);
+  return loaded === undefined ? diff.resize === undefined : Object.keys(diff.images).every((name) => name === loaded);
+}
+
+/** Such a pod stays in service, so it needs no surge pod. */
+export const isPatchedByLoader = (snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean =>
+  isHotPatch(snapshot, view, diff) && hasLoader(view.pod);
+
+/** A starting server may have read the old files, and may not handle a reload yet. Returns 0 for any other. */
+function startsUntilMs({ pod }: PodView): number {
+  const status = containerStatusOf(pod, loadedContainerOf(pod) ?? '');
+  if (status?.state?.running === undefined || status.ready) return 0;
+  if (status.started === false) return Number.POSITIVE_INFINITY;
+  return parseTimestampMs(status.state.running.startedAt) + STARTUP_WAIT_MS || 0;
+}
+
+export const getHotPatchDeadlinesMs = ({ unavailable, target }: PlanSnapshot): number[] =>
+  unavailable.flatMap((view) => (view.revision === target ? [] : startsUntilMs(view))).filter(Number.isFinite);
+
+/** If the pod has no loader, the kubelet either restarts the container or swaps its image. */
+export function planHotPatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
+  if (startsUntilMs(view) > snapshot.input.nowMs || !takeBudget(snapshot, view)) return {};
+  const { target: revision } = snapshot;
+  const base = buildMoveBase(view, `${view.revision} becomes ${revision}`);
+  return { move: { act: 'patch-images', ...base, revision, spends: view.isServing, isHot: true } };
+}
+
+/** With `maxUnavailable: 0`, loaders get no surge pod to make room for them, so they run one at a time. */
+function takeBudget({ budget, limits }: PlanSnapshot, view: PodView): boolean {
+  const extraSlots = limits.maxUnavailable === 0 && hasLoader(view.pod) ? 1 : 0;
+  budget.free += extraSlots;
+  const isGranted = view.mark === undefined ? budget.take(view) : budget.takeReserved(view);
+  budget.free -= extraSlots;
+  return isGranted;
+}
