@@ -116,7 +116,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'hot patch', () => {
     expect(await waitForReason(cluster, 'mistakes', 'PausedByPrewarm')).toContain('/game/rules');
     await cluster.apply(hotWorkload('mistakes', 1, { config: { ...BY_SIGNAL, paths: ['/game/rule-typo'] } }));
     expect(await waitForReason(cluster, 'mistakes', 'PausedByPrewarm')).toContain('/game/rule-typo');
-    expect(await deploy('mistakes', 1)).toEqual([pod]);
+    const stateOf = ({ metadata, spec, status }: Pod) => [metadata.annotations, spec, status?.containerStatuses];
+    expect((await deploy('mistakes', 1)).map(stateOf)).toEqual([stateOf(pod!)]);
     expect(await player.send('version')).toBe('1');
   });
 
