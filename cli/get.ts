@@ -1,7 +1,7 @@
 /** `holdfast get`: describes one rollout or lists objects, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { WorkloadKey } from '../activities/workload/types.ts';
+import type { RolloutKey } from '../activities/rollout/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { formatErrorLine } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
@@ -48,7 +48,7 @@ export function addGetCommand(program: Command): void {
     )
     .argument(
       '<kind[/name]>',
-      'gamedeployment (gd), gamestatefulset (gsts), hookrun (hook, hr), imageloader or computenode (vm), optionally followed by /<name>',
+      'gamedeployment (gd), gamestatefulset (gsts), deployment (deploy), hookrun (hook, hr), imageloader or computenode (vm), optionally followed by /<name>',
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-w, --watch', 'keep running and refresh the output when it changes')
@@ -70,7 +70,7 @@ async function get(args: string[], flags: GetFlags): Promise<void> {
   });
 }
 
-async function showRollout(client: KubernetesClient, key: WorkloadKey, flags: GetFlags, format: Format): Promise<void> {
+async function showRollout(client: KubernetesClient, key: RolloutKey, flags: GetFlags, format: Format): Promise<void> {
   await withTemporal(flags, async (temporal) => {
     const read = async (): Promise<CliOutput> => {
       const loaded = await readRolloutOverview(client, temporal, key);

@@ -1,5 +1,5 @@
 /** Reads a workload's revisions with their pod counts and rollout results. Does not need Temporal. */
-import type { WorkloadKey } from '../activities/workload/types.ts';
+import type { RolloutKey } from '../activities/rollout/types.ts';
 import {
   findEqualRevision,
   getReferencedRevisionNames,
@@ -14,6 +14,7 @@ import type { ControllerRevision } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { controllerRevisions } from '../kubernetes/resource-types.ts';
 import { UserFacingError } from '../workers/errors.ts';
+import { isDeployment, readDeployment } from './deployment-data.ts';
 import { countRevisions, readWorkload } from './rollout-data.ts';
 
 export interface HistoryEntry extends RecordedRevision {
@@ -34,8 +35,9 @@ export interface History {
 }
 
 /** @throws UserFacingError if the workload does not exist. */
-export async function readHistory(client: KubernetesClient, key: WorkloadKey): Promise<History> {
+export async function readHistory(client: KubernetesClient, key: RolloutKey): Promise<History> {
   const workload = await readWorkload(client, key);
+  if (isDeployment(workload)) return toHistory(workload, (await readDeployment(client, key)).revisions);
   const { namespace, uid } = workload.metadata;
   // Filter by owner, because the labels of older revisions may not match the current selector.
   const { items } = await client.list(controllerRevisions, { namespace });
@@ -54,6 +56,10 @@ export function buildRevisionHistory(
     const result = summaries.get(revision.name);
     return { ...revision, pods, ready, ...(result === undefined ? {} : { result }) };
   });
+  return toHistory(workload, entries);
+}
+
+function toHistory(workload: GameWorkload, entries: HistoryEntry[]): History {
   const { status = {}, spec } = workload;
   const findByName = (name: string | undefined) => entries.find((entry) => entry.name === name);
   const stable = findByName(status.canary?.revision) ?? findByName(status.currentRevision);

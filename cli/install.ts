@@ -6,11 +6,18 @@ import type { Command } from 'commander';
 import { stringify } from 'yaml';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { deleteProtectionObjects } from '../deploy/delete-protection.ts';
+import { deploymentObjects } from '../deploy/deployments.ts';
 import { execHookObjects, hookKindObjects, rbacObjects } from '../deploy/rbac.ts';
 import { writePausedObjects } from '../deploy/write-paused.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
-import { customResourceDefinitions, namespaces, type ResourceType } from '../kubernetes/resource-types.ts';
+import {
+  admissionPolicies,
+  admissionPolicyBindings,
+  customResourceDefinitions,
+  namespaces,
+  type ResourceType,
+} from '../kubernetes/resource-types.ts';
 import { readConfig } from '../workers/config.ts';
 import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { addVmInstallOptions, type VmInstallFlags, vmObjects } from './install-vms.ts';
@@ -19,6 +26,7 @@ import { pollUntilTrue } from './poll.ts';
 
 interface InstallFlags extends ClusterFlags, TemporalFlags, VmInstallFlags {
   deleteProtection?: boolean;
+  deployments?: string;
   execHooks?: boolean;
   hookKinds?: string;
   writePaused?: boolean;
@@ -36,7 +44,6 @@ const clusterScoped = (group: string, plural: string, kind: string): ResourceTyp
   namespaced: false,
 });
 const RBAC = 'rbac.authorization.k8s.io';
-const ADMISSION = 'admissionregistration.k8s.io';
 /** The API resource of each kind that is installed. */
 const TYPES: Readonly<Record<string, ResourceType>> = {
   CustomResourceDefinition: customResourceDefinitions,
@@ -47,12 +54,8 @@ const TYPES: Readonly<Record<string, ResourceType>> = {
   RoleBinding: { group: RBAC, version: 'v1', plural: 'rolebindings', kind: 'RoleBinding', namespaced: true },
   ClusterRole: clusterScoped(RBAC, 'clusterroles', 'ClusterRole'),
   ClusterRoleBinding: clusterScoped(RBAC, 'clusterrolebindings', 'ClusterRoleBinding'),
-  ValidatingAdmissionPolicy: clusterScoped(ADMISSION, 'validatingadmissionpolicies', 'ValidatingAdmissionPolicy'),
-  ValidatingAdmissionPolicyBinding: clusterScoped(
-    ADMISSION,
-    'validatingadmissionpolicybindings',
-    'ValidatingAdmissionPolicyBinding',
-  ),
+  ValidatingAdmissionPolicy: admissionPolicies,
+  ValidatingAdmissionPolicyBinding: admissionPolicyBindings,
 };
 
 const EXAMPLES = `
@@ -63,6 +66,7 @@ Examples:
   holdfast install --hook-kinds deployments.v1.apps=Deployment,configmaps.v1=ConfigMap
                                          let the kubernetes hook provider access these kinds as well as pods
   holdfast install --exec-hooks          let the exec hook provider run commands in pods
+  holdfast install --deployments=opt-in  let the controller run canaries of the Deployments that opt in
   holdfast install --write-paused        let the controller set paused: true on workloads with holdfast.dev/write-paused
   holdfast install --vms --vm-agent-image REGISTRY/vm-agent:TAG --vm-runtime-image REGISTRY/vm-runtime:TAG
                                          also prepare the cluster for virtual machines
@@ -87,6 +91,10 @@ export function addInstallCommand(program: Command): void {
       'also grant pods/exec, so that anyone who can write hooks can run commands in the pods of their namespace; pass the same flag to `holdfast controller`; undo with kubectl delete clusterrole,clusterrolebinding holdfast-exec-hooks',
     )
     .option(
+      '--deployments <mode>',
+      'also grant the permissions to manage apps/v1 Deployments: opt-in (Kubernetes 1.30+) or replace; pass the same value to `holdfast controller`',
+    )
+    .option(
       '--write-paused',
       'also let the controller set spec.updateStrategy.paused on workloads annotated with holdfast.dev/write-paused; undo with kubectl delete -f deploy/write-paused.yaml',
     )
@@ -99,10 +107,21 @@ async function controllerObjects(flags: InstallFlags): Promise<KubernetesObject[
   const { KIND_DEFINITIONS, toCustomResourceDefinition } = await import('../crds/definition.ts');
   const crds = KIND_DEFINITIONS.map((definition) => toCustomResourceDefinition(definition) as KubernetesObject);
   const protection = flags.deleteProtection === true ? deleteProtectionObjects() : [];
-  const { hooks } = readConfig({ 'hook-kinds': flags.hookKinds }, process.env);
+  const { hooks, deployments } = readConfig(
+    { 'hook-kinds': flags.hookKinds, deployments: flags.deployments },
+    process.env,
+  );
   const writePaused = flags.writePaused === true ? writePausedObjects() : [];
   const execHooks = flags.execHooks === true ? execHookObjects() : [];
-  return [...crds, ...rbacObjects(), ...hookKindObjects(hooks.kinds), ...execHooks, ...protection, ...writePaused];
+  return [
+    ...crds,
+    ...rbacObjects(),
+    ...hookKindObjects(hooks.kinds),
+    ...execHooks,
+    ...protection,
+    ...writePaused,
+    ...(deployments ? deploymentObjects(deployments.mode) : []),
+  ];
 }
 
 async function install(flags: InstallFlags): Promise<void> {
@@ -137,9 +156,9 @@ async function apply(client: KubernetesClient, object: KubernetesObject): Promis
     await client.patch(type, object.metadata, patch, { timeoutMs: APPLY_TIMEOUT_MS });
     printLine(`${object.kind} ${object.metadata.name} applied`);
   } catch (cause) {
-    const isUnsupported = type.group === ADMISSION && isApiError(cause, 'notFound');
+    const isUnsupported = type.group === admissionPolicies.group && isApiError(cause, 'notFound');
     const reason = isUnsupported
-      ? 'it needs Kubernetes 1.30 or newer, as do --delete-protection, --vms and --vm-member'
+      ? 'it needs Kubernetes 1.30 or newer, as do --delete-protection, --deployments=opt-in, --vms and --vm-member'
       : formatErrorLine(cause);
     throw new UserFacingError(`${object.kind} ${object.metadata.name} was not applied: ${reason}`, { cause });
   }

@@ -13,6 +13,7 @@ import { isApiError } from '../kubernetes/errors.ts';
 import { computeNodes, hookRuns, imageLoaders, type ResourceType } from '../kubernetes/resource-types.ts';
 import { UserFacingError } from '../workers/errors.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
+import { listDeployments } from './deployment-data.ts';
 import { renderHookRun } from './hook-page.ts';
 import type { CliOutput } from './output.ts';
 import { type Columns, formatTable, formatTimeSince, formatTimeUntil } from './table.ts';
@@ -21,6 +22,7 @@ import type { Target } from './targets.ts';
 /** Lists all objects of the kind, or only the named one. An undefined `namespace` means all namespaces. */
 export async function readList(client: KubernetesClient, { kind, name }: Target, namespace: string | undefined) {
   if (kind === COMPUTE_NODE.kind) return await readComputeNodes(client, name, namespace);
+  if (kind === 'Deployment') return renderList(await listDeployments(client, namespace), workloadColumns, namespace);
   if (kind === IMAGE_LOADER.kind)
     return renderList(await listObjects(client, imageLoaders, name, namespace), imageLoaderColumns, namespace);
   return kind === HOOK_RUN.kind

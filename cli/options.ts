@@ -37,7 +37,7 @@ export function addWorkloadArguments(command: Command): Command {
   return command
     .argument(
       '<kind/name>',
-      'the workload, as gamedeployment/<name> (gd/<name>) or gamestatefulset/<name> (gsts/<name>)',
+      'the workload, as gamedeployment/<name> (gd/<name>), gamestatefulset/<name> (gsts/<name>) or deployment/<name> (deploy/<name>)',
     )
     .argument('[name]', 'name of the workload, if the first argument is only a kind');
 }

@@ -7,6 +7,7 @@ import { SUSPEND_ANNOTATION } from '../core/well-known-keys.ts';
 import { isSuspended } from '../core/workload/suspension.ts';
 import type { PodTemplateSpec } from '../crds/kubernetes.ts';
 import { UserFacingError } from '../workers/errors.ts';
+import { pausedPathOf } from './deployment-data.ts';
 import { findEntry, formatHistoryEntry, formatWorkloadName, type History, type HistoryEntry } from './history-data.ts';
 
 /**
@@ -59,7 +60,7 @@ export function describeRollback(history: History, entry: HistoryEntry): string[
   return [
     summary,
     describeChange(history, entry),
-    ...(updateStrategy?.paused === true ? ['No pod is updated while spec.updateStrategy.paused is true.'] : []),
+    ...(updateStrategy?.paused === true ? [`No pod is updated while ${pausedPathOf(workload)} is true.`] : []),
     ...(isSuspended(history.workload.metadata)
       ? [`No pod is changed while the workload has the annotation ${SUSPEND_ANNOTATION}.`]
       : []),

@@ -3,11 +3,12 @@
  * because the controller never writes templates. The controller then rolls it out like any other edit.
  */
 import type { Command } from 'commander';
+import type { RolloutKey } from '../activities/rollout/types.ts';
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
-import type { WorkloadKey } from '../activities/workload/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import type { Patch } from '../kubernetes/patches.ts';
+import { deployments, type ResourceType } from '../kubernetes/resource-types.ts';
 import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { diffLines } from './diff.ts';
@@ -67,7 +68,7 @@ async function rollback(args: string[], { toRevision, dryRun = false, ...flags }
 /** The patch tests the UID and generation that were read, so it cannot overwrite a concurrent edit. */
 async function patchTemplate(
   client: KubernetesClient,
-  key: WorkloadKey,
+  key: RolloutKey,
   { workload }: History,
   { template }: HistoryEntry,
   dryRun: boolean,
@@ -82,7 +83,8 @@ async function patchTemplate(
     ],
   };
   try {
-    await client.patch(workloadTypeOf(workload.kind), workload.metadata, patch, { dryRun });
+    const type: ResourceType = key.kind === 'Deployment' ? deployments : workloadTypeOf(key.kind);
+    await client.patch(type, workload.metadata, patch, { dryRun });
   } catch (cause) {
     if (isApiError(cause, 'invalid')) await assertUnchanged(client, key, workload.metadata);
     throw new UserFacingError(`${formatWorkloadName(workload)} was not rolled back: ${formatErrorLine(cause)}`, {
@@ -97,7 +99,7 @@ async function patchTemplate(
  */
 async function assertUnchanged(
   client: KubernetesClient,
-  key: WorkloadKey,
+  key: RolloutKey,
   expected: { uid?: string; generation?: number },
 ): Promise<void> {
   const current = await readWorkload(client, key);

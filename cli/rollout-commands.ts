@@ -11,6 +11,7 @@ import { pods } from '../kubernetes/resource-types.ts';
 import { UserFacingError } from '../workers/errors.ts';
 import { type ObjectKey, prewarmId, rolloutId, workloadId } from '../workflows/ids.ts';
 import { getContextNamespace, type NamespaceFlags, withCluster } from './cluster.ts';
+import { isDeployment, retryDeploymentPulls } from './deployment-data.ts';
 import {
   addClusterOptions,
   addNamespaceOption,
@@ -87,13 +88,17 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   };
   const namespace = flags.namespace ?? (await getContextNamespace(flags));
   const key = { kind, namespace, name };
+  if (flags.pod && isDeployment(key))
+    throw new UserFacingError('--pod does not apply to a Deployment, whose pods have no lifecycle hooks', {
+      exitCode: 2,
+    });
   // Check before sending, because the command may cause the pod to be deleted.
   const isPodMissing = flags.pod !== undefined && (await isMissing(flags.pod, { ...flags, namespace }));
   await withTemporal(flags, async (client) => {
     if (typeof client === 'string') throw new UserFacingError(client);
     // The workload workflow owns lifecycle hooks, so `--pod` bypasses the rollout workflow.
-    const rolloutResponse = flags.pod ? undefined : await sendToRollout(client, commandName, message, key);
-    const isForWorkload = flags.pod !== undefined || WORKLOAD_COMMANDS.has(commandName);
+    const rolloutResponse = flags.pod ? undefined : await sendToRollout(client, commandName, message, key, flags);
+    const isForWorkload = !isDeployment(key) && (flags.pod !== undefined || WORKLOAD_COMMANDS.has(commandName));
     const response =
       rolloutResponse ??
       (isForWorkload ? await sendUpdate<string>(client, commandName, message, workloadId(key)) : undefined);
@@ -120,9 +125,14 @@ async function sendToRollout(
   commandName: RolloutCommand,
   message: CommandInput,
   key: ObjectKey,
+  flags: CommandFlags,
 ): Promise<string | undefined> {
   const isForPulls = commandName === 'retry' && message.step === undefined;
-  const nodes = isForPulls ? await sendUpdate<number>(client, commandName, message, prewarmId(key)) : 0;
+  const retryPulls = (): Promise<number | undefined> =>
+    isDeployment(key)
+      ? withCluster(flags, (cluster) => retryDeploymentPulls(cluster, key))
+      : sendUpdate<number>(client, commandName, message, prewarmId(key));
+  const nodes = isForPulls ? await retryPulls() : 0;
   const response = sendUpdate<string>(client, commandName, message, rolloutId(key));
   if (!nodes) return await response;
   // The rollout rejects the command if it has nothing of its own to retry.

@@ -3,8 +3,8 @@
  * unavailable.
  */
 import type { Client, WorkflowHandle } from '@temporalio/client';
+import type { RolloutKey } from '../activities/rollout/types.ts';
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
-import type { WorkloadKey } from '../activities/workload/types.ts';
 import { isActive, isReady } from '../core/pods/predicates.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { isControlledBy } from '../core/util/ownership.ts';
@@ -16,6 +16,7 @@ import { controllerRevisions, pods as podType } from '../kubernetes/resource-typ
 import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { rolloutId } from '../workflows/ids.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
+import { isDeployment, readDeployment } from './deployment-data.ts';
 
 export interface RevisionCount {
   name: string;
@@ -49,7 +50,7 @@ const QUERY_TIMEOUT_MS = 5_000;
 export async function readRolloutOverview(
   client: KubernetesClient,
   temporal: Client | string,
-  key: WorkloadKey,
+  key: RolloutKey,
 ): Promise<RolloutOverview> {
   const workload = await readWorkload(client, key);
   const [revisions, rollout] = await Promise.all([
@@ -63,10 +64,12 @@ export async function readRolloutOverview(
 }
 
 /** @throws UserFacingError if the workload does not exist. */
-export async function readWorkload(client: KubernetesClient, key: WorkloadKey): Promise<GameWorkload> {
+export async function readWorkload(client: KubernetesClient, key: RolloutKey): Promise<GameWorkload> {
   const { kind, namespace, name } = key;
   try {
-    return await client.get(workloadTypeOf(kind), key);
+    return kind === 'Deployment'
+      ? (await readDeployment(client, key)).workload
+      : await client.get(workloadTypeOf(kind), key);
   } catch (cause) {
     if (!isApiError(cause, 'notFound')) throw cause;
     throw new UserFacingError(`There is no ${kind.toLowerCase()}/${name} in namespace ${namespace}`, { cause });
@@ -74,7 +77,12 @@ export async function readWorkload(client: KubernetesClient, key: WorkloadKey): 
 }
 
 /** Counts the active pods of each revision. The result is sorted by revision name. */
-export async function countRevisions(client: KubernetesClient, { metadata }: GameWorkload): Promise<RevisionCount[]> {
+export async function countRevisions(client: KubernetesClient, workload: GameWorkload): Promise<RevisionCount[]> {
+  const { metadata } = workload;
+  if (isDeployment(workload)) {
+    const { revisions } = await readDeployment(client, metadata);
+    return revisions.filter(({ pods }) => pods > 0).map(({ name, pods, ready }) => ({ name, pods, ready }));
+  }
   const { namespace, uid } = metadata;
   const { items } = await client.list(podType, { namespace, labelSelector: REVISION_LABEL });
   const counts = new Map<string, RevisionCount>();

@@ -7,6 +7,7 @@ import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts
 import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
 import { resumeToken, signalCommand } from '../core/workload/status/resume-hint.ts';
 import type { Condition } from '../crds/kubernetes.ts';
+import { pausedPathOf } from './deployment-data.ts';
 import { formatUpdatedReplicas } from './lists.ts';
 import { getRolloutTarget, type RevisionCount, type RolloutOverview } from './rollout-data.ts';
 import { formatAge, formatTable, formatTimeSince } from './table.ts';
@@ -197,14 +198,14 @@ function getResumeOptions({ workload, rollout, temporalNamespace }: RolloutOverv
   const isPausedInSpec = spec.updateStrategy?.paused === true;
   // Commands cannot override `spec.updateStrategy.paused`.
   if (isPausedInSpec && getPauseReason({ workload, rollout }) === 'PausedByUser')
-    return { step, options: ['spec.updateStrategy.paused: false'] };
+    return { step, options: [`${pausedPathOf(workload)}: false`] };
   const revision = getRolloutTarget({ workload, rollout });
   const annotated = `${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace}`;
   const options = [
     holdfastCommand('resume', workload, ...temporalNamespaceFlags(temporalNamespace), `--step ${step}`),
     signalCommand(workload, 'resume', { step, temporalNamespace }),
     `kubectl annotate ${annotated} --overwrite ${RESUME_ANNOTATION}=${resumeToken(revision, step)}`,
-    ...(isPausedInSpec ? ['spec.updateStrategy.paused: false'] : []),
+    ...(isPausedInSpec ? [`${pausedPathOf(workload)}: false`] : []),
   ];
   return { step, options };
 }

@@ -2,7 +2,7 @@
 import { COMPUTE_NODE, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
 import { UserFacingError } from '../workers/errors.ts';
 
-type WorkloadKind = typeof GAME_DEPLOYMENT.kind | typeof GAME_STATEFUL_SET.kind;
+type WorkloadKind = typeof GAME_DEPLOYMENT.kind | typeof GAME_STATEFUL_SET.kind | 'Deployment';
 export type TargetKind = WorkloadKind | typeof HOOK_RUN.kind | typeof COMPUTE_NODE.kind | typeof IMAGE_LOADER.kind;
 
 /** A target without a name means all objects of the kind. */
@@ -14,6 +14,7 @@ export interface Target {
 const KIND_ALIASES: readonly { kind: TargetKind; aliases: readonly string[] }[] = [
   { kind: GAME_DEPLOYMENT.kind, aliases: [GAME_DEPLOYMENT.singular, GAME_DEPLOYMENT.plural, 'gd'] },
   { kind: GAME_STATEFUL_SET.kind, aliases: [GAME_STATEFUL_SET.singular, GAME_STATEFUL_SET.plural, 'gsts'] },
+  { kind: 'Deployment', aliases: ['deployment', 'deployments', 'deploy'] },
   { kind: HOOK_RUN.kind, aliases: [HOOK_RUN.singular, HOOK_RUN.plural, 'hr', 'hook', 'hooks'] },
   { kind: COMPUTE_NODE.kind, aliases: [COMPUTE_NODE.singular, COMPUTE_NODE.plural, 'vm', 'vms'] },
   { kind: IMAGE_LOADER.kind, aliases: [IMAGE_LOADER.singular, IMAGE_LOADER.plural] },
@@ -38,7 +39,7 @@ export function parseTarget(args: readonly string[]): Target {
 const withArticle = (kind: TargetKind): string => `${kind === IMAGE_LOADER.kind ? 'An' : 'A'} ${kind}`;
 
 export const isWorkloadKind = (kind: TargetKind): kind is WorkloadKind =>
-  kind === GAME_DEPLOYMENT.kind || kind === GAME_STATEFUL_SET.kind;
+  kind === GAME_DEPLOYMENT.kind || kind === GAME_STATEFUL_SET.kind || kind === 'Deployment';
 
 /** Parses `<name>`, or `<kind>/<name>` as `holdfast get` takes it. @throws UserFacingError with exit code 2 otherwise. */
 export function parseVmName(arg: string): string {
@@ -51,9 +52,12 @@ export function parseVmName(arg: string): string {
 export function parseWorkloadTarget(args: readonly string[]): { kind: WorkloadKind; name: string } {
   const { kind, name } = parseTarget(args);
   if (!isWorkloadKind(kind)) {
-    throw new UserFacingError(`${withArticle(kind)} has no rollouts: name a gamedeployment or a gamestatefulset`, {
-      exitCode: 2,
-    });
+    throw new UserFacingError(
+      `${withArticle(kind)} has no rollouts: name a gamedeployment, a gamestatefulset or a deployment`,
+      {
+        exitCode: 2,
+      },
+    );
   }
   if (name !== undefined) return { kind, name };
   throw new UserFacingError(`Missing name: use ${kind.toLowerCase()}/<name>`, { exitCode: 2 });

@@ -38,3 +38,8 @@ export const DNS_NAME_PATTERN = `^${DNS_NAME}$`;
 export const LABEL_KEY_PATTERN = `^(${DNS_NAME}/)?${NAME}$`;
 export const LABEL_VALUE_PATTERN = `^(${NAME})?$`;
 export const MAX_DNS_NAME = 253;
+
+/** Holds the canary steps of an apps/v1 Deployment. */
+export const CANARY_ANNOTATION = 'holdfast.dev/canary';
+/** The ValidatingAdmissionPolicy, and its binding, that keep an opted-in Deployment paused. */
+export const UNPAUSE_POLICY = 'holdfast-deployment-unpause';

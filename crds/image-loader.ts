@@ -28,7 +28,10 @@ const specSchema = z.object({
     .array(z.object({ name: z.string().max(253).optional().describe('Name of a Secret in the same namespace.') }))
     .max(64)
     .optional()
-    .describe("Registry credentials. Defaults to those of the namespace's `default` ServiceAccount."),
+    .describe('Registry credentials. Defaults to those of the ServiceAccount.'),
+  serviceAccountName: objectName
+    .optional()
+    .describe('The ServiceAccount whose pull secrets apply if there are no `imagePullSecrets`. Defaults to `default`.'),
   imagePullPolicy: z
     .enum(['Always', 'IfNotPresent', 'Never'])
     .optional()

@@ -52,7 +52,7 @@ const canaryStepSchema = withRules(canaryStepShape, [
   },
 ]);
 
-const canarySchema = z.object({
+export const canarySchema = z.object({
   steps: z
     .array(canaryStepSchema)
     .max(256)

@@ -110,6 +110,13 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
   vm: vm.partial().optional(),
   admission: admission.partial().optional(),
+  deployments: z
+    .strictObject({
+      mode: z.enum(['off', 'opt-in', 'replace']),
+      bootstrapNamespaces: z.array(text.regex(/^[a-z0-9-]+$/)),
+    })
+    .partial()
+    .optional(),
   execHooks: z.strictObject({ enabled: flag.optional() }).optional(),
   busyboxImage: text.regex(/^\S*$/).optional(),
 });

@@ -7,6 +7,7 @@ import { readVersion } from '../workers/version.ts';
 import { SEARCH_ATTRIBUTES } from '../workflows/search-attributes.ts';
 import { chartValuesSchema } from './chart-values.ts';
 import { deleteProtectionObjects } from './delete-protection.ts';
+import { DEPLOYMENT_RULES, unpausePolicyObjects } from './deployments.ts';
 import { writeOrVerify } from './generated-files.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from './node-agent.ts';
 import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, RULES, rbacObjects } from './rbac.ts';
@@ -56,6 +57,7 @@ const chartRules = {
   writePaused: WRITE_PAUSED_RULES,
   execHooks: EXEC_HOOK_RULES,
   hookKindVerbs: HOOK_KIND_VERBS,
+  deployments: DEPLOYMENT_RULES,
   vms: VM_CONTROLLER_RULES,
 };
 
@@ -69,6 +71,7 @@ const FILES: Record<string, string> = {
   'chart/generated/rules.yaml': yamlFile('deploy/rbac.ts', [chartRules]),
   'chart/generated/search-attributes.yaml': yamlFile('workflows/search-attributes.ts', [SEARCH_ATTRIBUTES]),
   'chart/generated/delete-protection.yaml': yamlFile('deploy/delete-protection.ts', deleteProtectionObjects()),
+  'chart/generated/unpause-policy.yaml': yamlFile('deploy/deployments.ts', unpausePolicyObjects()),
   'chart/generated/vm.yaml': yamlFile('deploy/vm-rbac.ts and deploy/node-agent.ts', chartVmObjects),
   'chart/generated/vm-member.yaml': yamlFile('deploy/vm-rbac.ts', memberAccountObjects()),
   'chart/generated/node-agent.yaml': yamlFile('deploy/node-agent.ts', [chartDaemonSet]),

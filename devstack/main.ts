@@ -14,6 +14,8 @@ Builds missing programs, starts real servers on free ports and prints their envi
   --real-nodes N     nodes with a real kubelet and containerd, plus a registry, DNS and volumes; needs root
   --kubernetes V     ${KUBERNETES_VERSIONS.join(', ')} (default: 1.34 with micromamba on PATH, else 1.36 built from source)
   --components A,B   only these servers and their dependencies: ${COMPONENT_NAMES.join(', ')}
+  --without-deployment-controller
+                     turn off the native Deployment controller, for holdfast controller --deployments=replace
   --env-file F       write the environment to F, once all are ready, as lines a shell can source
   --dir D            keep data and logs in D instead of a temporary directory
   --build-only       build missing programs and exit
@@ -25,6 +27,7 @@ interface Arguments {
   realNodes: number | undefined;
   kubernetes: KubernetesVersion | undefined;
   components: readonly ComponentName[];
+  withoutDeploymentController: boolean;
   envFile: string | undefined;
   dir: string | undefined;
   buildOnly: boolean;
@@ -40,6 +43,7 @@ export function readArguments(args: readonly string[]): Arguments {
       'real-nodes': { type: 'string' },
       kubernetes: { type: 'string' },
       components: { type: 'string' },
+      'without-deployment-controller': { type: 'boolean', default: false },
       'env-file': { type: 'string' },
       dir: { type: 'string' },
       'build-only': { type: 'boolean', default: false },
@@ -51,6 +55,7 @@ export function readArguments(args: readonly string[]): Arguments {
     realNodes: readCount('--real-nodes', values['real-nodes'], MAX_REAL_NODES),
     kubernetes: values.kubernetes === undefined ? undefined : parseKubernetesVersion(values.kubernetes, '--kubernetes'),
     components: readComponents(values.components),
+    withoutDeploymentController: values['without-deployment-controller'],
     envFile: values['env-file'],
     dir: values.dir,
     buildOnly: values['build-only'],

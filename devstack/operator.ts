@@ -33,7 +33,10 @@ export interface OperatorFlags {
 }
 
 export interface OperatorOptions
-  extends Pick<DevstackOptions, 'components' | 'nodes' | 'realNodes' | 'kubernetes' | 'audit'> {
+  extends Pick<
+    DevstackOptions,
+    'components' | 'nodes' | 'realNodes' | 'kubernetes' | 'audit' | 'withoutDeploymentController'
+  > {
   /** Runs before `holdfast install`. */
   prepare?: (stack: Devstack) => Promise<OperatorFlags>;
   /** Runs the controller with the permissions that `holdfast install` grants, instead of as admin. */

@@ -61,6 +61,7 @@ export interface ServerContext {
   components: readonly ComponentName[];
   realNodes: number;
   kubernetes: KubernetesVersion;
+  withoutDeploymentController?: boolean;
 }
 
 export interface ServerCommand {
@@ -150,7 +151,14 @@ export function auditPolicyPath(dir: string): string {
   return join(dir, 'audit-policy.yaml');
 }
 
-function describeControllerManager({ dir, credentials, api }: ServerContext): ServerCommand {
+function describeControllerManager({
+  dir,
+  credentials,
+  api,
+  withoutDeploymentController,
+}: ServerContext): ServerCommand {
+  const disabled = ['certificatesigningrequest-approving', 'certificatesigningrequest-cleaner'];
+  if (withoutDeploymentController) disabled.push('deployment');
   return {
     args: [
       `--kubeconfig=${credentials.kubeconfig}`,
@@ -160,7 +168,7 @@ function describeControllerManager({ dir, credentials, api }: ServerContext): Se
       `--root-ca-file=${credentials.caFile}`,
       // It creates this folder, by default below /usr/libexec.
       `--flex-volume-plugin-dir=${join(dir, 'volume-plugins')}`,
-      '--controllers=*,-certificatesigningrequest-approving-controller,-certificatesigningrequest-cleaner-controller',
+      `--controllers=*,${disabled.map((name) => `-${name}-controller`).join()}`,
       '--kube-api-qps=500',
       '--kube-api-burst=1000',
     ],

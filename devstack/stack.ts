@@ -39,6 +39,8 @@ export interface DevstackOptions {
   /** Nodes with a real kubelet and containerd. Needs root. */
   realNodes?: number;
   kubernetes?: KubernetesVersion;
+  /** Turns off the native Deployment controller, for `--deployments=replace`. */
+  withoutDeploymentController?: boolean;
   /** The servers to start, along with their dependencies. Defaults to all. */
   components?: readonly ComponentName[];
   /** Directory for data and logs. Defaults to a temporary directory that `stop` removes. */
@@ -101,6 +103,7 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     components,
     realNodes,
     kubernetes,
+    withoutDeploymentController: options.withoutDeploymentController,
   };
   writeConfigurations(dir, ports, options.audit ?? 'bodies');
   const watchdog = startWatchdog();

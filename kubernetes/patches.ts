@@ -10,7 +10,7 @@ interface Preconditions {
 /** A partial object. */
 export type PatchBody = { metadata?: Record<string, unknown>; [field: string]: unknown };
 
-type JsonPatchOperation =
+export type JsonPatchOperation =
   | { op: 'add' | 'replace' | 'test'; path: string; value: unknown }
   | { op: 'remove'; path: string };
 

@@ -13,6 +13,7 @@ import {
 } from '../crds/api.ts';
 import type { ComputeCluster } from '../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
+import type { Deployment, ReplicaSet } from '../crds/deployment.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
 import type { HookRun } from '../crds/hook-run.ts';
@@ -52,6 +53,32 @@ export const controllerRevisions: ResourceType<ControllerRevision> = {
   plural: 'controllerrevisions',
   kind: 'ControllerRevision',
   namespaced: true,
+};
+export const deployments: ResourceType<Deployment> = {
+  group: 'apps',
+  version: 'v1',
+  plural: 'deployments',
+  kind: 'Deployment',
+  namespaced: true,
+};
+export const replicaSets: ResourceType<ReplicaSet> = {
+  group: 'apps',
+  version: 'v1',
+  plural: 'replicasets',
+  kind: 'ReplicaSet',
+  namespaced: true,
+};
+export const admissionPolicies: ResourceType = {
+  group: 'admissionregistration.k8s.io',
+  version: 'v1',
+  plural: 'validatingadmissionpolicies',
+  kind: 'ValidatingAdmissionPolicy',
+  namespaced: false,
+};
+export const admissionPolicyBindings: ResourceType = {
+  ...admissionPolicies,
+  plural: 'validatingadmissionpolicybindings',
+  kind: 'ValidatingAdmissionPolicyBinding',
 };
 export const jobs: ResourceType = { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job', namespaced: true };
 export const events: ResourceType = core('events', 'Event', true);

@@ -14,7 +14,7 @@ import { WatchHealth } from './watch-health.ts';
 export interface StoreOptions<T extends KubernetesObject> {
   /** Index functions by name, like client-go's Indexers. */
   indexes?: Readonly<Record<string, (object: T) => readonly string[]>>;
-  /** Strips more fields before caching, like client-go's TransformFunc. May mutate the object. */
+  /** Strips more fields before caching, like client-go's TransformFunc. May mutate the object, which still has its managed fields. */
   trim?: (object: T) => T;
   /** Called when a listener throws. */
   onError?: (error: unknown) => void;
@@ -187,10 +187,11 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
 
   /** Strips unused fields in place. Idempotent. */
   transform(object: T): T {
-    const metadata: T['metadata'] & { managedFields?: unknown } = object.metadata;
+    const trimmed = this.#trim === undefined ? object : this.#trim(object);
+    const metadata: T['metadata'] & { managedFields?: unknown } = trimmed.metadata;
     delete metadata.managedFields;
     if (metadata.annotations !== undefined) delete metadata.annotations[LAST_APPLIED];
-    return this.#trim === undefined ? object : this.#trim(object);
+    return trimmed;
   }
 
   #change(next: T | undefined, cached: T | undefined, observed: T): void {

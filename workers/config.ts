@@ -10,6 +10,7 @@ import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
 import type { ResourceType } from '../kubernetes/resource-types.ts';
 import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from './admission/config.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
+import { DEPLOYMENT_SETTINGS, type DeploymentConfig, readDeploymentConfig } from './deployment/config.ts';
 import { UserFacingError } from './errors.ts';
 import { parseHookKind } from './hook-kinds.ts';
 import { booleanValue, integerBetween, listenAddress, listOf, type Setting, setting } from './settings.ts';
@@ -37,6 +38,8 @@ export interface ControllerConfig {
   registerSearchAttributes: boolean;
   /** Absent unless VMs are enabled. */
   vms?: VmConfig;
+  /** Absent unless Deployments are managed. */
+  deployments?: DeploymentConfig;
   /** Absent unless an admission plugin is enabled. */
   admission?: AdmissionConfig;
 }
@@ -164,6 +167,7 @@ export const SETTINGS: readonly Setting[] = [
   ...[LISTEN, IDENTITY, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
   ...[HOOK_DENY, HOOK_ALLOW, HOOK_KINDS, EXEC_HOOKS, BUSYBOX_IMAGE],
+  ...DEPLOYMENT_SETTINGS,
   ...ADMISSION_SETTINGS,
   ...VM_SETTINGS,
 ];
@@ -194,6 +198,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     cachedWorkflows: read<number>(CACHED),
     registerSearchAttributes: read<boolean>(REGISTER),
     vms: readVmConfig(read),
+    deployments: readDeploymentConfig(read),
     admission: readAdmissionConfig(read),
   };
 }

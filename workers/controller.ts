@@ -7,11 +7,12 @@ import { startGateOpener } from '../activities/pods/readiness-gate-opener.ts';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
 import type { Ports } from '../activities/ports.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
-import { createEventRecorder } from '../kubernetes/event-recorder.ts';
+import { createEventRecorder, type EventRecorder } from '../kubernetes/event-recorder.ts';
 import { startAdmission } from './admission/start.ts';
 import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
 import { startComputeNodes } from './compute-node/feature.ts';
 import type { ControllerConfig } from './config.ts';
+import { type DeploymentController, startDeployments } from './deployment/feature.ts';
 import { formatErrorLine, UserFacingError } from './errors.ts';
 import { createHealthSource, type HealthState } from './health.ts';
 import { startHealthServer } from './health-server.ts';
@@ -77,14 +78,7 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   const shutdown = new AbortController();
   cleanups.push(() => shutdown.abort());
   const clusterUid = await waitForCluster(client, state, log, shutdown.signal);
-  const watching = startWatching({
-    client,
-    onError: (error) => log.error({ err: error }, 'store event handler failed'),
-    onProblem: (resource, problem) => {
-      metrics.watchFailed(resource);
-      log.warn({ resource, problem: formatErrorLine(problem) }, 'watch failed; retrying');
-    },
-  });
+  const watching = watchCluster(client, log, metrics);
   cleanups.push(() => watching.stop());
   state.watching = watching;
   metrics.watchStores(watching.stores);
@@ -101,6 +95,10 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
     isTemporalUnavailable: isTemporalDown,
   });
   cleanups.push(() => gateOpener.stop());
+  const recorder = openRecorder(client, config, log, cleanups);
+  const base = { client, log, metrics, recorder, nowMs: Date.now, stores: watching.stores, isTemporalDown };
+  const deployments = config.deployments && (await startDeployments(base, config.deployments));
+  cleanups.push(() => deployments?.stop());
   const syncSignal = AbortSignal.any([shutdown.signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)]);
   const [temporal, bundlePath] = await Promise.all([
     temporalHealth.connect(() => openTemporal(config, clusterUid)),
@@ -109,7 +107,7 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   ]);
   cleanups.push(() => temporal.close());
   temporalHealth.monitor(() => checkTemporal(temporal, clusterUid, log));
-  const dependencies = { config, log, client, temporal, watching, metrics, shared, bundlePath, undo: cleanups };
+  const dependencies = { ...base, config, temporal, watching, shared, bundlePath, deployments, undo: cleanups };
   const workers = await startWorkers(dependencies);
   await serveAdmission(dependencies, isTemporalDown);
   state.workers = workers;
@@ -118,6 +116,30 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
     'holdfast controller is ready',
   );
   return { url: server.url, failed: workers.failed };
+}
+
+function watchCluster(client: KubernetesClient, log: Logger, metrics: Metrics): WatchedStores {
+  return startWatching({
+    client,
+    onError: (error) => log.error({ err: error }, 'store event handler failed'),
+    onProblem: (resource, problem) => {
+      metrics.watchFailed(resource);
+      log.warn({ resource, problem: formatErrorLine(problem) }, 'watch failed; retrying');
+    },
+  });
+}
+
+function openRecorder(
+  client: KubernetesClient,
+  { identity }: ControllerConfig,
+  log: Logger,
+  cleanups: Cleanup[],
+): EventRecorder {
+  const onWriteError = (error: unknown): void =>
+    log.warn({ problem: formatErrorLine(error) }, 'failed to write an event');
+  const recorder = createEventRecorder({ client, controller: 'holdfast', instance: identity, onWriteError });
+  cleanups.push(() => recorder.flush());
+  return recorder;
 }
 
 const SYNC_TIMEOUT_MS = 120_000;
@@ -190,18 +212,21 @@ interface WorkerDependencies {
   metrics: Metrics;
   /** Shared by the activities and the readiness gate opener. */
   shared: Pick<Ports, 'limiter' | 'claimedGates'>;
+  recorder: EventRecorder;
+  deployments: DeploymentController | undefined;
   bundlePath: string;
   undo: Cleanup[];
 }
 
 async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorkers> {
-  const { config, log, temporal, watching, metrics, bundlePath, undo: cleanups } = dependencies;
+  const { config, log, temporal, watching, metrics, bundlePath, deployments, undo: cleanups } = dependencies;
   const { stores } = watching;
   const ports = createPorts(dependencies);
-  const features =
+  const started =
     config.vms === undefined ? [] : [await startComputeNodes({ ...ports, temporal: temporal.client }, config.vms)];
-  features.push(startPrewarming({ ...ports, temporal: temporal.client }));
-  cleanups.push(...features.map((feature) => () => feature.stop()));
+  started.push(startPrewarming({ ...ports, temporal: temporal.client }));
+  cleanups.push(...started.map((feature) => () => feature.stop()));
+  const features = deployments ? [...started, deployments.withTemporal(temporal.client)] : started;
   const open = (): Dispatcher => {
     const dispatchers = [
       startWorkloadDispatcher(ports, temporal.client),
@@ -241,17 +266,10 @@ async function serveAdmission(dependencies: WorkerDependencies, isTemporalDown: 
   cleanups.push(() => server.stop());
 }
 
-function createPorts({ config, log, client, temporal, watching, metrics, shared, undo: cleanups }: WorkerDependencies) {
+function createPorts(dependencies: WorkerDependencies) {
+  const { config, log, client, temporal, watching, metrics, recorder, shared, undo: cleanups } = dependencies;
   const hooks = createHookResources(client, config.hooks);
   cleanups.push(() => hooks.agents.close());
-  const onProblem = (error: unknown) => log.warn({ problem: formatErrorLine(error) }, 'failed to write an event');
-  const recorder = createEventRecorder({
-    client,
-    controller: 'holdfast',
-    instance: config.identity,
-    onWriteError: onProblem,
-  });
-  cleanups.push(() => recorder.flush());
   return {
     log,
     metrics,

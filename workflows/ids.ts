@@ -17,3 +17,6 @@ export const hookRunId = (namespace: string, name: string) => `hookrun/${namespa
 /** `computenode/default/db-1` */
 export const computeNodeId = ({ namespace, name }: { namespace?: string; name: string }): string =>
   `computenode/${namespace}/${name}`;
+/** `deployment/default/web` */
+export const deploymentId = ({ namespace = '', name }: { namespace?: string; name: string }): string =>
+  workloadId({ kind: 'Deployment', namespace, name });

@@ -2,6 +2,7 @@
 import { withoutPromiseStacks } from './promise-stacks.ts';
 
 export { computeNode } from './compute-node/compute-node.ts';
+export { deployment } from './deployment/deployment.ts';
 export { dispatcher as doorbell } from './dispatcher/dispatcher.ts';
 export { hookRun } from './hooks/hook-run.ts';
 export { prewarm } from './prewarm/prewarm.ts';

@@ -14,3 +14,5 @@ export const PREWARM_QUEUE = 'holdfast-prewarm';
 export const DISPATCHER_QUEUE = 'holdfast-doorbell';
 /** The steps of ComputeNodes. */
 export const VM_QUEUE = 'holdfast-vm';
+/** Syncs of apps/v1 Deployments. */
+export const DEPLOYMENT_QUEUE = 'holdfast-deployments';

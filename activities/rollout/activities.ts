@@ -1,5 +1,6 @@
 /** Temporal entry points of the rollout activities. */
 import { currentAttempt, withHeartbeat } from '../attempt.ts';
+import { storeAllowance } from '../deployment/status.ts';
 import { closeRollout } from './close.ts';
 import { type RolloutRuns, startRollout } from './start.ts';
 import { cancelStepHookRun, createStepHookRun, type StepHookPorts } from './step-hooks.ts';
@@ -24,6 +25,7 @@ export function createRolloutActivities(ports: RolloutPorts): RolloutActivities 
       const attempt = currentAttempt();
       await withHeartbeat(attempt, () => cancelStepHookRun(ports, request, attempt));
     },
+    storeAllowance: (request) => storeAllowance(ports, request, currentAttempt().signal),
     async closeRollout(request) {
       const attempt = currentAttempt();
       await withHeartbeat(attempt, () => closeRollout(ports, request, attempt));

@@ -56,7 +56,7 @@ const request = (number: number, changes: Partial<StartRolloutRequest> = {}): St
   fromRevision: 'old',
   toRevision: 'new',
   rolledBack: false,
-  spec: { steps: [], stepsHash: 'h', pausedByUser: false, retryGates: false },
+  spec: { steps: [], stepsHash: 'h', pausedByUser: false },
   ...changes,
 });
 

@@ -3,8 +3,7 @@
  * safe to repeat, in a retry or from another process. The loser of a race reads the latest run again.
  */
 import type { Attempt } from '../attempt.ts';
-import type { WorkloadKey } from '../workload/types.ts';
-import type { StartedRollout, StartRolloutRequest } from './types.ts';
+import type { RolloutKey, StartedRollout, StartRolloutRequest } from './types.ts';
 
 /** Stored in each run's memo, which survives continue-as-new and can be read without a worker. */
 export interface RolloutMemo {
@@ -25,17 +24,17 @@ export interface RolloutRun {
 /** The Temporal client operations that `startRollout` needs. */
 export interface RolloutRuns {
   /** Returns null if there is no run within the retention period. */
-  newest(key: WorkloadKey): Promise<RolloutRun | null>;
+  newest(key: RolloutKey): Promise<RolloutRun | null>;
   /** Does nothing if the run has already closed. */
   supersede(
-    key: WorkloadKey,
+    key: RolloutKey,
     runId: string,
     message: { number: number; revision: string; rolledBack: boolean },
   ): Promise<void>;
   /** Resolves when the run closes with any status. @throws the signal's reason. */
-  waitForEnd(key: WorkloadKey, runId: string, signal: AbortSignal): Promise<void>;
+  waitForEnd(key: RolloutKey, runId: string, signal: AbortSignal): Promise<void>;
   /** For a superseded run that fails to close. Does nothing if the run has already closed. */
-  terminate(key: WorkloadKey, runId: string, reason: string): Promise<void>;
+  terminate(key: RolloutKey, runId: string, reason: string): Promise<void>;
   /** Returns false if a run is already open. */
   start(request: StartRolloutRequest): Promise<boolean>;
 }
@@ -85,7 +84,7 @@ export async function startRollout(
 const isForClosedRun = (choice: Choice): boolean =>
   (choice.act === 'keep' && choice.isOver) || (choice.act === 'start' && choice.restarted);
 
-async function waitOrTerminate(runs: RolloutRuns, key: WorkloadKey, runId: string, signal: AbortSignal): Promise<void> {
+async function waitOrTerminate(runs: RolloutRuns, key: RolloutKey, runId: string, signal: AbortSignal): Promise<void> {
   const timeout = AbortSignal.timeout(SUPERSEDE_TIMEOUT_MS);
   try {
     await runs.waitForEnd(key, runId, AbortSignal.any([signal, timeout]));

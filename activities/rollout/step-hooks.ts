@@ -11,19 +11,24 @@ import { hashSteps, stepsOf } from '../../core/rollout/steps-hash.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
+import { CANARY_ANNOTATION } from '../../crds/api.ts';
+import { readCanarySettings } from '../../crds/canary-annotation.ts';
+import type { Deployment } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
+import type { CanaryStep } from '../../crds/update-strategy.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
-import { hookRuns, hookTemplates } from '../../kubernetes/resource-types.ts';
+import { deployments, hookRuns, hookTemplates } from '../../kubernetes/resource-types.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import { readWorkload } from '../workload/sources.ts';
-import type { StepHookRequest, StepHookResult } from './types.ts';
+import type { RolloutKey, StepHookRequest, StepHookResult } from './types.ts';
 
 /** Ties a HookRun to one rollout, so that the result of an earlier rollout is not reused. */
 const ROLLOUT_NUMBER_LABEL = 'holdfast.dev/rollout-number';
@@ -62,41 +67,55 @@ export async function createStepHookRun(
     // An internal error would recur on every retry and leave the rollout waiting with no explanation.
     const { namespace, name } = request.key;
     ports.log.warn({ ...internalErrorLogFields(error), namespace, name }, 'failed to create the HookRun of a step');
-    const path = `spec.updateStrategy.canary.steps[${request.stepIndex}].hook`;
+    const path = hookPathOf(request);
     return blocked('HookRunNotCreated', `${path}: its HookRun could not be created: ${describeInternalError(error)}`);
   }
 }
 
 async function createOnce(ports: StepHookPorts, request: StepHookRequest, attempt: Attempt): Promise<StepHookResult> {
-  const workload = await readWorkload(ports, request.key);
+  const { workload, steps } = await readSteps(ports, request.key);
   if (workload?.metadata.uid !== request.uid) return blocked('WorkloadGone', 'The workload is gone');
-  const step = findHookStep(workload, request);
-  if (step === null) return await handleStaleSteps(attempt);
-  const template = await readTemplate(ports, workload, step, request.stepIndex);
+  const step = hashSteps(steps) === request.stepsHash ? steps[request.stepIndex]?.hook : undefined;
+  if (step === undefined) return await handleStaleSteps(request, attempt);
+  const template = await readTemplate(ports, step, request);
   if ('blocked' in template) return template;
   return await createRun(ports, { workload, template, step, request, signal: attempt.signal });
 }
 
-/** Returns null if the steps differ from the rollout's, or if this step has no hook. */
-function findHookStep({ spec }: GameWorkload, { stepIndex, stepsHash }: StepHookRequest): HookStep | null {
-  const steps = stepsOf(spec);
-  return hashSteps(steps) === stepsHash ? (steps[stepIndex]?.hook ?? null) : null;
+type StepOwner = GameWorkload | Deployment;
+
+async function readSteps(
+  ports: StepHookPorts,
+  { kind, ...ref }: RolloutKey,
+): Promise<{ workload?: StepOwner; steps: CanaryStep[] }> {
+  if (kind !== 'Deployment') {
+    const workload = await readWorkload(ports, { kind, ...ref });
+    return { workload, steps: stepsOf(workload?.spec ?? {}) };
+  }
+  const workload = await findObject(ports.client, deployments, ref);
+  const settings = workload && readCanarySettings(workload);
+  return { workload, steps: typeof settings === 'object' ? settings.steps : [] };
 }
 
+const stepsPathOf = ({ kind }: RolloutKey): string =>
+  kind === 'Deployment' ? `metadata.annotations["${CANARY_ANNOTATION}"].steps` : 'spec.updateStrategy.canary.steps';
+
+const hookPathOf = ({ key, stepIndex }: StepHookRequest): string => `${stepsPathOf(key)}[${stepIndex}].hook`;
+
 /** The rollout normally receives the edit soon, so retry first and report only if it does not. */
-async function handleStaleSteps({ number }: Attempt): Promise<StepHookResult> {
-  const message = 'spec.updateStrategy.canary.steps was changed, and the rollout has not received the change yet';
+async function handleStaleSteps({ key }: StepHookRequest, { number }: Attempt): Promise<StepHookResult> {
+  const message = `${stepsPathOf(key)} was changed, and the rollout has not received the change yet`;
   if (number < MAX_STALE_STEPS_ATTEMPTS) throw new StaleStepsError(message);
   return blocked('StepsChanged', message);
 }
 
 async function readTemplate(
   { client }: StepHookPorts,
-  { metadata: { namespace } }: GameWorkload,
   { templateName: name }: HookStep,
-  stepIndex: number,
+  request: StepHookRequest,
 ): Promise<HookTemplate | Blocked> {
-  const path = `spec.updateStrategy.canary.steps[${stepIndex}].hook.templateName`;
+  const { namespace } = request.key;
+  const path = `${hookPathOf(request)}.templateName`;
   try {
     const template = await client.get(hookTemplates, { namespace, name });
     const problems = validateHookTemplate(template.spec);
@@ -112,7 +131,7 @@ async function readTemplate(
 }
 
 interface CreateRunParams {
-  workload: GameWorkload;
+  workload: StepOwner;
   template: HookTemplate;
   step: HookStep;
   request: StepHookRequest;
@@ -129,10 +148,7 @@ async function createRun(ports: StepHookPorts, params: CreateRunParams): Promise
     purpose: { type: 'canary', revision, stepIndex, attempt },
   });
   if ('unresolved' in built) {
-    return blocked(
-      'HookArgumentUnresolved',
-      `spec.updateStrategy.canary.steps[${stepIndex}].hook.args: ${built.message}`,
-    );
+    return blocked('HookArgumentUnresolved', `${hookPathOf(request)}.args: ${built.message}`);
   }
   const wanted = withRolloutNumber(built.hookRun, request.number);
   for (let suffix = 0; suffix <= MAX_SUFFIX; suffix += 1) {
@@ -187,7 +203,7 @@ function toResult({ metadata, status }: HookRun): StepHookResult {
 /** Warns about step arguments that are ignored because the HookTemplate does not declare them. */
 function warnDroppedArgs(
   { recorder }: StepHookPorts,
-  workload: GameWorkload,
+  workload: StepOwner,
   template: HookTemplate,
   dropped: string[],
 ): void {

@@ -1,8 +1,20 @@
+import type { Permit } from '../../core/deployment/rollout-record.ts';
 import type { ResumePoint, RolloutResult } from '../../core/rollout/types.ts';
 import type { RolloutSpec, WorkloadKey } from '../workload/types.ts';
 
+/** The object that a rollout belongs to. */
+export interface RolloutKey extends Omit<WorkloadKey, 'kind'> {
+  kind: WorkloadKey['kind'] | 'Deployment';
+}
+
+export interface StoreAllowanceRequest extends Permit {
+  key: RolloutKey;
+  uid: string;
+  toRevision: string;
+}
+
 export interface StepHookRequest {
-  key: WorkloadKey;
+  key: RolloutKey;
   uid: string;
   revision: string;
   stepIndex: number;
@@ -21,7 +33,7 @@ export type StepHookResult =
   | { blocked: string; message: string };
 
 export interface CloseRolloutRequest {
-  key: WorkloadKey;
+  key: RolloutKey;
   uid: string;
   result: RolloutResult;
 }
@@ -31,12 +43,14 @@ export interface RolloutActivities {
   createStepHookRun(request: StepHookRequest): Promise<StepHookResult>;
   /** Terminates a step's HookRun that is no longer wanted. */
   cancelStepHookRun(request: { namespace: string; hookRun: string }): Promise<void>;
+  /** Writes the allowance to a Deployment's status, in place of the `allow` signal. */
+  storeAllowance(request: StoreAllowanceRequest): Promise<void>;
   /** Writes the summary to the ControllerRevision, so that it outlives Temporal's retention. */
   closeRollout(request: CloseRolloutRequest): Promise<void>;
 }
 
 export interface StartRolloutRequest {
-  key: WorkloadKey;
+  key: RolloutKey;
   uid: string;
   /**
    * With 0, a running rollout for this UID and revision is taken over and keeps its number. If there is none, the next
@@ -51,7 +65,7 @@ export interface StartRolloutRequest {
   fromRevision: string;
   toRevision: string;
   rolledBack: boolean;
-  spec: RolloutSpec;
+  spec: Pick<RolloutSpec, 'steps' | 'stepsHash' | 'pausedByUser' | 'resumeToken' | 'progressDeadlineSeconds'>;
   /** The step and pause state from which to continue a terminated workflow run. */
   resumeAt?: ResumePoint;
 }

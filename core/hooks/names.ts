@@ -36,6 +36,9 @@ export function lifecycleRunName({ gate, podRevision, instanceId, templateName, 
   return fitName([gate, podRevision, instanceId, templateName, attempt]);
 }
 
+/** A ReplicaSet's name can be longer than a label value. Its end has the hash. */
+export const revisionLabelValue = (revision: string): string => revision.slice(-63).replace(/^[.-]+/, '');
+
 /** Truncates an overlong name and appends a hash of the full name to keep it unique. */
 function fitName(parts: readonly (string | number)[]): string {
   const name = parts.join('-').toLowerCase();

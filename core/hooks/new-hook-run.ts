@@ -5,6 +5,7 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookArgument, HookTemplate } from '../../crds/hook-template.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import { controllerReferenceTo } from '../util/ownership.ts';
 import {
   ATTEMPT_LABEL,
   CANARY_STEP_LABEL,
@@ -14,7 +15,7 @@ import {
   WORKLOAD_REVISION_LABEL,
 } from '../well-known-keys.ts';
 import { describeUnresolved, type GivenArgument, isBuiltInArgument, resolveArguments } from './arguments.ts';
-import { canaryRunName, type LifecycleHookType, lifecycleRunName } from './names.ts';
+import { canaryRunName, type LifecycleHookType, lifecycleRunName, revisionLabelValue } from './names.ts';
 
 /** Comma-separated arguments that the template does not declare. The run reports them in its status message. */
 export const DROPPED_ARGUMENTS_ANNOTATION = 'holdfast.dev/dropped-arguments';
@@ -108,7 +109,7 @@ function assemble(
       namespace: owner.metadata.namespace,
       labels: buildLabels(purpose),
       ...(dropped.length > 0 && { annotations: { [DROPPED_ARGUMENTS_ANNOTATION]: dropped.join(',') } }),
-      ownerReferences: [controllerReference(owner)],
+      ownerReferences: [controllerReferenceTo(owner)],
     },
     spec: {
       metrics,
@@ -124,7 +125,7 @@ function buildLabels(purpose: HookRunPurpose): Record<string, string> {
   if (purpose.type === 'canary') {
     return {
       [HOOK_RUN_TYPE_LABEL]: 'canary-step',
-      [WORKLOAD_REVISION_LABEL]: purpose.revision,
+      [WORKLOAD_REVISION_LABEL]: revisionLabelValue(purpose.revision),
       [CANARY_STEP_LABEL]: String(purpose.stepIndex),
       [ATTEMPT_LABEL]: String(purpose.attempt),
     };
@@ -136,9 +137,4 @@ function buildLabels(purpose: HookRunPurpose): Record<string, string> {
     [POD_UID_LABEL]: purpose.podUid,
     [ATTEMPT_LABEL]: String(purpose.attempt),
   };
-}
-
-function controllerReference({ apiVersion = API_VERSION, kind = '', metadata }: KubernetesObject) {
-  const { name, uid = '' } = metadata;
-  return { apiVersion, kind, name, uid, controller: true, blockOwnerDeletion: true };
 }

@@ -26,12 +26,12 @@ export function buildLoaderJob(
   nodes: Node[],
   podNodes: string[],
 ): PullJob {
-  const { imagePullPolicy = 'Always', imagePullSecrets, tolerations } = spec;
+  const { imagePullPolicy = 'Always', imagePullSecrets, serviceAccountName, tolerations } = spec;
   return {
     owner: { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? '' },
     number: metadata.generation ?? 0,
     images: [...new Set(spec.images)].map((image) => ({ image, imagePullPolicy })),
-    podSpec: { imagePullSecrets, tolerations },
+    podSpec: { imagePullSecrets, serviceAccountName, tolerations },
     nodes: selectNodes(spec, nodes, podNodes)
       .filter((node) => canRunPod(spec, node))
       .map((node) => node.metadata.name)

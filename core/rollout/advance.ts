@@ -6,7 +6,7 @@ import { allowanceOf, isSameAllowance } from './allowance.ts';
 import { abortRollout } from './exit-steps.ts';
 import { requestHookRun } from './hook-step.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
-import { currentStep, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
+import { currentStep, isForDeployment, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
 import { closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import type { Step } from './types.ts';
 import { viewOf } from './view.ts';
@@ -44,7 +44,9 @@ export function leavePart(state: RolloutState, nowMs: number): void {
 function partitionEntry(state: RolloutState): string {
   const step = currentStep(state);
   if (step) return `partition ${step.partition}`;
-  return state.steps.length === 0 && !state.rolledBack ? 'all pods that the spec allows' : 'all pods';
+  return state.steps.length === 0 && !state.rolledBack && !isForDeployment(state)
+    ? 'all pods that the spec allows'
+    : 'all pods';
 }
 
 /** Step log name of the current pause. */

@@ -1,6 +1,6 @@
 /** Computes the allowance for the current step. The planner resolves it to pod counts. */
 import type { Allowance } from '../workload/plan/types.ts';
-import { isPaused, type RolloutState } from './state.ts';
+import { isForDeployment, isPaused, type RolloutState } from './state.ts';
 import type { Step } from './types.ts';
 
 /** Keeps every pod at the old revision, whatever `replicas` becomes. */
@@ -20,7 +20,9 @@ export function effectivePartition(steps: Step[], index: number): Allowance['par
 /** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
 export function allowanceOf(state: RolloutState): Allowance {
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
-  const partition = state.rolledBack ? 0 : effectivePartition(state.steps, state.stepIndex);
+  // A Deployment's spec has no partition.
+  const isUnlimited = state.rolledBack || (isForDeployment(state) && state.steps.length === 0);
+  const partition = isUnlimited ? 0 : effectivePartition(state.steps, state.stepIndex);
   return { revision: state.toRevision, partition, paused: isPaused(state) };
 }
 

@@ -59,6 +59,13 @@ function emptyState(start: RolloutStart, nowMs: number): RolloutState {
   };
 }
 
+export function resumePointOf(view: RolloutView | null): ResumePoint {
+  const { stepIndex = 0, phase, pause, hookRun, hookAttempt } = view ?? {};
+  const pausedBy = pause?.reason ?? 'PausedByLostRun';
+  const hook = pausedBy === 'PausedByStepBasedHook' ? { hookRun, hookAttempt } : {};
+  return { stepIndex, paused: true, aborted: phase === 'Aborted', pausedBy, ...hook };
+}
+
 /**
  * Restores the position of a terminated run. A pause starts again with its full duration, and a failed hook waits for
  * the user as before. Any other step is held until `resume` and then repeated, so that nothing is skipped.

@@ -7,7 +7,7 @@ import { advance, enterPart, scheduleAllowSignal } from './advance.ts';
 import { applyCommand, type CommandResult } from './commands.ts';
 import { dropHook } from './hook-step.ts';
 import { changeLimit } from './progress-deadline.ts';
-import { copyState, type RolloutState, resumeToken } from './state.ts';
+import { copyState, pausedPath, type RolloutState, resumeToken } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { Step } from './types.ts';
 
@@ -24,7 +24,7 @@ export interface SpecChange {
   progressDeadlineSeconds?: number | null;
 }
 
-const USER_PAUSE_ENTRY = 'pause by spec.updateStrategy.paused';
+const userPauseEntry = (state: RolloutState): string => `pause by ${pausedPath(state)}`;
 const MAX_CONSUMED_TOKENS = 20;
 
 /**
@@ -78,10 +78,10 @@ function setUserPause(draft: RolloutState, isPaused: boolean, nowMs: number): vo
   if (isPaused === (draft.userPausedSinceMs !== undefined)) return;
   if (isPaused) {
     draft.userPausedSinceMs = nowMs;
-    openEntry(draft, USER_PAUSE_ENTRY, nowMs);
+    openEntry(draft, userPauseEntry(draft), nowMs);
   } else {
     delete draft.userPausedSinceMs;
-    closeEntry(draft, USER_PAUSE_ENTRY, 'resumed', nowMs);
+    closeEntry(draft, userPauseEntry(draft), 'resumed', nowMs);
   }
 }
 

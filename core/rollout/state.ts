@@ -152,5 +152,11 @@ export const partitionPath = ({ workload }: Pick<RolloutState, 'workload'>): str
   return `spec.updateStrategy.${isStatefulSet ? 'rollingUpdate.' : ''}partition`;
 };
 
+export const isForDeployment = ({ workload }: Pick<RolloutState, 'workload'>): boolean =>
+  workload.startsWith('deployment/');
+
+export const pausedPath = (state: Pick<RolloutState, 'workload'>): string =>
+  isForDeployment(state) ? 'spec.paused' : 'spec.updateStrategy.paused';
+
 /** ISO 8601 without fractional seconds. */
 export const isoSeconds = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

@@ -14,7 +14,7 @@ export const hashSteps = (steps: CanaryStep[]): string => shortHash(canonicalJso
 /** Drops hook arguments, which may contain secrets and must not enter a workflow history. */
 export const toSteps = (spec: Pick<GameWorkload['spec'], 'updateStrategy'>): Step[] => stepsOf(spec).map(toStep);
 
-function toStep({ partition, pause, hook, onFailure }: CanaryStep): Step {
+export function toStep({ partition, pause, hook, onFailure }: CanaryStep): Step {
   return {
     ...(partition === undefined ? {} : { partition }),
     ...(pause === undefined ? {} : { pause: pause.duration === undefined ? {} : { durationSeconds: pause.duration } }),

@@ -1,6 +1,6 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
 import { nonDefaultNamespace, temporalSignalCommand } from './command-text.ts';
-import { currentStep, isoSeconds, partitionPath, type RolloutState, resumeToken } from './state.ts';
+import { currentStep, isoSeconds, partitionPath, pausedPath, type RolloutState, resumeToken } from './state.ts';
 import type { RolloutPhase, RolloutView } from './types.ts';
 
 /** Must not depend on the current time, because every change of the view is sent to the workload. */
@@ -60,7 +60,7 @@ export function describeRollout(state: RolloutState): string {
   if (state.pause) return describePause(state, state.pause);
   const waits = describeWait(state);
   if (state.userPausedSinceMs === undefined) return waits;
-  return `${waits}; no pod is updated while spec.updateStrategy.paused is true`;
+  return `${waits}; no pod is updated while ${pausedPath(state)} is true`;
 }
 
 const stepLabel = (state: RolloutState) => (currentStep(state) ? `Step ${state.stepIndex}` : 'The final update');

@@ -66,7 +66,7 @@ spec:
                     maxLength: 1024
                     pattern: ^\S+$
                 imagePullSecrets:
-                  description: Registry credentials. Defaults to those of the namespace's `default` ServiceAccount.
+                  description: Registry credentials. Defaults to those of the ServiceAccount.
                   maxItems: 64
                   type: array
                   items:
@@ -76,6 +76,11 @@ spec:
                         description: Name of a Secret in the same namespace.
                         type: string
                         maxLength: 253
+                serviceAccountName:
+                  description: The ServiceAccount whose pull secrets apply if there are no `imagePullSecrets`. Defaults to `default`.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
                 imagePullPolicy:
                   description: As in a container. Defaults to `Always`.
                   type: string

@@ -8,44 +8,21 @@
  *       await cluster.controller.restart('SIGKILL');
  *     });
  */
-import { aroundAll, beforeEach, vi } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { type Operator, type OperatorFlags, type OperatorOptions, withOperator } from '../../devstack/operator.ts';
-import { type Commands, commandsFor } from '../support/commands.ts';
+import type { OperatorFlags, OperatorOptions } from '../../devstack/operator.ts';
+import type { Commands } from '../support/commands.ts';
+import { type OperatorFixture, useOperator } from '../support/operator.ts';
 
-export type RealNodes = Operator & Commands;
+export type RealNodes = OperatorFixture;
 
 /** `prepare` replaces `install` and `controller`, for flags that depend on the stack. */
 export type RealNodesOptions = OperatorFlags & Pick<OperatorOptions, 'realNodes' | 'kubernetes' | 'prepare'>;
 
 /** Call in a `describe` block. The result is filled in before the first hook and test. */
 export function useRealNodes({ install, controller, ...overrides }: RealNodesOptions = {}): RealNodes {
-  const fixture = {} as RealNodes;
-  const options: OperatorOptions = {
-    realNodes: 1,
-    components: ['temporal'],
-    useServiceAccount: true,
-    useClusterNetwork: true,
-    prepare: async () => ({ install, controller }),
-    log: () => {},
-    signal: new AbortController().signal,
-    userAgent: 'e2e-test',
-    ...overrides,
-  };
-  vi.setConfig({ testTimeout: 420_000, hookTimeout: 900_000 });
-  aroundAll((runSuite) =>
-    withOperator(options, async (operator) => {
-      Object.assign(fixture, operator, commandsFor(operator.stack.env));
-      await runSuite();
-    }),
-  );
-  beforeEach(({ onTestFailed }) =>
-    onTestFailed(async () => {
-      console.log(await fixture.kubectl('get', 'gamedeployments,pods,hookruns,events', '--all-namespaces'));
-      console.log(fixture.controller.tail());
-    }),
-  );
-  return fixture;
+  const prepare = async () => ({ install, controller });
+  const options = { realNodes: 1, components: ['temporal'], useClusterNetwork: true, prepare, ...overrides } as const;
+  return useOperator(options, 'gamedeployments,pods,hookruns,events');
 }
 
 /** The pods with the label `app=<app>`, sorted by name. */

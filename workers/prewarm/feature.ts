@@ -4,15 +4,12 @@ import { createPrewarmActivities } from '../../activities/prewarm/activities.ts'
 import { type PrewarmPorts, WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
 import { PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
-import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { type Reflector, startReflector } from '../../kubernetes/reflector.ts';
-import { imageLoaders, pods, type ResourceType } from '../../kubernetes/resource-types.ts';
-import { ApiServerProber } from '../../kubernetes/server-health.ts';
-import { ObjectStore } from '../../kubernetes/store.ts';
+import { imageLoaders, pods } from '../../kubernetes/resource-types.ts';
 import { PREWARM_QUEUE } from '../../workflows/queues.ts';
-import { formatErrorLine } from '../errors.ts';
 import type { Feature, FeatureDependencies } from '../feature.ts';
+import { FeatureWatches } from '../feature-watches.ts';
 import { parsePrewarmId, startPrewarmDispatcher } from './dispatcher.ts';
 
 const INSTALL_CHECK_INTERVAL_MS = 15_000;
@@ -22,29 +19,15 @@ const ACTIVITY_SLOTS = 1_000;
 export function startPrewarming(
   dependencies: FeatureDependencies & Pick<PrewarmPorts, 'stores' | 'busyboxImage'>,
 ): Feature {
-  const { client, log, metrics } = dependencies;
-  const prober = new ApiServerProber(client);
-  const watch = <T extends KubernetesObject>(
-    type: ResourceType<T>,
-    store: ObjectStore<T>,
-    labelSelector?: string,
-  ): Reflector => {
-    const onWatchError = (problem: Error): void => {
-      metrics.watchFailed(type.plural);
-      log.warn({ resource: type.plural, problem: formatErrorLine(problem) }, 'watch failed; retrying');
-    };
-    return startReflector({ client, type, store, prober, labelSelector, onWatchError });
-  };
-  const onError = (err: unknown): void => log.warn({ err }, 'store event handler failed');
+  const watches = new FeatureWatches(dependencies);
   const ports = {
     ...dependencies,
-    pullPods: new ObjectStore<Pod>({ indexes: { [WORKFLOW_INDEX]: workflowIdsOf }, onError }),
-    imageLoaders: new ObjectStore<ImageLoader>({ onError }),
+    pullPods: watches.add(pods, { indexes: { [WORKFLOW_INDEX]: workflowIdsOf }, labelSelector: PULL_POD_KEY }),
+    imageLoaders: watches.createStore<ImageLoader>(),
   };
   const stopped = new AbortController();
-  const podWatch = watch(pods, ports.pullPods, PULL_POD_KEY);
-  const loaderWatch = waitForImageLoaders(dependencies, stopped.signal).then(
-    () => watch(imageLoaders, ports.imageLoaders),
+  const installed = waitForImageLoaders(dependencies, stopped.signal).then(
+    () => watches.fill(imageLoaders, ports.imageLoaders),
     () => undefined,
   );
   const worker = {
@@ -57,7 +40,8 @@ export function startPrewarming(
     startDispatcher: () => startPrewarmDispatcher(ports),
     async stop() {
       stopped.abort();
-      await Promise.all([podWatch.stop(), (await loaderWatch)?.stop()]);
+      await installed;
+      await watches.stop();
     },
   };
 }

@@ -19,7 +19,7 @@ export interface TaskWorkersOptions {
   ports: RolloutPorts & RecorderPorts & HookPorts & { messenger: WorkflowSignaler };
   /** The leader election activity. It is registered under the activity type `doorbell`. */
   leaderActivity: () => Promise<void>;
-  features: readonly Feature[];
+  features: readonly Pick<Feature, 'worker'>[];
 }
 
 export interface TaskWorkers {
@@ -75,7 +75,8 @@ function buildWorkerOptions({
   const bookkeeping = createBookkeepingActivities(ports);
   const { report, recordRevision } = bookkeeping;
   const { tell } = createSignalActivities(ports);
-  const localActivities = { report, recordRevision, lookNow, tell, closeRollout: rollouts.closeRollout };
+  const { closeRollout, storeAllowance } = rollouts;
+  const localActivities = { report, recordRevision, lookNow, tell, closeRollout, storeAllowance };
   return [
     {
       ...shared,

@@ -4,9 +4,10 @@
  */
 
 import type { Stores } from '../../activities/ports.ts';
-import { listCachedWorkloads, ownerKeyOf, type WorkloadStores } from '../../activities/workload/kinds.ts';
+import { listCachedWorkloads, type WorkloadStores } from '../../activities/workload/kinds.ts';
 import { isCanaryStepRun } from '../../core/hooks/expiry.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
+import { controllerOf } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { hookRunKey } from './queue-keys.ts';
@@ -20,7 +21,7 @@ const toStepOwner = (kind: string, name: string): StepOwner => ({ kind, name });
 
 /** Returns the workload that owns the run, if the run belongs to a canary step. */
 export function getStepOwner(run: HookRun | undefined): StepOwner | undefined {
-  const owner = run === undefined || !isCanaryStepRun(run) ? undefined : ownerKeyOf(run);
+  const owner = run === undefined || !isCanaryStepRun(run) ? undefined : controllerOf(run);
   return owner === undefined ? undefined : toStepOwner(owner.kind, owner.name);
 }
 

@@ -1,6 +1,6 @@
 /** The rollout's side effects: signals to the workload, creating and terminating HookRuns, and writing the summary. */
 import { getExternalWorkflowHandle, log, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
-import type { RolloutActivities } from '../../activities/rollout/types.ts';
+import type { RolloutActivities, StoreAllowanceRequest } from '../../activities/rollout/types.ts';
 import {
   applyCallEnded,
   applyCancelRequested,
@@ -29,7 +29,8 @@ const OPTIONS = {
 } as const;
 
 const activities = proxyActivities<RolloutActivities>(OPTIONS);
-const localActivities = proxyLocalActivities<Pick<RolloutActivities, 'closeRollout'>>(LOCAL_ACTIVITY_OPTIONS);
+const localActivities =
+  proxyLocalActivities<Pick<RolloutActivities, 'closeRollout' | 'storeAllowance'>>(LOCAL_ACTIVITY_OPTIONS);
 
 /**
  * An update is durable only once its workflow task completes. A local activity would signal the workload before that,
@@ -46,19 +47,27 @@ type ActionOf<A extends RolloutAction['act']> = Extract<RolloutAction, { act: A 
 /** Sends the allowance. A failure schedules a retry. */
 export async function sendAllow(
   context: RolloutContext,
-  { key, uid }: RolloutArgs,
+  { key, uid, start }: RolloutArgs,
   action: ActionOf<'allow'>,
 ): Promise<void> {
   const { sequence, allowance, view } = action;
   context.state = applySent(context.state, sequence);
   try {
     const message = { uid, number: context.state.number, sequence, allowance, view };
-    await sendSignal(workloadId(key), allow, message, { isLocal: maySignalLocally(context) });
+    const isLocal = maySignalLocally(context);
+    if (key.kind === 'Deployment') await storeAllowance({ ...message, key, toRevision: start.toRevision }, isLocal);
+    else await sendSignal(workloadId(key), allow, message, { isLocal });
     context.state = applyDelivered(context.state);
   } catch (error) {
     log.warn('could not signal the workload', { sequence, error: rootCauseMessage(error) });
     context.state = applyUndelivered(context.state, Date.now());
   }
+}
+
+/** A Deployment has no long-running workflow to signal, so its allowance goes to its status. */
+function storeAllowance(request: StoreAllowanceRequest, isLocal: boolean): Promise<void> {
+  const remote = (): Promise<void> => activities.storeAllowance(request);
+  return isLocal ? runLocalFirst(() => localActivities.storeAllowance(request), remote) : remote();
 }
 
 /** Not retried: if the workload workflow is not running, its hook state is gone too. */
@@ -114,6 +123,8 @@ export function cancelHookRun(
 
 /** A failure is only logged, because the workflow result has the same data. */
 export async function closeRollout({ key, uid }: RolloutArgs, result: RolloutResult): Promise<void> {
+  // `kubectl rollout undo` would copy a summary from the ReplicaSet to the Deployment.
+  if (key.kind === 'Deployment') return;
   const request = { key, uid, result };
   const summary = `close: ${result.outcome}`;
   const remote = () => activities.closeRollout.executeWithOptions({ ...OPTIONS, summary }, [request]);

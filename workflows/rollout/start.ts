@@ -1,12 +1,11 @@
 /** Builds the input of the rollout workflow. */
 
-import type { StartRolloutRequest } from '../../activities/rollout/types.ts';
-import type { WorkloadKey } from '../../activities/workload/types.ts';
+import type { RolloutKey, StartRolloutRequest } from '../../activities/rollout/types.ts';
 import { ROLLOUT_VERSION, type RolloutStart, type RolloutState } from '../../core/rollout/state.ts';
 import { workloadId } from '../ids.ts';
 
 export interface RolloutArgs {
-  key: WorkloadKey;
+  key: RolloutKey;
   uid: string;
   start: RolloutStart;
   /** State of the previous run. Only continue-as-new sets it. */

@@ -3,7 +3,7 @@
 import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
 import type { Observation, RolloutSpec, WorkloadKey } from '../../activities/workload/types.ts';
-import type { ResumePoint, RolloutView } from '../../core/rollout/types.ts';
+import { resumePointOf } from '../../core/rollout/initial-state.ts';
 import { recordProgress } from '../../core/workload/progress.ts';
 import type { RolloutChoice } from '../../core/workload/rollout-choice.ts';
 import {
@@ -109,13 +109,6 @@ const linkTo = ({ fromRevision, toRevision, rolledBack }: RolloutChoice, number:
   allowance: null,
   view: null,
 });
-
-function resumePointOf(view: RolloutView | null): ResumePoint {
-  const { stepIndex = 0, phase, pause, hookRun, hookAttempt } = view ?? {};
-  const pausedBy = pause?.reason ?? 'PausedByLostRun';
-  const hook = pausedBy === 'PausedByStepBasedHook' ? { hookRun, hookAttempt } : {};
-  return { stepIndex, paused: true, aborted: phase === 'Aborted', pausedBy, ...hook };
-}
 
 /** Restarts a terminated rollout workflow, paused at its last known step. */
 export async function ensureRolloutRunning(key: WorkloadKey, state: WorkloadState, spec: RolloutSpec): Promise<void> {

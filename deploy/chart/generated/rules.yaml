@@ -165,6 +165,113 @@ execHooks:
 hookKindVerbs:
   - get
   - patch
+deployments:
+  opt-in:
+    - apiGroups:
+        - apps
+      resources:
+        - deployments
+      verbs:
+        - get
+        - list
+        - watch
+    - apiGroups:
+        - apps
+      resources:
+        - deployments/status
+      verbs:
+        - patch
+    - apiGroups:
+        - apps
+      resources:
+        - deployments/finalizers
+      verbs:
+        - update
+    - apiGroups:
+        - apps
+      resources:
+        - replicasets
+      verbs:
+        - get
+        - list
+        - watch
+        - create
+        - patch
+    - apiGroups:
+        - tkex.tencent.com
+      resources:
+        - imageloaders
+      verbs:
+        - create
+        - delete
+    - apiGroups:
+        - admissionregistration.k8s.io
+      resources:
+        - validatingadmissionpolicies
+        - validatingadmissionpolicybindings
+      verbs:
+        - get
+      resourceNames:
+        - holdfast-deployment-unpause
+  replace:
+    - apiGroups:
+        - apps
+      resources:
+        - deployments
+      verbs:
+        - get
+        - list
+        - watch
+    - apiGroups:
+        - apps
+      resources:
+        - deployments/status
+      verbs:
+        - patch
+    - apiGroups:
+        - apps
+      resources:
+        - deployments/finalizers
+      verbs:
+        - update
+    - apiGroups:
+        - apps
+      resources:
+        - replicasets
+      verbs:
+        - get
+        - list
+        - watch
+        - create
+        - patch
+    - apiGroups:
+        - tkex.tencent.com
+      resources:
+        - imageloaders
+      verbs:
+        - create
+        - delete
+    - apiGroups:
+        - apps
+      resources:
+        - replicasets
+      verbs:
+        - delete
+    - apiGroups:
+        - apps
+      resources:
+        - deployments
+      verbs:
+        - patch
+        - create
+    - apiGroups:
+        - apps
+      resources:
+        - deployments
+      verbs:
+        - delete
+      resourceNames:
+        - holdfast-probe
 vms:
   - apiGroups:
       - compute.holdfast.dev

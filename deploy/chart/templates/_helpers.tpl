@@ -27,6 +27,15 @@ labels:
 {{- if not (.Values.vm).member }}true{{ end }}
 {{- end }}
 
+{{- define "holdfast.deploymentMode" -}}
+{{ (.Values.deployments).mode | default "off" }}
+{{- end }}
+
+{{/* The controller cannot roll out its own Deployment. */}}
+{{- define "holdfast.controllerKind" -}}
+{{ eq (include "holdfast.deploymentMode" .) "replace" | ternary "StatefulSet" "Deployment" }}
+{{- end }}
+
 {{/* Takes the values of an image. */}}
 {{- define "holdfast.image" -}}
 {{ ternary (printf "%s:%s" .repository .tag) (printf "%s@%s" .repository .digest) (empty .digest) }}

@@ -3,8 +3,9 @@
 {{- $tls := $temporal.tls }}
 {{- $mountsCertificates := or $tls.ca.secretName $tls.clientCertificate.secretName }}
 {{- $admissionPlugins := include "holdfast.admissionPlugins" . }}
+{{- $mode := include "holdfast.deploymentMode" . }}
 apiVersion: apps/v1
-kind: Deployment
+kind: {{ include "holdfast.controllerKind" . }}
 metadata:
   name: holdfast
   {{- include "holdfast.metadata" . | nindent 2 }}
@@ -14,9 +15,15 @@ metadata:
   {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
+  {{- if eq $mode "replace" }}
+  serviceName: holdfast
+  # No controller is ready until Temporal is, and with OrderedReady an upgrade would not replace one that is not.
+  podManagementPolicy: Parallel
+  {{- else }}
   # An old controller cannot run the workflows that a newer one starts, and would delay them.
   strategy:
     type: Recreate
+  {{- end }}
   selector:
     matchLabels:
       {{- include "holdfast.selector" "controller" | nindent 6 }}
@@ -60,6 +67,12 @@ spec:
             {{- end }}
             {{- with .Values.busyboxImage }}
             - {{ printf "--busybox-image=%s" . | quote }}
+            {{- end }}
+            {{- if ne $mode "off" }}
+            - --deployments={{ $mode }}
+            {{- end }}
+            {{- if eq $mode "replace" }}
+            - --deployments-bootstrap={{ append (.Values.deployments.bootstrapNamespaces | default (list "kube-system")) .Release.Namespace | uniq | join "," }}
             {{- end }}
             {{- if $admissionPlugins }}
             - --admission-plugins={{ $admissionPlugins }}

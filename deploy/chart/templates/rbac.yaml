@@ -13,6 +13,9 @@
 {{- if (.Values.execHooks).enabled }}
   {{- $_ := set $roles "holdfast-exec-hooks" $generated.execHooks }}
 {{- end }}
+{{- with get $generated.deployments (include "holdfast.deploymentMode" .) }}
+  {{- $_ := set $roles "holdfast-deployments" . }}
+{{- end }}
 {{- if (.Values.vm).enabled }}
   {{- $_ := set $roles "holdfast-vms" $generated.vms }}
 {{- end }}

@@ -20,13 +20,22 @@
     {{- fail "temporal.tls and temporal.apiKey need temporal.address: the trial Temporal supports neither" }}
   {{- end }}
   {{- /* `helm upgrade --set ...` drops the earlier values, and would move open rollouts to an empty Temporal. */}}
-  {{- with lookup "apps/v1" "Deployment" .Release.Namespace "holdfast" | dig "metadata" "annotations" "holdfast.dev/temporal-address" "" }}
+  {{- with or (lookup "apps/v1" "Deployment" .Release.Namespace "holdfast") (lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast") | dig "metadata" "annotations" "holdfast.dev/temporal-address" "" }}
     {{- fail (printf "temporal.address is empty, but this release uses the Temporal at %s: pass your values again, or uninstall first to switch to the trial Temporal" .) }}
   {{- end }}
 {{- end }}
 
 {{- if and .Values.deleteProtection (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) }}
   {{- fail "deleteProtection needs Kubernetes 1.30 or newer" }}
+{{- end }}
+
+{{- if and (eq (include "holdfast.deploymentMode" .) "opt-in") (semverCompare "<1.30.0-0" .Capabilities.KubeVersion.Version) }}
+  {{- fail "deployments.mode opt-in needs Kubernetes 1.30 or newer" }}
+{{- end }}
+
+{{- /* `helm upgrade --set ...` drops the earlier values, and nothing might be left to run the controller's Deployment. */}}
+{{- if and (lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast" | dig "spec" "replicas" 0) (ne (include "holdfast.deploymentMode" .) "replace") }}
+  {{- fail "this release runs with deployments.mode=replace: pass your values again, or scale statefulset/holdfast to 0 and start the native Deployment controller first" }}
 {{- end }}
 
 {{- range .Values.hookKinds }}

@@ -30,7 +30,7 @@ const requestFor = (name: string, number: number, changes: Partial<StartRolloutR
   fromRevision: 'old',
   toRevision: `new-${number}`,
   rolledBack: false,
-  spec: { steps: [{ pause: {} }], stepsHash: 'h', pausedByUser: false, retryGates: false },
+  spec: { steps: [{ pause: {} }], stepsHash: 'h', pausedByUser: false },
   ...changes,
 });
 

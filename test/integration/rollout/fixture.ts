@@ -72,7 +72,7 @@ export class RolloutFixture {
 
   async startWorkers(): Promise<void> {
     const shared = { connection: this.#server.native, identity: TEST_IDENTITY };
-    const activities: Omit<RolloutActivities, 'startRollout'> = {
+    const activities: Omit<RolloutActivities, 'startRollout' | 'storeAllowance'> = {
       createStepHookRun: (request) => {
         this.created.push(request);
         return this.createHookRun(request);
@@ -126,7 +126,7 @@ export class RolloutFixture {
         toRevision: `${name}-new`,
         rolledBack: false,
       },
-      spec: { steps, stepsHash: JSON.stringify(steps), pausedByUser: false, retryGates: false },
+      spec: { steps, stepsHash: JSON.stringify(steps), pausedByUser: false },
       ...request,
     });
     const testRollout = new TestRollout(

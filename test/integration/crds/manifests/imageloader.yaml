@@ -6,6 +6,7 @@ metadata:
 spec:
   images: [example/arena:2]
   imagePullSecrets: [{ name: registry }]
+  serviceAccountName: puller
   imagePullPolicy: Always
   podSelector:
     matchLabels: { app: arena }

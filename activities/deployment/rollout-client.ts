@@ -1,0 +1,124 @@
+/** Starts, signals and ends a Deployment's rollout workflow. A signal is recorded after it is sent, so it may repeat. */
+import { type RolloutRecord, readRecord } from '../../core/deployment/rollout-record.ts';
+import { buildSnapshot, specKeyOf } from '../../core/deployment/snapshot.ts';
+import type { DeploymentInput, DeploymentRolloutSpec } from '../../core/deployment/types.ts';
+import { isTerminal } from '../../core/hooks/phases.ts';
+import { resumePointOf } from '../../core/rollout/initial-state.ts';
+import type { Deployment } from '../../crds/deployment.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { hookRuns } from '../../kubernetes/resource-types.ts';
+import type { Finished, Reached, Revise } from '../../workflows/messages.ts';
+import type { Attempt } from '../attempt.ts';
+import { type RolloutRuns, startRollout } from '../rollout/start.ts';
+import type { RolloutKey, StartedRollout, StartRolloutRequest } from '../rollout/types.ts';
+import type { DeploymentPorts } from './ports.ts';
+import { patchRecord, patchStatus } from './status.ts';
+import type { DeploymentKey } from './types.ts';
+import type { SignalAction } from './writes.ts';
+
+interface Signals {
+  reached: Omit<Reached, 'counts'>;
+  revise: Revise;
+  finished: Finished;
+}
+
+export interface RolloutClientPorts extends DeploymentPorts {
+  runs: RolloutRuns;
+  /** Returns false if the rollout workflow is not running. */
+  signalRollout<N extends keyof Signals>(key: RolloutKey, name: N, message: Signals[N]): Promise<boolean>;
+}
+
+export class RolloutClient {
+  readonly #ports: RolloutClientPorts;
+  readonly #key: RolloutKey;
+  readonly #attempt: Attempt;
+  /** The record that a workflow was last started for. The plan asks for it until the first allowance is stored. */
+  #started: string | undefined;
+
+  constructor(ports: RolloutClientPorts, { namespace, name }: DeploymentKey, attempt: Attempt) {
+    this.#ports = ports;
+    this.#key = { kind: 'Deployment', namespace, name };
+    this.#attempt = attempt;
+  }
+
+  /** Returns the Deployment if it was written, and undefined if there is nothing to do but wait for the workflow. */
+  async apply(input: DeploymentInput, action: SignalAction): Promise<Deployment | undefined> {
+    const { deployment } = input;
+    if (action.type === 'end-rollout') {
+      await this.end();
+      return await patchStatus(this.#ports, deployment, action, this.#attempt.signal);
+    }
+    const { record } = action;
+    if (action.type === 'send-reached') {
+      const { number, sequence } = record.last!;
+      const message = { number, sequence, observedGeneration: deployment.metadata.generation ?? 0, partition: 0 };
+      const isSent = await this.#ports.signalRollout(this.#key, 'reached', message);
+      return await (isSent ? this.#store(deployment, { ...record, reached: sequence }) : this.repair(input));
+    }
+    if (action.type === 'start-rollout') return await this.#startOnce(deployment, record, action.spec);
+    const isSent = await this.#ports.signalRollout(this.#key, 'revise', action.spec);
+    return await (isSent ? this.#store(deployment, { ...record, spec: specKeyOf(action.spec) }) : this.repair(input));
+  }
+
+  async #startOnce(deployment: Deployment, record: RolloutRecord, spec: DeploymentRolloutSpec): Promise<undefined> {
+    const identity = `${deployment.metadata.uid} ${record.to}`;
+    if (this.#started === identity) return;
+    const { isNew } = await this.#start(deployment, record, { number: 0, spec });
+    // A run that is taken over responds with its allowance.
+    if (!isNew) await this.#ports.signalRollout(this.#key, 'revise', spec);
+    this.#started = identity;
+  }
+
+  /** Ends a workflow that has no record, restarts a lost one, and repeats a hook result that it may have missed. */
+  async repair(input: DeploymentInput): Promise<Deployment | undefined> {
+    const { deployment } = input;
+    const record = readRecord(deployment);
+    if (record === undefined) await this.end();
+    const { rolloutSpec: spec, problem, isRecordNew } = buildSnapshot(input);
+    if (record?.last === undefined || problem !== undefined || isRecordNew) return undefined;
+    const { number, view } = record.last;
+    // Without steps there is nothing that a restart could skip, so the rollout continues without a `resume`.
+    const isPlain = view.stepCount === 0 && view.phase !== 'Aborted' && !record.last.allowance.paused;
+    const { isOver, isNew } = await this.#start(deployment, record, {
+      number,
+      spec,
+      resumeAt: isPlain ? undefined : resumePointOf(view),
+    });
+    if (isOver) return await this.#store(deployment, { ...record, last: undefined, reached: undefined });
+    if (!isNew && view.hookRun !== undefined && view.pause === undefined) await this.#repeatHookResult(view.hookRun);
+    return undefined;
+  }
+
+  async #repeatHookResult(name: string): Promise<void> {
+    const { namespace } = this.#key;
+    const run = await findObject(this.#ports.client, hookRuns, { namespace, name }, { signal: this.#attempt.signal });
+    const { phase, message } = run
+      ? (run.status ?? {})
+      : { phase: 'Gone', message: 'it was deleted before it finished' };
+    if (run === undefined || isTerminal(run.status?.phase))
+      await this.#ports.signalRollout(this.#key, 'finished', { hookRun: name, phase: phase ?? '', message });
+  }
+
+  async end(): Promise<void> {
+    const run = await this.#ports.runs.newest(this.#key);
+    if (run?.state !== 'running') return;
+    const number = (run.memo?.number ?? 0) + 1;
+    await this.#ports.runs.supersede(this.#key, run.runId, { number, revision: '', rolledBack: false });
+  }
+
+  #start(
+    { metadata: { uid = '' } }: Deployment,
+    { from: fromRevision, to: toRevision, rolledBack }: RolloutRecord,
+    rest: Pick<StartRolloutRequest, 'number' | 'spec' | 'resumeAt'>,
+  ): Promise<StartedRollout> {
+    return startRollout(
+      this.#ports.runs,
+      { key: this.#key, uid, fromRevision, toRevision, rolledBack, ...rest },
+      this.#attempt,
+    );
+  }
+
+  #store(deployment: Deployment, record: RolloutRecord): Promise<Deployment> {
+    return patchRecord(this.#ports, deployment, record, this.#attempt.signal);
+  }
+}

@@ -1,0 +1,64 @@
+/** Writes a Deployment's status. Patches are used, because cached objects lack the last-applied annotation. */
+import { conditionsOf } from '../../core/deployment/conditions.ts';
+import { REVISION_ANNOTATION } from '../../core/deployment/replica-sets.ts';
+import { applyPermit, type RolloutRecord, readRecord, withRecord } from '../../core/deployment/rollout-record.ts';
+import type { Deployment, DeploymentStatus } from '../../crds/deployment.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { deployments } from '../../kubernetes/resource-types.ts';
+import type { Ports } from '../ports.ts';
+import type { StoreAllowanceRequest } from '../rollout/types.ts';
+
+type StatusPorts = Pick<Ports, 'client' | 'nowMs'>;
+
+const MAX_CONFLICTS = 10;
+
+/** The status subresource also accepts annotations, and does not raise the generation for them. */
+export function patchStatus(
+  { client }: StatusPorts,
+  deployment: Deployment,
+  { status, revision }: { status: DeploymentStatus; revision?: string },
+  signal: AbortSignal,
+): Promise<Deployment> {
+  const fields = Object.keys({ ...deployment.status, ...status }) as (keyof DeploymentStatus)[];
+  const body = {
+    ...(revision !== undefined && { metadata: { annotations: { [REVISION_ANNOTATION]: revision } } }),
+    status: Object.fromEntries(fields.map((field) => [field, status[field] ?? null])),
+  };
+  return client.patch(deployments, deployment.metadata, mergePatch(deployment.metadata, body), {
+    subresource: 'status',
+    signal,
+  });
+}
+
+export function patchRecord(
+  ports: StatusPorts,
+  deployment: Deployment,
+  record: RolloutRecord | undefined,
+  signal: AbortSignal,
+): Promise<Deployment> {
+  const conditions = withRecord(conditionsOf(deployment), record, ports.nowMs());
+  return patchStatus(ports, deployment, { status: { ...deployment.status, conditions } }, signal);
+}
+
+/** Implements `storeAllowance`. Does nothing if the Deployment is gone or has a newer record. @throws ApiError (retryable). */
+export async function storeAllowance(
+  ports: StatusPorts,
+  { key, uid, toRevision, ...permit }: StoreAllowanceRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let conflicts = 0; ; conflicts += 1) {
+    const deployment = await findObject(ports.client, deployments, key, { signal });
+    if (deployment?.metadata.uid !== uid) return;
+    const record = readRecord(deployment);
+    const next = applyPermit(record, toRevision, permit);
+    if (next === record) return;
+    try {
+      await patchRecord(ports, deployment, next, signal);
+      return;
+    } catch (error) {
+      if (!isApiError(error, 'conflict') || conflicts === MAX_CONFLICTS) throw error;
+    }
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * Implements `syncDeployment`: one activity plans and applies a whole rollout, so the history does not grow with the
+ * number of pods. The allowance comes from the Deployment's status, so a pause takes effect at the next write.
+ */
+import { planDeployment } from '../../core/deployment/planner.ts';
+import type { DeploymentAction, DeploymentInput, DeploymentPlan } from '../../core/deployment/types.ts';
+import type { Deployment } from '../../crds/deployment.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { listenForChange } from './changes.ts';
+import { areCachesFresh, type DeploymentPorts, readCachedInput } from './ports.ts';
+import type { RolloutClient } from './rollout-client.ts';
+import type { SyncReport, SyncRequest } from './types.ts';
+import { DeploymentWriter, type SignalAction } from './writes.ts';
+
+const QUIET_MS = 30_000;
+const SLICE_MS = 600_000;
+/** For what has no watch event: the state of the caches, and a conflict with a write that is not cached yet. */
+const POLL_MS = 1_000;
+const FIRST_RETRY_MS = 250;
+const MAX_RETRY_MS = { OldPodsRunning: 3_000, ReplicaSetCreateError: 60_000, WriteRejected: 60_000 };
+const MAX_LISTED_CHANGES = 100;
+
+const isSignal = (action: DeploymentAction): action is SignalAction =>
+  action.type.startsWith('send-') || action.type.endsWith('-rollout');
+
+interface Backoff {
+  obstacle: NonNullable<DeploymentInput['obstacle']>;
+  generation: number | undefined;
+  delayMs: number;
+  untilMs: number;
+}
+
+export class DeploymentSync {
+  readonly #ports: DeploymentPorts;
+  readonly #signal: AbortSignal;
+  readonly #writer: DeploymentWriter;
+  readonly #rollout: RolloutClient | undefined;
+  #backoff: Backoff | undefined;
+  #needsRepair = false;
+
+  /** Without `rollout`, the Deployment is synced without Temporal. */
+  constructor(ports: DeploymentPorts, rollout: RolloutClient | undefined, signal: AbortSignal) {
+    this.#ports = ports;
+    this.#signal = signal;
+    this.#writer = new DeploymentWriter(ports, signal);
+    this.#rollout = rollout;
+  }
+
+  /** @throws ApiError or a Temporal client error (both retryable), or the signal's reason. */
+  async run(request: SyncRequest): Promise<SyncReport> {
+    this.#needsRepair = request.isResync;
+    const recheckInMs = await this.#sync(request);
+    return { changes: this.#writer.changes.slice(-MAX_LISTED_CHANGES), recheckInMs };
+  }
+
+  /** Returns when to sync again, if at all. */
+  async #sync(request: SyncRequest): Promise<number | undefined> {
+    const ports = this.#ports;
+    const endsAtMs = ports.nowMs() + SLICE_MS;
+    let changedAtMs = ports.nowMs();
+    let deployment = await this.#writer.catchUp(request);
+    for (; deployment !== undefined; deployment = ports.deployments.get(request)) {
+      if (ports.nativeController() === 'running') return undefined;
+      if (ports.nowMs() >= endsAtMs) return 0;
+      // Added before the plan is made, so that no change is missed.
+      const listener = listenForChange(ports, deployment);
+      try {
+        const result = await this.#pass(deployment);
+        const isQuiet = ports.nowMs() - changedAtMs > QUIET_MS;
+        if (typeof result === 'object' && this.#backoff === undefined && (isQuiet || !result.isInTransition))
+          return result.action ? QUIET_MS : result.recheckAtMs && Math.max(0, result.recheckAtMs - ports.nowMs());
+        const timeoutMs = Math.min(POLL_MS, this.#backoff?.delayMs ?? POLL_MS);
+        if (result === 'again' || (await listener.wait(timeoutMs, this.#signal))) changedAtMs = ports.nowMs();
+      } finally {
+        listener.stop();
+      }
+    }
+    await this.#rollout?.end();
+    return undefined;
+  }
+
+  /** Takes the next action. Returns the plan if there is none to take now. */
+  async #pass(deployment: Deployment): Promise<DeploymentPlan | 'again' | 'wait'> {
+    if (this.#ports.nativeController() !== 'stopped' || !areCachesFresh(this.#ports)) return 'wait';
+    const obstacle = this.#currentObstacle(deployment);
+    const input = { ...readCachedInput(this.#ports, deployment), obstacle, isBootstrap: this.#rollout === undefined };
+    const plan = planDeployment(input);
+    const { action } = plan;
+    try {
+      if (this.#needsRepair) {
+        await this.#waitFor(await this.#rollout?.repair(input));
+        this.#needsRepair = false;
+        return 'again';
+      }
+      if (action !== undefined && !isSignal(action)) {
+        this.#updateBackoff(deployment, await this.#writer.apply(deployment, action), obstacle);
+        return 'again';
+      }
+      this.#updateBackoff(deployment, undefined, obstacle);
+      return action && (await this.#waitFor(await this.#rollout?.apply(input, action))) ? 'again' : plan;
+    } catch (error) {
+      if (isApiError(error, 'conflict', 'notFound', 'alreadyExists')) return 'wait';
+      throw error;
+    }
+  }
+
+  /** Returns whether there was a write. */
+  async #waitFor(written: Deployment | undefined): Promise<boolean> {
+    if (written !== undefined) await this.#writer.waitForCache(this.#ports.deployments, written);
+    return written !== undefined;
+  }
+
+  #currentObstacle({ metadata }: Deployment): DeploymentInput['obstacle'] {
+    const backoff = this.#backoff;
+    const isCurrent =
+      backoff !== undefined && backoff.generation === metadata.generation && this.#ports.nowMs() < backoff.untilMs;
+    return isCurrent ? backoff.obstacle : undefined;
+  }
+
+  /** `assumed` is the obstacle that the plan was made with. Such a plan does not show whether it is gone. */
+  #updateBackoff(
+    { metadata: { generation } }: Deployment,
+    met: DeploymentInput['obstacle'],
+    assumed: DeploymentInput['obstacle'],
+  ): void {
+    if (assumed !== undefined) return;
+    const delayMs = met ? Math.min(2 * (this.#backoff?.delayMs ?? FIRST_RETRY_MS / 2), MAX_RETRY_MS[met.reason]) : 0;
+    this.#backoff = met && { obstacle: met, generation, delayMs, untilMs: this.#ports.nowMs() + delayMs };
+  }
+}

@@ -1,0 +1,67 @@
+/** Reads the ReplicaSets of a Deployment. The annotations are those of the native controller and kubectl. */
+import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { equalTemplates } from '../revisions/normalize-template.ts';
+
+export const HASH_LABEL = 'pod-template-hash';
+export const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
+export const REVISION_HISTORY_ANNOTATION = 'deployment.kubernetes.io/revision-history';
+export const DESIRED_ANNOTATION = 'deployment.kubernetes.io/desired-replicas';
+export const MAX_ANNOTATION = 'deployment.kubernetes.io/max-replicas';
+export const ROLLBACK_ANNOTATION = 'deprecated.deployment.rollback.to';
+
+const MAX_INT64 = 2n ** 63n - 1n;
+
+/** The size that a ReplicaSet should have. */
+export type Sizes = Map<ReplicaSet, number>;
+
+export const sizeOf = ({ spec }: ReplicaSet): number => spec.replicas;
+export const isActive = (set: ReplicaSet): boolean => sizeOf(set) > 0;
+
+/** After a scale-in, the status still counts the pods that are about to be deleted. */
+export const availableOf = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
+
+export const sumOf = (sets: readonly ReplicaSet[], count: (set: ReplicaSet) => number | undefined): number =>
+  sets.reduce((total, set) => total + (count(set) ?? 0), 0);
+
+export const isObserved = ({ metadata, status }: ReplicaSet): boolean =>
+  (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
+
+/** Revisions are 64-bit integers. Returns undefined for any other text. */
+export function parseRevision(text: string): bigint | undefined {
+  return /^\d{1,19}$/.test(text) && BigInt(text) < MAX_INT64 ? BigInt(text) : undefined;
+}
+
+/** 0 if the annotation is missing or malformed. */
+export const revisionOf = ({ metadata }: KubernetesObject): bigint =>
+  parseRevision(metadata.annotations?.[REVISION_ANNOTATION] ?? '') ?? 0n;
+
+/** Reads `DESIRED_ANNOTATION` or `MAX_ANNOTATION`. Undefined if it is missing or malformed. */
+export function countAnnotationOf({ metadata }: ReplicaSet, key: string): number | undefined {
+  const text = metadata.annotations?.[key] ?? '';
+  return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
+}
+
+const ageKey = ({ metadata }: ReplicaSet): string => `${metadata.creationTimestamp} ${metadata.name}`;
+export const oldestFirst = (left: ReplicaSet, right: ReplicaSet): number => (ageKey(left) < ageKey(right) ? -1 : 1);
+export const lowestRevisionFirst = (left: ReplicaSet, right: ReplicaSet): number =>
+  Number(revisionOf(left) - revisionOf(right)) || oldestFirst(left, right);
+
+export function withoutHash({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
+  const { [HASH_LABEL]: _, ...labels } = metadata?.labels ?? {};
+  return { metadata: { ...metadata, labels }, spec };
+}
+
+const imagesOf = ({ spec }: PodTemplateSpec): string => spec.containers.map(({ image }) => image).join();
+
+/**
+ * The oldest ReplicaSet with the Deployment's template. The hash is only a name, so the native controller and Holdfast
+ * recognize each other's ReplicaSets.
+ */
+export function findNewReplicaSet({ spec }: Deployment, sets: readonly ReplicaSet[]): ReplicaSet | undefined {
+  // Comparing the images first rules out most revisions cheaply.
+  return sets
+    .filter((set) => imagesOf(set.spec.template) === imagesOf(spec.template))
+    .sort(oldestFirst)
+    .find((set) => equalTemplates(withoutHash(set.spec.template), withoutHash(spec.template)));
+}

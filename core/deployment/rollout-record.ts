@@ -1,0 +1,63 @@
+/**
+ * The state of a Deployment's open rollout, stored as JSON in the condition `RolloutState`. See
+ * docs/adr/0029-deployment-state-in-a-condition.md.
+ */
+import type { Deployment, DeploymentCondition } from '../../crds/deployment.ts';
+import type { RolloutView } from '../rollout/types.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import { isFields, parseObject } from '../util/plain-json.ts';
+import type { Allowance } from '../workload/plan/types.ts';
+import { conditionsOf, findCondition, withCondition } from './conditions.ts';
+
+export const RECORD_CONDITION = 'RolloutState';
+
+/** What the rollout workflow sent last. */
+export interface Permit {
+  number: number;
+  sequence: number;
+  allowance: Allowance;
+  view: RolloutView;
+}
+
+/** Field names must not change. Revisions are ReplicaSet names. */
+export interface RolloutRecord {
+  /** The stable revision. Equal to `to` if there is nothing to keep or to return to, so that the steps are skipped. */
+  from: string;
+  to: string;
+  rolledBack: boolean;
+  /** Identifies the steps, pause and resume annotation that the workflow has. */
+  spec: string;
+  /** Absent until the workflow has started. */
+  last?: Permit;
+  /** The sequence number for which `reached` was sent. */
+  reached?: number;
+  /** The best progress under `last`, for the progress deadline in opt-in mode. */
+  progress?: { score: number; atMs: number };
+}
+
+/** A malformed record counts as none. */
+export function readRecord(deployment: Deployment): RolloutRecord | undefined {
+  const record = parseObject(findCondition(conditionsOf(deployment), RECORD_CONDITION)?.message);
+  if (typeof record?.from !== 'string' || typeof record.to !== 'string') return undefined;
+  const { last } = record;
+  const isValid = last === undefined || (isFields(last) && isFields(last.allowance) && isFields(last.view));
+  return isValid ? (record as unknown as RolloutRecord) : undefined;
+}
+
+export function withRecord(
+  conditions: DeploymentCondition[],
+  record: RolloutRecord | undefined,
+  nowMs: number,
+): DeploymentCondition[] {
+  const reason = record?.last?.view.phase ?? 'Progressing';
+  const condition = record && ({ status: 'True', reason, message: canonicalJson(record) } as const);
+  return withCondition(conditions, RECORD_CONDITION, condition, nowMs);
+}
+
+/** Returns `record` itself if the permit is for another rollout or out of date, and undefined once the rollout is complete. */
+export function applyPermit(record: RolloutRecord | undefined, to: string, permit: Permit): RolloutRecord | undefined {
+  if (record?.to !== to) return record;
+  const { number = 0, sequence = 0 } = record.last ?? {};
+  if (permit.number < number || (permit.number === number && permit.sequence <= sequence)) return record;
+  return permit.view.phase === 'Completed' ? undefined : { ...record, last: permit, progress: undefined };
+}

@@ -1,0 +1,70 @@
+/** The input and the output of the Deployment planner. */
+
+import type { CanarySettings } from '../../crds/canary-annotation.ts';
+import type { Deployment, DeploymentStatus, ReplicaSet } from '../../crds/deployment.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { ImageLoader } from '../../crds/image-loader.ts';
+import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+import type { Step } from '../rollout/types.ts';
+import type { EventNote } from '../workload/state.ts';
+import type { RolloutRecord } from './rollout-record.ts';
+
+export type DeploymentMode = 'replace' | 'opt-in';
+
+export interface DeploymentInput {
+  mode: DeploymentMode;
+  deployment: Deployment;
+  /** The parsed canary annotation, or the reason why it is invalid. */
+  settings: CanarySettings | string | undefined;
+  /** The ReplicaSets that the Deployment controls, and those in its namespace that have no controller. */
+  replicaSets: readonly ReplicaSet[];
+  imageLoaders: readonly ImageLoader[];
+  hookRuns: readonly HookRun[];
+  nowMs: number;
+  /** In opt-in mode, the admission policy against unpausing is not installed. */
+  isUnguarded?: boolean;
+  /** Temporal is unavailable, so no rollout workflow is started or signaled. */
+  isBootstrap?: boolean;
+  /** An action that cannot be taken now. The plan then only updates the status. */
+  obstacle?: { reason: 'OldPodsRunning' | 'ReplicaSetCreateError' | 'WriteRejected'; message: string };
+}
+
+/** The fields of a Deployment that its rollout workflow depends on. */
+export interface DeploymentRolloutSpec {
+  steps: Step[];
+  stepsHash: string;
+  pausedByUser: boolean;
+  resumeToken?: string;
+}
+
+/** A null value removes the annotation. */
+export type AnnotationChanges = Record<string, string | null>;
+
+export interface ReplicaSetUpdate {
+  set: ReplicaSet;
+  annotations: AnnotationChanges;
+  replicas?: number;
+  minReadySeconds?: number;
+}
+
+/** `afterOldPods`: the Recreate strategy may add pods only once no pod of these ReplicaSets is running. */
+export type DeploymentAction =
+  | { type: 'adopt' | 'release' | 'delete'; set: ReplicaSet }
+  | { type: 'create'; set: ReplicaSet; afterOldPods?: ReplicaSet[] }
+  | { type: 'update'; updates: ReplicaSetUpdate[]; afterOldPods?: ReplicaSet[] }
+  | { type: 'roll-back'; template?: PodTemplateSpec; annotations: AnnotationChanges; event: EventNote }
+  | { type: 'write-status'; status: DeploymentStatus; revision?: string; events: EventNote[] }
+  | { type: 'create-image-loader'; loader: ImageLoader }
+  | { type: 'delete-dependent'; object: ImageLoader | HookRun }
+  | { type: 'start-rollout' | 'send-revise'; record: RolloutRecord; spec: DeploymentRolloutSpec }
+  | { type: 'send-reached'; record: RolloutRecord }
+  | { type: 'end-rollout'; status: DeploymentStatus };
+
+export interface DeploymentPlan {
+  /** The next action. After it, the Deployment is planned again. */
+  action?: DeploymentAction;
+  /** Pods or the rollout workflow are expected to change soon. */
+  isInTransition: boolean;
+  /** The progress deadline, at which the plan changes without a watch event. */
+  recheckAtMs?: number;
+}

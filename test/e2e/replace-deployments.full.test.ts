@@ -1,0 +1,75 @@
+/** Installs and upgrades the chart on a real node of a cluster that has no Deployment controller. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { parse } from 'yaml';
+import { publishImage } from '../../deploy/images/build.ts';
+import { temporalImage } from '../../deploy/images/temporal.ts';
+import { publishGameServer } from '../../devstack/arena/image.ts';
+import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
+import { type Devstack, startDevstack } from '../../devstack/stack.ts';
+import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
+import { eventually } from '../support/eventually.ts';
+import { aDeployment } from '../support/fixtures/deployments.ts';
+import { describeWith } from '../support/prerequisites.ts';
+import { SLOW } from './updates.ts';
+
+vi.setConfig({ testTimeout: 600_000, hookTimeout: 900_000 });
+
+const SYSTEM = '--namespace=holdfast-system';
+const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=5m'];
+
+describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
+  let stack: Devstack;
+  let cluster: Commands;
+  beforeAll(async () => {
+    stack = await startDevstack({ realNodes: 1, components: [], withoutDeploymentController: true });
+    cluster = commandsFor(stack.env);
+    const { trialTemporal } = parse(readFileSync(join(ROOT, 'deploy/chart/values.yaml'), 'utf8'));
+    await Promise.all([
+      cluster.exec('npm', ['run', 'image', '--', 'holdfast', `--push=${stack.env.DEVSTACK_REGISTRY}`]),
+      publishImage(temporalImage, `${stack.env.DEVSTACK_REGISTRY}/temporalio/temporal:${trialTemporal.image.tag}`),
+      publishGameServer(stack, 1),
+    ]);
+  });
+  afterAll(() => stack?.stop());
+
+  test('installs, prewarms a canary, upgrades during its pause, and completes it', async () => {
+    const values = {
+      image: { repository: `${stack.env.DEVSTACK_REGISTRY}/holdfast` },
+      deployments: { mode: 'replace' },
+    };
+    await cluster.helm(['install', ...RELEASE, '--create-namespace'], values);
+    const manifest = (image: string) =>
+      aDeployment('arena', image, { replicas: 2 }, { prewarm: true, steps: [{ partition: 1, pause: {} }] });
+    const waitForPause = (reason: string) =>
+      cluster.kubectl(
+        'wait',
+        'deployment/arena',
+        `--for=jsonpath={.status.conditions[?(@.type=="Paused")].reason}=${reason}`,
+        '--timeout=4m',
+      );
+    await cluster.apply(manifest('example/arena:1'));
+    await cluster.kubectl('rollout', 'status', 'deployment/arena', '--timeout=2m');
+    await cluster.apply(manifest('example/arena:2'));
+    await waitForPause('PrewarmFailed');
+    expect((await cluster.get('replicasets')).items).toMatchObject([{ status: { availableReplicas: 2 } }]);
+
+    await publishGameServer(stack, 2);
+    const { clusterIP } = (await cluster.get('service/holdfast-temporal', SYSTEM)).spec;
+    const holdfast = (...args: string[]) =>
+      cluster.exec('in-cluster', [process.execPath, 'cli/main.ts', ...args, `--temporal-address=${clusterIP}:7233`]);
+    expect(await holdfast('retry', 'deployment/arena')).toContain('pulled again on 1 node');
+    await waitForPause('PausedByCanaryPauseStep');
+    expect((await cluster.get('imageloaders')).items).toEqual([]);
+
+    const changes = '--set=logLevel=debug,trialTemporal.resources.requests.memory=300Mi';
+    await expect(cluster.helm(['upgrade', ...RELEASE], { image: values.image })).rejects.toThrow(
+      'pass your values again',
+    );
+    await cluster.helm(['upgrade', ...RELEASE, '--reset-then-reuse-values', changes]);
+    await eventually('the rollout is resumed', () => holdfast('resume', 'deployment/arena'), SLOW);
+    await cluster.kubectl('rollout', 'status', 'deployment/arena', '--timeout=2m');
+    expect((await cluster.get('deployment/arena')).status).toMatchObject({ replicas: 2, updatedReplicas: 2 });
+  });
+});

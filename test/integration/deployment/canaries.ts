@@ -1,0 +1,175 @@
+/** The canary tests, which both modes must pass. */
+import { expect, test } from 'vitest';
+import type { DeploymentMode } from '../../../core/deployment/types.ts';
+import { eventually } from '../../support/eventually.ts';
+import { aDeployment, OPTED_IN } from '../../support/fixtures/deployments.ts';
+import type { OperatorFixture } from '../../support/operator.ts';
+import { IS_FULL } from '../../support/tier.ts';
+import { observe, PATIENT } from './fixture.ts';
+
+export const STEPS = [{ partition: '80%' }, { pause: {} }];
+const PAUSE = ['Paused', 'PausedByCanaryPauseStep'] as const;
+
+/** Rolls out web:1, then applies web:2. */
+export async function startCanary(
+  cluster: OperatorFixture,
+  mode: DeploymentMode,
+  name: string,
+  rollout: object | string,
+  spec = {},
+) {
+  const manifest = (image: string, annotation = rollout) =>
+    aDeployment(name, image, { ...(mode === 'opt-in' && OPTED_IN), ...spec }, annotation);
+  const app = observe(cluster.cluster, name);
+  await cluster.apply(manifest('web:1', {}));
+  await app.isDone();
+  const readBudget = await app.trackBudget();
+  await cluster.apply(manifest('web:2'));
+  return { ...app, manifest, readBudget };
+}
+
+type Start = (name: string, rollout: object | string, spec?: object) => ReturnType<typeof startCanary>;
+
+export function testCanaries(cluster: OperatorFixture, mode: DeploymentMode) {
+  for (const define of [testCommands, testFailures, testCrashes])
+    define(cluster, (name, rollout, spec) => startCanary(cluster, mode, name, rollout, spec));
+}
+
+function testCommands(cluster: OperatorFixture, start: Start) {
+  test.concurrent('aborts from the last step, retries, and rolls back with the CLI', async () => {
+    const app = await start('abort', { steps: [{ partition: 0, pause: {} }] }, { replicas: 4 });
+    await app.hasCondition(...PAUSE);
+    expect(await cluster.holdfast('get', 'deploy/abort')).toMatch(
+      /partition 0, pause +paused[\s\S]*holdfast resume deployment\/abort/,
+    );
+    await cluster.holdfast('abort', 'deployment/abort');
+    await app.hasPods('web:1=4/4');
+    await app.hasCondition('Stalled', 'RolloutAborted');
+    await cluster.holdfast('retry', 'deployment/abort');
+    await app.hasCondition(...PAUSE);
+    expect(await cluster.holdfast('rollback', 'deployment/abort')).toContain('This is the stable revision');
+    await app.hasPods('web:1=4/4');
+    await app.isDone();
+    expect(await app.readBudget()).toEqual({ maxTotal: 5, minAvailable: 3 });
+    expect(await cluster.holdfast('history', 'deployment/abort')).toMatch(
+      /\n2 .*\n3 +abort-\w+ +\w+ +4 +4 +stable, update/,
+    );
+  });
+
+  test.concurrent('pauses at a failed hook, and continues when it passes', async () => {
+    const template = (phase: string) => ({
+      apiVersion: 'tkex.tencent.com/v1alpha1',
+      kind: 'HookTemplate',
+      metadata: { name: 'check' },
+      spec: {
+        metrics: [
+          {
+            name: 'phase',
+            provider: { kubernetes: { function: 'get', fields: [{ path: 'status.phase', value: phase }] } },
+          },
+        ],
+        args: [
+          { name: 'PodName', value: 'judged' },
+          { name: 'PodNamespace', value: 'default' },
+        ],
+      },
+    });
+    await cluster.kubectl('run', 'judged', '--image=web:1');
+    await cluster.waitFor('pod/judged', 'Ready');
+    await cluster.apply(template('Failed'));
+    const app = await start('hook', { steps: [{ partition: 1, hook: { templateName: 'check' } }] }, { replicas: 2 });
+    await app.hasCondition('Stalled', 'HookFailed');
+    await app.hasPods('web:1=1/1 web:2=1/1');
+    await cluster.apply(template('Running'));
+    await cluster.holdfast('retry', 'deployment/hook');
+    await app.isDone();
+    expect((await cluster.get('hookruns')).items).toMatchObject([
+      { status: { phase: 'Failed' } },
+      { status: { phase: 'Successful' } },
+    ]);
+  });
+}
+
+function testFailures(cluster: OperatorFixture, start: Start) {
+  test.concurrent('names a malformed step, and still scales', async () => {
+    const app = await start('malformed', 'steps:\n- partition: half', { replicas: 2 });
+    const message = expect.stringContaining('steps[0].partition');
+    expect(await app.hasEvent('InvalidCanaryAnnotation')).toMatchObject({ type: 'Warning', message });
+    await cluster.kubectl('scale', 'deployment/malformed', '--replicas=3');
+    await app.hasPods('web:1=3/3');
+    expect(await app.sets()).toHaveLength(1);
+    await cluster.apply(app.manifest('web:2', {}));
+    await app.hasPods('web:2=2/2');
+  });
+
+  test.concurrent('ends the rollout of a deleted Deployment', async () => {
+    const app = await start('deleted', { steps: STEPS }, { replicas: 1 });
+    await app.hasCondition(...PAUSE);
+    await cluster.kubectl('delete', 'deployment/deleted');
+    expect(await cluster.temporal.workflow.getHandle('deployment/default/deleted/rollout').result()).toMatchObject({
+      outcome: 'Superseded',
+    });
+  });
+
+  if (IS_FULL)
+    test.concurrent('restarts a terminated rollout at its pause, and resumes by annotation', async () => {
+      const app = await start('lost', { steps: STEPS }, { replicas: 5 });
+      await app.hasCondition(...PAUSE);
+      const handle = cluster.temporal.workflow.getHandle('deployment/default/lost/rollout');
+      await handle.terminate();
+      await eventually(
+        'the rollout runs again',
+        async () => (await handle.describe()).status.name === 'RUNNING',
+        PATIENT,
+      );
+      await app.hasPods('web:1=4/4 web:2=1/1');
+      await cluster.kubectl(
+        'annotate',
+        'deployment/lost',
+        `holdfast.dev/resume=${(await app.sets())[1]!.metadata.name}/1`,
+      );
+      await app.isDone();
+    });
+}
+
+function testCrashes(cluster: OperatorFixture, start: Start) {
+  test('survives kill -9 and scaling during a pause, within its budget', async () => {
+    const app = await start(
+      'killed',
+      { steps: [...STEPS, { partition: '50%' }], maxSurge: 2, maxUnavailable: 1 },
+      { minReadySeconds: 1 },
+    );
+    await app.hasCondition(...PAUSE);
+    await app.hasPods('web:1=8/8 web:2=2/2');
+    expect(await app.readBudget()).toEqual({ maxTotal: 12, minAvailable: 9 });
+    const canaries = await app.podNames();
+    await cluster.controller.kill();
+    await cluster.kubectl('scale', 'deployment/killed', '--replicas=20');
+    await cluster.controller.start();
+    await app.hasPods('web:1=16/16 web:2=4/4');
+    expect(await app.podNames()).toEqual(expect.arrayContaining(canaries));
+    await cluster.kubectl('scale', 'deployment/killed', '--replicas=10');
+    await app.hasPods('web:1=8/8 web:2=2/2');
+    const readBudget = await app.trackBudget();
+    await cluster.exec('temporal', [
+      'workflow',
+      'signal',
+      '-w',
+      'deployment/default/killed/rollout',
+      '--name',
+      'resume',
+    ]);
+    if (IS_FULL) {
+      await eventually('pods move', async () => (await app.sets())[1]!.spec.replicas > 2);
+      await cluster.controller.restart('SIGKILL');
+    }
+    await cluster.kubectl('rollout', 'status', 'deployment/killed', '--timeout=120s');
+    await app.hasPods('web:2=10/10');
+    expect(await readBudget()).toEqual({ maxTotal: 12, minAvailable: 9 });
+    const result = await cluster.temporal.workflow.getHandle('deployment/default/killed/rollout').result();
+    expect(result).toMatchObject({
+      outcome: 'Completed',
+      steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }, { outcome: 'done' }],
+    });
+  });
+}

@@ -1,0 +1,97 @@
+/** A cluster with simulated nodes whose Deployments Holdfast manages, and the observations that its tests share. */
+import { isComplete } from '../../../core/deployment/native-status.ts';
+import { availableOf, lowestRevisionFirst, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
+import type { DeploymentMode } from '../../../core/deployment/types.ts';
+import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
+import type { Operator } from '../../../devstack/operator.ts';
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { deployments, events, pods, replicaSets } from '../../../kubernetes/resource-types.ts';
+import { eventually } from '../../support/eventually.ts';
+import { useOperator } from '../../support/operator.ts';
+
+export const PATIENT = { timeoutMs: 90_000, intervalMs: 200 };
+
+export function useDeployments(mode: DeploymentMode, withoutDeploymentController = mode === 'replace') {
+  const flags = [`--deployments=${mode}`];
+  const components = ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
+  const prepare = async () => ({ install: flags, controller: flags });
+  return useOperator(
+    { components, withoutDeploymentController, audit: 'metadata', prepare },
+    'deployments,replicasets,hookruns,imageloaders',
+  );
+}
+
+/** Restarts kube-controller-manager with or without its Deployment controller. */
+export async function setNativeController({ stack }: Operator, isOn: boolean) {
+  const manager = stack.process('kube-controller-manager');
+  const toggle = (arg: string) => arg.replace(',-deployment-controller', '') + (isOn ? '' : ',-deployment-controller');
+  manager.spec.args = manager.spec.args.map((arg) => (arg.startsWith('--controllers=') ? toggle(arg) : arg));
+  await manager.restart('SIGKILL');
+}
+
+export const imageOf = ({ spec }: ReplicaSet | Deployment) => spec.template.spec.containers[0]!.image!;
+
+/** Reads and waits for one Deployment. */
+export function observe(client: KubernetesClient, name: string, namespace = 'default') {
+  const selection = { namespace, labelSelector: `app=${name}` };
+  const read = () => client.get(deployments, { namespace, name });
+  const sets = async () => (await client.list(replicaSets, selection)).items.sort(lowestRevisionFirst);
+  const available = async () =>
+    (await sets())
+      .flatMap((set) =>
+        sizeOf(set) || set.status?.replicas ? `${imageOf(set)}=${availableOf(set)}/${sizeOf(set)}` : [],
+      )
+      .sort()
+      .join(' ');
+  return {
+    read,
+    sets,
+    podNames: async () => (await client.list(pods, selection)).items.map(({ metadata }) => metadata.name).sort(),
+    patch: (body: object) => client.patch(deployments, { namespace, name }, { kind: 'merge', body: { ...body } }),
+    /** `expected` lists the available and desired pods of each active ReplicaSet, such as `web:1=8/8 web:2=2/2`. */
+    hasPods: (expected: string) =>
+      eventually(`${name} has ${expected}`, available, { ...PATIENT, until: (seen) => seen === expected }),
+    async hasCondition(type: string, reason: string) {
+      const find = ({ status }: Deployment) =>
+        status?.conditions?.find((each) => each.type === type && each.reason === reason);
+      return find(
+        await eventually(`${name} is ${type}: ${reason}`, read, {
+          ...PATIENT,
+          until: (seen) => find(seen) !== undefined,
+        }),
+      )!;
+    },
+    /** The status is current, all pods are updated and the rollout has ended. */
+    isDone: () =>
+      eventually(`${name} is rolled out`, read, {
+        ...PATIENT,
+        until: ({ metadata, spec, status = {} }) =>
+          status.observedGeneration === metadata.generation &&
+          isComplete(spec.replicas, status) &&
+          status.conditions?.length === 2,
+      }),
+    async hasEvent(reason: string) {
+      const list = () =>
+        client.list(events, { namespace, fieldSelector: `involvedObject.name=${name},reason=${reason}` });
+      return await eventually(`${name} has the event ${reason}`, async () => (await list()).items[0], PATIENT);
+    },
+    /** Returns a function that replays the ReplicaSets' changes since now, and returns the extremes of their sums. */
+    async trackBudget() {
+      const { items, resourceVersion } = await client.list(replicaSets, selection);
+      return async () => {
+        const latest = Math.max(...(await sets()).map(({ metadata }) => Number(metadata.resourceVersion)));
+        const current = new Map(items.map((set) => [set.metadata.name, set]));
+        const extremes = { maxTotal: 0, minAvailable: Number.POSITIVE_INFINITY };
+        const options = { ...selection, resourceVersion, timeoutSeconds: 30, signal: AbortSignal.timeout(30_000) };
+        for await (const event of client.watch(replicaSets, options)) {
+          if (event.type !== 'ADDED' && event.type !== 'MODIFIED') continue;
+          const all = [...current.set(event.object.metadata.name, event.object).values()];
+          extremes.maxTotal = Math.max(extremes.maxTotal, sumOf(all, sizeOf));
+          extremes.minAvailable = Math.min(extremes.minAvailable, sumOf(all, availableOf));
+          if (Number(event.object.metadata.resourceVersion) >= latest) return extremes;
+        }
+        throw new Error(`the watch of the ReplicaSets of ${name} ended early`);
+      };
+    },
+  };
+}
