@@ -34,7 +34,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, placement, vm, downtime or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, deployments, placement, vm, downtime or all',
     );
   });
 });

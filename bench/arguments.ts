@@ -5,7 +5,7 @@ import { KINDS, type Kind } from './workloads.ts';
 /** These share one cluster with simulated nodes. `herd` is the benchmark with many small workloads. */
 export const WORKLOAD_PARTS = ['speed', 'slow', 'hooks', 'large', 'herd'] as const;
 /** In execution order. */
-export const PARTS = [...WORKLOAD_PARTS, 'placement', 'vm', 'downtime'] as const;
+export const PARTS = [...WORKLOAD_PARTS, 'deployments', 'placement', 'vm', 'downtime'] as const;
 export type Part = (typeof PARTS)[number];
 
 export interface BenchArguments {
@@ -28,6 +28,10 @@ export interface BenchArguments {
   podsEach: number;
   /** How long the `herd` part measures idle workloads. */
   idleSeconds: number;
+  /** Deployment count of the `deployments` part, which rolls each `deploymentRounds` times. */
+  deployments: number;
+  deploymentRounds: number;
+  idleDeployments: number;
   /** How often the `vm` part repeats each measurement. */
   vmRounds: number;
   /** How often the `downtime` part repeats each update. */
@@ -41,12 +45,13 @@ export const HELP = `Usage: npm run bench -- [options]
 Starts a local cluster and compares the operator with a baseline loop that sends the same pod writes.
 Progress goes to standard error.
 
-  --parts A,B        parts to run, or "all" (default, 45 minutes); times are for 2 otherwise idle CPUs
+  --parts A,B        parts to run, or "all" (default, 55 minutes); times are for 2 otherwise idle CPUs
                        speed      one workload: create, update in place, scale to zero      2 minutes
                        slow       history size of a rollout whose pods restart slowly       8 minutes
                        hooks      poll delay and cost of HookRuns that poll every second    3 minutes
                        large      like speed, with one large workload                       9 minutes
                        herd       like speed, with many small workloads, plus idle cost    12 minutes
+                       deployments  Deployments of 20 pods, against the native controller  10 minutes
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
@@ -59,7 +64,12 @@ Progress goes to standard error.
   --large-pods N     large: number of pods (default 3000)
   --workloads N      herd: number of workloads (default 300)
   --pods-each N      herd: pods per workload (default 10)
-  --idle-seconds N   herd: idle measurement time (default 60)
+  --idle-seconds N   herd, deployments: idle measurement time (default 60)
+  --deployments N    deployments: number of Deployments (default 50)
+  --deployment-rounds N
+                     deployments: rolls of each Deployment (default 3)
+  --idle-deployments N
+                     deployments: number of Deployments without pods for the idle measurement (default 1000)
   --vm-rounds N      vm: repetitions of each measurement (default 5)
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)
@@ -83,6 +93,9 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
       workloads: { type: 'string', default: '300' },
       'pods-each': { type: 'string', default: '10' },
       'idle-seconds': { type: 'string', default: '60' },
+      deployments: { type: 'string', default: '50' },
+      'deployment-rounds': { type: 'string', default: '3' },
+      'idle-deployments': { type: 'string', default: '1000' },
       'vm-rounds': { type: 'string', default: '5' },
       'downtime-rounds': { type: 'string', default: '3' },
       json: { type: 'boolean', default: false },
@@ -101,6 +114,9 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     workloads: readCount('--workloads', values.workloads, 1),
     podsEach: readCount('--pods-each', values['pods-each'], 1),
     idleSeconds: readCount('--idle-seconds', values['idle-seconds'], 1),
+    deployments: readCount('--deployments', values.deployments, 1),
+    deploymentRounds: readCount('--deployment-rounds', values['deployment-rounds'], 1),
+    idleDeployments: readCount('--idle-deployments', values['idle-deployments'], 1),
     vmRounds: readCount('--vm-rounds', values['vm-rounds'], 1),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
     json: values.json,

@@ -7,6 +7,8 @@ import { REAL_NODE_PREREQUISITES } from '../devstack/real-nodes/prerequisites.ts
 import type { ComponentName } from '../devstack/servers.ts';
 import { withVmOperator } from '../devstack/vm/operator.ts';
 import { type BenchArguments, HELP, type Part, readBenchArguments, WORKLOAD_PARTS } from './arguments.ts';
+import { type DeploymentResult, measureDeployments } from './deployments/measure.ts';
+import { formatDeploymentReport } from './deployments/report.ts';
 import { type DowntimeResult, measureDowntime } from './downtime/measure.ts';
 import { formatDowntimeReport } from './downtime/report.ts';
 import { measureHooks } from './hooks.ts';
@@ -89,6 +91,12 @@ function shouldRun(part: Part, prerequisites: readonly Prerequisite[], { parts }
   return missing.length === 0;
 }
 
+async function runDeploymentsPart(options: BenchArguments, signal: AbortSignal): Promise<DeploymentResult | undefined> {
+  if (!options.parts.includes('deployments')) return undefined;
+  const { deployments: count, deploymentRounds: rounds, idleDeployments: idleCount, idleSeconds } = options;
+  return measureDeployments({ count, podsEach: 20, rounds, idleCount, idleSeconds }, log, signal);
+}
+
 async function runVmPart(options: BenchArguments, signal: AbortSignal): Promise<VmResult | undefined> {
   if (!shouldRun('vm', VM_BENCH_PREREQUISITES, options)) return undefined;
   return withVmOperator({ log, signal, userAgent: 'bench', audit: 'metadata' }, (operator) =>
@@ -118,13 +126,15 @@ async function main(): Promise<void> {
     ? await runWorkloadParts(options, signal)
     : undefined;
   if (workloads) print(formatBenchReport(workloads));
+  const deployments = await runDeploymentsPart(options, signal);
+  if (deployments) print(formatDeploymentReport(deployments));
   const placement = parts.includes('placement') ? measurePlacement() : undefined;
   if (placement) print(formatPlacementTime(placement));
   const vm = await runVmPart(options, signal);
   if (vm) print(formatVmReport(vm));
   const downtime = await runDowntimePart(options, signal);
   if (downtime) print(formatDowntimeReport(downtime));
-  const results = { processors: availableParallelism(), ...workloads, placement, vm, downtime };
+  const results = { processors: availableParallelism(), ...workloads, deployments, placement, vm, downtime };
   if (json) console.log(JSON.stringify(results, undefined, 2));
 }
 
