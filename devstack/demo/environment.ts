@@ -1,10 +1,11 @@
 /** The demo's environment: the operator on a devstack, the hook target, and a command runner. */
 import { execFile } from 'node:child_process';
-import { dirname } from 'node:path';
-import { promisify } from 'node:util';
+import { dirname, join } from 'node:path';
+import { promisify, stripVTControlCharacters } from 'node:util';
 import { childEnvironment } from '../child-environment.ts';
 import { quoteShellArg } from '../environment.ts';
 import { type Operator, withOperator } from '../operator.ts';
+import { run } from '../run.ts';
 import type { Devstack } from '../stack.ts';
 import { type LobbyAdmin, startLobbyAdmin } from './lobby-admin.ts';
 
@@ -51,4 +52,17 @@ export function createCommandRunner(stack: Devstack): DemoEnvironment['runComman
     const { stdout } = await promisify(execFile)(stack.binaries[program], [...args, ...extraArgs], { cwd: ROOT, env });
     if (stdout !== '') process.stdout.write(stdout);
   };
+}
+
+/** Prints a `holdfast` command and its output, and returns the output. */
+export async function runHoldfast(stack: Devstack, args: readonly string[], inputLine?: string): Promise<string> {
+  const pipe = inputLine === undefined ? '' : `echo ${quoteShellArg(inputLine)} | `;
+  console.log(`\n$ ${pipe}holdfast ${args.join(' ')}`);
+  const options = { env: childEnvironment(stack.env), input: inputLine && `${inputLine}\n` };
+  // The guest's shell asks for the cursor position, which the user's terminal would answer.
+  const output = stripVTControlCharacters(
+    await run(process.execPath, ['--', join(ROOT, 'cli', 'main.ts'), ...args], options),
+  );
+  console.log(output.trimEnd());
+  return output;
 }

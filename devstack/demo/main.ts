@@ -1,15 +1,19 @@
 /** npm run demo: runs a complete canary rollout on a devstack, with a pause that the user resumes, or boots a VM. */
 import { parseArgs } from 'node:util';
 import { abortOnInterrupt } from '../interruption.ts';
+import { type OperatorFlags, withOperator } from '../operator.ts';
 import { withVmOperator } from '../vm/operator.ts';
+import { runDeploymentDemo } from './deployment.ts';
 import { withDemoEnvironment } from './environment.ts';
 import { runDemoScenario } from './scenario.ts';
 import { runVmDemo } from './vm.ts';
 
-const HELP = `Usage: npm run demo -- [vm] [options]
+const HELP = `Usage: npm run demo -- [deployment | vm] [options]
 
 Starts real servers and the operator, deploys a lobby of 20 pods, changes its image and shows the rollout. At the pause it
 prints the resume commands and waits for you. The first run downloads or builds the servers, which takes a few minutes.
+
+With "deployment", the canary is that of a plain apps/v1 Deployment, next to the native controller.
 
 With "vm", it boots a virtual machine on a real node instead, writes to its disk, stops and starts it, and reads the file
 back. That needs root, Debian on x86-64 and some packages, which it lists if they are missing.
@@ -34,7 +38,16 @@ async function main(): Promise<void> {
       log('stopping the servers');
     });
   }
-  if (name !== '') throw new Error(`there is no demo "${name}": use "vm", or no name for the rollout demo`);
+  if (name === 'deployment') {
+    const flags = ['--deployments=opt-in'];
+    const prepare = async (): Promise<OperatorFlags> => ({ install: flags, controller: flags });
+    return withOperator({ log, signal: abortOnInterrupt(), userAgent: 'holdfast-demo', prepare }, async (operator) => {
+      await runDeploymentDemo(operator, values.yes);
+      log('stopping the servers');
+    });
+  }
+  if (name !== '')
+    throw new Error(`there is no demo "${name}": use "deployment", "vm", or no name for the rollout demo`);
   await withDemoEnvironment(log, abortOnInterrupt(), async (demo) => {
     await runDemoScenario(demo, values.yes);
     log('stopping the servers');

@@ -8,7 +8,8 @@ import { quoteShellArg } from '../environment.ts';
 import type { Devstack } from '../stack.ts';
 import type { DemoEnvironment } from './environment.ts';
 
-type Workload = DemoEnvironment['workload'];
+/** `kind` defaults to `gamedeployment`. */
+type Workload = DemoEnvironment['workload'] & { kind?: string };
 
 const getRolloutId = (workload: Workload): string => rolloutId({ kind: 'gamedeployment', ...workload });
 
@@ -31,7 +32,7 @@ export function formatResumePrompt(
     ...['--address', address, '--namespace', namespace],
   ];
   const holdfastCommand = [
-    ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `gamedeployment/${workload.name}`],
+    ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `${workload.kind ?? 'gamedeployment'}/${workload.name}`],
     ...['--kubeconfig', kubeconfig, '--temporal-address', address, '--temporal-namespace', namespace],
   ];
   return [

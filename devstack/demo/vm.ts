@@ -2,31 +2,27 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { stripVTControlCharacters } from 'node:util';
 import { stringify } from 'yaml';
-import { childEnvironment } from '../child-environment.ts';
 import { quoteShellArg, writeEnvironmentFile } from '../environment.ts';
-import { run } from '../run.ts';
 import type { Devstack } from '../stack.ts';
 import { GuestVm, guestManifest } from '../vm/guest-vm.ts';
-import { createCommandRunner } from './environment.ts';
+import { createCommandRunner, runHoldfast } from './environment.ts';
 
 const NAME = 'db';
-const CLI = join(import.meta.dirname, '..', '..', 'cli', 'main.ts');
 
 /** @throws Error if the restarted guest does not have the file. */
 export async function runVmDemo(stack: Devstack, isUnattended: boolean): Promise<void> {
   const vm = await createVm(stack);
   const firstBoot = await vm.waitForBoot();
-  await holdfast(stack, ['get', 'computenodes']);
+  await runHoldfast(stack, ['get', 'computenodes']);
   const note = `written at ${new Date().toISOString()}`;
-  await holdfast(stack, ['vm', 'console', NAME], `echo ${note} >/data/note`);
-  await holdfast(stack, ['vm', 'stop', NAME]);
-  await holdfast(stack, ['get', 'computenodes']);
-  await holdfast(stack, ['vm', 'start', NAME]);
+  await runHoldfast(stack, ['vm', 'console', NAME], `echo ${note} >/data/note`);
+  await runHoldfast(stack, ['vm', 'stop', NAME]);
+  await runHoldfast(stack, ['get', 'computenodes']);
+  await runHoldfast(stack, ['vm', 'start', NAME]);
   await vm.waitForBoot(firstBoot);
-  await holdfast(stack, ['get', 'computenodes']);
-  const output = await holdfast(stack, ['vm', 'console', NAME], 'cat /data/note');
+  await runHoldfast(stack, ['get', 'computenodes']);
+  const output = await runHoldfast(stack, ['vm', 'console', NAME], 'cat /data/note');
   if (!output.includes(note)) throw new Error('the guest did not print the file that it wrote');
   console.log('\nThe file survived the stop and start.\n');
   if (!isUnattended) await waitForUser(stack);
@@ -41,17 +37,6 @@ async function createVm(stack: Devstack): Promise<GuestVm> {
   await runCommand('kubectl', 'apply', '-f', path);
   await runCommand('kubectl', 'wait', `computenode/${NAME}`, '--for=condition=Ready', '--timeout=3m');
   return new GuestVm(stack, NAME);
-}
-
-/** Prints the command and its output, and returns the output. */
-async function holdfast(stack: Devstack, args: readonly string[], inputLine?: string): Promise<string> {
-  const pipe = inputLine === undefined ? '' : `echo ${quoteShellArg(inputLine)} | `;
-  console.log(`\n$ ${pipe}holdfast ${args.join(' ')}`);
-  const options = { env: childEnvironment(stack.env), input: inputLine && `${inputLine}\n` };
-  // The guest's shell asks for the cursor position, which the user's terminal would answer.
-  const output = stripVTControlCharacters(await run(process.execPath, ['--', CLI, ...args], options));
-  console.log(output.trimEnd());
-  return output;
 }
 
 async function waitForUser({ dir, env }: Devstack): Promise<void> {

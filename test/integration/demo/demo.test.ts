@@ -95,6 +95,13 @@ test('--yes completes the rollout unattended and exits with 0', { timeout: DEMO_
 });
 
 if (IS_FULL) {
+  test('the Deployment demo completes with the printed command', { timeout: DEMO_MS }, async () => {
+    const demo = new Demo('deployment');
+    await runInShell(await demo.waitForLine('npm run -s holdfast -- resume'));
+    expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
+    expect(demo.lines).toContainEqual(expect.stringContaining('20 of 20 ready, 4 updated'));
+  });
+
   test('the printed signal command resumes, and the summary names the user', { timeout: DEMO_MS }, async () => {
     const demo = new Demo();
     await runInShell(await demo.waitForLine(' workflow signal '));

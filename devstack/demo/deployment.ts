@@ -1,0 +1,28 @@
+/** The Deployment demo: a canary of examples/deployment, next to the native controller. */
+import { deployments } from '../../kubernetes/resource-types.ts';
+import { rolloutId } from '../../workflows/ids.ts';
+import type { Operator } from '../operator.ts';
+import { waitFor } from '../wait.ts';
+import { createCommandRunner, runHoldfast } from './environment.ts';
+import { buildResumeSignalArgs, formatResumePrompt } from './resume-prompt.ts';
+
+const KEY = { kind: 'deployment', namespace: 'default', name: 'web' };
+const TARGET = 'deployment/web';
+
+/** @throws Error if the rollout does not complete. */
+export async function runDeploymentDemo({ stack, cluster, temporal }: Operator, isUnattended: boolean): Promise<void> {
+  const runCommand = createCommandRunner(stack);
+  await runCommand('kubectl', 'apply', '-f', 'examples/deployment/deployment.yaml');
+  await runCommand('kubectl', 'wait', TARGET, '--for=jsonpath={.status.availableReplicas}=10', '--timeout=2m');
+  await runCommand('kubectl', 'set', 'image', TARGET, 'web=example/web:2');
+  await runCommand('kubectl', 'wait', TARGET, '--for=condition=Paused', '--timeout=2m');
+  await runCommand('kubectl', 'scale', TARGET, '--replicas=20');
+  const isScaled = async (): Promise<boolean> => (await cluster.get(deployments, KEY)).status?.availableReplicas === 20;
+  await waitFor(isScaled, { what: 'the scale-out', timeoutMs: 120_000 });
+  await runHoldfast(stack, ['get', TARGET]);
+  if (isUnattended) await runCommand('temporal', ...buildResumeSignalArgs(KEY, 'demo'));
+  else console.log(`\n${formatResumePrompt(stack, KEY, process.env)}`);
+  const { outcome } = await temporal.workflow.getHandle(rolloutId(KEY)).result();
+  await runHoldfast(stack, ['get', TARGET]);
+  if (outcome !== 'Completed') throw new Error(`the rollout ended as ${outcome}`);
+}

@@ -1,0 +1,29 @@
+# An image change replaces two of the ten pods, and pauses until you resume.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: web
+  annotations:
+    holdfast.dev/canary: |
+      maxSurge: 2
+      maxUnavailable: 0
+      steps:
+        - partition: 80%
+        - pause: {}
+        - partition: 50%
+        - pause: { duration: 5 }
+spec:
+  # Together with the annotation, these two hand the rollouts to Holdfast. It still does rolling updates.
+  paused: true
+  strategy:
+    type: Recreate
+  replicas: 10
+  selector:
+    matchLabels: { app: web }
+  template:
+    metadata:
+      labels: { app: web }
+    spec:
+      containers:
+        - name: web
+          image: example/web:1
