@@ -10,6 +10,7 @@ import { hookRuns } from '../../kubernetes/resource-types.ts';
 import type { Finished, Reached, Revise } from '../../workflows/messages.ts';
 import type { Attempt } from '../attempt.ts';
 import { type RolloutRuns, startRollout } from '../rollout/start.ts';
+import { ROLLOUT_NUMBER_LABEL } from '../rollout/step-hooks.ts';
 import type { RolloutKey, StartedRollout, StartRolloutRequest } from '../rollout/types.ts';
 import type { DeploymentPorts } from './ports.ts';
 import { patchRecord, patchStatus } from './status.ts';
@@ -55,15 +56,25 @@ export class RolloutClient {
       const isSent = await this.#ports.signalRollout(this.#key, 'reached', message);
       return await (isSent ? this.#store(deployment, { ...record, reached: sequence }) : this.repair(input));
     }
-    if (action.type === 'start-rollout') return await this.#startOnce(deployment, record, action.spec);
+    if (action.type === 'start-rollout') return await this.#startOnce(input, record, action.spec);
     const isSent = await this.#ports.signalRollout(this.#key, 'revise', action.spec);
     return await (isSent ? this.#store(deployment, { ...record, spec: specKeyOf(action.spec) }) : this.repair(input));
   }
 
-  async #startOnce(deployment: Deployment, record: RolloutRecord, spec: DeploymentRolloutSpec): Promise<undefined> {
+  async #startOnce(
+    { deployment, hookRuns: earlier }: DeploymentInput,
+    record: RolloutRecord,
+    spec: DeploymentRolloutSpec,
+  ): Promise<undefined> {
     const identity = `${deployment.metadata.uid} ${record.to}`;
     if (this.#started === identity) return;
-    const { isNew } = await this.#start(deployment, record, { number: 0, spec });
+    // A rollout with the number of an old HookRun would take that run's result as its own.
+    const numbers = earlier.map(({ metadata }) => Number(metadata.labels?.[ROLLOUT_NUMBER_LABEL]) || 0);
+    const { isNew } = await this.#start(deployment, record, {
+      number: 0,
+      firstNumber: Math.max(0, ...numbers) + 1,
+      spec,
+    });
     // A run that is taken over responds with its allowance.
     if (!isNew) await this.#ports.signalRollout(this.#key, 'revise', spec);
     this.#started = identity;
@@ -109,7 +120,7 @@ export class RolloutClient {
   #start(
     { metadata: { uid = '' } }: Deployment,
     { from: fromRevision, to: toRevision, rolledBack }: RolloutRecord,
-    rest: Pick<StartRolloutRequest, 'number' | 'spec' | 'resumeAt'>,
+    rest: Pick<StartRolloutRequest, 'number' | 'firstNumber' | 'spec' | 'resumeAt'>,
   ): Promise<StartedRollout> {
     return startRollout(
       this.#ports.runs,

@@ -69,6 +69,7 @@ type Row = [string, RolloutRun | null, StartRolloutRequest, string[], number, bo
 
 const ROWS: Row[] = [
   ['starts if there is no run', null, request(1), ['start 1'], 1],
+  ['starts no lower than firstNumber', null, request(0, { firstNumber: 4 }), ['start 4'], 4],
   ['starts after a completed older run', run('completed', 1), request(2), ['start 2'], 2],
   [
     'supersedes a running older run first',

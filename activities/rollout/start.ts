@@ -97,8 +97,8 @@ async function waitOrTerminate(runs: RolloutRuns, key: RolloutKey, runId: string
 
 function choose(request: StartRolloutRequest, run: RolloutRun | null): Choice {
   const memo = run?.memo;
-  const next = Math.max(request.number, (memo?.number ?? 0) + 1);
-  if (run === null) return { act: 'start', number: Math.max(request.number, 1), restarted: false };
+  const next = Math.max(request.number, request.firstNumber ?? 1, (memo?.number ?? 0) + 1);
+  if (run === null) return { act: 'start', number: next, restarted: false };
   if (memo !== undefined && satisfiesRequest(request, run, memo)) return keepOrRestart(run, memo);
   if (run.state === 'running') return { act: 'supersede', runId: run.runId, number: next };
   return { act: 'start', number: next, restarted: false };

@@ -31,7 +31,7 @@ import { readWorkload } from '../workload/sources.ts';
 import type { RolloutKey, StepHookRequest, StepHookResult } from './types.ts';
 
 /** Ties a HookRun to one rollout, so that the result of an earlier rollout is not reused. */
-const ROLLOUT_NUMBER_LABEL = 'holdfast.dev/rollout-number';
+export const ROLLOUT_NUMBER_LABEL = 'holdfast.dev/rollout-number';
 /** How many activity attempts to wait for the rollout to receive edited steps. */
 const MAX_STALE_STEPS_ATTEMPTS = 4;
 /** If the name is taken, the suffixes `.1`, `.2` and so on are tried. */

@@ -62,6 +62,8 @@ export interface StartRolloutRequest {
    * A run to another revision is always superseded.
    */
   number: number;
+  /** The lowest number for a new run. Temporal forgets earlier numbers after its retention period. */
+  firstNumber?: number;
   fromRevision: string;
   toRevision: string;
   rolledBack: boolean;

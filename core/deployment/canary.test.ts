@@ -38,6 +38,38 @@ describe('a canary', () => {
     expect(cluster.settle().sizes).toBe('8/5');
   });
 
+  it.each([
+    [11, '5/6'],
+    [20, '10/10'],
+    [4, '2/2'],
+  ])('keeps its partition when it is scaled to %i during a pause command', (replicas, sizes) => {
+    const cluster = canary().allow('50%').settle();
+    cluster.allow('50%', { pause: { reason: 'PausedByUser', startedAtMs: NOW } });
+    expect(cluster.edit({ replicas }).settle().sizes).toBe(sizes);
+  });
+
+  it('is scaled before its ReplicaSet is created, which a quota may reject', () => {
+    expect(canary().edit({ replicas: 20 }).trace()[0]).toBe('20');
+  });
+
+  it('does not go back beyond a revision that has passed its steps', () => {
+    const cluster = canary().allow(0, { stepIndex: 1 }).settle().setImage(3);
+    expect(cluster.allow('80%').settle().sizes).toBe('0/8/2');
+  });
+
+  it('no longer counts as timed out once it reaches a pause', () => {
+    const cluster = canary().allow('80%').run();
+    cluster.input.nowMs = cluster.plan().recheckAtMs;
+    expect(cluster.run().condition('Progressing')?.reason).toBe('ProgressDeadlineExceeded');
+    expect(cluster.settle().condition('Progressing')?.reason).toBe('DeploymentPaused');
+  });
+
+  it('gives old ReplicaSets the current steps, for kubectl rollout undo', () => {
+    const cluster = canary();
+    cluster.deployment.metadata.annotations!['holdfast.dev/canary'] = '{}';
+    expect(cluster.run().sets[0]!.metadata.annotations!['holdfast.dev/canary']).toBe('{}');
+  });
+
   it('does not take back pods that are updated already', () => {
     expect(new SimulatedDeployment({}, [5, 5], STEPS).allow('80%').settle().sizes).toBe('5/5');
   });
@@ -115,6 +147,11 @@ describe('in opt-in mode', () => {
     expect(cluster.plan().action).toMatchObject({
       updates: [{ replicas: 10, annotations: { [DESIRED_ANNOTATION]: null } }, { replicas: 3 }],
     });
+  });
+
+  it('keeps a stable pod when a paused canary is scaled in', () => {
+    const cluster = optedIn().allow('20%').settle().allow('20%', AT_PAUSE);
+    expect([4, 10].map((replicas) => cluster.edit({ replicas }).settle().sizes)).toEqual(['1/3', '2/8']);
   });
 
   it('reports a missed progress deadline', () => {

@@ -48,6 +48,12 @@ it('takes the oldest of equal ReplicaSets as the new one', () => {
   expect(findNewReplicaSet(deployment, sets.toReversed())).toBe(sets[1]);
 });
 
+it('counts a value that pods get by default as a change of the template', () => {
+  const cluster = new SimulatedDeployment({}, [10]).setImage(1);
+  cluster.deployment.spec.template.spec.enableServiceLinks = true;
+  expect(cluster.settle().sizes).toBe('0/10');
+});
+
 it('numbers revisions beyond 2^53', () => {
   const cluster = new SimulatedDeployment({}, [10]);
   cluster.sets[0]!.metadata.annotations![REVISION_ANNOTATION] = '9007199254740992';

@@ -85,7 +85,9 @@ function assessProgress(
   const reason = findCondition(conditionsOf(deployment), 'Progressing')?.reason;
   const subject = exists(newSet) ? `ReplicaSet "${newSet.metadata.name}"` : `Deployment "${deployment.metadata.name}"`;
   if (isWaiting(snapshot))
-    return reason === TIMED_OUT ? 'unchanged' : { status: 'Unknown', reason: PAUSED, message: 'Deployment is paused' };
+    return reason === TIMED_OUT && isPausedByUser(deployment)
+      ? 'unchanged'
+      : { status: 'Unknown', reason: PAUSED, message: 'Deployment is paused' };
   if (input.obstacle?.reason === 'ReplicaSetCreateError') return { status: 'False', ...input.obstacle };
   const isNewRevision = exists(newSet) && (reason === undefined || revisionOf(newSet) !== revisionOf(deployment));
   // After a rollout has completed, neither scaling nor failing pods start the deadline again.

@@ -2,6 +2,7 @@
  * The Deployment planner: a pure function from a Deployment and its ReplicaSets to the next action. All state is in those
  * objects, so any process can continue after any action.
  */
+import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import type { Deployment, DeploymentStatus } from '../../crds/deployment.ts';
 import { revisionLabelValue } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
@@ -76,6 +77,7 @@ function planWrite(snapshot: Snapshot, status: DeploymentStatus): DeploymentActi
     (isReplacing ? planNewSetUpdate(snapshot) : undefined) ??
     planSizes(snapshot) ??
     planDependents(snapshot) ??
+    (isReplacing ? planOldSetUpdates(snapshot) : undefined) ??
     (isReplacing ? planCleanup(snapshot, status) : undefined)
   );
 }
@@ -102,6 +104,17 @@ function planNewSetUpdate({ deployment, newSet: set, oldSets, problem }: Snapsho
   const { minReadySeconds = 0 } = deployment.spec;
   if (Object.keys(annotations).length === 0 && (set.spec.minReadySeconds ?? 0) === minReadySeconds) return undefined;
   return { type: 'update', updates: [{ set, annotations, minReadySeconds }] };
+}
+
+/** `kubectl rollout undo` gives the Deployment the annotations of an old ReplicaSet, which must not bring back old steps. */
+function planOldSetUpdates({ deployment, oldSets, problem }: Snapshot): DeploymentAction | undefined {
+  const text = deployment.metadata.annotations?.[CANARY_ANNOTATION];
+  const outdated = oldSets.filter(({ metadata }) => metadata.annotations?.[CANARY_ANNOTATION] !== text);
+  if (outdated.length === 0 || problem !== undefined) return undefined;
+  return {
+    type: 'update',
+    updates: outdated.map((set) => ({ set, annotations: { [CANARY_ANNOTATION]: text ?? null } })),
+  };
 }
 
 /** HookRuns are kept as long as their revision, and an ImageLoader until the first new pod. */

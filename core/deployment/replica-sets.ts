@@ -1,7 +1,8 @@
 /** Reads the ReplicaSets of a Deployment. The annotations are those of the native controller and kubectl. */
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { equalTemplates } from '../revisions/normalize-template.ts';
+import { withoutUnset } from '../revisions/normalize-template.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
 
 export const HASH_LABEL = 'pod-template-hash';
 export const REVISION_ANNOTATION = 'deployment.kubernetes.io/revision';
@@ -52,6 +53,9 @@ export function withoutHash({ metadata, spec }: PodTemplateSpec): PodTemplateSpe
   return { metadata: { ...metadata, labels }, spec };
 }
 
+/** Applies no pod defaults, because the native controller does not: adding a default value makes a new revision. */
+const comparable = (template: PodTemplateSpec): string => canonicalJson(withoutUnset({ ...withoutHash(template) }));
+
 const imagesOf = ({ spec }: PodTemplateSpec): string => spec.containers.map(({ image }) => image).join();
 
 /**
@@ -63,5 +67,5 @@ export function findNewReplicaSet({ spec }: Deployment, sets: readonly ReplicaSe
   return sets
     .filter((set) => imagesOf(set.spec.template) === imagesOf(spec.template))
     .sort(oldestFirst)
-    .find((set) => equalTemplates(withoutHash(set.spec.template), withoutHash(spec.template)));
+    .find((set) => comparable(set.spec.template) === comparable(spec.template));
 }

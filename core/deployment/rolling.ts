@@ -26,6 +26,11 @@ export function stepToward(sets: readonly ReplicaSet[], goals: Sizes, budget: Bu
   return grown.size > 0 ? grown : shrink(sets, goals, budget);
 }
 
+/** Like `stepToward`, but without a surge, so that no pod is added to replace another. */
+export function scaleToward(sets: readonly ReplicaSet[], goals: Sizes, budget: Budget): Sizes {
+  return stepToward(sets, goals, { ...budget, maxTotal: budget.replicas });
+}
+
 function grow(sets: readonly ReplicaSet[], goals: Sizes, { maxTotal }: Budget): Sizes {
   let room = maxTotal - sumOf(sets, sizeOf);
   const sizes: Sizes = new Map();

@@ -2,7 +2,7 @@
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { sizeAnnotations } from './new-replica-set.ts';
 import { DESIRED_ANNOTATION, isActive, type Sizes, sizeOf, sumOf } from './replica-sets.ts';
-import { stepToward } from './rolling.ts';
+import { scaleToward, stepToward } from './rolling.ts';
 import { isScalingEvent, scale } from './scaling.ts';
 import { isPausedByUser } from './settings.ts';
 import { exists, type Snapshot } from './snapshot.ts';
@@ -14,16 +14,19 @@ export function planSizes(snapshot: Snapshot): DeploymentAction | undefined {
   return snapshot.budget.isRolling ? planRollingUpdate(snapshot) : planRecreate(snapshot);
 }
 
-/** A canary is scaled by its partition instead. */
-function needsScaling({ deployment, sets, budget, isHeld, partition }: Snapshot): boolean {
-  if (!isHeld) return partition === 0 && isScalingEvent(sets, budget.replicas);
+/** A running canary follows its partition instead, once its ReplicaSet exists. */
+function needsScaling({ deployment, sets, budget, isHeld, partition, target }: Snapshot): boolean {
+  if (!isHeld) return (partition === 0 || !exists(target)) && isScalingEvent(sets, budget.replicas);
   // Between scaling events, the native controller fills a paused rollout up to its surge. A paused canary is left alone.
   const isNativePause = isPausedByUser(deployment) && partition === 0;
   const total = sumOf(sets, sizeOf);
   return isNativePause || isScalingEvent(sets, budget.replicas) || total < budget.replicas || total > budget.maxTotal;
 }
 
-function scaleOnly({ deployment, sets, budget, target, stable, partition, prewarmHold }: Snapshot): Sizes {
+function scaleOnly({ deployment, sets, budget, target, stable, partition, goals, prewarmHold }: Snapshot): Sizes {
+  const active = sets.filter(isActive);
+  if (partition > 0 && active.length > 1)
+    return withCurrentSizes(active, scaleToward(sets, new Map([...goals].filter(([set]) => exists(set))), budget));
   const preferred = partition > 0 || prewarmHold !== undefined ? stable : [target].find(exists);
   return scale({ sets, preferred, budget, statusReplicas: deployment.status?.replicas ?? 0 });
 }
@@ -32,9 +35,12 @@ function planRollingUpdate(snapshot: Snapshot): DeploymentAction | undefined {
   const { sets, goals, budget, target } = snapshot;
   const sizes = stepToward(sets, goals, budget);
   if (!exists(target)) return toCreate(snapshot, sizes.get(target) ?? 0);
-  // Stale annotations would make the end of a canary look like a scaling event.
-  return toUpdate(snapshot, new Map([...sets.filter(isActive).map((set) => [set, sizeOf(set)] as const), ...sizes]));
+  return toUpdate(snapshot, withCurrentSizes(sets.filter(isActive), sizes));
 }
+
+/** Gets the annotations of unchanged ReplicaSets refreshed too. Stale ones would look like a scaling event. */
+const withCurrentSizes = (active: ReplicaSet[], sizes: Sizes): Sizes =>
+  new Map([...active.map((set) => [set, sizeOf(set)] as const), ...sizes]);
 
 function planRecreate(snapshot: Snapshot): DeploymentAction | undefined {
   const { sets, budget, target } = snapshot;

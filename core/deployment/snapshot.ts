@@ -19,6 +19,7 @@ import {
   lowestRevisionFirst,
   revisionOf,
   type Sizes,
+  sizeOf,
   sumOf,
 } from './replica-sets.ts';
 import { areGoalsReached, splitReplicas } from './rolling.ts';
@@ -73,9 +74,7 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
   const { allowance, view } = record?.last ?? {};
   const isAborted = view?.phase === 'Aborted';
   const target = isAborted && stable !== undefined ? stable : newSet;
-  const isAwaitingSteps = allowance === undefined && rolloutSpec.steps.length > 0;
-  const written = isAwaitingSteps ? '100%' : allowance?.partition;
-  const partition = resolveIntOrPercent(written, budget.replicas, 'down') ?? 0;
+  const partition = resolvePartition(input, record, rolloutSpec);
   const goals = splitReplicas(sets, { target, stable }, { replicas: budget.replicas, partition });
   const mayPrewarm = settings?.prewarm && stable !== undefined && !isAborted && record?.to === newSet.metadata.name;
   const imageLoader = mayPrewarm ? buildImageLoader(deployment, newSet, stable) : undefined;
@@ -107,6 +106,21 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
   };
 }
 
+function resolvePartition(
+  { deployment, mode }: DeploymentInput,
+  record: RolloutRecord | undefined,
+  { steps }: DeploymentRolloutSpec,
+): number {
+  const { allowance, view } = record?.last ?? {};
+  const written = allowance?.partition ?? (steps.length > 0 ? '100%' : 0);
+  const partition = resolveIntOrPercent(written, deployment.spec.replicas, 'down') ?? 0;
+  // If a scale-in emptied the stable ReplicaSet, the native controller would give the next scale-out to the canary alone.
+  const isWaiting = allowance?.paused === true || view?.hookRun !== undefined;
+  return mode === 'opt-in' && isWaiting && Number.parseInt(String(written), 10) > 0
+    ? Math.max(1, partition)
+    : partition;
+}
+
 function readRevisions(input: DeploymentInput): Revisions {
   const { deployment } = input;
   const sets = input.replicaSets.filter((set) => isControlledBy(set, deployment.metadata.uid));
@@ -126,11 +140,18 @@ function openRollout(revisions: Revisions, previous: RolloutRecord | undefined):
   // A first revision that never served is nothing to keep or to return to.
   const hasNeverServed =
     previous?.from === previous?.to && previous?.rolledBack === false && sumOf(sets, availableOf) === 0;
-  const stable =
-    sets.find(({ metadata }) => metadata.name === previous?.from) ??
-    oldSets.filter(isActive).sort(lowestRevisionFirst)[0];
+  const stable = findStable(revisions, previous) ?? oldSets.filter(isActive).sort(lowestRevisionFirst)[0];
   const from = stable === undefined || hasNeverServed ? to : stable.metadata.name;
   return { from, to, rolledBack: previous?.from === to, spec: '' };
+}
+
+/** A revision that has passed its steps and has all the pods is stable, even if some of them are not available yet. */
+function findStable({ sets, newSet }: Revisions, previous: RolloutRecord | undefined): ReplicaSet | undefined {
+  const [from, to] = [previous?.from, previous?.to].map((name) => sets.find(({ metadata }) => metadata.name === name));
+  const view = previous?.last?.view;
+  const hasPassed = view !== undefined && view.phase !== 'Aborted' && view.stepIndex >= view.stepCount;
+  const hasAllPods = to !== undefined && isActive(to) && sumOf(sets, sizeOf) === sizeOf(to);
+  return hasPassed && hasAllPods && from !== newSet ? to : from;
 }
 
 function buildRolloutSpec(

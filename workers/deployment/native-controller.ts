@@ -106,7 +106,8 @@ export class NativeControllerDetector {
     );
     if (failure !== undefined && !isApiError(failure, 'alreadyExists')) {
       log.warn({ problem: formatErrorLine(failure) }, 'failed to probe for the native Deployment controller');
-      if (!isApiError(failure, 'forbidden', 'invalid', 'badRequest')) return false;
+      // Waiting for a failing webhook could block the very rollout that fixes it.
+      if (!isApiError(failure) || failure.status === undefined) return false;
     }
     await delay(PROBE_MS, undefined, { signal });
     // Another replica's probe may have been answered before this process listened.
