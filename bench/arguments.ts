@@ -45,13 +45,13 @@ export const HELP = `Usage: npm run bench -- [options]
 Starts a local cluster and compares the operator with a baseline loop that sends the same pod writes.
 Progress goes to standard error.
 
-  --parts A,B        parts to run, or "all" (default, 55 minutes); times are for 2 otherwise idle CPUs
+  --parts A,B        parts to run, or "all" (default, 60 minutes); times are for 2 otherwise idle CPUs
                        speed      one workload: create, update in place, scale to zero      2 minutes
                        slow       history size of a rollout whose pods restart slowly       8 minutes
                        hooks      poll delay and cost of HookRuns that poll every second    3 minutes
                        large      like speed, with one large workload                       9 minutes
                        herd       like speed, with many small workloads, plus idle cost    12 minutes
-                       deployments  Deployments of 20 pods, against the native controller  10 minutes
+                       deployments  Deployments of 20 pods, against the native controller  15 minutes
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
