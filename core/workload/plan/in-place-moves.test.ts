@@ -33,14 +33,29 @@ describe('in-place updates', () => {
       .build();
     const during = plan({ spec, pods: [waiting, aReadyPod('r1')] });
     expect(during.moves).toEqual([]);
-    expect(during.lookAgainAtMs).toBe(NOW + 6_000);
+    expect(during.lookAgainAtMs).toBe(NOW + 8_000);
     const over = aPod('r1')
-      .condition(closed(NOW - 10_000))
-      .notReady(9_000)
+      .condition(closed(NOW - 12_000))
+      .notReady(11_000)
       .build();
     expect(plan({ spec, pods: [over, aReadyPod('r1')] }).moves).toMatchObject([
       { act: 'patch-images', revision: 'r2', spends: false },
     ]);
+  });
+
+  it.each([
+    ['is not shortened by the truncation of its start', 0, 6_000],
+    ['starts at Ready=False if the patch was delayed', 2_000, 8_000],
+    ['is not stalled by a node whose clock is ahead', 3_600_000, 11_000],
+  ])('the grace period %s', (_title, unreadyAfterMs, endsAfterMs) => {
+    const pod = aPod('r1')
+      .condition(closed(NOW + 999))
+      .notReady(-unreadyAfterMs)
+      .build();
+    const planAt = (nowMs: number) =>
+      plan({ spec: { replicas: 2, updateStrategy: inPlace(5) }, pods: [pod, aReadyPod('r1')], nowMs });
+    expect(planAt(NOW + endsAfterMs - 1)).toMatchObject({ moves: [], lookAgainAtMs: NOW + endsAfterMs });
+    expect(planAt(NOW + endsAfterMs).moves).toMatchObject([{ act: 'patch-images' }]);
   });
 
   it('does not patch the image until Ready=False is observed', () => {

@@ -3,7 +3,8 @@
  * readiness gate to True once the restart is confirmed.
  */
 import { patchStageOf } from '../../pods/in-place/state.ts';
-import { getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
+import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
@@ -23,8 +24,21 @@ function shouldFinishUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<s
   return revision === snapshot.target && revision !== snapshot.input.invalidRevision && chosen.has(view.uid);
 }
 
-export const getGracePeriodEndMs = (snapshot: PlanSnapshot, view: PodView): number =>
-  view.stage.stage === 'grace' ? view.stage.sinceMs + snapshot.limits.gracePeriodSeconds * 1000 : 0;
+/** Kubernetes truncates timestamps, so an event can be up to this much later than its timestamp. */
+const TIMESTAMP_RESOLUTION_MS = 1_000;
+/** How long a write may be queued. The limit keeps a node whose clock is ahead from stalling the update. */
+const MAX_WRITE_DELAY_MS = 5_000;
+
+/**
+ * Errs on the late side. The readiness gate's timestamp is taken before its patch is sent, so the grace period starts
+ * at the Ready=False that follows the patch.
+ */
+export function getGracePeriodEndMs({ limits }: PlanSnapshot, { stage, pod }: PodView): number {
+  if (stage.stage !== 'grace' || limits.gracePeriodSeconds === 0) return 0;
+  const unreadySinceMs = parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0;
+  const startMs = Math.min(Math.max(stage.sinceMs, unreadySinceMs), stage.sinceMs + MAX_WRITE_DELAY_MS);
+  return startMs + TIMESTAMP_RESOLUTION_MS + limits.gracePeriodSeconds * 1000;
+}
 
 function planImagePatch(snapshot: PlanSnapshot, view: PodView): Move[] {
   const isOver = getGracePeriodEndMs(snapshot, view) <= snapshot.input.nowMs;

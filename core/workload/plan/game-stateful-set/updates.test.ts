@@ -228,7 +228,7 @@ describe('OrderedReady updates', () => {
       spec: { replicas: 3, updateStrategy: grace },
       pods: [...statefulPods('oo'), inGrace],
     });
-    expect([during.moves, during.lookAgainAtMs]).toEqual([[], NOW + 6_000]);
+    expect([during.moves, during.lookAgainAtMs]).toEqual([[], NOW + 8_000]);
     const after = statefulSetPlan({ spec: { replicas: 3, ...inPlace }, pods: [...statefulPods('oo'), inGrace] });
     expect(formatOrdinalMoves(after)).toBe('patch-images 2');
   });
