@@ -32,6 +32,13 @@ describe('a canary', () => {
     ]);
   });
 
+  it('reports an allowance as reached again, for a hook step, only once the canary pods are available', () => {
+    const cluster = canary().allow('80%').settle().allow('80%', AT_PAUSE);
+    cluster.sets[1]!.status!.availableReplicas = 1;
+    expect(cluster.allow('80%').run().plan().action).toBeUndefined();
+    expect(cluster.settle().plan().action?.type).toBe('send-reached');
+  });
+
   it('stops where it is on a pause command', () => {
     const cluster = canary().allow(0).run();
     cluster.allow(0, { pause: { reason: 'PausedByUser', startedAtMs: NOW } });

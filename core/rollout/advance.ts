@@ -2,7 +2,7 @@
  * Advances a rollout through its steps as far as its state allows. The functions mutate the state they are given. Every
  * change to a rollout ends with `advance`.
  */
-import { allowanceOf, isSameAllowance } from './allowance.ts';
+import { allowanceOf, isSameAllowance, resetReached, scheduleAllowSignal } from './allowance.ts';
 import { abortRollout } from './exit-steps.ts';
 import { requestHookRun } from './hook-step.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
@@ -137,9 +137,7 @@ function syncAllowance(state: RolloutState, nowMs: number): void {
   const allowance = allowanceOf(state);
   if (isSameAllowance(allowance, state.allowance)) return;
   state.allowance = allowance;
-  scheduleAllowSignal(state, nowMs);
-  state.allowanceSequence = state.sequence;
-  delete state.reached;
+  resetReached(state, nowMs);
 }
 
 /** The workload copies the view into its status. A superseded rollout no longer sends it. */
@@ -148,17 +146,4 @@ function syncView(state: RolloutState, nowMs: number): void {
   if (JSON.stringify(view) === JSON.stringify(state.view)) return;
   state.view = view;
   if (!state.closed || state.closed.outcome === 'Completed') scheduleAllowSignal(state, nowMs);
-}
-
-/** Schedules another `allow` signal, unless one is already waiting to be sent. */
-export function scheduleAllowSignal(state: RolloutState, nowMs: number): void {
-  if (state.sentSequence === state.sequence) state.sequence = nextSequence(state, nowMs);
-}
-
-/**
- * The workload ignores sequence numbers at or below the last one it received. Deriving them from the clock keeps them
- * increasing after `temporal workflow reset`, which would rewind a counter.
- */
-function nextSequence({ sequence }: RolloutState, nowMs: number): number {
-  return Math.max(sequence + 1, nowMs);
 }

@@ -4,7 +4,7 @@ import { isForDeployment, isPaused, type RolloutState } from './state.ts';
 import type { Step } from './types.ts';
 
 /** Keeps every pod at the old revision, whatever `replicas` becomes. */
-const ALL_OLD = '100%';
+export const ALL_OLD = '100%';
 
 /**
  * The partition of the nearest step at or before `index`. Before the first such step no pod is updated, and after the
@@ -28,3 +28,23 @@ export function allowanceOf(state: RolloutState): Allowance {
 
 export const isSameAllowance = (left: Allowance, right: Allowance): boolean =>
   left.revision === right.revision && left.partition === right.partition && left.paused === right.paused;
+
+/** Schedules another `allow` signal, unless one is already waiting to be sent. */
+export function scheduleAllowSignal(state: RolloutState, nowMs: number): void {
+  if (state.sentSequence === state.sequence) state.sequence = nextSequence(state, nowMs);
+}
+
+/**
+ * The workload ignores sequence numbers at or below the last one it received. Deriving them from the clock keeps them
+ * increasing after `temporal workflow reset`, which would rewind a counter.
+ */
+function nextSequence({ sequence }: RolloutState, nowMs: number): number {
+  return Math.max(sequence + 1, nowMs);
+}
+
+/** Forgets that the allowance was reached, and sends it again so that the workload reports on it anew. */
+export function resetReached(state: RolloutState, nowMs: number): void {
+  scheduleAllowSignal(state, nowMs);
+  state.allowanceSequence = state.sequence;
+  delete state.reached;
+}

@@ -68,7 +68,7 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
  * whenever pods are being updated. `skip` needs the report: a late `skip` that was meant for a pause would otherwise
  * disrupt pods whose hooks failed.
  */
-const hasFailedLifecycleHook = ({ blocked }: RolloutState) =>
+export const hasFailedLifecycleHook = ({ blocked }: RolloutState): boolean =>
   blocked?.reason === 'GateFailed' || blocked?.reason === 'PostInplaceHookFailed';
 
 function wrongStep(state: RolloutState, step: number): string {

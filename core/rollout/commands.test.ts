@@ -12,7 +12,7 @@ const inTimedPause = () => {
   rollout.send('resume');
   return rollout.advanceTime(1).reach(2);
 };
-const inHookStep = () => inTimedPause().advanceTime(60);
+const inHookStep = () => inTimedPause().advanceTime(60).reach(2);
 const afterFailedHook = () => inHookStep().finishHook('Failed', 'value 3');
 const aborted = () => {
   const rollout = paused().advanceTime(1);
@@ -235,7 +235,7 @@ describe('abort and retry', () => {
     rollout.send('abort');
     rollout.advanceTime(1).send('retry');
     rollout.reach(3).advanceTime(1).send('resume');
-    rollout.reach(2).advanceTime(60);
+    rollout.reach(2).advanceTime(60).reach(2);
     expect(rollout.created).toEqual([
       { stepIndex: 4, attempt: 1 },
       { stepIndex: 4, attempt: 2 },

@@ -3,9 +3,9 @@
  * valid.
  */
 import { advance, enterPart, leavePart, pauseEntry } from './advance.ts';
-import { findRejection } from './command-rejections.ts';
+import { findRejection, hasFailedLifecycleHook } from './command-rejections.ts';
 import { abortRollout, leaveSteps } from './exit-steps.ts';
-import { dropHook, hookEntry, requestHookRun } from './hook-step.ts';
+import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hook-step.ts';
 import { copyState, currentStep, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
@@ -73,6 +73,8 @@ function releaseHold(
 
 function skip(draft: RolloutState, message: CommandInput, nowMs: number): string {
   if (message.pod !== undefined || draft.part === 'partition') return forward(draft, 'skip', message);
+  // The user means the hook that failed, not the step's hook, which has not started.
+  if (isHookWaitingForPods(draft) && hasFailedLifecycleHook(draft)) return forward(draft, 'skip', message);
   const step = draft.stepIndex;
   const part = draft.part;
   if (draft.pause) closeEntry(draft, pauseEntry(draft), 'skipped', nowMs, message);

@@ -55,8 +55,8 @@ describe('timers', () => {
     for (const act of [
       () => rollout.reach(3),
       () => rollout.send('resume'),
+      () => rollout.reach(3),
       () => rollout.finishHook('Successful'),
-      () => rollout.advanceTime(0).reach(3),
       () => rollout.advanceTime(60),
     ]) {
       act();
@@ -66,8 +66,8 @@ describe('timers', () => {
       [
         "step 0: partition 3",
         "step 1: paused until resumed",
+        "step 2: before the hook",
         "step 2: hook check",
-        "step 2: before the pause",
         "step 2: pause 60 s",
         "all pods",
       ]

@@ -57,7 +57,7 @@ export function applyReached(
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
     if (resendIfSequenceUnknown(draft, reached, nowMs) || !isForCurrentAllowance(draft, reached)) return;
-    draft.reached = { partition: reached.heldBy ?? reached.partition };
+    draft.reached = { partition: reached.heldBy ?? reached.partition, atMs: nowMs };
     resetClock(draft);
     delete draft.blocked;
     if (draft.aborted) closeEntry(draft, `back to ${draft.fromRevision}`, 'done', nowMs);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type HookRunResponse, RolloutScenario } from '../../test/support/fixtures/rollout.ts';
+import type { RolloutStart } from './state.ts';
 import type { Step } from './types.ts';
 
 const STEPS: Step[] = [{ hook: { templateName: 'check' } }, { partition: 1 }];
@@ -94,5 +95,54 @@ describe('a hook step', () => {
     rollout.send('pause');
     rollout.advanceTime(1).reach(1);
     expect(rollout.created).toEqual([]);
+  });
+});
+
+describe('a hook step with canary pods', () => {
+  const hook = { templateName: 'check' };
+  const afterPause = (start: Partial<RolloutStart> = {}) =>
+    new RolloutScenario([{ partition: 2 }, { pause: { durationSeconds: 20 } }, { hook }], start)
+      .reach(2)
+      .advanceTime(20);
+
+  test.each(['gamedeployment', 'gamestatefulset', 'deployment'])('of a %s waits for them after a pause', (kind) => {
+    const rollout = afterPause({ workload: `${kind}/default/lobby` });
+    expect(rollout.created).toEqual([]);
+    expect(rollout.state.view.message).toBe('Step 2 starts hook check once the pods at lobby-new are available');
+    expect(rollout.reach(2).created).toEqual([{ stepIndex: 2, attempt: 1 }]);
+  });
+
+  test('starts at once in a rollout of workflow version 6', () => {
+    expect(afterPause({ rulesVersion: 6 }).created).toHaveLength(1);
+  });
+
+  test('starts at once when their partition is reached', () => {
+    expect(new RolloutScenario([{ partition: 2 }, { hook }]).advanceTime(5).reach(2).created).toHaveLength(1);
+  });
+
+  test('does not rely on a report from before the previous hook ended', () => {
+    const rollout = new RolloutScenario([{ partition: 2, hook }, { hook }]).reach(2).reach(2);
+    const earlier = rollout.state.sequence;
+    rollout.advanceTime(60).finishHook('Successful');
+    expect(rollout.reach(2, earlier).created).toHaveLength(1);
+    expect(rollout.reach(2).created).toHaveLength(2);
+  });
+
+  test('waits for them before a retry', () => {
+    const rollout = afterPause().reach(2).finishHook('Failed');
+    rollout.send('retry');
+    expect(rollout.created).toHaveLength(1);
+    expect(rollout.reach(2).created).toHaveLength(2);
+  });
+
+  test('counts the wait against the progress deadline, but not the hook', () => {
+    const rollout = afterPause({ progressDeadlineSeconds: 30 }).advanceTime(30);
+    expect(rollout.state.view.blocked?.reason).toBe('ProgressDeadlineExceeded');
+    expect(rollout.reach(2).advanceTime(60).state.view.blocked).toBeUndefined();
+  });
+
+  test('can be skipped while it waits, unless a lifecycle hook has failed', () => {
+    expect(afterPause().send('skip')).toContain('Skipped the hook of step 2');
+    expect(afterPause().block('GateFailed').send('skip')).toContain('Forwarded to the workload');
   });
 });

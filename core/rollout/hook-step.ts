@@ -1,4 +1,5 @@
 /** Tracks the hook of a canary step, with one HookRun per attempt. Mutates the state. */
+import { ALL_OLD, resetReached } from './allowance.ts';
 import type { RolloutState, StepHook } from './state.ts';
 import { closeEntry, openEntry } from './step-log.ts';
 
@@ -18,12 +19,22 @@ export function hookEntry(state: RolloutState, attempt: number): string {
   return attempt === 1 ? `hook ${name}` : `hook ${name}, attempt ${attempt}`;
 }
 
+/** A hook that runs while every pod is meant to be old has no canary to wait for. */
+const needsCanary = ({ rulesVersion, allowance }: RolloutState): boolean =>
+  rulesVersion >= 7 && allowance.partition !== ALL_OLD;
+
+/** Whether the HookRun is held back until the canary pods are available. It would judge the old pods alone. */
+export const isHookWaitingForPods = (state: RolloutState): boolean =>
+  state.hook?.status === 'wanted' && state.reached === undefined && needsCanary(state);
+
 /** Requests a HookRun for the current step. Attempt numbers are never reused, because they are part of its name. */
 export function requestHookRun(state: RolloutState, nowMs: number): StepHook {
   const attempt = (state.hookAttempts[state.stepIndex] ?? 0) + 1;
   state.hookAttempts[state.stepIndex] = attempt;
   state.hook = { attempt, status: 'wanted' };
   openEntry(state, hookEntry(state, attempt), nowMs);
+  // The workload does not take `reached` back, so an earlier one says nothing about pods that were lost since.
+  if (needsCanary(state) && state.reached?.atMs !== nowMs) resetReached(state, nowMs);
   return state.hook;
 }
 

@@ -1,5 +1,6 @@
 /** Derives from the state the next action that the rollout workflow has to perform. */
 import type { Allowance } from '../workload/plan/types.ts';
+import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
 import { currentStep, partitionPath, type RolloutState } from './state.ts';
 import type { CommandInput, RolloutResult, RolloutView } from './types.ts';
@@ -47,6 +48,7 @@ function mustSendAllowance(state: RolloutState): boolean {
 function createHookRunAction(state: RolloutState): RolloutAction | undefined {
   const template = currentStep(state)?.hook?.templateName;
   if (state.hook?.status !== 'wanted' || state.hold || template === undefined) return undefined;
+  if (isHookWaitingForPods(state)) return undefined;
   const { stepIndex, stepsHash } = state;
   return { act: 'create-hook-run', stepIndex, attempt: state.hook.attempt, stepsHash, template };
 }
@@ -84,7 +86,7 @@ function waitKind(state: RolloutState): string {
   if (state.aborted) return `aborted ${state.aborted.atMs}`;
   if (state.hold) return `held ${state.hold.startedAtMs}`;
   if (state.pause) return `paused ${state.pause.startedAtMs}`;
-  return state.hook ? `hook ${state.hook.attempt}` : 'pods';
+  return state.hook && !isHookWaitingForPods(state) ? `hook ${state.hook.attempt}` : 'pods';
 }
 
 function timerSummary(state: RolloutState): string {
@@ -95,6 +97,7 @@ function timerSummary(state: RolloutState): string {
   if (state.pause?.reason === 'PausedByStepBasedHook') return `${at}paused, its hook failed`;
   if (state.pause)
     return state.pause.endsAtMs === undefined ? `${at}paused until resumed` : `${at}pause ${secondsOf(state)} s`;
+  if (isHookWaitingForPods(state)) return `${at}before the hook`;
   if (state.part === 'hook') return `${at}hook ${currentStep(state)?.hook?.templateName}`;
   if (state.part === 'pause') return `${at}before the pause`;
   return `${at}${describePartition(state)}`;

@@ -1,4 +1,5 @@
 /** Implements `progressDeadlineSeconds`. Only time spent waiting for pods counts, not pauses or hooks. */
+import { isHookWaitingForPods } from './hook-step.ts';
 import { currentStep, isHalted, type RolloutState } from './state.ts';
 
 /** Blockers that are not caused by slow or broken pods. */
@@ -23,7 +24,8 @@ const HOOK_CANNOT_RUN: ReadonlySet<string> = new Set([
 ]);
 
 function waitsForPods(state: RolloutState): boolean {
-  if (isHalted(state) || state.pause || state.reached || state.part === 'hook') return false;
+  if (isHalted(state) || state.pause || state.reached) return false;
+  if (state.part === 'hook') return isHookWaitingForPods(state);
   const step = currentStep(state);
   return step === undefined || state.part === 'pause' || step.partition !== undefined;
 }

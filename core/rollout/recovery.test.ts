@@ -23,7 +23,7 @@ describe('a rollout that replaces a terminated workflow run', () => {
     const rollout = new RolloutScenario(STEPS, { resumeAt: { stepIndex: 4, paused: true, aborted: false } });
     expect([rollout.position, rollout.created.length]).toEqual(['4 partition held', 0]);
     rollout.send('resume');
-    expect([rollout.position, rollout.created.length]).toEqual(['4 hook', 1]);
+    expect([rollout.position, rollout.reach(2).created.length]).toEqual(['4 hook', 1]);
   });
 
   test('reports why it is held and how to resume', () => {
@@ -75,7 +75,7 @@ describe('a rollout that replaces a terminated workflow run', () => {
     test('retry uses a new attempt number', () => {
       const rollout = recovered();
       rollout.send('retry');
-      expect(rollout.created).toEqual([{ stepIndex: 4, attempt: 3 }]);
+      expect(rollout.reach(2).created).toEqual([{ stepIndex: 4, attempt: 3 }]);
     });
 
     test('resume continues without the hook', () => {

@@ -24,7 +24,7 @@ describe('editing the steps', () => {
     const rollout = inTimedPause();
     const before = rollout.state.pause;
     expect(rollout.advanceTime(20).edit(withStep(4, { hook: { templateName: 'other' } })).state.pause).toEqual(before);
-    expect(rollout.advanceTime(40).created).toEqual([{ stepIndex: 4, attempt: 1 }]);
+    expect(rollout.advanceTime(40).reach(2).created).toEqual([{ stepIndex: 4, attempt: 1 }]);
   });
 
   test('restarts an edited pause', () => {
@@ -57,7 +57,7 @@ describe('editing the steps', () => {
   });
 
   test('stays at the step if only hook arguments changed, and retries with the new ones', () => {
-    const rollout = inTimedPause().advanceTime(60).finishHook('Failed').edit(STEPS, 'other-arguments');
+    const rollout = inTimedPause().advanceTime(60).reach(2).finishHook('Failed').edit(STEPS, 'other-arguments');
     expect(rollout.position).toBe('4 hook paused');
     rollout.send('retry');
     expect(rollout.state).toMatchObject({ stepsHash: 'other-arguments', hook: { attempt: 2 } });
@@ -66,6 +66,7 @@ describe('editing the steps', () => {
   test('terminates the running hook of an edited step', () => {
     const rollout = inTimedPause()
       .advanceTime(60)
+      .reach(2)
       .edit(withStep(4, { hook: { templateName: 'other' } }));
     expect(rollout.terminated).toEqual(['run-4-1']);
     expect(rollout.created.at(-1)).toEqual({ stepIndex: 4, attempt: 2 });

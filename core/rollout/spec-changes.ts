@@ -3,7 +3,8 @@
  * deadline.
  */
 import { canonicalJson } from '../util/canonical-json.ts';
-import { advance, enterPart, scheduleAllowSignal } from './advance.ts';
+import { advance, enterPart } from './advance.ts';
+import { scheduleAllowSignal } from './allowance.ts';
 import { applyCommand, type CommandResult } from './commands.ts';
 import { dropHook } from './hook-step.ts';
 import { changeLimit } from './progress-deadline.ts';

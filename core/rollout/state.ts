@@ -5,9 +5,9 @@ import type { CommandInput, PauseReason, ResumePoint, RolloutPhase, RolloutView,
 
 /**
  * The rollout workflow version, stored in each run as `rulesVersion`. A run keeps its version to the end. 6 is the
- * oldest released version.
+ * oldest released version. Since 7, a hook step waits for the canary pods.
  */
-export const ROLLOUT_VERSION = 6;
+export const ROLLOUT_VERSION = 7;
 
 /** The parts of a step, in execution order. After the last step there is only `partition`. */
 export type StepPart = 'partition' | 'hook' | 'pause';
@@ -93,7 +93,7 @@ export interface RolloutState {
   allowanceSequence: number;
   sentSequence: number;
   /** Set once the workload has reached the current allowance. */
-  reached?: { partition: IntOrString };
+  reached?: { partition: IntOrString; atMs?: number };
   blocked?: { reason: string; message: string; sinceMs: number };
   /** Set while signals to the workload workflow fail. */
   delivery?: { failures: number; retryAtMs: number };

@@ -78,7 +78,7 @@ describe('a sequence of steps', () => {
     rollout.send('resume');
     rollout.reach(2);
     expect([rollout.position, rollout.currentWait?.untilMs]).toEqual(['3 pause paused', rollout.nowMs + 60_000]);
-    rollout.advanceTime(60).finishHook('Failed', 'assertion was false');
+    rollout.advanceTime(60).reach(2).finishHook('Failed', 'assertion was false');
     expect(rollout.position).toBe('4 hook paused');
     expect(rollout.state.view.pause?.reason).toBe('PausedByStepBasedHook');
     rollout.send('resume', { by: 'ana' });
@@ -185,7 +185,7 @@ describe('completion', () => {
   const sequencesOf = (rollout: RolloutScenario) => rollout.sent.map(({ sequence }) => sequence);
   const runToCompletion = (rollout: RolloutScenario) => {
     rollout.reach(3).send('resume');
-    return rollout.reach(2).advanceTime(60).finishHook('Successful').reach();
+    return rollout.reach(2).advanceTime(60).reach(2).finishHook('Successful').reach();
   };
 
   test('sequence numbers strictly increase', () => {

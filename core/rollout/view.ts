@@ -1,5 +1,6 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
 import { nonDefaultNamespace, temporalSignalCommand } from './command-text.ts';
+import { isHookWaitingForPods } from './hook-step.ts';
 import { currentStep, isoSeconds, partitionPath, pausedPath, type RolloutState, resumeToken } from './state.ts';
 import type { RolloutPhase, RolloutView } from './types.ts';
 
@@ -110,6 +111,8 @@ function describeWait(state: RolloutState): string {
   const step = currentStep(state);
   if (!step) return describeFinalUpdate(state);
   const at = `Step ${state.stepIndex}`;
+  if (isHookWaitingForPods(state))
+    return `${at} starts hook ${step.hook?.templateName} once the pods at ${state.toRevision} are available`;
   if (state.part === 'hook') return `${at} is waiting for hook ${step.hook?.templateName}${hookRunOf(state)}`;
   if (state.allowance.partition === '100%')
     return `${at} is waiting for all pods to be available at ${state.fromRevision}`;
