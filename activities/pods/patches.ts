@@ -24,6 +24,7 @@ import {
   buildMarkAnnotations,
   REMOVE_ALL_MARKS,
   REMOVE_MOVE_MARK,
+  withPostUpdateMark,
 } from '../../core/workload/plan/hooks/mark-annotations.ts';
 import { getLifecycleHook } from '../../core/workload/plan/hooks/pod-hooks.ts';
 import { getMoveMark, getPostUpdateMark } from '../../core/workload/plan/pod-view.ts';
@@ -54,26 +55,34 @@ export class RevisionMissing extends Error {
 
 /** The returned `body` function throws `RevisionMissing` if a revision that it needs is gone. */
 export function buildMovePatch(item: PatchMove, context: PatchContext): PodPatch {
-  const isStillWanted = (pod: Pod) => isMoveStillValid(pod, item, context.nowMs());
+  const patch = buildBasePatch(item, context);
+  return {
+    ...patch,
+    body: (pod) => withPostUpdateMark(patch.body(pod), item),
+    isStillWanted: (pod) => isMoveStillValid(pod, item, context.nowMs()),
+  };
+}
+
+function buildBasePatch(item: PatchMove, context: PatchContext): BasePatch {
   switch (item.act) {
     case 'close-gate':
-      return { ...closeGate(item, context), isStillWanted };
+      return closeGate(item, context);
     case 'patch-images':
-      return { ...patchImages(item, context), isStillWanted };
+      return patchImages(item, context);
     case 'patch-metadata':
-      return { ...patchMetadata(item, context), isStillWanted };
+      return patchMetadata(item, context);
     case 'open-gate':
-      return { ...openGate(context), isStillWanted };
+      return openGate(context);
     case 'mark':
-      return { ...mark(item), isStillWanted };
+      return mark(item);
     case 'unmark':
-      return { ...unmark(item), isStillWanted };
+      return unmark(item);
     case 'fence':
-      return { ...fence(context.newSeed()), isStillWanted };
+      return fence(context.newSeed());
     case 'adopt':
-      return { ...adopt(context.workload), isStillWanted };
+      return adopt(context.workload);
     case 'release':
-      return { ...release(context.workload), isStillWanted };
+      return release(context.workload);
   }
 }
 

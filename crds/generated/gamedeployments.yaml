@@ -516,7 +516,7 @@ spec:
                       description: Changing this to true retries the failed runs of this hook once. The controller does not reset it. Defaults to false.
                       type: boolean
                 postInplaceUpdateStrategy:
-                  description: Lifecycle hook that runs after a pod's in-place update is complete. If it fails, no further update starts until a retry succeeds or the hook is skipped.
+                  description: Lifecycle hook that runs after a pod's in-place update is complete, or is canceled after its pre-update hook started. The pod counts against `maxUnavailable` until the hook succeeds. If it fails after an update, no further update starts until a retry succeeds or the hook is skipped.
                   type: object
                   properties:
                     hook:

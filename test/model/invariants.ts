@@ -6,7 +6,8 @@
 import type { InPlacePolicy } from '../../core/pods/in-place/patches.ts';
 import { getPodIndex } from '../../core/pods/pod-index.ts';
 import { conditionOf, isActive, isAvailable, revisionOf } from '../../core/pods/predicates.ts';
-import { READINESS_GATE } from '../../core/well-known-keys.ts';
+import { READINESS_GATE, UPDATED_ANNOTATION } from '../../core/well-known-keys.ts';
+import { getMoveMark } from '../../core/workload/plan/pod-view.ts';
 import type { Container, Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi } from './api-server.ts';
 import { REVISIONS_BY_NAME } from './fixtures.ts';
@@ -39,6 +40,9 @@ export interface SpecAt {
 
 /** The pod's images were patched, but the kubelet has not restarted its containers yet. */
 const isRestartPending = (pod: Pod): boolean => pod.status?.containerStatuses !== undefined && !isUpToDate(pod);
+
+export const awaitsPostUpdateHook = ({ metadata }: Pod): boolean =>
+  metadata.annotations?.[UPDATED_ANNOTATION] !== undefined;
 
 const isUpToDate = (pod: Pod): boolean => pod.spec.containers.every((container) => runsImage(pod, container, false));
 
@@ -93,8 +97,8 @@ export class InvariantChecker {
     return isAvailable(pod, 0, this.api.nowMs) && !isRestartPending(pod);
   }
 
-  #countAvailable(sinceMs: number): number {
-    const available = this.active().filter((pod) => this.isAvailable(pod)).length;
+  #countAvailable(sinceMs: number, counts: (pod: Pod) => boolean): number {
+    const available = this.active().filter((pod) => this.isAvailable(pod) && counts(pod)).length;
     return available + this.countDisruptionsSince(sinceMs);
   }
 
@@ -103,10 +107,13 @@ export class InvariantChecker {
     return [...this.#disruptions.values()].filter((at) => at >= sinceMs - GRACE_MS).length;
   }
 
-  /** A disruptive write must leave at least `replicas - maxUnavailable` pods available. */
+  /**
+   * A disruptive write must leave at least `replicas - maxUnavailable` pods available. Pods that await their post-update
+   * hook do not count, unless the write is to one of them.
+   */
   checkDisruptiveWrite(pod: Pod, action: string, sentMs: number): void {
     if (!this.isAvailable(pod)) return;
-    const left = this.#countAvailable(sentMs) - 1;
+    const left = this.#countAvailable(sentMs, (other) => awaitsPostUpdateHook(pod) || !awaitsPostUpdateHook(other)) - 1;
     const minAvailable = Math.min(
       ...this.recentSpecs(sentMs).map(({ replicas, maxUnavailable }) => replicas - maxUnavailable),
     );
@@ -141,6 +148,13 @@ export class InvariantChecker {
   /** A Running pod was taken out of service before its lifecycle hook passed. */
   reportBypassedHook({ metadata }: Pod, action: string): void {
     this.report(`${action} of ${metadata.name} bypasses its lifecycle hook`);
+  }
+
+  /** A pod that loses the mark of its pre-update hook must get its post-update hook. */
+  checkDrainedPod(before: Pod, after: Pod): void {
+    const isDrained = (pod: Pod) => getMoveMark(pod)?.gate === 'preinplace';
+    if (isDrained(before) && !isDrained(after) && !awaitsPostUpdateHook(after))
+      this.report(`${before.metadata.name} is left drained, without a post-update hook`);
   }
 
   /** The rollout continued despite an unresolved post-update hook failure. */

@@ -7,7 +7,7 @@ import { isActive, isScheduled, isTerminating, revisionOf } from '../../core/pod
 import { NODE_LOST_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { getMountedClaims, type ModelApi } from './api-server.ts';
-import { GRACE_MS, InvariantChecker, type SpecAt } from './invariants.ts';
+import { awaitsPostUpdateHook, GRACE_MS, InvariantChecker, type SpecAt } from './invariants.ts';
 
 const WORKLOAD_NAME = 'lobby';
 /** Minimum time between the end of a pod's grace period and a force delete. */
@@ -169,7 +169,8 @@ export class StatefulSetChecker extends InvariantChecker {
     const isUpdate =
       !isInProgress && recent.every((spec) => isReplica(spec, ordinal) && spec.target !== revisionOf(pod));
     const isOrderEnforced = recent.every(({ ordering }) => ordering?.isOrdered && !ordering.isIncomplete);
-    if (!isUpdate || !this.isAvailable(pod) || !isOrderEnforced) return;
+    // A pod that awaits its post-update hook goes first.
+    if (!isUpdate || !this.isAvailable(pod) || !isOrderEnforced || awaitsPostUpdateHook(pod)) return;
     const beyond = this.#otherReplicas(recent, ordinal, isPastPartition);
     const blocking = beyond.filter((other) => this.#isBlocking(recent, other));
     const higher = beyond.filter(

@@ -10,7 +10,11 @@ import { withIndex } from '../../core/pods/pod-index.ts';
 import { getReadinessGateState } from '../../core/pods/predicates.ts';
 import { FENCE_ANNOTATION, REVISION_LABEL, UPDATED_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
-import { buildMarkAnnotations, REMOVE_MOVE_MARK } from '../../core/workload/plan/hooks/mark-annotations.ts';
+import {
+  buildMarkAnnotations,
+  REMOVE_MOVE_MARK,
+  withPostUpdateMark,
+} from '../../core/workload/plan/hooks/mark-annotations.ts';
 import { isMoveStillValid } from '../../core/workload/plan/revalidate.ts';
 import type { Move, Revision } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -117,8 +121,9 @@ function commit(
     checker.checkDisruptiveWrite(pod, move.act, sentMs);
   if (move.act === 'open-gate') checker.checkReadinessGateOn(pod);
   if (move.act === 'patch-images') checker.checkUpdate(pod, move.revision, sentMs);
-  const next = applyPatch(pod, buildPatch(pod, move, context) as Body);
+  const next = applyPatch(pod, withPostUpdateMark(buildPatch(pod, move, context), move) as Body);
   if (move.act === 'patch-images' && !isHot(move)) checker.checkImageOrder(pod, next, policyOf(context));
+  if (hookAfter(context) !== undefined) checker.checkDrainedPod(pod, next);
   if (move.act === 'mark') workload.startHook(pod, move);
   workload.afterWrite(pod, next);
   return api.patch(move.pod, expected, () => next);

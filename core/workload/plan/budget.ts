@@ -1,19 +1,22 @@
 /** Enforces maxUnavailable: tracks how many available pods one plan may still disrupt. */
 import type { PodView } from './pod-view.ts';
-import { isRestartPending, isUndisrupted } from './pod-view.ts';
+import { isAwaitingPostUpdateHook, isRestartPending, isUndisrupted } from './pod-view.ts';
 
-/**
- * `free` counts the slots left for newly chosen pods. `#reserved` counts the slots held by marked pods, which are
- * waiting for a lifecycle hook. Missing and unavailable pods count against the budget, so it can be negative.
- */
+/** Missing and unavailable pods count against the budget, so it can be negative. */
 export class Budget {
+  /** The slots left for newly chosen pods. */
   free: number;
+  /** The slots held by marked pods, which are waiting for the hook before their move. */
   #reserved: number;
+  /** The slots held by pods that are available, but have yet to pass their post-update hook. */
+  #awaitingHook: number;
 
   constructor(views: PodView[], minAvailable: number) {
     const undisrupted = views.filter(isUndisrupted);
-    this.#reserved = undisrupted.filter(({ mark }) => mark !== undefined).length;
-    this.free = undisrupted.length - minAvailable - this.#reserved;
+    const inService = undisrupted.filter((view) => !isAwaitingPostUpdateHook(view));
+    this.#awaitingHook = undisrupted.length - inService.length;
+    this.#reserved = inService.filter(({ mark }) => mark !== undefined).length;
+    this.free = inService.length - minAvailable - this.#reserved;
   }
 
   /**
@@ -22,8 +25,9 @@ export class Budget {
    * overdrawn.
    */
   take(view: PodView): boolean {
-    if (!view.isServing) return view.isBroken || this.free >= 0;
-    if (view.unresolved !== undefined || isRestartPending(view)) return this.free >= 0;
+    if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
+    if (view.unresolved !== undefined || isRestartPending(view)) return !this.#isOverdrawn();
+    if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot();
     if (this.free < 1) return false;
     this.free -= 1;
     return true;
@@ -31,10 +35,26 @@ export class Budget {
 
   /** Like `take`, for a marked pod: uses the slot that its mark reserved. */
   takeReserved(view: PodView): boolean {
-    if (!view.isServing) return view.isBroken || this.free >= 0;
-    if (isRestartPending(view)) return this.free >= 0;
+    if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
+    if (isRestartPending(view)) return !this.#isOverdrawn();
+    if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot();
     if (this.free + this.#reserved < 1) return false;
     this.#reserved -= 1;
+    return true;
+  }
+
+  /** Ignores post-update hooks, so that a failed one cannot keep another pod out of service. */
+  #isOverdrawn(): boolean {
+    return this.free + this.#awaitingHook < 0;
+  }
+
+  /**
+   * A pod that awaits its post-update hook needs no second slot, or a failed hook would block its own rollback. The pod
+   * may have players all the same, so the number of available pods must still allow the move.
+   */
+  #takeOwnSlot(): boolean {
+    if (this.free + this.#reserved + this.#awaitingHook < 1) return false;
+    this.#awaitingHook -= 1;
     return true;
   }
 }

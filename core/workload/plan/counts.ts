@@ -62,7 +62,9 @@ export function isAllowanceReached(
   const { limits, target, old, input, updating, awaitingPostUpdateHook, withUnresolvedWrite } = snapshot;
   if (input.allowance === null || target === input.invalidRevision || hasSurplus) return false;
   const isAtTarget = ({ revision }: PodView) => revision === target;
-  if ([updating, awaitingPostUpdateHook, withUnresolvedWrite].some((unfinished) => unfinished.some(isAtTarget)))
+  // After a rollback, a pod that is still marked for the canceled update has its post-update hook ahead of it.
+  const drained = snapshot.marked.filter(({ mark }) => mark.kind === 'update');
+  if ([updating, drained, awaitingPostUpdateHook, withUnresolvedWrite].some((views) => views.some(isAtTarget)))
     return false;
   const available = counted.filter((view) => isAtTarget(view) && view.isAvailable).length;
   if (available < limits.replicas - limits.partition || getDeletedPodHookFailures(snapshot).length > 0) return false;

@@ -17,7 +17,8 @@ import {
 } from './blockers.ts';
 import { countPods } from './counts.ts';
 import { checkCreationDeadline } from './creation-deadline.ts';
-import { isAwaitingPostUpdateHook, planPostUpdateHooks } from './hooks/post-update.ts';
+import { addPostUpdateMarks } from './hooks/drained-pods.ts';
+import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
 import { planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
 import { getHotPatchDeadlinesMs } from './hot-patch.ts';
 import {
@@ -70,11 +71,9 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
   const unavailable = getUnavailableBlockers(snapshot);
   const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
   const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : checkCreationDeadline(snapshot, unavailable);
-  const hasPendingHooks =
-    snapshot.marked.length > 0 ||
-    snapshot.awaitingPostUpdateHook.some((view) => isAwaitingPostUpdateHook(view, snapshot));
+  const hasPendingHooks = snapshot.marked.length > 0 || snapshot.awaitingPostUpdateHook.length > 0;
   return {
-    moves: decision.moves,
+    moves: addPostUpdateMarks(snapshot, decision.moves),
     retired: decision.retired,
     counts: countPods(snapshot),
     resolved: { replicas, partition, maxUnavailable, maxSurge },
@@ -108,12 +107,23 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
 
 /** Suspension overrides everything else. Adoption comes next, because the pod count is uncertain until it is done. */
 function decide<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanner<W, S>, snapshot: S): Decision {
-  if (snapshot.isFrozen) return { ...SUSPENDED_DECISION, moves: planFrozenUnmarks(snapshot) };
+  if (snapshot.isFrozen) return decideFrozen(snapshot);
   const adoptions = planAdoptions(snapshot.input);
   if (adoptions.length === 0) return planMoves(kind, snapshot);
   // Counting the adoptions as all the remaining work makes them a full wave, which is applied without delay.
   const update = { ...EMPTY_DECISION.update, chosen: uidsOf(adoptions) };
   return { ...EMPTY_DECISION, moves: adoptions, blockers: getRejectedWriteBlockers(snapshot), update };
+}
+
+/** A suspended workload only returns drained pods to service. One that is being deleted does nothing. */
+function decideFrozen(snapshot: PlanSnapshot): Decision {
+  if (snapshot.input.workload.metadata.deletionTimestamp !== undefined) return SUSPENDED_DECISION;
+  const { moves, blockers } = planFrozenPostUpdateHooks(snapshot);
+  return {
+    ...SUSPENDED_DECISION,
+    moves: [...planFrozenUnmarks(snapshot), ...moves],
+    blockers: [...SUSPENDED_DECISION.blockers, ...blockers],
+  };
 }
 
 /**

@@ -51,7 +51,7 @@ export interface PodView {
   stage: InPlaceStage;
   resize?: ResizeRecord;
   mark?: Mark;
-  /** Set from an in-place update until the post-update hook passes. */
+  /** Set from an in-place update, or its cancellation, until the post-update hook passes. */
   postUpdateMark?: Mark;
   /** A BCS operator already started this pod's hook, so its players may be draining. */
   isChosenByBcs: boolean;
@@ -150,7 +150,10 @@ export const isRestartPending = ({ stage }: PodView): boolean => stage.stage ===
 /** Whether a partly updated pod is back in service, so that patching its next container disrupts it again. */
 export const isServingMidUpdate = ({ stage, isServing }: PodView): boolean => stage.stage === 'next' && isServing;
 
-/** Whether the budget can rely on the pod: it is available, with no unresolved write and no pending restart. */
+/** Such a pod counts against maxUnavailable even if it is Ready, because the hook may be what gives it traffic. */
+export const isAwaitingPostUpdateHook = ({ postUpdateMark }: PodView): boolean => postUpdateMark !== undefined;
+
+/** Whether the pod is available, with no unresolved write and no pending restart. */
 export const isUndisrupted = (view: PodView): boolean =>
   view.isAvailable && view.unresolved === undefined && !isRestartPending(view);
 

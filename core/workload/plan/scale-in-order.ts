@@ -1,7 +1,7 @@
 /** The order in which a GameDeployment deletes pods on scale-in. A GameStatefulSet deletes from the highest ordinal down. */
 import { COST_SORT_METHOD_ANNOTATION, POD_DELETION_COST_ANNOTATION } from '../../well-known-keys.ts';
 import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
-import type { PodView } from './pod-view.ts';
+import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
 import type { NodeSummary } from './types.ts';
 
 /** Parses a deletion cost into an ascending sort key. A missing or invalid cost sorts last in either direction. */
@@ -24,7 +24,7 @@ interface CostSources {
  * 1. Higher `getPriority` first. game-deployment/scale-in.ts uses it to keep its earlier choices.
  * 2. Unscheduled before scheduled.
  * 3. Pending before running.
- * 4. Not ready before ready.
+ * 4. Not ready before ready, then awaiting the post-update hook before in service.
  * 5. Lower node deletion cost first.
  * 6. Lower pod deletion cost first, or higher if the workload's sort method is `descend`.
  * 7. Ready for a shorter time first.
@@ -37,7 +37,7 @@ export function sortForScaleIn(
   { annotations, nodes }: CostSources,
 ): PodView[] {
   const isDescending = annotations?.[COST_SORT_METHOD_ANNOTATION] === 'descend';
-  const unhealthyCriteria = [isUnscheduled, isPending, isNotReady];
+  const unhealthyCriteria = [isUnscheduled, isPending, isNotReady, isAwaitingPostUpdateHook];
   // Compute the sort keys once per pod, not once per comparison: a workload can have thousands of pods.
   const keyed = views.map((view) => ({
     view,

@@ -33,8 +33,8 @@ export interface NodeSummary {
 
 /**
  * A pod annotation that records a chosen move and its HookRun. `scale-in` and `update` marks are written before the
- * move. An `updated` mark is written with the image patch and means that the post-update hook is due once the new
- * containers run (docs/adr/0016).
+ * move. An `updated` mark means that the post-update hook is due. It is written with the image patch, or when a drained
+ * pod loses its `update` mark (docs/adr/0016).
  */
 export interface Mark {
   kind: 'scale-in' | 'update' | 'updated';
@@ -47,6 +47,10 @@ export interface Mark {
   gate?: 'preinplace';
   /** The previous run failed and the user requested a retry. */
   isRetry?: true;
+  /** On an `updated` mark that no image patch wrote: the values of the `ModifiedContainer` arguments. */
+  containers?: string[];
+  /** A canceled HookRun that must end before this mark's run starts. */
+  after?: string;
 }
 
 interface PodItem {
@@ -56,6 +60,8 @@ interface PodItem {
   resourceVersion: string;
   /** A short, human-readable explanation of the move. */
   reason: string;
+  /** An `updated` mark that the same patch writes. See hooks/drained-pods.ts. */
+  postUpdateMark?: Mark;
 }
 
 /** A new pod's index, or `isUnnumbered` if the range is exhausted. Both are absent if indexes are disabled. */

@@ -1,5 +1,5 @@
 import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
-import type { PodView } from './pod-view.ts';
+import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
 import { isInGracePeriodFor } from './updates.ts';
 
 /**
@@ -14,6 +14,8 @@ export function sortForUpdate(views: PodView[], { stable, target }: { stable: st
     (view: PodView) => view.isChosenByBcs,
     ({ stage }: PodView) => stage.stage === 'grace',
     ({ resize }: PodView) => resize?.revision === target,
+    // Such a pod holds a slot of the budget, which the pods behind it may need.
+    isAwaitingPostUpdateHook,
     ({ revision }: PodView) => revision !== stable,
     ({ isBroken, isServing }: PodView) => isBroken && !isServing,
     ...[isUnscheduled, isPending, isNotReady],

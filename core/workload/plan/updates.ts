@@ -54,7 +54,7 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
 
 const getStrategyType = ({ input }: PlanSnapshot) => input.workload.spec.updateStrategy?.type;
 
-const isInPlaceStrategy = (snapshot: PlanSnapshot): boolean =>
+export const isInPlaceStrategy = (snapshot: PlanSnapshot): boolean =>
   getStrategyType(snapshot) === 'InplaceUpdate' || getStrategyType(snapshot) === 'HotPatchUpdate';
 
 /** Whether the update deletes the pod and creates a new one. */

@@ -10,7 +10,7 @@ export type HookOverrides = Pick<
   ManifestOverrides,
   'preDeleteUpdateStrategy' | 'preInplaceUpdateStrategy' | 'postInplaceUpdateStrategy' | 'podAnnotations'
 >;
-export type Step = { partition: number } | { pause: object };
+export type Step = { partition: number } | { pause: object } | { hook: { templateName: string } };
 
 /** Adapts the scenarios to one workload kind. */
 export interface HookTestKind {
@@ -54,14 +54,7 @@ export const listMarkAnnotations = async (ns: GameNamespace<GameWorkload>) =>
     Object.keys(annotations).filter((key) => /^holdfast.dev.(move|updated)$|game-pod-deleting/.test(key)),
   );
 
-/**
- * Updates continue while the first post-update hook runs. The restart delay gives that hook time to fail during the
- * second pod's restart, which blocks the third.
- */
-const SLOW_RESTART_WITH_HOOK: HookOverrides = {
-  podAnnotations: { 'holdfast.dev/kwok-restart-delay': '5s' },
-  postInplaceUpdateStrategy: hook('join'),
-};
+const WITH_POST_UPDATE_HOOK: HookOverrides = { postInplaceUpdateStrategy: hook('join') };
 
 /** Waits until the post-update hook of every updated pod has failed and no update is in progress. */
 async function untilBlocked(ns: GameNamespace<GameWorkload>): Promise<GameWorkload> {
@@ -73,7 +66,7 @@ async function untilBlocked(ns: GameNamespace<GameWorkload>): Promise<GameWorklo
     ({ status: { availableReplicas, updatedReplicas, postInplaceHookCondition: hooks = [] } = {} }) =>
       availableReplicas === 3 && hooks.length === updatedReplicas && hooks.every(({ phase }) => phase === 'Failed'),
   );
-  expect(blocked.status?.updatedReplicas).toBeLessThan(3);
+  expect(blocked.status?.updatedReplicas).toBe(1);
   return blocked;
 }
 
@@ -94,7 +87,7 @@ const SCENARIOS: Record<string, (fixture: GameFixture, kind: HookTestKind) => Pr
 
   'a failed post-update hook is reported and blocks further updates until retry': async (fixture, kind) => {
     const ns = await kind.createNamespace(fixture, 'in-place-after');
-    const { setResponse, requestCount } = await createLobbyWithHooks(ns, kind, SLOW_RESTART_WITH_HOOK);
+    const { setResponse, requestCount } = await createLobbyWithHooks(ns, kind, WITH_POST_UPDATE_HOOK);
     setResponse('join', 99);
     await ns.setImage('lobby', 'game:2');
     const updated = (await untilBlocked(ns)).status?.updatedReplicas ?? 0;
@@ -113,7 +106,7 @@ const SCENARIOS: Record<string, (fixture: GameFixture, kind: HookTestKind) => Pr
 
   'a failed post-update hook blocks updates until skip, even after its pod is replaced': async (fixture, kind) => {
     const ns = await kind.createNamespace(fixture, 'in-place-gone');
-    const { setResponse } = await createLobbyWithHooks(ns, kind, SLOW_RESTART_WITH_HOOK);
+    const { setResponse } = await createLobbyWithHooks(ns, kind, WITH_POST_UPDATE_HOOK);
     setResponse('join', 99);
     await ns.setImage('lobby', 'game:2');
     await untilBlocked(ns);
@@ -163,6 +156,37 @@ const SCENARIOS: Record<string, (fixture: GameFixture, kind: HookTestKind) => Pr
     await ns.signal(ns.rolloutId('lobby'), 'resume', { by: 'ana' });
     await ns.untilPods({ 'game:2': 3 });
     expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
+  },
+
+  'a pod that is drained for an aborted update gets its post-update hook': async (fixture, kind) => {
+    const ns = await kind.createNamespace(fixture, 'in-place-restore');
+    const hooks = { ...WITH_POST_UPDATE_HOOK, preInplaceUpdateStrategy: hook('leave'), poll: ['leave'] };
+    const { setResponse, requestCount } = await createLobbyWithHooks(ns, kind, hooks);
+    setResponse('leave', 99);
+    await ns.setImage('lobby', 'game:2');
+    await ns.eventually('a pod is draining', () => requestCount('leave') > 0);
+    await ns.signal(ns.rolloutId('lobby'), 'abort', { by: 'ana' });
+    await ns.eventually('the marks are gone', async () => (await listMarkAnnotations(ns)).length === 0);
+    expect([requestCount('join'), (await ns.pods()).map(imageOf)]).toEqual([1, ['game:1', 'game:1', 'game:1']]);
+  },
+
+  'a hook step waits for a canary that was deleted during the pause': async (fixture, kind) => {
+    const ns = await kind.createNamespace(fixture, 'hook-canary');
+    const steps = [{ partition: 2 }, { pause: {} }, hook('check'), { pause: {} }];
+    const path = `/${ns.name}/check`;
+    fixture.target.respond(path, () => ({ value: 10 }));
+    await ns.apply(hookTemplate('check', fixture.target.origin + path));
+    await createLobbyWithHooks(ns, kind, { steps, podAnnotations: { 'holdfast.dev/kwok-restart-delay': '2s' } });
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    const findCanary = async () => (await ns.pods()).find((pod) => imageOf(pod) === 'game:2');
+    await ns.kubectl('delete', 'pod', (await findCanary())!.metadata.name, '--wait=false');
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.signal(ns.rolloutId('lobby'), 'resume', { by: 'ana' });
+    await ns.eventually('the hook has run', () => fixture.target.requestCount(path) > 0);
+    expect((await findCanary())?.status?.conditions).toContainEqual(
+      expect.objectContaining({ type: 'Ready', status: 'True' }),
+    );
   },
 
   'holdfast abort --pod fails a running hook, and skip --pod skips it': async (fixture, kind) => {

@@ -45,6 +45,12 @@ export class ScriptedHooks {
     this.runs.push({ ...rest, metadata: createdMetadata, status: { phase: 'Running' } });
   }
 
+  terminate(name: string, nowMs: number): void {
+    this.runs = this.runs.map((run) =>
+      run.metadata.name === name ? { ...run, status: { phase: 'Terminated', finishedAt: iso(nowMs) } } : run,
+    );
+  }
+
   /** Finishes the runs that are due. */
   advanceTo(nowMs: number, rollout: RolloutScenario | undefined): void {
     this.runs = this.runs.map((run, index) => this.#finishIfDue(run, index + 1, nowMs));

@@ -23,6 +23,7 @@ const firstFails = (run: number) => (run === 1 ? 'Failed' : 'Successful');
 
 const BEFORE = { updateStrategy: IN_PLACE, preDeleteUpdateStrategy: DRAIN, preInplaceUpdateStrategy: DRAIN };
 const AFTER = { updateStrategy: IN_PLACE, postInplaceUpdateStrategy: DRAIN };
+const AROUND = { preInplaceUpdateStrategy: DRAIN, postInplaceUpdateStrategy: DRAIN };
 const ORDERED = {
   replicas: 2,
   updateStrategy: { type: 'InplaceUpdate' as const, rollingUpdate: { maxUnavailable: 1 } },
@@ -116,5 +117,44 @@ export const IN_PLACE_HOOKS: Scenario[] = [
     lifecycleHook: firstFails,
     isUndisturbed: true,
     script: [template('r2'), blocked('PostInplaceHookFailed'), wait(20), retryHooks, completed],
+  }),
+  deployment({
+    name: 'gd-post-in-place-surge-aborted',
+    title: 'With maxUnavailable 0, a pod whose post-update hook failed rolls back first, in the slot that it holds',
+    spec: { replicas: 3, ...AFTER, updateStrategy: { ...IN_PLACE, maxUnavailable: 0, maxSurge: 1 } },
+    lifecycleHook: firstFails,
+    isUndisturbed: true,
+    script: [template('r2'), rolloutNotified('PostInplaceHookFailed'), sendCommand('abort'), rolledBack],
+  }),
+  statefulSet({
+    name: 'gsts-post-in-place-fixed',
+    title: 'A new template goes first to the pod whose post-update hook failed, although a higher ordinal is old too',
+    spec: { ...ORDERED, replicas: 3, postInplaceUpdateStrategy: DRAIN },
+    lifecycleHook: (run) => (run === 2 ? 'Failed' : 'Successful'),
+    isUndisturbed: true,
+    script: [template('r2'), blocked('PostInplaceHookFailed'), template('r5'), completed],
+  }),
+  deployment({
+    name: 'gd-drained-rollback',
+    title: 'After a rollback in the grace period, the drained pod gets its post-update hook',
+    spec: {
+      replicas: 3,
+      ...AROUND,
+      updateStrategy: { ...IN_PLACE, inPlaceUpdateStrategy: { gracePeriodSeconds: 20 } },
+    },
+    script: [template('r2'), updating(1), template('r1'), completed],
+  }),
+  statefulSet({
+    name: 'gsts-drained-paused',
+    title: 'A pod that finishes draining during a pause gets its post-update hook, and drains again after resume',
+    spec: { ...ORDERED, ...AROUND },
+    script: [template('r2'), wait(3), sendCommand('pause'), wait(10), sendCommand('resume'), completed],
+  }),
+  deployment({
+    name: 'gd-canary-hook-waits',
+    title: 'A hook step waits until a canary that was deleted during the pause is available again',
+    spec: { replicas: 3, updateStrategy: canary([{ partition: 2 }, { pause: {} }, DRAIN]) },
+    isUndisturbed: true,
+    script: [template('r2'), pausedAt(1), kubectlDelete(0, 'r2'), steadyState, sendCommand('resume'), completed],
   }),
 ];

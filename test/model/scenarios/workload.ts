@@ -190,6 +190,10 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
     this.hooks.start(pod, mark, { workload: this.workload, nowMs: this.nowMs });
   }
 
+  override terminateHook({ hookRun }: Extract<Move, { act: 'end-hook' }>): void {
+    this.hooks.terminate(hookRun, this.nowMs);
+  }
+
   /** Finishes hooks that are due and delivers the rollout's signals. */
   override advanceRollout(): void {
     this.hooks.advanceTo(this.nowMs, this.workflows.rollout);

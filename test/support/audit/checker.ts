@@ -24,6 +24,7 @@ import { owningWorkload, revisionOf } from './pod-predicates.ts';
 import { type PodChange, PodReplay } from './pod-replay.ts';
 import {
   checkBlockedByFailure,
+  checkDrainedPod,
   checkHookNotRepeated,
   checkHookStartTime,
   checkPendingHook,
@@ -47,7 +48,7 @@ export interface AuditOptions {
 
 /**
  * - `pre-hook`: a lifecycle hook passes before a disruptive write.
- * - `post-hook`: an in-place update records a pending post-update hook, which stays until it passes.
+ * - `post-hook`: an in-place update, or its cancellation, records a pending post-update hook, which stays until it passes.
  * - `failed-hook`: no update starts while a post-update hook failure is unresolved.
  * - `step-progress`: a step completes only after its post-update hooks pass.
  * - `hook-start`: a hook is not started too early or repeated after a success.
@@ -206,7 +207,7 @@ class AuditChecker {
     const { checked } = this.#result;
     const disruption = classifyDisruption(context);
     this.#report('on-delete', entry, checkOnDelete(context));
-    this.#report('post-hook', entry, checkPendingHook(context));
+    this.#report('post-hook', entry, checkPendingHook(context) ?? checkDrainedPod(context));
     this.#report('failed-hook', entry, checkBlockedByFailure(context));
     if (isForced(entry)) this.#report('force', entry, checkForceDelete(context));
     if (disruption !== 'none') {

@@ -8,7 +8,7 @@ import type { HookHistory, TrackedRun } from './hook-history.ts';
 import { countsTowardMaxPods, getLimits, getMinReadySeconds, getPartitionAtStep, resolvePartition } from './limits.ts';
 import { checkOrdinalPartition } from './ordinals.ts';
 import { changedImages, isActive, isGateClosed, revisionOf } from './pod-predicates.ts';
-import { countsAsAvailable, type TrackedPod } from './pod-replay.ts';
+import { countsAsAvailable, hasPendingHook, type TrackedPod } from './pod-replay.ts';
 import { type SentCommand, wasCommandSent } from './sent-commands.ts';
 
 /** One controller write and the cluster state when it committed. */
@@ -61,7 +61,10 @@ export function getNewRevision({ before, after }: Pick<WriteContext, 'before' | 
   return before && revisionOf(before.object) === revision ? undefined : revision;
 }
 
-/** The pod was already unavailable, or available − 1 ≥ replicas − maxUnavailable. */
+/**
+ * The pod was already unavailable, or available − 1 ≥ replicas − maxUnavailable. Pods with a pending post-update hook do
+ * not count as available, unless the write is to one of them.
+ */
 export function checkBudget(context: WriteContext): string | undefined {
   const { before, pods, inForce, receivedMs, respondedMs, graceMs } = context;
   const minReadyValues = inForce.map(getMinReadySeconds);
@@ -69,7 +72,8 @@ export function checkBudget(context: WriteContext): string | undefined {
   if (!before || !countsAsAvailable(before, Math.max(...minReadyValues), receivedMs - graceMs)) return undefined;
   const minReady = Math.min(...minReadyValues);
   const since = receivedMs - graceMs;
-  const available = pods.filter(
+  const counted = hasPendingHook(before.object) ? pods : pods.filter(({ object }) => !hasPendingHook(object));
+  const available = counted.filter(
     (pod) => countsAsAvailable(pod, minReady, respondedMs) || (pod.lostAvailableMs ?? 0) > since,
   );
   const limits = inForce.map(getLimits);

@@ -94,7 +94,8 @@ export class PodReplay {
   }
 }
 
-const hasPendingHook = ({ metadata }: Pod): boolean => metadata.annotations?.['holdfast.dev/updated'] !== undefined;
+export const hasPendingHook = ({ metadata }: Pod): boolean =>
+  metadata.annotations?.['holdfast.dev/updated'] !== undefined;
 
 const getPendingSince = ({ before, after }: PodChange): number | undefined =>
   before && revisionOf(before.object) === revisionOf(after) ? before.hookPendingSinceMs : undefined;

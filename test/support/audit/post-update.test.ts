@@ -59,6 +59,33 @@ describe('recording a pending post-update hook', () => {
   ]);
 });
 
+describe('a pod with a pending post-update hook', () => {
+  const updateOne = () =>
+    updateAndRunHook(withPostUpdateHook({ updateStrategy: { ...STRATEGY, maxUnavailable: 1 } }), 'a', 'Successful').log;
+  testCases([
+    { name: 'counts against the budget', log: () => updateOne().closeGate('b', 'r2'), want: ['budget games/b'] },
+    { name: 'may be updated again', log: () => updateOne().closeGate('a', 'r1'), want: [] },
+    {
+      name: 'frees its slot with its mark',
+      log: () => updateOne().setPendingHook('a', undefined).closeGate('b', 'r2'),
+      want: [],
+    },
+  ]);
+});
+
+describe('removing the mark of a pre-update hook', () => {
+  const unmark = (attempt: string | undefined) =>
+    withPostUpdateHook()
+      .change('a', 'holdfast/test', ({ metadata }) => {
+        metadata.annotations = { 'holdfast.dev/move': JSON.stringify({ kind: 'update', gate: 'preinplace' }) };
+      })
+      .setPendingHook('a', attempt, ({ metadata }) => delete metadata.annotations?.['holdfast.dev/move']);
+  testCases([
+    { name: 'is allowed with a pending post-update hook', log: () => unmark('7'), want: [] },
+    { name: 'is reported without one', log: () => unmark(undefined), want: ['post-hook games/a'] },
+  ]);
+});
+
 describe('clearing a pending post-update hook', () => {
   const clearAfter = (phase?: string) =>
     updateAndRunHook(withPostUpdateHook(), 'a', phase).log.setPendingHook('a', undefined);

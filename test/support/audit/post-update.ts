@@ -2,7 +2,8 @@
  * Invariants of the post-update hook (docs/adr/0016):
  * - The image patch records the pending hook in the same write.
  * - The hook starts once, after the containers have restarted and the readiness gate is True.
- * - The hook stays pending until it succeeds or the pod is updated again.
+ * - So does a write that removes the mark of a pre-update hook.
+ * - The hook stays pending until it succeeds, or the pod is drained or updated again.
  * - A failure blocks new updates to that revision, even after its pod is gone.
  * - The status does not advance past a step while its hooks are pending.
  *
@@ -12,7 +13,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { HookHistory, TrackedRun } from './hook-history.ts';
 import { getNewRevision, isStable, type WriteContext } from './invariants.ts';
-import { changedImages, gateClosedFor, isActive, isGateClosed, revisionOf } from './pod-predicates.ts';
+import { changedImages, gateClosedFor, isActive, isGateClosed, owningWorkload, revisionOf } from './pod-predicates.ts';
 import type { TrackedPod } from './pod-replay.ts';
 import { wasCommandSent } from './sent-commands.ts';
 
@@ -29,8 +30,22 @@ export function getPendingAttempt({ metadata }: Pod): string | undefined {
   return attempt ?? '';
 }
 
+const moveMarkOf = ({ metadata }: Pod): string | undefined => metadata.annotations?.['holdfast.dev/move'];
+
+const isDrained = (pod: Pod): boolean =>
+  (JSON.parse(moveMarkOf(pod) ?? '{}') as { gate?: string }).gate === 'preinplace';
+
+/** A pod that is released from its workload gets no further hook. */
+export function checkDrainedPod({ before, after, inForce }: WriteContext): string | undefined {
+  if (!before || !isActive(after) || owningWorkload(after) === undefined || !inForce.every(hasPostUpdateHook))
+    return undefined;
+  const isForgotten = isDrained(before.object) && !isDrained(after) && getPendingAttempt(after) === undefined;
+  return isForgotten ? 'removes the mark of a pre-update hook and records no post-update hook' : undefined;
+}
+
 /**
- * An image patch must record a pending hook. Only a success, a skip, a retry or another update may change the record.
+ * An image patch must record a pending hook. Only a success, a skip, a retry, another update or a change of the pod's
+ * move mark may change the record.
  */
 export function checkPendingHook(context: WriteContext): string | undefined {
   const { before, after, inForce } = context;
@@ -45,7 +60,8 @@ export function checkPendingHook(context: WriteContext): string | undefined {
       : `image patch at resourceVersion ${version} records ${describeAttempt(attempt)}`;
   }
   if (pending === undefined || attempt === pending || isUpdate || !inForce.every(hasPostUpdateHook)) return undefined;
-  return attempt === undefined ? checkCleared(context, before, pending) : checkRetried(context, before, pending);
+  if (attempt === undefined) return checkCleared(context, before, pending);
+  return moveMarkOf(before.object) === moveMarkOf(after) ? checkRetried(context, before, pending) : undefined;
 }
 
 const describeAttempt = (attempt: string | undefined): string =>

@@ -1,7 +1,7 @@
 /** Orders a GameStatefulSet's deletes and updates, and decides which pods must wait under OrderedReady. */
 import { ordinalOf } from '../../../pods/ordinals.ts';
 import type { DiffLookup, PodSelection } from '../kind-planner.ts';
-import { isDown, isOnUnreachableNode, isRestartPending, type PodView } from '../pod-view.ts';
+import { isAwaitingPostUpdateHook, isDown, isOnUnreachableNode, isRestartPending, type PodView } from '../pod-view.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated, isRestartedOrRecreated, isUpdatable } from '../updates.ts';
 import { chooseCondemnedPods } from './scale-in.ts';
@@ -52,8 +52,8 @@ function findBrokenSupersededBelowPartition(snapshot: StatefulSetSnapshot): PodV
 
 /**
  * Returns the updatable pods and how many of them the partition allows. The order is: updates already started, broken
- * pods, superseded revisions (Parallel only), then the highest ordinal. `partition` pods stay old even if a pod below
- * the partition was updated before the partition was raised.
+ * pods, pods that await their post-update hook, superseded revisions (Parallel only), then the highest ordinal.
+ * `partition` pods stay old even if a pod below the partition was updated before the partition was raised.
  */
 function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
   const { limits, old, condemned, target, stable, isOrdered } = snapshot;
@@ -61,7 +61,10 @@ function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
   const count = Math.max(0, old.filter((view) => !gone.has(view)).length - limits.partition);
   const isSuperseded = ({ revision }: PodView) => !isOrdered && revision !== stable;
   const rank = (view: PodView) =>
-    4 * Number(isInGracePeriodFor(view, target)) + 2 * Number(isDown(view)) + Number(isSuperseded(view));
+    8 * Number(isInGracePeriodFor(view, target)) +
+    4 * Number(isDown(view)) +
+    2 * Number(isAwaitingPostUpdateHook(view)) +
+    Number(isSuperseded(view));
   const movable = getOldPodsBeyondPartition(snapshot).filter((view) => isUpdatable(snapshot, view, diffOf));
   return { queue: movable.sort((a, b) => rank(b) - rank(a)), count };
 }
@@ -126,9 +129,11 @@ export function choosePodsToUpdate(snapshot: StatefulSetSnapshot, diffOf: DiffLo
 
 /**
  * Returns the highest chosen pod, unless an old pod above it is on an unreachable node. Pods kept by `fallback: Fail`
- * are skipped.
+ * are skipped. A pod that awaits its post-update hook goes first, because it holds the budget that the others need.
  */
 function findNextInOrder(snapshot: StatefulSetSnapshot, chosen: PodView[]): PodView[] {
+  const awaitingHook = chosen.find(isAwaitingPostUpdateHook);
+  if (awaitingHook !== undefined) return [awaitingHook];
   const first = getOldPodsBeyondPartition(snapshot).find((view) => isOnUnreachableNode(view) || chosen.includes(view));
   return first === undefined || isOnUnreachableNode(first) ? [] : [first];
 }

@@ -6,7 +6,14 @@ import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import { firstOrdinals, ordinalOf, ordinalPodName } from '../../../pods/ordinals.ts';
 import { isCreatedInFull } from '../create-batch.ts';
 import { getActivePartition } from '../limits.ts';
-import { isDown, isOnUnreachableNode, isServingMidUpdate, isUndisrupted, type PodView } from '../pod-view.ts';
+import {
+  isAwaitingPostUpdateHook,
+  isDown,
+  isOnUnreachableNode,
+  isServingMidUpdate,
+  isUndisrupted,
+  type PodView,
+} from '../pod-view.ts';
 import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
@@ -48,9 +55,13 @@ export const getSlotsToUpdate = (snapshot: PlanSnapshot & Pick<StatefulSetSnapsh
 export const getTerminationDeadlineMs = ({ pod }: PodView): number =>
   Date.parse(pod.metadata.deletionTimestamp ?? '') || 0;
 
-/** Whether the slot's pod is at the target revision, in service and not being updated. */
+/** Whether the slot's pod is at the target revision, in service, and done with its update and its post-update hook. */
 export const isSettled = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
-  view !== undefined && view.revision === target && isUndisrupted(view) && view.stage.stage === 'none';
+  view !== undefined &&
+  view.revision === target &&
+  isUndisrupted(view) &&
+  view.stage.stage === 'none' &&
+  !isAwaitingPostUpdateHook(view);
 
 const hasActivePod = ({ view }: Slot): boolean => view?.isActive === true;
 

@@ -20,6 +20,9 @@ const spec: Partial<GameDeploymentSpec> = {
   postInplaceUpdateStrategy: hook('join'),
 };
 
+/** Leaves room for an update beside a pod that awaits its post-update hook. */
+const twoSlots: typeof spec = { ...spec, updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 2 } };
+
 const marked = (mark: Partial<Mark>, revision = 'r1') =>
   aPod(revision)
     .annotated({ [MOVE_ANNOTATION]: JSON.stringify({ kind: 'update', attempt: '90', hookRun: 'run', ...mark }) })
@@ -124,10 +127,10 @@ describe('the post-update hook', () => {
     expect(filterMoves(planFor([restarting, aReadyPod('r2')]), 'mark')).toEqual([]);
   });
 
-  it('lets other updates proceed while it runs, but keeps the allowance from being reached', () => {
+  it('holds a slot of the budget while it runs, and keeps the allowance from being reached', () => {
     const pod = updated();
     const result = planFor([pod, aReadyPod('r1')], [run(pod, 'Running')]);
-    expect(result.moves).toMatchObject([{ act: 'mark', template: 'leave' }]);
+    expect(result.moves).toEqual([]);
     const last = planFor([pod, aReadyPod('r2')], [run(pod, 'Running')]);
     expect([last.moves, last.reached, last.blockers[0]?.reason]).toEqual([[], false, 'GateWaiting']);
     expect(planFor([aReadyPod('r2'), aReadyPod('r2')]).reached).toBe(true);
@@ -147,7 +150,7 @@ describe('the post-update hook', () => {
 
   it('blocks updates on failure, but not scaling or pod replacement', () => {
     const pod = updated();
-    const result = planFor([pod, aReadyPod('r1')], [run(pod, 'Failed')]);
+    const result = planFor([pod, aReadyPod('r1')], [run(pod, 'Failed')], { spec: twoSlots });
     expect(result.moves).toEqual([]);
     expect(result.blockers[0]).toMatchObject({ reason: 'PostInplaceHookFailed', pod: pod.metadata.name });
     expect(result.blockers[0]?.message).toMatch(
@@ -195,12 +198,11 @@ describe('the post-update hook', () => {
     const retried = updated();
     const mark = { kind: 'updated', attempt: '90', hookRun: 'run', isRetry: true };
     retried.metadata.annotations![UPDATED_ANNOTATION] = JSON.stringify(mark);
-    expect(planFor([retried, aReadyPod('r1')], [run(retried, 'Running')]).moves).toEqual([]);
+    expect(planFor([retried, aReadyPod('r1')], [run(retried, 'Running')], { spec: twoSlots }).moves).toEqual([]);
     const again = planFor([retried, aReadyPod('r1')], [run(retried, 'Failed')], { gates: { retriedAtMs: NOW } });
     expect(again.moves).toMatchObject([{ act: 'mark', mark: { isRetry: true, attempt: '100' } }]);
-    expect(filterMoves(planFor([retried, aReadyPod('r1')], [run(retried, 'Successful')]), 'mark')).toMatchObject([
-      { template: 'leave' },
-    ]);
+    const passed = planFor([retried, aReadyPod('r1')], [run(retried, 'Successful')], { spec: twoSlots });
+    expect(filterMoves(passed, 'mark')).toMatchObject([{ template: 'leave' }]);
   });
 
   it('does not block another target revision or a rollback', () => {
@@ -210,12 +212,14 @@ describe('the post-update hook', () => {
     expect(result.moves).toMatchObject([{ act: 'mark', pod: pod.metadata.name, mark: { revision: 'r1' } }]);
     expect(result.blockers.map(({ reason }) => reason)).not.toContain('PostInplaceHookFailed');
     const stable = updated('r1');
-    expect(planFor([stable, aReadyPod('r2')], [run(stable, 'Failed')], back).moves).toMatchObject([{ act: 'mark' }]);
+    expect(
+      planFor([stable, aReadyPod('r2')], [run(stable, 'Failed')], { ...back, spec: twoSlots }).moves,
+    ).toMatchObject([{ act: 'mark' }]);
   });
 
   it('blocks updates if its HookTemplate is missing', () => {
     const { drain, leave } = hookTemplates;
-    const result = planFor([updated(), aReadyPod('r1')], [], { hookTemplates: { drain, leave } });
+    const result = planFor([updated(), aReadyPod('r1')], [], { hookTemplates: { drain, leave }, spec: twoSlots });
     expect([result.moves, result.blockers[0]?.reason]).toEqual([[], 'HookTemplateMissing']);
     expect(result.blockers[0]?.message).toMatch(
       /^spec\.postInplaceUpdateStrategy\.hook\.templateName: .* this cannot be skipped: /,

@@ -46,7 +46,7 @@ export function collectDecisions(decisions: readonly PodDecision[]): { moves: Mo
 }
 
 /** The part of a mark that records why the pod was chosen. */
-export type MarkPurpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry'>;
+export type MarkPurpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry' | 'containers'>;
 
 const findHookRun = ({ input }: PlanSnapshot, { uid }: PodView, mark: Mark): HookRun | undefined =>
   input.hookRuns.find(
@@ -189,11 +189,18 @@ export function buildMarkMove(snapshot: PlanSnapshot, view: PodView, purpose: Ma
   return { act: 'mark', ...buildMoveBase(view, reason), template, mark };
 }
 
+/** Whether the `updated` mark was written for a drained pod, and not by an image patch. */
+export const isWithoutRestart = ({ containers }: Mark): boolean => containers !== undefined;
+
+/** Says why a post-update hook is due. */
+export const describeOccasion = ({ revision }: PodView, mark: Mark): string =>
+  isWithoutRestart(mark) ? 'to return it to service' : `after the update to ${revision}`;
+
 /** Repeats an existing mark, which only creates its missing HookRun. */
 function buildRepeatMarkMove(snapshot: PlanSnapshot, view: PodView, mark: Mark): Move {
   const template = getLifecycleHook(snapshot.input.workload, getHookTypeForMark(mark))?.templateName ?? '';
-  const isUpdated = mark.kind === 'updated';
-  const reason = isUpdated ? `run its hook after the update to ${view.revision}` : `HookRun ${mark.hookRun} is missing`;
+  const reason =
+    mark.kind === 'updated' ? `run its hook ${describeOccasion(view, mark)}` : `HookRun ${mark.hookRun} is missing`;
   return { act: 'mark', ...buildMoveBase(view, reason), template, mark };
 }
 

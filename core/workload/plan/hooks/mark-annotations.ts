@@ -1,6 +1,6 @@
 /** The annotation patches that add and remove marks. A mark records on a pod which move it was chosen for. */
 import { MOVE_ANNOTATION, POD_DELETING_ANNOTATION, UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
-import type { Mark } from '../types.ts';
+import type { Mark, Move } from '../types.ts';
 
 /**
  * `POD_DELETING_ANNOTATION` makes autoscalers ignore a chosen pod. A post-update mark omits it, because the pod stays.
@@ -18,3 +18,11 @@ export const REMOVE_MOVE_MARK: Readonly<Record<string, null>> = {
 
 /** Also removes the post-update mark. */
 export const REMOVE_ALL_MARKS: Readonly<Record<string, null>> = { ...REMOVE_MOVE_MARK, [UPDATED_ANNOTATION]: null };
+
+/** Adds the move's `postUpdateMark`, if it has one, to the body of its patch. */
+export function withPostUpdateMark(body: object, move: Move): object {
+  if (!('uid' in move) || move.postUpdateMark === undefined) return body;
+  const { metadata } = body as { metadata?: { annotations?: object } };
+  const annotations = { ...metadata?.annotations, ...buildMarkAnnotations(move.postUpdateMark) };
+  return { ...body, metadata: { ...metadata, annotations } };
+}

@@ -40,7 +40,7 @@ const getContainerNames = ({ spec }: Pod): string[] =>
   runningContainers(spec).flatMap(({ name }) => (name === LOADER_CONTAINER ? [] : [name]));
 
 /** Returns the containers whose image the update will change, in template order. */
-function getContainersToModify(pod: Pod, target: string | undefined, revisions: readonly Revision[]): string[] {
+export function getContainersToModify(pod: Pod, target: string | undefined, revisions: readonly Revision[]): string[] {
   const templateOf = (name: string | undefined) => revisions.find((revision) => revision.name === name)?.template;
   const [from, to] = [templateOf(revisionOf(pod)), templateOf(target)];
   const diff = from === undefined || to === undefined ? undefined : diffRevisions(from, to);
@@ -48,7 +48,15 @@ function getContainersToModify(pod: Pod, target: string | undefined, revisions: 
   return getContainerNames(pod).filter((name) => name in images);
 }
 
-function getModifiedContainers(pod: Pod): string[] {
+/**
+ * Returns the containers that the post-update hook is about. A mark that lists none of the pod's containers, because
+ * the canceled revision is gone, stands for all of them. The hook could not run without its arguments.
+ */
+export function getModifiedContainers(pod: Pod, { containers }: Pick<Mark, 'containers'> = {}): string[] {
+  if (Array.isArray(containers)) {
+    const listed = getContainerNames(pod).filter((name) => containers.includes(name));
+    return listed.length > 0 ? listed : getContainerNames(pod);
+  }
   const changed = imagePatchOf(pod)?.lastContainerStatuses ?? {};
   return getContainerNames(pod).filter((name) => name in changed);
 }
@@ -56,7 +64,7 @@ function getModifiedContainers(pod: Pod): string[] {
 /** Returns the built-in arguments for the mark's HookRun. */
 export function getBuiltInHookArguments(
   pod: Pod,
-  mark: Pick<Mark, 'kind' | 'gate' | 'revision'>,
+  mark: Pick<Mark, 'kind' | 'gate' | 'revision' | 'containers'>,
   revisions: readonly Revision[],
 ): GivenArgument[] {
   switch (getHookTypeForMark(mark)) {
@@ -65,6 +73,6 @@ export function getBuiltInHookArguments(
     case 'preinplace':
       return podArguments(pod, getContainersToModify(pod, mark.revision, revisions));
     case 'postinplace':
-      return podArguments(pod, getModifiedContainers(pod));
+      return podArguments(pod, getModifiedContainers(pod, mark));
   }
 }

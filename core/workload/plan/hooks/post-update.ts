@@ -2,10 +2,12 @@
  * Plans the hooks that follow in-place updates (docs/adr/0016).
  *
  * The image patch also writes a mark on the pod. The hook runs once the update completes, and its success removes the
- * mark. A failure blocks further updates until the user sends retry, skip or abort. Updates in progress, scaling and
- * pod replacement continue.
+ * mark. Until then the pod counts against maxUnavailable. A failure at the target revision also blocks further updates
+ * until the user sends retry, skip or abort. Updates in progress, scaling and pod replacement continue.
  */
 
+import { isTerminal } from '../../../hooks/phases.ts';
+import { POD_UID_LABEL } from '../../../well-known-keys.ts';
 import type { PartialPlan } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
@@ -16,8 +18,11 @@ import {
   buildMarkMove,
   buildMoveBase,
   collectDecisions,
+  describeOccasion,
   evaluateMark,
+  isWithoutRestart,
   type LifecycleHookStatus,
+  type MarkPurpose,
   type PodDecision,
   planPendingHook,
 } from './lifecycle-hooks.ts';
@@ -31,12 +36,10 @@ type UpdatedPod = PlanSnapshot['awaitingPostUpdateHook'][number];
 const isCompleted = ({ stage }: UpdatedPod): boolean => stage.stage === 'none';
 
 const evaluateHook = (snapshot: PlanSnapshot, view: UpdatedPod): LifecycleHookStatus =>
-  evaluateMark(snapshot, view, view.postUpdateMark, { kind: 'updated' });
+  evaluateMark(snapshot, view, view.postUpdateMark, { kind: 'updated', containers: view.postUpdateMark.containers });
 
-/** Hooks for an earlier target revision do not affect the current rollout. */
+/** A hook at another revision only holds its pod's slot of the budget. */
 const isAtTarget = ({ revision }: PodView, { target }: PlanSnapshot): boolean => revision === target;
-
-const RETRY = { kind: 'updated', isRetry: true } as const;
 
 /** Whether the hook cannot run, or has failed and no retry has succeeded yet. */
 function blocksUpdates(snapshot: PlanSnapshot, view: UpdatedPod): boolean {
@@ -64,9 +67,6 @@ export const isBlockedByPostUpdateHook = (snapshot: PlanSnapshot): boolean =>
   (snapshot.awaitingPostUpdateHook.some((view) => isAtTarget(view, snapshot) && blocksUpdates(snapshot, view)) ||
     getDeletedPodHookFailures(snapshot).length > 0);
 
-export const isAwaitingPostUpdateHook = (view: PodView, snapshot: PlanSnapshot): boolean =>
-  view.postUpdateMark !== undefined && isAtTarget(view, snapshot);
-
 const buildUnmarkMove = (view: UpdatedPod, reason: string): Move => ({
   act: 'unmark',
   ...buildMoveBase(view, reason),
@@ -74,21 +74,44 @@ const buildUnmarkMove = (view: UpdatedPod, reason: string): Move => ({
   kind: 'updated',
 });
 
+/** A canceled pre-update hook that is still running could drain the pod again after the post-update hook. */
+function waitForCanceledRun({ input }: PlanSnapshot, view: UpdatedPod): PodDecision | undefined {
+  const { after: hookRun } = view.postUpdateMark;
+  if (hookRun === undefined) return undefined;
+  const run = input.hookRuns.find(
+    ({ metadata }) => metadata.name === hookRun && metadata.labels?.[POD_UID_LABEL] === view.uid,
+  );
+  if (run === undefined || isTerminal(run.status?.phase)) return undefined;
+  if (run.spec.terminate !== true)
+    return { move: { act: 'end-hook', ...buildMoveBase(view, 'its update was canceled'), hookRun } };
+  const message = `Pod ${view.name} waits for the canceled HookRun ${hookRun} to end.`;
+  return { blocker: { reason: 'GateWaiting', message, pod: view.name } };
+}
+
+function buildRetryMove(snapshot: PlanSnapshot, view: UpdatedPod): Move {
+  const { postUpdateMark } = view;
+  const { containers } = postUpdateMark;
+  const purpose: MarkPurpose = { kind: 'updated', isRetry: true, ...(containers && { containers }) };
+  return buildMarkMove(snapshot, view, purpose, `retry its hook ${describeOccasion(view, postUpdateMark)}`);
+}
+
 function planHook(snapshot: PlanSnapshot, view: UpdatedPod): PodDecision {
   const status = evaluateHook(snapshot, view);
   const { postUpdateMark } = view;
   if (!isCompleted(view) && status.state !== 'failed') return {};
+  // A marked pod is being drained again, and a new run would undo that.
+  const isDraining = view.mark !== undefined;
   switch (status.state) {
     case 'exempt':
       return { move: buildUnmarkMove(view, 'the post-update hook was removed from the spec') };
     case 'passed':
       return { move: buildUnmarkMove(view, 'its post-update hook passed') };
     case 'unmarked':
-      return { move: buildMarkMove(snapshot, view, RETRY, `retry its hook after the update to ${view.revision}`) };
+      return isDraining ? {} : { move: buildRetryMove(snapshot, view) };
     case 'waiting':
-      return planPendingHook(snapshot, view, postUpdateMark, status);
+      if (isDraining && status.runMissing) return {};
+      return waitForCanceledRun(snapshot, view) ?? planPendingHook(snapshot, view, postUpdateMark, status);
     case 'failed':
-      if (!isAtTarget(view, snapshot)) return {};
       return {
         blocker: {
           reason: 'PostInplaceHookFailed',
@@ -96,9 +119,17 @@ function planHook(snapshot: PlanSnapshot, view: UpdatedPod): PodDecision {
         },
       };
     case 'blocked':
-      return isAtTarget(view, snapshot) ? { blocker: status.blocker } : {};
+      return { blocker: status.blocker };
   }
 }
+
+/** A suspension cancels the updates of drained pods, so it must not also keep those pods out of service. */
+export const planFrozenPostUpdateHooks = (snapshot: PlanSnapshot): PartialPlan =>
+  collectDecisions(
+    snapshot.awaitingPostUpdateHook
+      .filter(({ mark, postUpdateMark }) => mark === undefined && isWithoutRestart(postUpdateMark))
+      .map((view) => planHook(snapshot, view)),
+  );
 
 /** Skips the pods whose UID is in `moving`, because another move of this plan writes to them. */
 export function planPostUpdateHooks(snapshot: PlanSnapshot, moving: ReadonlySet<string>): PartialPlan {

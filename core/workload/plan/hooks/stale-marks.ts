@@ -88,12 +88,8 @@ export function planUnmarks(snapshot: PlanSnapshot, plan: PlanSoFar): Move[] {
   });
 }
 
-/**
- * Discards successful hook results, including those for scale-in, while the workload is suspended. Does nothing if the
- * workload is being deleted.
- */
+/** Discards successful hook results, including those for scale-in, while the workload is suspended. */
 export function planFrozenUnmarks(snapshot: PlanSnapshot): Move[] {
-  if (snapshot.input.workload.metadata.deletionTimestamp !== undefined) return [];
   return filterHookSucceeded(snapshot).map((view) =>
     unmark(view, 'its hook result would be stale when the suspension ends'),
   );
