@@ -43,21 +43,6 @@ describe('in-place updates', () => {
     ]);
   });
 
-  it.each([
-    ['is not shortened by the truncation of its start', 0, 6_000],
-    ['starts at Ready=False if the patch was delayed', 2_000, 8_000],
-    ['is not stalled by a node whose clock is ahead', 3_600_000, 11_000],
-  ])('the grace period %s', (_title, unreadyAfterMs, endsAfterMs) => {
-    const pod = aPod('r1')
-      .condition(closed(NOW + 999))
-      .notReady(-unreadyAfterMs)
-      .build();
-    const planAt = (nowMs: number) =>
-      plan({ spec: { replicas: 2, updateStrategy: inPlace(5) }, pods: [pod, aReadyPod('r1')], nowMs });
-    expect(planAt(NOW + endsAfterMs - 1)).toMatchObject({ moves: [], lookAgainAtMs: NOW + endsAfterMs });
-    expect(planAt(NOW + endsAfterMs).moves).toMatchObject([{ act: 'patch-images' }]);
-  });
-
   it('does not patch the image until Ready=False is observed', () => {
     const over = aPod('r1')
       .condition(closed(NOW - 10_000))

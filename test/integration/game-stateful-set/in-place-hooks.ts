@@ -29,7 +29,7 @@ const STATEFUL_SET_KIND: HookTestKind = {
 export const inPlaceHooks: WorkloadScenarios = {
   ...buildInPlaceHookScenarios(STATEFUL_SET_KIND),
 
-  'OrderedReady runs the pre-update hook of the highest ordinal first, on its own': async (fixture) => {
+  'OrderedReady runs both hooks of the highest ordinal first, on their own': async (fixture) => {
     const ns = await STATEFUL_SET_KIND.createNamespace(fixture, 'in-place-order');
     const { setResponse, requestCount } = await createLobbyWithHooks(ns, STATEFUL_SET_KIND, {
       preInplaceUpdateStrategy: hook('leave'),
@@ -48,16 +48,8 @@ export const inPlaceHooks: WorkloadScenarios = {
     expect(beforeUpdate.status?.preInplaceHookCondition?.map(({ podName }) => podName)).toEqual(['lobby-2']);
     expect([requestCount('join'), beforeUpdate.status?.waitingReplicas]).toEqual([0, 1]);
     setResponse('leave', 10);
-    // Running post-update hooks do not block the updates of other pods.
-    expect(namesAndImagesOf(await ns.untilPods({ 'game:2': 3 }))).toEqual([
-      ...['lobby-0 game:2', 'lobby-1 game:2', 'lobby-2 game:2'],
-    ]);
-    const afterUpdate = await ns.until(
-      'every pod waits for its post-update hook',
-      'lobby',
-      ({ status }) => status?.postInplaceHookCondition?.length === 3,
-    );
-    expect(afterUpdate.status?.currentRevision).not.toBe(afterUpdate.status?.updateRevision);
+    await ns.eventually('its post-update hook has polled several times', () => requestCount('join') > 2);
+    expect(namesAndImagesOf(await ns.pods())).toEqual(['lobby-0 game:1', 'lobby-1 game:1', 'lobby-2 game:2']);
     setResponse('join', 10);
     const { status } = await ns.untilReady('lobby');
     expect(status?.currentRevision).toBe(status?.updateRevision);
