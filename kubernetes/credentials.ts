@@ -5,6 +5,8 @@
 import { createHash } from 'node:crypto';
 import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
+import { CredentialPlugin } from './credential-plugin.ts';
+import { ProxySettings } from './proxy.ts';
 
 export interface KubeconfigSource {
   /** Defaults to `$KUBECONFIG`, the home directory or the in-cluster config, in that order. */
@@ -29,13 +31,19 @@ export interface RestConfig {
   fingerprint: string;
 }
 
+interface LoadedConfig {
+  config: KubeConfig;
+  plugin: CredentialPlugin | undefined;
+}
+
 /** Reload interval for certificates and tokens. client-node itself rereads token files every minute. */
 const REREAD_AFTER_MS = 30_000;
 
 /** Caches the credentials. Reloads them periodically and after `invalidate`. */
 export class Credentials {
   readonly #source: KubeconfigSource;
-  #kubeConfig: Promise<KubeConfig> | undefined;
+  readonly #closed = new AbortController();
+  #kubeConfig: Promise<LoadedConfig> | undefined;
   #restConfig: Promise<RestConfig> | undefined;
   #readAt = 0;
 
@@ -62,10 +70,15 @@ export class Credentials {
     this.#restConfig = undefined;
   }
 
+  /** Kills a credential plugin that is still running. */
+  close(): void {
+    this.#closed.abort();
+  }
+
   async #read(): Promise<RestConfig> {
     this.#kubeConfig ??= loadKubeConfig(this.#source);
     try {
-      return await buildRestConfig(await this.#kubeConfig);
+      return await buildRestConfig(await this.#kubeConfig, this.#closed.signal);
     } catch (error) {
       this.#kubeConfig = undefined;
       throw error;
@@ -73,20 +86,37 @@ export class Credentials {
   }
 }
 
-async function loadKubeConfig(source: KubeconfigSource): Promise<KubeConfig> {
+async function loadKubeConfig(source: KubeconfigSource): Promise<LoadedConfig> {
   const { KubeConfig } = await import('@kubernetes/client-node');
   const config = new KubeConfig();
   if (source.kubeconfigText !== undefined) config.loadFromString(source.kubeconfigText);
   else if (source.kubeconfigPath === undefined) config.loadFromDefault();
   else config.loadFromFile(source.kubeconfigPath);
   if (source.context !== undefined) config.setCurrentContext(source.context);
-  return config;
+  applyProxySettings(config);
+  return { config, plugin: takePlugin(config) };
 }
 
-async function buildRestConfig(config: KubeConfig): Promise<RestConfig> {
+/** As in kubectl, `proxy-url` takes precedence over the environment. */
+function applyProxySettings(config: KubeConfig): void {
+  const current = config.getCurrentCluster();
+  if (current === null || current.proxyUrl) return;
+  const proxyUrl = new ProxySettings(process.env).for(new URL(current.server));
+  config.clusters = config.clusters.map((cluster) => (cluster === current ? { ...cluster, proxyUrl } : cluster));
+}
+
+/** Removes the plugin from `config`, so that client-node does not run it too. */
+function takePlugin(config: KubeConfig): CredentialPlugin | undefined {
+  const [current, cluster] = [config.getCurrentUser(), config.getCurrentCluster()];
+  if (!current?.exec || cluster === null) return undefined;
+  config.users = config.users.map((user) => (user === current ? { ...user, exec: undefined } : user));
+  return new CredentialPlugin(current.exec, cluster);
+}
+
+async function buildRestConfig({ config, plugin }: LoadedConfig, signal: AbortSignal): Promise<RestConfig> {
   const cluster = config.getCurrentCluster();
   if (cluster === null) throw new Error(`kubeconfig has no cluster for context "${config.getCurrentContext()}"`);
-  const options: RequestOptions = {};
+  const options: RequestOptions = (await plugin?.requestOptions(signal)) ?? {};
   await config.applyToHTTPSOptions(options);
   const url = new URL(cluster.server);
   const tls = definedOnly({

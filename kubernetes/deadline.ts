@@ -38,6 +38,16 @@ export function startDeadline(timeoutMs: number, parent: AbortSignal | undefined
   };
 }
 
+/** Stops waiting for work that cannot be canceled. @throws the abort reason, or the error of `work`. */
+export function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => reject(signal.reason);
+    if (signal.aborted) onAbort();
+    else signal.addEventListener('abort', onAbort, { once: true });
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
+  });
+}
+
 /** Sleeps for `ms`. Resolves to false as soon as the signal is aborted. */
 export function pause(ms: number, signal: AbortSignal | undefined): Promise<boolean> {
   if (signal?.aborted) return Promise.resolve(false);

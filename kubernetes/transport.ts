@@ -2,9 +2,9 @@
 import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
 import { Credentials, type KubeconfigSource, type RestConfig } from './credentials.ts';
-import { startDeadline } from './deadline.ts';
-import { errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
-import { isApiError } from './errors.ts';
+import { type Deadline, startDeadline, untilAborted } from './deadline.ts';
+import { errorBeforeSending, errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
+import { ApiError, isApiError } from './errors.ts';
 import { type ExecOptions, type ExecResult, runCommand } from './exec.ts';
 
 interface TransportOptions extends KubeconfigSource {
@@ -52,7 +52,7 @@ export class Transport {
   ): Promise<HttpResponse> {
     const deadline = startDeadline(limits.timeoutMs, limits.signal);
     try {
-      const response = await this.#roundTrip(request, limits.pool ?? 'calls', deadline.signal);
+      const response = await this.#roundTrip(request, limits.pool ?? 'calls', deadline);
       const retryAfter = response.headers['retry-after'];
       return { status: response.statusCode, body: await response.body.text(), retryAfter: retryAfter?.toString() };
     } catch (error) {
@@ -72,7 +72,7 @@ export class Transport {
   ): AsyncGenerator<Buffer> {
     const deadline = startDeadline(limits.openTimeoutMs, limits.signal);
     try {
-      const response = await this.#roundTrip(request, 'watches', deadline.signal);
+      const response = await this.#roundTrip(request, 'watches', deadline);
       if (response.statusCode !== 200) throw await readStreamError(response);
       deadline.cancelTimeout();
       limits.onBytes?.();
@@ -95,11 +95,10 @@ export class Transport {
       return runCommand({ ...config, headers }, path, { ...options, signal: deadline.signal });
     };
     try {
-      const config = await this.#loadConfig();
+      const config = await this.#loadConfig(deadline);
       return await run(config).catch(async (error: unknown) => {
         if (!isApiError(error, 'unauthorized')) throw error;
-        await this.#credentials.invalidate(config);
-        return run(await this.#loadConfig());
+        return run(await this.#loadConfig(deadline, config));
       });
     } catch (error) {
       throw errorFromTransport(error, describe({ method: 'GET', path }), deadline.ended());
@@ -109,16 +108,16 @@ export class Transport {
   }
 
   async close(): Promise<void> {
+    this.#credentials.close();
     await this.#pools.close();
   }
 
-  async #roundTrip(request: HttpRequest, pool: Pool, signal: AbortSignal): Promise<Dispatcher.ResponseData> {
-    const config = await this.#loadConfig();
-    const response = await this.#dispatch(config, request, pool, signal);
+  async #roundTrip(request: HttpRequest, pool: Pool, deadline: Deadline): Promise<Dispatcher.ResponseData> {
+    const config = await this.#loadConfig(deadline);
+    const response = await this.#dispatch(config, request, pool, deadline.signal);
     if (response.statusCode !== 401) return response;
     await response.body.dump();
-    await this.#credentials.invalidate(config);
-    return this.#dispatch(await this.#loadConfig(), request, pool, signal);
+    return this.#dispatch(await this.#loadConfig(deadline, config), request, pool, deadline.signal);
   }
 
   #dispatch(config: RestConfig, request: HttpRequest, pool: Pool, signal: AbortSignal) {
@@ -140,11 +139,15 @@ export class Transport {
     });
   }
 
-  async #loadConfig(): Promise<RestConfig> {
+  /** Replaces the credentials if they were `rejected`. A slow credential plugin counts against the deadline. */
+  async #loadConfig(deadline: Deadline, rejected?: RestConfig): Promise<RestConfig> {
     try {
-      return await this.#credentials.current();
+      if (rejected !== undefined) await untilAborted(this.#credentials.invalidate(rejected), deadline.signal);
+      return await untilAborted(this.#credentials.current(), deadline.signal);
     } catch (error) {
-      throw errorFromSetup(error);
+      if (deadline.ended() === undefined) throw errorFromSetup(error);
+      if (deadline.ended() === 'aborted') throw errorBeforeSending('the request was cancelled');
+      throw new ApiError('timed out waiting for the credentials of the kubeconfig', { reason: 'timeout', sent: false });
     }
   }
 }
