@@ -1,4 +1,5 @@
 /** Workflow ids. Users type them, so they must not change. */
+import { objectWorkflowId } from '../core/util/workflow-id.ts';
 
 export interface ObjectKey {
   kind: string;
@@ -7,13 +8,13 @@ export interface ObjectKey {
 }
 
 /** `gamedeployment/default/lobby` */
-export const workloadId = ({ kind, namespace, name }: ObjectKey) => `${kind.toLowerCase()}/${namespace}/${name}`;
+export const workloadId = ({ kind, namespace, name }: ObjectKey): string => objectWorkflowId(kind, namespace, name);
 /** `gamedeployment/default/lobby/rollout`: one run per rollout. */
 export const rolloutId = (key: ObjectKey) => `${workloadId(key)}/rollout`;
 /** `gamedeployment/default/lobby/prewarm` or `imageloader/default/season-2/prewarm` */
 export const prewarmId = (key: ObjectKey): string => `${workloadId(key)}/prewarm`;
 /** `hookrun/default/canary-lobby-6f7-1-drain` */
-export const hookRunId = (namespace: string, name: string) => `hookrun/${namespace}/${name}`;
+export const hookRunId = (namespace: string, name: string): string => objectWorkflowId('HookRun', namespace, name);
 /** `computenode/default/db-1` */
 export const computeNodeId = ({ namespace, name }: { namespace?: string; name: string }): string =>
   `computenode/${namespace}/${name}`;

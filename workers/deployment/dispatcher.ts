@@ -5,6 +5,7 @@ import { TypedSearchAttributes } from '@temporalio/common';
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
+import { restoreName } from '../../core/util/workflow-id.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { deploymentId } from '../../workflows/ids.ts';
 import { wake } from '../../workflows/messages.ts';
@@ -52,7 +53,7 @@ export function startDeploymentDispatcher(
         rescans.removeEventListener('rescan', rescan);
       };
     },
-    send: (request) => send(ports.temporal, request),
+    send: (request) => send(ports.temporal, ports, request),
     onSendResult: ports.metrics.recordReconcileRequest,
     findStale: () => findStale(ports),
     findUnmatched: () => findUnmatched(ports.temporal, ports),
@@ -63,8 +64,13 @@ export function startDeploymentDispatcher(
   });
 }
 
-async function send({ workflow }: Client, { key, reason }: ReconcileRequest): Promise<void> {
-  const [, namespace = '', name = ''] = key.split('/');
+async function send(
+  { workflow }: Client,
+  { deployments }: DeploymentPorts,
+  { key, reason }: ReconcileRequest,
+): Promise<void> {
+  const [kind = '', namespace = '', nameInId = ''] = key.split('/');
+  const name = restoreName({ kind, namespace, name: nameInId }, deployments);
   await workflow.signalWithStart(WORKFLOW_TYPE, {
     workflowId: key,
     taskQueue: WORKFLOW_QUEUE,

@@ -9,6 +9,7 @@ import { listCachedWorkloads, WORKLOAD_KINDS, workloadStoreOf } from '../../acti
 import { isLoaderFinished } from '../../core/prewarm/image-loader.ts';
 import { isPausedByFailure, summarizePulls } from '../../core/prewarm/progress.ts';
 import { mayPrewarm } from '../../core/prewarm/workload-job.ts';
+import { restoreName } from '../../core/util/workflow-id.ts';
 import { IMAGE_LOADER } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
@@ -34,9 +35,14 @@ const idOf = ({ kind, metadata: { namespace = '', name } }: GameWorkload | Image
   prewarmId({ kind, namespace, name });
 
 export function parsePrewarmId(id: string): PrewarmKey | undefined {
-  const [, prefix, namespace = '', name = ''] = /^(\w+)\/([\w-]{1,63})\/([\w.-]{1,253})\/prewarm$/.exec(id) ?? [];
+  const [, prefix, namespace = '', name = ''] = /^(\w+)\/([\w-]{1,63})\/([\w.~-]{1,253})\/prewarm$/.exec(id) ?? [];
   const kind = [...WORKLOAD_KINDS, IMAGE_LOADER.kind].find((each) => each.toLowerCase() === prefix);
   return kind && { kind, namespace, name };
+}
+
+function findKey({ imageLoaders }: Ports, id: string): PrewarmKey | undefined {
+  const key = parsePrewarmId(id);
+  return key && { ...key, name: restoreName(key, imageLoaders) };
 }
 
 export function startPrewarmDispatcher(ports: Ports): Dispatcher {
@@ -82,7 +88,7 @@ export function startPrewarmDispatcher(ports: Ports): Dispatcher {
 
 /** Returns a value that changes when the workflow must be woken, or undefined if it has nothing to do. */
 function describeWork(ports: Ports, id: string): string | undefined {
-  const key = parsePrewarmId(id);
+  const key = findKey(ports, id);
   if (key === undefined) return undefined;
   const loader = key.kind === IMAGE_LOADER.kind ? ports.imageLoaders.get(key) : undefined;
   if (loader !== undefined && !isLoaderFinished(loader)) return `${loader.metadata.uid}/${loader.metadata.generation}`;
@@ -98,7 +104,7 @@ function describeWork(ports: Ports, id: string): string | undefined {
 
 async function send(ports: Ports, sent: SentWork, request: ReconcileRequest): Promise<void> {
   const { key: id, reason } = request;
-  const key = parsePrewarmId(id);
+  const key = findKey(ports, id);
   if (key === undefined) return;
   const work = describeWork(ports, id);
   // Between scans, a running workflow is about to delete its own pods.

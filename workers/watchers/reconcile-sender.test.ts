@@ -2,6 +2,7 @@ import { WorkflowNotFoundError } from '@temporalio/common';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Stores } from '../../activities/ports.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { hookRunKey } from './queue-keys.ts';
 import { createReconcileSender, type ReconcileSender } from './reconcile-sender.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
@@ -172,4 +173,19 @@ test('throws on an invalid key', async () => {
   await expect(createSender({})({ key: 'pod/default/x', reason: 'added' })).rejects.toThrow(
     'pod/default/x is not a work queue key',
   );
+});
+
+describe('a HookRun whose name does not fit in a workflow ID', () => {
+  const name = 'n'.repeat(253);
+  const key = hookRunKey({ namespace: 'default', name });
+  const waiting = { kind: 'GameDeployment', ...object('lobby', { canary: { currentStepHookRun: name } }) };
+
+  test.each([
+    ['exists', { hookRuns: storeWith(object(name)) }],
+    ['was deleted while a step waits for it', { gameDeployments: storeWith(waiting) }],
+  ])('gets a workflow with its full name if it %s', async (_title, stores) => {
+    await createSender(stores)({ key, reason: 'resync' });
+    expect(key).toHaveLength(255);
+    expect(calls).toMatchObject([{ start: 'hookRun', workflowId: key, args: [{ name }] }]);
+  });
 });

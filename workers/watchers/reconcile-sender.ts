@@ -9,6 +9,7 @@ import { workloadStoreOf } from '../../activities/workload/kinds.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
 import { expiresAtMs } from '../../core/hooks/expiry.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
+import { restoreName } from '../../core/util/workflow-id.ts';
 import { HOOK_RUN } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -19,7 +20,7 @@ import { workloadAttribute } from '../../workflows/search-attributes.ts';
 import { versionMemo } from '../../workflows/workload/version.ts';
 import { hasUnreleasedPods } from './orphaned-pods.ts';
 import { parseQueueKey } from './queue-keys.ts';
-import { findAwaitingWorkload, getStepOwner } from './step-hook-runs.ts';
+import { findAwaitingWorkload, getStepOwner, listAwaitedRuns } from './step-hook-runs.ts';
 import type { ReconcileRequest } from './work-queue.ts';
 
 export interface ReconcileSenderOptions {
@@ -33,8 +34,9 @@ export type ReconcileSender = (request: ReconcileRequest) => Promise<void>;
 export function createReconcileSender(options: ReconcileSenderOptions): ReconcileSender {
   return async (request) => {
     const { kind, namespace, name } = parseQueueKey(request.key);
-    if (kind === HOOK_RUN.kind) await signalHookRun(options, request, { namespace, name });
-    else await signalWorkload(options, request, { kind, namespace, name });
+    if (kind !== HOOK_RUN.kind) return await signalWorkload(options, request, { kind, namespace, name });
+    const runs = { list: () => [...options.stores.hookRuns.list(), ...listAwaitedRuns(options.stores)] };
+    await signalHookRun(options, request, { namespace, name: restoreName({ kind, namespace, name }, runs) });
   };
 }
 

@@ -27,6 +27,14 @@ export function getStepOwner(run: HookRun | undefined): StepOwner | undefined {
 
 const getAwaitedRunName = ({ status }: GameWorkload): string | undefined => status?.canary?.currentStepHookRun;
 
+/** Returns the metadata of the HookRuns that steps wait for. These runs may have been deleted. */
+export function listAwaitedRuns(stores: WorkloadStores): Pick<HookRun, 'metadata'>[] {
+  return listCachedWorkloads(stores).flatMap((workload) => {
+    const name = getAwaitedRunName(workload);
+    return name === undefined ? [] : [{ metadata: { namespace: workload.metadata.namespace, name } }];
+  });
+}
+
 /** Returns the workload whose current step waits for this HookRun, according to its status. */
 export function findAwaitingWorkload(
   stores: WorkloadStores,

@@ -1,9 +1,11 @@
 /** The dispatcher of the game workloads and their HookRuns. */
 import type { Client } from '@temporalio/client';
 import type { RecorderPorts } from '../../activities/ports.ts';
+import { WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import type { Metrics } from '../metrics/registry.ts';
 import { type Dispatcher, startDispatcher } from './dispatcher.ts';
 import { addEventHandlers } from './event-handlers.ts';
+import { buildLongNameEvent } from './long-names.ts';
 import { createReconcileSender } from './reconcile-sender.ts';
 import { findStaleKeys } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
@@ -14,7 +16,12 @@ export function startWorkloadDispatcher(ports: RecorderPorts & { metrics: Metric
   const { stores, log, metrics, nowMs } = ports;
   return startDispatcher({
     log,
-    listen: (queue, onEvent) => addEventHandlers({ stores, queue, onEvent }),
+    listen(queue, onEvent) {
+      const stops = [addEventHandlers({ stores, queue, onEvent }), ...warnAboutLongNames(ports)];
+      return () => {
+        for (const stop of stops) stop();
+      };
+    },
     send: createReconcileSender({ client: temporal, stores }),
     onSendResult: metrics.recordReconcileRequest,
     findStale: () => findStaleKeys(ports),
@@ -22,4 +29,14 @@ export function startWorkloadDispatcher(ports: RecorderPorts & { metrics: Metric
     findUnmatched: () => findUnmatchedWorkflows({ temporal, stores }),
     findTerminated: createTerminatedWorkflowScanner({ temporal, nowMs }),
   });
+}
+
+/** Returns the functions that remove the handlers. */
+function warnAboutLongNames({ stores, recorder }: RecorderPorts): (() => void)[] {
+  return WORKLOAD_KINDS.map((kind) =>
+    workloadStoreOf(stores, kind).onChange((change) => {
+      const event = change.kind === 'added' ? buildLongNameEvent(change.object) : undefined;
+      if (event !== undefined) recorder.record(event);
+    }),
+  );
 }

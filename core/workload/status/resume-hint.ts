@@ -7,6 +7,7 @@ import {
   temporalSignalCommand,
 } from '../../rollout/command-text.ts';
 import type { RolloutView } from '../../rollout/types.ts';
+import { objectWorkflowId } from '../../util/workflow-id.ts';
 import { RESUME_ANNOTATION } from '../../well-known-keys.ts';
 import { joinWithOr } from './message.ts';
 
@@ -16,7 +17,7 @@ interface WorkloadRef {
 }
 
 const rolloutIdOf = ({ kind, metadata: { namespace, name } }: WorkloadRef) =>
-  `${kind.toLowerCase()}/${namespace ?? 'default'}/${name}/rollout`;
+  `${objectWorkflowId(kind, namespace ?? 'default', name)}/rollout`;
 
 /** The single-use value of the resume annotation for this revision and step. */
 export const resumeToken = (revision: string, step: number): string => `${revision}/${step}`;
