@@ -4,6 +4,9 @@ import { count, duration, listByKey } from './primitives.ts';
 import { metricProviderSchema } from './provider.ts';
 import { type Rule, withRules } from './rule.ts';
 
+export const DIALECTS = ['Holdfast', 'BCS'] as const;
+export type Dialect = (typeof DIALECTS)[number];
+
 const metricShape = z.object({
   name: z.string().min(1).max(253).describe('Name of the metric. Must be unique in the list.'),
   interval: duration
@@ -24,7 +27,15 @@ const metricShape = z.object({
     .describe(
       'Number of measurements to take, excluding errors. If 0 or unset, the metric is measured once or, with an ' +
         '`interval`, polls until a limit is reached. A metric that reaches a count above 1 is Successful, or ' +
-        'Inconclusive if it has a success limit that was not met.',
+        'ends with `exhaustedResult` if it has a success limit that was not met.',
+    ),
+  exhaustedResult: z
+    .enum(['Inconclusive', 'Successful'])
+    .optional()
+    .describe(
+      'Phase of the metric if it reaches `count` before its success limit. Defaults to `Inconclusive`, which ' +
+        'keeps the pod. `Successful` lets the pod go, as the BCS operators do; errors then count towards `count` ' +
+        'and have no default limit. Needs a `count` above 1 and a success limit.',
     ),
   successfulLimit: count
     .optional()
@@ -39,9 +50,9 @@ const metricShape = z.object({
   failureLimit: count
     .optional()
     .describe(
-      'Number of Failed measurements to tolerate; one more ends the metric as Failed. Defaults to 0, which for ' +
-        'a polling metric (`interval` without `count`) means unlimited. Must not exceed a non-zero `count`, and ' +
-        'is ignored if the metric is measured only once.',
+      'Number of Failed measurements to tolerate; one more ends the metric as Failed. Defaults to 0, or to ' +
+        'unlimited if the metric has a success limit. For a polling metric (`interval` without `count`), 0 also ' +
+        'means unlimited. Must not exceed a non-zero `count`, and is ignored if the metric is measured only once.',
     ),
   inconclusiveLimit: count
     .optional()
@@ -72,6 +83,14 @@ const metricShape = z.object({
       'Expression over `result` that makes a measurement Failed if true; takes precedence over ' +
         '`successCondition`. If it is false and the only condition, the measurement is Successful.',
     ),
+  dialect: z
+    .enum(DIALECTS)
+    .optional()
+    .describe(
+      '`BCS` evaluates the metric as the BCS operators do: integer division truncates, strings are measured in ' +
+        'bytes, and conditions see an empty JSONPath selection or Prometheus vector. Defaults to the ' +
+        "controller's `--hook-dialect`, which defaults to `Holdfast`.",
+    ),
   provider: metricProviderSchema.describe('Source of the measurements. Exactly one provider must be set.'),
 });
 
@@ -85,6 +104,16 @@ const metricSchema = withRules(metricShape, [
     reason: 'FieldValueRequired',
     fieldPath: '.interval',
     isValid: (metric) => (metric.count ?? 0) <= 1 || metric.interval !== undefined,
+  },
+  {
+    cel:
+      '!has(self.exhaustedResult) || (has(self.count) && self.count > 1 && ' +
+      '((has(self.successfulLimit) && self.successfulLimit > 0) || has(self.consecutiveSuccessfulLimit)))',
+    message: 'exhaustedResult needs a count above 1, and successfulLimit or consecutiveSuccessfulLimit.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.exhaustedResult',
+    isValid: ({ exhaustedResult, count = 0, successfulLimit, consecutiveSuccessfulLimit }) =>
+      exhaustedResult === undefined || (count > 1 && Boolean(successfulLimit || consecutiveSuccessfulLimit)),
   },
   limitWithinCount('failureLimit'),
   limitWithinCount('successfulLimit'),

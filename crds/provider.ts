@@ -88,7 +88,7 @@ const webShape = z.object({
     .optional()
     .describe(
       'JSONPath template in kubectl syntax, such as `{$.count}`, that extracts `result` from the JSON response; ' +
-        'no match is an Error. Defaults to the whole response. Not allowed with `HEAD`.',
+        'no match is an Error, but see `dialect`. Defaults to the whole response. Not allowed with `HEAD`.',
     ),
   tls: tlsSchema.optional().describe("Controls how the server's certificate is verified."),
 });
@@ -119,12 +119,17 @@ const prometheusShape = z.object({
   address: text
     .optional()
     .describe(
-      'Base URL of Prometheus, such as `http://prometheus.monitoring:9090`, with an optional path prefix. May ' +
-        'contain `{{ args.NAME }}`. If unset, the run ends with phase Error.',
+      'Base URL of Prometheus, such as `http://prometheus.monitoring:9090`, with an optional path prefix ' +
+        'and query string. May contain `{{ args.NAME }}`. If unset, the run ends with phase Error.',
     ),
   query: text
     .optional()
     .describe('The PromQL query. May contain `{{ args.NAME }}`. If unset, the run ends with phase Error.'),
+  headers: z
+    .array(headerSchema)
+    .max(64)
+    .optional()
+    .describe('Request headers, such as `X-Scope-OrgID`. Each needs exactly one of `value` and `valueFrom`.'),
   timeoutSeconds: count
     .optional()
     .describe('Query timeout in seconds, at most 600, which is also sent to Prometheus. Defaults to 30 if 0 or unset.'),
@@ -139,8 +144,8 @@ const prometheusShape = z.object({
     .enum(['Inconclusive', 'Successful', 'Failed', 'Error', 'Evaluate'])
     .optional()
     .describe(
-      'Phase of the measurement if the query returns no series; defaults to `Inconclusive`. `Evaluate` instead ' +
-        'evaluates the conditions with `result` set to `[]`.',
+      'Phase of the measurement if the query returns no series; defaults to `Inconclusive`. `Evaluate`, the ' +
+        'default in the BCS dialect, instead evaluates the conditions with `result` set to `[]`.',
     ),
 });
 

@@ -1,9 +1,12 @@
 /** The source of the chart's values.schema.json. Defaults and descriptions are in chart/values.yaml. */
 import { z } from 'zod';
 import { REMOVAL_RUN_TTL_SECONDS } from '../core/admission/removal-run.ts';
+import { SELECTABLE_PROVIDERS } from '../core/hooks/provider-policy.ts';
 import { LABEL_KEY_PATTERN } from '../crds/api.ts';
+import { DIALECTS } from '../crds/metric.ts';
 import { FAILURE_POLICIES, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';
 import { LOG_LEVELS } from '../workers/config.ts';
+import { SERVICE_ACCOUNT_RULE } from '../workers/hook-config.ts';
 import { HOOK_KIND } from '../workers/hook-kinds.ts';
 
 const text = z.string();
@@ -78,6 +81,13 @@ const admission = z.strictObject({
   tls: admissionTls.partial(),
 });
 
+const hooks = z.strictObject({
+  providers: z.array(z.enum(SELECTABLE_PROVIDERS)),
+  jobServiceAccounts: z.array(text.regex(SERVICE_ACCOUNT_RULE)),
+  denyEndpoints: z.array(text.regex(/^(temporal|(\[[0-9a-fA-F:.]+\]|\*|[\w.-]+):\d{1,5})$/)),
+  dialect: z.enum(DIALECTS),
+});
+
 export const chartValuesSchema: z.ZodType = z.strictObject({
   // Set when this is a subchart.
   global: object,
@@ -117,6 +127,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
     })
     .partial()
     .optional(),
+  hooks: hooks.partial().optional(),
   execHooks: z.strictObject({ enabled: flag.optional() }).optional(),
   busyboxImage: text.regex(/^\S*$/).optional(),
 });

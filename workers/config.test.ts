@@ -42,6 +42,18 @@ describe('hook access rules', () => {
     expect(kinds).toEqual([]);
   });
 
+  test("deny Temporal's endpoints, and permit every provider but exec and every ServiceAccount, by default", () => {
+    expect(readConfig({}, {}).hooks).toMatchObject({
+      endpointRules: ['temporal'],
+      providerPolicy: {
+        providers: ['web', 'prometheus', 'kubernetes', 'job'],
+        execHooks: false,
+        jobServiceAccounts: ['*'],
+      },
+      defaultDialect: 'Holdfast',
+    });
+  });
+
   test('accept comma-separated and empty lists', () => {
     const flags = {
       'hook-deny': '',
@@ -79,6 +91,10 @@ describe('an invalid value is reported with its flag or variable and the reason'
       {},
       /Deployment is not an accepted kind \(example: deployments.v1.apps=Deployment\)$/,
     ],
+    [{ 'hook-deny-endpoints': 'temporal-ui' }, {}, /temporal-ui is not host:port, \*:port or temporal$/],
+    [{ 'hook-providers': 'web,exec' }, {}, /exec is not one of .*--exec-hooks/],
+    [{ 'hook-job-service-accounts': 'a/b/c' }, {}, /a\/b\/c is not name or namespace\/name$/],
+    [{ 'hook-dialect': 'bcs' }, {}, /^--hook-dialect is "bcs": must be Holdfast or BCS$/],
     [{ 'hook-kinds': 'secrets.v1=Secret' }, {}, /secrets.v1=Secret is not an accepted kind/],
   ];
   test.each(cases)('%j %j', (flags, env, want) => {

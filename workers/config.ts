@@ -5,15 +5,13 @@
 import { hostname } from 'node:os';
 import { z } from 'zod';
 import type { VmConfig } from '../activities/compute-node/ports.ts';
-import { type AddressRules, DENIED_BY_DEFAULT, isNetwork } from '../activities/hooks/http/addresses.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
-import type { ResourceType } from '../kubernetes/resource-types.ts';
 import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from './admission/config.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { DEPLOYMENT_SETTINGS, type DeploymentConfig, readDeploymentConfig } from './deployment/config.ts';
 import { UserFacingError } from './errors.ts';
-import { parseHookKind } from './hook-kinds.ts';
-import { booleanValue, integerBetween, listenAddress, listOf, type Setting, setting } from './settings.ts';
+import { HOOK_SETTINGS, type HookConfig, readHookConfig } from './hook-config.ts';
+import { booleanValue, integerBetween, listenAddress, type Setting, setting } from './settings.ts';
 
 export interface ControllerConfig {
   /** Defaults to `$KUBECONFIG`, `~/.kube/config` or the pod's service account, in that order. */
@@ -30,9 +28,7 @@ export interface ControllerConfig {
   /** Client-side rate limit for writes to the API server. */
   writes: { qps: number; burst: number };
   slots: { observe: number; move: number; hooks: number };
-  hooks: HookRules;
-  /** Whether hooks may use the `exec` provider. */
-  execHooks: boolean;
+  hooks: HookConfig;
   busyboxImage: string;
   cachedWorkflows: number;
   registerSearchAttributes: boolean;
@@ -44,17 +40,8 @@ export interface ControllerConfig {
   admission?: AdmissionConfig;
 }
 
-/** The addresses and kinds that hooks may access. */
-export interface HookRules {
-  addresses: AddressRules;
-  /** Kinds other than Pod that the `kubernetes` provider may read and annotate. */
-  kinds: ResourceType[];
-}
-
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const;
 type LogLevel = (typeof LOG_LEVELS)[number];
-
-const networks = listOf((item) => (isNetwork(item) ? item : undefined), 'is not a valid network (example: 10.0.0.0/8)');
 
 const LISTEN = setting(
   '--listen',
@@ -108,37 +95,9 @@ const MOVE_SLOTS = setting(
 const HOOK_SLOTS = setting(
   '--hook-slots',
   'n',
-  '500',
+  '625',
   integerBetween(1, 10_000),
-  'maximum number of HookRuns measured concurrently',
-);
-const HOOK_DENY = setting(
-  '--hook-deny',
-  'networks',
-  DENIED_BY_DEFAULT.join(','),
-  networks,
-  'comma-separated CIDRs or IP addresses that hooks must never connect to',
-);
-const HOOK_ALLOW = setting(
-  '--hook-allow',
-  'networks',
-  '',
-  networks,
-  'comma-separated CIDRs or IP addresses that hooks are restricted to; if empty, every address outside --hook-deny is allowed',
-);
-const HOOK_KINDS = setting(
-  '--hook-kinds',
-  'kinds',
-  '',
-  listOf(parseHookKind, 'is not an accepted kind (example: deployments.v1.apps=Deployment)'),
-  'comma-separated kinds other than Pod that hooks may read and annotate, such as deployments.v1.apps=Deployment; pass the same value to `holdfast install`',
-);
-const EXEC_HOOKS = setting(
-  '--exec-hooks',
-  undefined,
-  'false',
-  booleanValue,
-  'let hooks run commands in pods with the exec provider; needs `holdfast install --exec-hooks`',
+  'maximum number of HookRuns measured concurrently; a namespace gets at most 80% of the slots that others leave free',
 );
 const BUSYBOX_IMAGE = setting(
   '--busybox-image',
@@ -166,7 +125,8 @@ const REGISTER = setting(
 export const SETTINGS: readonly Setting[] = [
   ...[LISTEN, IDENTITY, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
-  ...[HOOK_DENY, HOOK_ALLOW, HOOK_KINDS, EXEC_HOOKS, BUSYBOX_IMAGE],
+  ...HOOK_SETTINGS,
+  BUSYBOX_IMAGE,
   ...DEPLOYMENT_SETTINGS,
   ...ADMISSION_SETTINGS,
   ...VM_SETTINGS,
@@ -189,11 +149,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     logLevel: read<LogLevel>(LOG_LEVEL),
     writes: { qps: read<number>(WRITE_QPS), burst: read<number>(WRITE_BURST) },
     slots: { observe: read<number>(OBSERVE_SLOTS), move: read<number>(MOVE_SLOTS), hooks: read<number>(HOOK_SLOTS) },
-    hooks: {
-      addresses: { deny: read<string[]>(HOOK_DENY), allow: read<string[]>(HOOK_ALLOW) },
-      kinds: read<ResourceType[]>(HOOK_KINDS),
-    },
-    execHooks: read<boolean>(EXEC_HOOKS),
+    hooks: readHookConfig(read),
     busyboxImage: read<string>(BUSYBOX_IMAGE),
     cachedWorkflows: read<number>(CACHED),
     registerSearchAttributes: read<boolean>(REGISTER),

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { NativeConnection } from '@temporalio/worker';
 import type { Logger } from 'pino';
+import { expandEndpointRules } from '../activities/hooks/http/endpoints.ts';
 import { createHookResources } from '../activities/hooks/resources.ts';
 import { startGateOpener } from '../activities/pods/readiness-gate-opener.ts';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
@@ -268,14 +269,16 @@ async function serveAdmission(dependencies: WorkerDependencies, isTemporalDown: 
 
 function createPorts(dependencies: WorkerDependencies) {
   const { config, log, client, temporal, watching, metrics, recorder, shared, undo: cleanups } = dependencies;
-  const hooks = createHookResources(client, config.hooks);
+  const deniedEndpoints = expandEndpointRules(config.hooks.endpointRules, temporal.address);
+  const hooks = createHookResources(client, { ...config.hooks, deniedEndpoints });
   cleanups.push(() => hooks.agents.close());
   return {
     log,
     metrics,
     recorder,
     ...hooks,
-    execHooks: config.execHooks,
+    providerPolicy: config.hooks.providerPolicy,
+    defaultDialect: config.hooks.defaultDialect,
     busyboxImage: config.busyboxImage,
     stores: watching.stores,
     client: withWriteTimer(client, [(write) => reportRejectedStatus(recorder, write)]),

@@ -1,5 +1,6 @@
 /** The HTTP server for /metrics, /healthz and /readyz. */
 import { createServer, type ServerResponse } from 'node:http';
+import { HOOK_REFUSAL, isHookRequest } from '../activities/hooks/http/hook-header.ts';
 import { formatErrorLine, UserFacingError } from './errors.ts';
 
 export interface HealthSource {
@@ -21,6 +22,7 @@ export async function startHealthServer(
   source: HealthSource,
 ): Promise<HealthServer> {
   const server = createServer((request, response) => {
+    if (isHookRequest(request)) return sendText(response, 403, HOOK_REFUSAL);
     void handleRequest(request.url ?? '/', response, source).catch((error: unknown) =>
       sendText(response, 500, formatErrorLine(error)),
     );

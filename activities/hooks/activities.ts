@@ -4,18 +4,21 @@ import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/comm
 import type { HookRunStatus } from '../../crds/hook-run.ts';
 import { type ExpiryPorts, expireRun } from './expiry.ts';
 import { type HookAttempt, type HookPorts, measureRun } from './measure-run.ts';
+import { NamespaceSlots } from './namespace-slots.ts';
 import { clampToServerClock } from './server-clock.ts';
 import type { HookActivities } from './types.ts';
 
 /** Failure type that an attempt throws to be retried later. Retries add no events to the workflow history. */
 const WAITING_FAILURE = 'HookRunWaiting';
 
-/** Creates the activities of the hooks task queue. */
-export function createHookActivities(ports: HookPorts & ExpiryPorts): HookActivities {
+/** Creates the activities of the hooks task queue, for a worker with `slotCount` activity slots. */
+export function createHookActivities(ports: HookPorts & ExpiryPorts, slotCount: number): HookActivities {
+  const slots = new NamespaceSlots(slotCount, ports.nowMs);
   return {
     async measureHookRun(request) {
       const nowMs = clampToServerClock(ports.nowMs, Context.current().info.currentAttemptScheduledTimestampMs);
-      return unwrapResult(await measureRun({ ...ports, nowMs }, request, currentAttempt()));
+      const measure = () => measureRun({ ...ports, nowMs }, request, currentAttempt());
+      return unwrapResult(await slots.run(request.namespace, measure));
     },
     async expireHookRun(request) {
       return unwrapResult(await expireRun(ports, request, Context.current().cancellationSignal));

@@ -167,7 +167,7 @@ class MeasurementLoop {
   }
 
   #validateSpec(): void {
-    const problems = validateHookRun(this.#run.spec, { execHooks: this.#ports.execHooks });
+    const problems = validateHookRun(this.#run.spec, this.#ports.providerPolicy, this.#run.metadata.namespace);
     if (problems.length > 0) this.#fail(describeProblems(problems));
   }
 

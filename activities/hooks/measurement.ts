@@ -32,7 +32,10 @@ export async function makeMeasurement(
 ): Promise<FinishedMeasurement | RunningMeasurement> {
   const calledAt = new Date(ports.nowMs()).toISOString();
   try {
-    return await measure(metric, input, ports, { calledAt, signal });
+    return await measure({ ...metric, dialect: metric.dialect ?? ports.defaultDialect }, input, ports, {
+      calledAt,
+      signal,
+    });
   } catch (error) {
     signal.throwIfAborted();
     const { namespace, name } = input.run;
@@ -52,7 +55,8 @@ async function measure(
   { calledAt, signal }: { calledAt: string; signal: AbortSignal },
 ): Promise<FinishedMeasurement | RunningMeasurement> {
   const secrets = ports.secrets.open(input.run.namespace);
-  const result = await tryProvider(metric, { ...input, ports, metricName: metric.name, secrets, signal });
+  const { name: metricName, dialect } = metric;
+  const result = await tryProvider(metric, { ...input, ports, metricName, dialect, secrets, signal });
   const nowMs = ports.nowMs();
   if ('pending' in result) {
     const { pending, againInMs, startedAt } = result;

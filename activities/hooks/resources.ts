@@ -1,20 +1,28 @@
 /** Resources shared by all hooks in the process: connection pools, the Secret cache and the allowed kinds. */
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { ProxySettings } from '../../kubernetes/proxy.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import { AddressPolicy, type AddressRules } from './http/addresses.ts';
 import { HookAgents } from './http/agents.ts';
+import type { Endpoint } from './http/endpoints.ts';
 import { SecretReader } from './secrets.ts';
 
 interface HookAccessPolicy {
   /** Defaults to denying only DENIED_BY_DEFAULT. */
   addresses?: AddressRules;
+  deniedEndpoints?: readonly Endpoint[];
   /** Kinds other than Pod that the `kubernetes` provider may read and patch. */
   kinds?: readonly ResourceType[];
 }
 
-export function createHookResources(client: KubernetesClient, { addresses, kinds = [] }: HookAccessPolicy = {}) {
+export function createHookResources(client: KubernetesClient, access: HookAccessPolicy = {}) {
+  const { addresses, deniedEndpoints, kinds = [] } = access;
   return {
-    agents: new HookAgents(new AddressPolicy(addresses)),
+    agents: new HookAgents({
+      policy: new AddressPolicy(addresses),
+      deniedEndpoints,
+      proxies: new ProxySettings(process.env),
+    }),
     kinds: new Map(kinds.map((type) => [`${type.group}/${type.version}/${type.kind}`, type])),
     secrets: new SecretReader(client, Date.now),
   };

@@ -1,6 +1,6 @@
 /** Evaluates successCondition and failureCondition against a measured value. */
 
-import type { Metric } from '../../crds/metric.ts';
+import type { Dialect, Metric } from '../../crds/metric.ts';
 import { ExpressionError } from './expression/errors.ts';
 import { evaluate } from './expression/evaluator.ts';
 import { typeName } from './expression/functions.ts';
@@ -16,7 +16,7 @@ export interface Assessment {
   message?: string;
 }
 
-type Conditions = Pick<Metric, 'successCondition' | 'failureCondition'>;
+type Conditions = Pick<Metric, 'successCondition' | 'failureCondition' | 'dialect'>;
 
 /**
  * | given        | true                          | false                     |
@@ -28,10 +28,11 @@ type Conditions = Pick<Metric, 'successCondition' | 'failureCondition'>;
  *
  * A condition that fails to evaluate to a boolean yields Error.
  */
-export function evaluateConditions({ successCondition, failureCondition }: Conditions, result: Value): Assessment {
-  const failed = failureCondition ? evaluateCondition(failureCondition, result) : undefined;
+export function evaluateConditions(conditions: Conditions, result: Value): Assessment {
+  const { successCondition, failureCondition, dialect } = conditions;
+  const failed = failureCondition ? evaluateCondition(failureCondition, result, dialect) : undefined;
   if (typeof failed === 'string') return { phase: 'Error', message: `failureCondition: ${failed}` };
-  const succeeded = successCondition ? evaluateCondition(successCondition, result) : undefined;
+  const succeeded = successCondition ? evaluateCondition(successCondition, result, dialect) : undefined;
   if (typeof succeeded === 'string') return { phase: 'Error', message: `successCondition: ${succeeded}` };
   if (failed === true) return { phase: 'Failed', message: 'failureCondition holds' };
   if (succeeded !== false) return { phase: 'Successful' };
@@ -40,9 +41,9 @@ export function evaluateConditions({ successCondition, failureCondition }: Condi
 }
 
 /** Returns the boolean result, or an error message. */
-function evaluateCondition(source: string, result: Value): boolean | string {
+function evaluateCondition(source: string, result: Value, dialect: Dialect | undefined): boolean | string {
   try {
-    const value = evaluate(parseExpression(source, CONDITION_VARIABLES), { result });
+    const value = evaluate(parseExpression(source, CONDITION_VARIABLES), { result }, dialect);
     return typeof value === 'boolean' ? value : `expected a boolean, got ${typeName(value)}`;
   } catch (error) {
     if (error instanceof ExpressionError) return error.message;

@@ -17,7 +17,7 @@ export type ReportHookProblem = (path: string, message: string) => void;
 /** Argument values during validation. They are known for a HookRun and unknown for a HookTemplate. */
 export interface ArgumentContext {
   /** Substitutes arguments into `text`. Returns undefined if their values are unknown. @throws TemplateError */
-  fill: (path: string, text: string) => string | undefined;
+  fill: (path: string, text: string, isUrl: boolean) => string | undefined;
   /** Set only for a HookRun. */
   args?: ReadonlyMap<string, string>;
 }

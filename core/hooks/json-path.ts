@@ -1,5 +1,6 @@
 /** Evaluates a parsed JSONPath. Reads only own properties, and limits both work and output size. */
 
+import type { Dialect } from '../../crds/metric.ts';
 import {
   type Comparison,
   type JsonPath,
@@ -19,18 +20,20 @@ const CHARACTERS_PER_VISIT = 1024;
 
 /**
  * Returns the matches separated by spaces. Strings are returned as is and other values as JSON.
- * @throws JsonPathError if nothing matches or a limit is exceeded.
+ * @throws JsonPathError if a limit is exceeded or nothing matches. The BCS dialect accepts an empty selection.
  */
-export function readJsonPath(path: JsonPath, document: unknown): string {
-  return new Search(document).render(path.pieces, document);
+export function readJsonPath(path: JsonPath, document: unknown, dialect: Dialect = 'Holdfast'): string {
+  return new Search(document, dialect).render(path.pieces, document);
 }
 
 class Search {
   readonly #document: unknown;
+  readonly #dialect: Dialect;
   #visits = 0;
   #length = 0;
 
-  constructor(document: unknown) {
+  constructor(document: unknown, dialect: Dialect) {
+    this.#dialect = dialect;
     this.#document = document;
   }
 
@@ -54,11 +57,11 @@ class Search {
     return text;
   }
 
-  /** A step with no matches is an error, as in kubectl. */
   #findAll({ steps, source }: { steps: Step[]; source: string }, start: unknown): unknown[] {
     let matches: unknown[] = [start];
     for (const step of steps) {
       const next = this.#follow(matches, step, source);
+      if (next.length === 0 && this.#dialect === 'BCS' && isEmptySelection(step, matches)) return [];
       if (next.length === 0) throw new JsonPathError(`{${source}} finds nothing: ${describeMiss(step)}`);
       matches = next;
     }
@@ -139,6 +142,16 @@ class Search {
     }
     return matches;
   }
+}
+
+/**
+ * Whether a step without matches selected no items of a collection, as opposed to missing a field or meeting the wrong
+ * type. Go encodes an empty list as null, which client-go accepts everywhere but in a filter.
+ */
+function isEmptySelection({ type }: Step, values: readonly unknown[]): boolean {
+  if (type === 'filter') return values.every(Array.isArray);
+  if (type === 'all') return values.every((value) => typeof value === 'object');
+  return (type === 'slice' || type === 'index') && values.every((value) => value === null || Array.isArray(value));
 }
 
 function memberOf(value: unknown, key: string): unknown[] {

@@ -31,11 +31,15 @@ export interface MetricRules {
   /** Total and consecutive successes that complete the metric. */
   successes: number;
   consecutiveSuccesses: number;
+  /** The phase when `count` is reached before a success limit. If it is Successful, errors count towards `count`. */
+  exhaustedResult: 'Inconclusive' | 'Successful';
 }
 
 export function resolveMetricRules(metric: Metric): MetricRules {
   const mode = metricMode(metric);
   const isPoll = mode === 'poll';
+  const { exhaustedResult = 'Inconclusive' } = metric;
+  const toleratesErrors = isPoll || exhaustedResult === 'Successful';
   const intervalMs = durationOr(metric.interval, ERROR_RETRY_MS);
   return {
     mode,
@@ -44,9 +48,11 @@ export function resolveMetricRules(metric: Metric): MetricRules {
     initialDelayMs: durationOr(metric.initialDelay, 0),
     failureLimit: failureLimit(metric, mode),
     inconclusiveLimit: mode === 'one-shot' ? 0 : (metric.inconclusiveLimit ?? 0),
-    consecutiveErrorLimit: metric.consecutiveErrorLimit ?? (isPoll ? Number.POSITIVE_INFINITY : DEFAULT_ERROR_LIMIT),
+    consecutiveErrorLimit:
+      metric.consecutiveErrorLimit ?? (toleratesErrors ? Number.POSITIVE_INFINITY : DEFAULT_ERROR_LIMIT),
     successes: metric.successfulLimit || Number.POSITIVE_INFINITY,
     consecutiveSuccesses: metric.consecutiveSuccessfulLimit || Number.POSITIVE_INFINITY,
+    exhaustedResult,
   };
 }
 
@@ -59,7 +65,9 @@ function metricMode({ count = 0, interval }: Metric): MetricMode {
 function failureLimit(metric: Metric, mode: MetricMode): number {
   if (mode === 'one-shot') return 0;
   if (mode === 'poll') return metric.failureLimit || Number.POSITIVE_INFINITY;
-  return metric.failureLimit ?? 0;
+  // A metric that waits for a success expects failures until then.
+  const waitsForSuccess = Boolean(metric.successfulLimit || metric.consecutiveSuccessfulLimit);
+  return metric.failureLimit ?? (waitsForSuccess ? Number.POSITIVE_INFINITY : 0);
 }
 
 function durationOr(text: string | undefined, fallback: number): number {

@@ -28,6 +28,8 @@ function apply(metric: Metric, letters: string): { result: MetricResult; endedAf
 }
 
 const poll = { interval: '1s' };
+const tries = { ...poll, count: 3, successfulLimit: 1 };
+const lenient = { ...tries, exhaustedResult: 'Successful' } as const;
 const table: [title: string, metric: Partial<Metric>, letters: string, phase: HookPhase, endedAfter?: number][] = [
   ['a one-shot check that is false fails', { failureLimit: 0 }, 'F', 'Failed', 1],
   ['count 1 fails on the first failure', { count: 1 }, 'F', 'Failed', 1],
@@ -52,6 +54,22 @@ const table: [title: string, metric: Partial<Metric>, letters: string, phase: Ho
   ['counted: the fifth error in a row', { ...poll, count: 2 }, 'S E E E E E', 'Error', 6],
   ['counted: too few successes', { ...poll, count: 2, failureLimit: 1, successfulLimit: 2 }, 'S F', 'Inconclusive', 2],
   ['counted: ends early at successfulLimit', { ...poll, count: 5, successfulLimit: 2 }, 'S S', 'Successful', 2],
+  ['counted: polls until the success limit', { ...tries, count: 10 }, 'F F S', 'Successful', 3],
+  [
+    'counted: polls for successes in a row',
+    { ...poll, count: 9, consecutiveSuccessfulLimit: 2 },
+    'S F S S',
+    'Successful',
+    4,
+  ],
+  ['counted: the tries run out', tries, 'F E F F', 'Inconclusive', 4],
+  ['counted: failureLimit 0 overrides polling', { ...tries, failureLimit: 0 }, 'F', 'Failed', 1],
+  ['counted: no success limit, no polling', { ...poll, count: 3 }, 'F', 'Failed', 1],
+  ['exhaustedResult waits for the last try', lenient, 'F F', 'Running'],
+  ['exhaustedResult decides after the last try', lenient, 'F F F', 'Successful', 3],
+  ['exhaustedResult counts errors as tries', { ...lenient, count: 7 }, 'F E E E E E E', 'Successful', 7],
+  ['exhaustedResult yields to failureLimit', { ...lenient, failureLimit: 2 }, 'F F F', 'Failed', 3],
+  ['exhaustedResult yields to an error limit', { ...lenient, consecutiveErrorLimit: 1 }, 'E E', 'Error', 2],
   ['inconclusive, default limit', poll, 'I', 'Inconclusive', 1],
   ['inconclusiveLimit 2', { ...poll, inconclusiveLimit: 2 }, 'I I I', 'Inconclusive', 3],
   ['inconclusiveLimit 3', { ...poll, inconclusiveLimit: 3 }, 'I I I', 'Running'],

@@ -1,4 +1,4 @@
-/** Folds measurements into a metric's result. A terminal result never changes. Errors do not count toward `count`. */
+/** Folds measurements into a metric's result. A terminal result never changes. */
 
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { Measurement, MetricResult } from '../../crds/hook-run.ts';
@@ -118,15 +118,15 @@ function computePhase(rules: MetricRules, counters: Counters, last: FinishedMeas
     return terminalResult('Error', `${formatTimes(consecutiveError, 'could not be measured')}${suffix}`, last);
   }
   if (consecutiveSuccessful >= rules.consecutiveSuccesses) return { phase: 'Successful' };
-  if (counters.count >= rules.count) return countReached(rules, counters);
+  const tries = counters.count + (rules.exhaustedResult === 'Successful' ? counters.error : 0);
+  if (tries >= rules.count) return countReached(rules, tries, successful);
   return { phase: 'Running' };
 }
 
-/** A counted metric that misses its required successes is Inconclusive. */
-function countReached(rules: MetricRules, { count, successful }: Counters): PhaseResult {
+function countReached(rules: MetricRules, tries: number, successful: number): PhaseResult {
   const requiresSuccesses = Number.isFinite(rules.successes) || Number.isFinite(rules.consecutiveSuccesses);
   if (rules.mode !== 'counted' || !requiresSuccesses) return { phase: 'Successful' };
-  return { phase: 'Inconclusive', message: `measured ${count} times with ${successful} successes, too few` };
+  return { phase: rules.exhaustedResult, message: `measured ${tries} times with ${successful} successes, too few` };
 }
 
 function terminalResult(phase: HookPhase, summary: string, { message }: FinishedMeasurement): PhaseResult {

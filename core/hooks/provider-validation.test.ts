@@ -195,3 +195,14 @@ describe('reports the path of an invalid field', () => {
     expect(validateHookTemplate({ metrics, args: [{ name: 'room' }] })).toEqual([]);
   });
 });
+
+it('rejects Prometheus headers that are invalid, or that the provider sets', () => {
+  const headers = ['X-Scope-OrgID', 'no spaces', 'Content-Type', 'Authorization'].map((key) => ({ key, value: 'v' }));
+  const pathsFor = (fields: object) => {
+    const prometheus = { address: 'http://prometheus', query: 'up', headers, ...fields };
+    const problems = validateHookRun({ metrics: [{ name: 'm', provider: { prometheus } }] });
+    return problems.map(({ path }) => path.replace('spec.metrics[0].provider.prometheus.', ''));
+  };
+  expect(pathsFor({})).toEqual(['headers[1].key', 'headers[2].key']);
+  expect(pathsFor({ bearerTokenSecret: { name: 's', key: 'k' } })).toContain('headers[3].key');
+});

@@ -87,10 +87,16 @@ function checkHeader({ key, value, valueFrom }: WebHeader, context: ValidationCo
 
 function checkPrometheus(prometheus: PrometheusProvider, context: ValidationContext): void {
   const { path, report } = context;
-  const { address = '', query = '', timeoutSeconds, bearerTokenSecret, basicAuth, tls } = prometheus;
+  const { address = '', query = '', headers = [], timeoutSeconds, bearerTokenSecret, basicAuth, tls } = prometheus;
   checkUrl(address, { ...context, path: `${path}.address` });
   if (query === '') report(`${path}.query`, 'A query is needed.');
   checkTemplate(query, { ...context, path: `${path}.query` });
+  const generated = (bearerTokenSecret ?? basicAuth) ? ['content-type', 'authorization'] : ['content-type'];
+  for (const [index, header] of headers.entries()) {
+    const headerPath = `${path}.headers[${index}]`;
+    checkHeader(header, { ...context, path: headerPath });
+    if (generated.includes(header.key.toLowerCase())) report(`${headerPath}.key`, `The provider sets ${header.key}.`);
+  }
   checkSecret(bearerTokenSecret, `${path}.bearerTokenSecret`, report);
   checkSecret(basicAuth?.username, `${path}.basicAuth.username`, report);
   checkSecret(basicAuth?.password, `${path}.basicAuth.password`, report);
@@ -142,7 +148,7 @@ function checkPodName({ path, report, args }: ValidationContext): void {
 
 /** Checks only the URL prefix if argument values are unknown. */
 function checkUrl(url: string, context: ValidationContext): void {
-  const rendered = checkTemplate(url, context);
+  const rendered = checkTemplate(url, context, true);
   const [start = ''] = url.split('{{', 1);
   const isValid = rendered === undefined ? isUrlPrefix(start) : HTTP_URL.test(rendered) && URL.canParse(rendered);
   if (isValid) return;
@@ -155,10 +161,10 @@ function isUrlPrefix(start: string): boolean {
 }
 
 /** Returns the rendered string, or undefined if it cannot be rendered. */
-function checkTemplate(text: string, { path, report, fill }: ValidationContext): string | undefined {
+function checkTemplate(text: string, { path, report, fill }: ValidationContext, isUrl = false): string | undefined {
   let rendered: string | undefined;
   reportParseError(path, report, () => {
-    rendered = fill(path, text);
+    rendered = fill(path, text, isUrl);
   });
   return rendered;
 }

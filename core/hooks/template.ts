@@ -9,7 +9,15 @@ const PREFIX = 'args.';
 /** Equals the response size limit. A short tag can expand to tens of thousands of characters. */
 const MAX_LENGTH = 1_048_576;
 
-export type Renderer = (text: string) => string;
+/** An argument further into a URL than this is not its host. Bounds the work per tag. */
+const MAX_HOST_OFFSET = 4096;
+const BEFORE_HOST = /^https?:\/\/(?:[^/?#]*@)?$/i;
+
+export interface Renderer {
+  (text: string): string;
+  /** Also puts brackets around an argument that is the host of the URL and an IPv6 address. */
+  url(text: string): string;
+}
 
 /**
  * `text` with every tag replaced by its argument.
@@ -27,7 +35,15 @@ export function templateRenderer(args: ReadonlyMap<string, string>): Renderer {
     if (remaining < 0) throw new TemplateError(`the rendered text is longer than ${MAX_LENGTH} characters`);
     return part;
   };
-  return (text) => replaceTags(text, (name) => getArgument(args, name), consume);
+  const render = (text: string): string => replaceTags(text, (name) => getArgument(args, name), consume);
+  const url = (text: string): string =>
+    replaceTags(text, (name, before) => bracketHost(getArgument(args, name), before), consume);
+  return Object.assign(render, { url });
+}
+
+function bracketHost(value: string, before: string): string {
+  const isHost = before.length <= MAX_HOST_OFFSET && BEFORE_HOST.test(before);
+  return isHost && /^[\da-f:.]+$/i.test(value) && URL.canParse(`http://[${value}]`) ? `[${value}]` : value;
 }
 
 function getArgument(args: ReadonlyMap<string, string>, name: string): string {
@@ -50,13 +66,17 @@ export function argumentNames(text: string): string[] {
 }
 
 /** Calls `consume` on each output part before building the next, so it can abort early. */
-function replaceTags(text: string, replace: Renderer, consume: Renderer = (part) => part): string {
+function replaceTags(
+  text: string,
+  replace: (name: string, before: string) => string,
+  consume = (part: string): string => part,
+): string {
   const [head = '', ...pieces] = text.split('{{');
   let replaced = consume(head);
   for (const piece of pieces) {
     const end = piece.indexOf('}}');
     if (end < 0) throw new TemplateError('a {{ is not closed');
-    replaced += consume(replace(parseTag(piece.slice(0, end).trim())));
+    replaced += consume(replace(parseTag(piece.slice(0, end).trim()), replaced));
     replaced += consume(piece.slice(end + 2));
   }
   return replaced;

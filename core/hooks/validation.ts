@@ -12,14 +12,12 @@ import { parseDurationMs } from './duration.ts';
 import { parseExpression } from './expression/parser.ts';
 import { type ArgumentContext, type HookProblem, type ReportHookProblem, reportParseError } from './field-errors.ts';
 import { describeInternalError } from './internal-error.ts';
+import { checkPolicy, type ProviderPolicy } from './provider-policy.ts';
 import { checkProvider } from './provider-validation.ts';
 import { argumentNames, templateRenderer } from './template.ts';
 
 /** One year. Longer delays are not useful, and much longer ones overflow Date. */
 const MAX_DURATION_MS = 8760 * 3_600_000;
-
-const EXEC_DISABLED =
-  'Exec hooks are disabled. Set the chart value execHooks.enabled, or pass --exec-hooks to holdfast install and holdfast controller.';
 
 /** Arguments may lack values, but every tag must reference a declared or built-in argument. */
 export function validateHookTemplate(spec: HookTemplateSpec): HookProblem[] {
@@ -35,8 +33,8 @@ export function validateHookTemplate(spec: HookTemplateSpec): HookProblem[] {
   });
 }
 
-/** Unlike in a template, every argument must have a value, and every provider must be enabled. */
-export function validateHookRun(spec: HookRunSpec, { execHooks = false }: { execHooks?: boolean } = {}): HookProblem[] {
+/** Unlike in a template, every argument must have a value, and the policy must permit every provider. */
+export function validateHookRun(spec: HookRunSpec, policy: ProviderPolicy = {}, namespace = ''): HookProblem[] {
   const args = argumentMap(spec.args);
   return collectProblems((report) => {
     for (const [index, { name, value }] of (spec.args ?? []).entries()) {
@@ -45,11 +43,10 @@ export function validateHookRun(spec: HookRunSpec, { execHooks = false }: { exec
     if (!['', 'Parallel', 'Ordered'].includes(spec.policy ?? '')) {
       report('spec.policy', 'The policy must be Parallel or Ordered.');
     }
-    const execIndex = spec.metrics?.findIndex(({ provider }) => provider?.exec !== undefined) ?? -1;
-    if (execIndex >= 0 && !execHooks) report(`spec.metrics[${execIndex}].provider.exec`, EXEC_DISABLED);
+    checkPolicy(spec.metrics ?? [], policy, namespace, report);
     checkMetrics(spec.metrics, report, () => {
       const render = templateRenderer(args);
-      return { fill: (_path, text) => render(text), args };
+      return { fill: (_path, text, isUrl) => (isUrl ? render.url(text) : render(text)), args };
     });
   });
 }

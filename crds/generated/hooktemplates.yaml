@@ -72,6 +72,10 @@ spec:
                         message: A metric with a count above 1 needs an interval.
                         reason: FieldValueRequired
                         fieldPath: .interval
+                      - rule: "!has(self.exhaustedResult) || (has(self.count) && self.count > 1 && ((has(self.successfulLimit) && self.successfulLimit > 0) || has(self.consecutiveSuccessfulLimit)))"
+                        message: exhaustedResult needs a count above 1, and successfulLimit or consecutiveSuccessfulLimit.
+                        reason: FieldValueInvalid
+                        fieldPath: .exhaustedResult
                       - rule: "!has(self.count) || self.count == 0 || !has(self.failureLimit) || self.failureLimit <= self.count"
                         message: failureLimit cannot exceed count, because it could never be reached.
                         reason: FieldValueInvalid
@@ -107,11 +111,17 @@ spec:
                             message: A duration must be a number with a unit, such as 30s, 500ms or 1h30m.
                             reason: FieldValueInvalid
                       count:
-                        description: Number of measurements to take, excluding errors. If 0 or unset, the metric is measured once or, with an `interval`, polls until a limit is reached. A metric that reaches a count above 1 is Successful, or Inconclusive if it has a success limit that was not met.
+                        description: Number of measurements to take, excluding errors. If 0 or unset, the metric is measured once or, with an `interval`, polls until a limit is reached. A metric that reaches a count above 1 is Successful, or ends with `exhaustedResult` if it has a success limit that was not met.
                         type: integer
                         minimum: 0
                         maximum: 2147483647
                         format: int32
+                      exhaustedResult:
+                        description: Phase of the metric if it reaches `count` before its success limit. Defaults to `Inconclusive`, which keeps the pod. `Successful` lets the pod go, as the BCS operators do; errors then count towards `count` and have no default limit. Needs a `count` above 1 and a success limit.
+                        type: string
+                        enum:
+                          - Inconclusive
+                          - Successful
                       successfulLimit:
                         description: Number of Successful measurements that ends the metric as Successful. Must not exceed a non-zero `count`. Disabled if 0 or unset.
                         type: integer
@@ -125,7 +135,7 @@ spec:
                         maximum: 2147483647
                         format: int32
                       failureLimit:
-                        description: Number of Failed measurements to tolerate; one more ends the metric as Failed. Defaults to 0, which for a polling metric (`interval` without `count`) means unlimited. Must not exceed a non-zero `count`, and is ignored if the metric is measured only once.
+                        description: Number of Failed measurements to tolerate; one more ends the metric as Failed. Defaults to 0, or to unlimited if the metric has a success limit. For a polling metric (`interval` without `count`), 0 also means unlimited. Must not exceed a non-zero `count`, and is ignored if the metric is measured only once.
                         type: integer
                         minimum: 0
                         maximum: 2147483647
@@ -150,6 +160,12 @@ spec:
                         description: Expression over `result` that makes a measurement Failed if true; takes precedence over `successCondition`. If it is false and the only condition, the measurement is Successful.
                         type: string
                         maxLength: 4096
+                      dialect:
+                        description: "`BCS` evaluates the metric as the BCS operators do: integer division truncates, strings are measured in bytes, and conditions see an empty JSONPath selection or Prometheus vector. Defaults to the controller's `--hook-dialect`, which defaults to `Holdfast`."
+                        type: string
+                        enum:
+                          - Holdfast
+                          - BCS
                       provider:
                         type: object
                         x-kubernetes-validations:
@@ -258,7 +274,7 @@ spec:
                                 maximum: 2147483647
                                 format: int32
                               jsonPath:
-                                description: JSONPath template in kubectl syntax, such as `{$.count}`, that extracts `result` from the JSON response; no match is an Error. Defaults to the whole response. Not allowed with `HEAD`.
+                                description: JSONPath template in kubectl syntax, such as `{$.count}`, that extracts `result` from the JSON response; no match is an Error, but see `dialect`. Defaults to the whole response. Not allowed with `HEAD`.
                                 type: string
                                 maxLength: 4096
                               tls:
@@ -298,13 +314,58 @@ spec:
                                 reason: FieldValueInvalid
                             properties:
                               address:
-                                description: Base URL of Prometheus, such as `http://prometheus.monitoring:9090`, with an optional path prefix. May contain `{{ args.NAME }}`. If unset, the run ends with phase Error.
+                                description: Base URL of Prometheus, such as `http://prometheus.monitoring:9090`, with an optional path prefix and query string. May contain `{{ args.NAME }}`. If unset, the run ends with phase Error.
                                 type: string
                                 maxLength: 65536
                               query:
                                 description: The PromQL query. May contain `{{ args.NAME }}`. If unset, the run ends with phase Error.
                                 type: string
                                 maxLength: 65536
+                              headers:
+                                description: Request headers, such as `X-Scope-OrgID`. Each needs exactly one of `value` and `valueFrom`.
+                                maxItems: 64
+                                type: array
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                  x-kubernetes-validations:
+                                    - rule: has(self.value) != has(self.valueFrom)
+                                      message: A header needs either a value or valueFrom.
+                                      reason: FieldValueInvalid
+                                  properties:
+                                    key:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 256
+                                      description: Name of the header.
+                                    value:
+                                      description: Value of the header. May contain `{{ args.NAME }}`.
+                                      type: string
+                                      maxLength: 65536
+                                    valueFrom:
+                                      description: Reads the value of the header from a Secret.
+                                      type: object
+                                      required:
+                                        - secretKeyRef
+                                      properties:
+                                        secretKeyRef:
+                                          type: object
+                                          required:
+                                            - name
+                                            - key
+                                          description: Secret key that holds the value.
+                                          properties:
+                                            name:
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 253
+                                              description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                            key:
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 253
+                                              description: Key in the Secret's data.
                               timeoutSeconds:
                                 description: Query timeout in seconds, at most 600, which is also sent to Prometheus. Defaults to 30 if 0 or unset.
                                 type: integer
@@ -398,7 +459,7 @@ spec:
                                     description: If true, the server's certificate is not verified. Use only for testing. Defaults to false.
                                     type: boolean
                               emptyResult:
-                                description: Phase of the measurement if the query returns no series; defaults to `Inconclusive`. `Evaluate` instead evaluates the conditions with `result` set to `[]`.
+                                description: Phase of the measurement if the query returns no series; defaults to `Inconclusive`. `Evaluate`, the default in the BCS dialect, instead evaluates the conditions with `result` set to `[]`.
                                 type: string
                                 enum:
                                   - Inconclusive

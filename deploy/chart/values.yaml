@@ -56,6 +56,17 @@ trialTemporal:
 crds:
   # The CRDs are upgraded with the chart and kept by `helm uninstall`. Turn this off if something else manages them.
   install: true
+# What the authors of HookTemplates and HookRuns may do. See docs/security.md.
+hooks:
+  # Add `job` to let them run any pod that the namespace admits.
+  providers: [web, prometheus, kubernetes]
+  # The ServiceAccounts that those Jobs may use, as name or namespace/name. The name "*" means any.
+  jobServiceAccounts: [default]
+  # `temporal` covers the host of Temporal's address. The two wildcards also cover the addresses of its pods.
+  # Add Temporal's UI, for example temporal-web.temporal:8080.
+  denyEndpoints: [temporal, "*:7233", "*:7243"]
+  # BCS evaluates conditions as the BCS operators do. See docs/guides/migrating-from-bcs.md.
+  dialect: Holdfast
 # Kinds besides Pod that hooks may read and annotate, for example [deployments.v1.apps=Deployment].
 hookKinds: []
 # Lets the controller read Secrets in all namespaces, because a HookTemplate may name one. VMs need it too.

@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Agent, request } from 'undici';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { measureWeb } from '../../activities/hooks/providers/web.ts';
 import { makeCertificate } from '../../test/support/certificates.ts';
 import { eventually } from '../../test/support/eventually.ts';
+import { catchProviderError, ProviderFixture } from '../../test/support/fixtures/provider.ts';
 import { type AdmissionPlugin, ALLOWED } from './plugin.ts';
 import { type AdmissionServerOptions, MAX_BODY_BYTES, startAdmissionServer } from './server.ts';
 
@@ -67,6 +69,17 @@ test.each([
   const { post } = await serve();
   expect(await post(path, body)).toMatchObject({ code, message: expect.stringContaining(message) });
   expect(await post('allow?timeout=10s')).toMatchObject({ response: { allowed: true } });
+});
+
+test('refuses the request of a hook without running the plugin', async () => {
+  const plugin = vi.fn(() => ALLOWED);
+  const { server } = await serve({ plugins: new Map([['allow', plugin]]) });
+  const hooks = new ProviderFixture();
+  onTestFinished(() => hooks.close());
+  const url = `https://127.0.0.1:${server.port}/allow`;
+  const measuring = measureWeb({ url, method: 'POST', body: EVICTION, tls: { ca: CERTIFICATE.cert } }, hooks.context());
+  expect(await catchProviderError(measuring)).toContain('HTTP status 403');
+  expect(plugin).not.toHaveBeenCalled();
 });
 
 test('serves a rotated certificate once its key matches', async () => {

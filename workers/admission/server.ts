@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
+import { HOOK_REFUSAL, isHookRequest } from '../../activities/hooks/http/hook-header.ts';
 import { formatErrorLine, UserFacingError } from '../errors.ts';
 import { readKeyPair, reloadKeyPair } from './certificate.ts';
 import type { AdmissionConfig } from './config.ts';
@@ -74,6 +75,7 @@ const reject = (status: number, message: string): Reply => ({ status, body: { me
 
 /** @throws if the body is incomplete or is not JSON. */
 async function handle(request: IncomingMessage, options: AdmissionServerOptions): Promise<Reply> {
+  if (isHookRequest(request)) return reject(403, HOOK_REFUSAL);
   const name = request.url?.split('?', 1)[0]?.slice(1) ?? '';
   const plugin = options.plugins.get(name);
   if (plugin === undefined) return reject(404, 'this plugin is not in --admission-plugins');

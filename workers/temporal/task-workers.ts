@@ -105,7 +105,7 @@ function buildWorkerOptions({
     {
       ...shared,
       taskQueue: HOOK_QUEUE,
-      activities: createHookActivities(ports),
+      activities: createHookActivities(ports, slots.hooks),
       maxConcurrentActivityTaskExecutions: slots.hooks,
       // Hundreds of hooks heartbeat at once, and each heartbeat is a database write in Temporal. Measurements lost in a
       // crash are repeated.

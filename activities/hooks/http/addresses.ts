@@ -3,6 +3,7 @@
  * meant for the node, such as a cloud metadata service that issues credentials.
  */
 import { BlockList, isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
 
 /** Link-local ranges, plus the cloud metadata services outside them. */
 export const DENIED_BY_DEFAULT: readonly string[] = [
@@ -44,12 +45,24 @@ export class AddressPolicy {
     this.#allowed = allow.length === 0 ? undefined : buildBlockList(allow);
   }
 
+  get hasAllowList(): boolean {
+    return this.#allowed !== undefined;
+  }
+
   /** IPv4-mapped and NAT64 addresses are also checked as the IPv4 address that they embed. */
   permits(address: string): boolean {
     const forms = getEquivalentAddresses(address);
     if (forms.some((form) => has(this.#denied, form))) return false;
     return this.#allowed === undefined || forms.some((form) => has(this.#allowed as BlockList, form));
   }
+}
+
+/** Whether `address` leads to the same machine as one of `others`. All addresses of this machine count as one. */
+export function isSameMachine(address: string, others: readonly string[]): boolean {
+  const interfaces = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+  const local = buildBlockList(['127.0.0.0/8', '::1', '0.0.0.0', '::', ...interfaces.map((each) => each.address)]);
+  const lists = [buildBlockList(others), ...(others.some((other) => has(local, other)) ? [local] : [])];
+  return getEquivalentAddresses(address).some((form) => lists.some((list) => has(list, form)));
 }
 
 const has = (list: BlockList, address: string) => list.check(address, isIP(address) === 4 ? 'ipv4' : 'ipv6');

@@ -100,7 +100,7 @@ describe('addresses', () => {
     ['ENOTFOUND', 'the host name is not known'],
     ['EAI_AGAIN', 'the host name could not be looked up'],
   ])('reports a failed DNS lookup (%s)', async (code, message) => {
-    const agents = new HookAgents(undefined, () => Promise.reject(Object.assign(new Error(code), { code })));
+    const agents = new HookAgents({ lookUp: () => Promise.reject(Object.assign(new Error(code), { code })) });
     const { ports, ...context } = fixture.context();
     const measuring = measureWeb({ url: 'http://game.example/' }, { ...context, ports: { ...ports, agents } });
     expect(await catchProviderError(measuring)).toBe(`provider.web.url: GET http://game.example/: ${message}`);
@@ -108,7 +108,7 @@ describe('addresses', () => {
   });
 
   it('rejects a certificate for another host', async () => {
-    const agents = new HookAgents(undefined, async () => [{ address: '127.0.0.1', family: 4 }]);
+    const agents = new HookAgents({ lookUp: async () => [{ address: '127.0.0.1', family: 4 }] });
     const { ports, ...context } = fixture.context();
     const url = `https://game.example:${goodPort}/`;
     const measuring = measureWeb({ url, tls: { ca: authority.cert } }, { ...context, ports: { ...ports, agents } });
@@ -162,9 +162,11 @@ describe('connections', () => {
   it('shares concurrent lookups of a hostname and does not cache the result', async () => {
     const lookups: string[] = [];
     const resolvers: (() => void)[] = [];
-    const agents = new HookAgents(undefined, (name) => {
-      lookups.push(name);
-      return new Promise((resolve) => resolvers.push(() => resolve([{ address: '127.0.0.1', family: 4 }])));
+    const agents = new HookAgents({
+      lookUp: (name) => {
+        lookups.push(name);
+        return new Promise((resolve) => resolvers.push(() => resolve([{ address: '127.0.0.1', family: 4 }])));
+      },
     });
     const { ports, ...context } = fixture.context();
     const agentContext = { ...context, ports: { ...ports, agents } };
@@ -202,9 +204,10 @@ describe('connections', () => {
 
   it('evicts the least recently used agent', async () => {
     const trusts = Array.from({ length: 40 }, () => ({ ca: makeCertificate({ name: 'one of many' }).cert }));
-    const [first, ...others] = trusts.map((trust) => fixture.agents.for(trust));
+    const route = (trust?: { ca: string }) => fixture.agents.route(new URL(`https://127.0.0.1:${goodPort}`), trust);
+    const [first, ...others] = await Promise.all(trusts.map(route));
     expect(new Set(others).size).toBe(39);
-    expect(fixture.agents.for(trusts[0])).not.toBe(first);
-    expect(fixture.agents.for(trusts[39])).toBe(others.at(-1));
+    expect(await route(trusts[0])).not.toBe(first);
+    expect(await route(trusts[39])).toBe(others.at(-1));
   });
 });

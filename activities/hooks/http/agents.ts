@@ -1,12 +1,13 @@
 /**
- * Keep-alive connection pools shared by all hooks in the process, one per TLS configuration. The address policy is
- * checked for each new connection, after DNS resolution, to prevent DNS rebinding.
+ * Keep-alive connection pools shared by all hooks in the process, one per TLS configuration and proxy. The guard checks
+ * each new connection, after DNS resolution, to prevent DNS rebinding.
  */
-import type { LookupAddress, LookupAllOptions } from 'node:dns';
-import { lookup as lookUpName } from 'node:dns/promises';
 import { isIP, type LookupFunction } from 'node:net';
-import { Agent, buildConnector, type Dispatcher } from 'undici';
+import { Agent, buildConnector, type Dispatcher, Pool, ProxyAgent } from 'undici';
+import { hostOf, ProxySettings } from '../../../kubernetes/proxy.ts';
 import { AddressPolicy } from './addresses.ts';
+import type { Endpoint } from './endpoints.ts';
+import { ConnectionGuard, type LookUp } from './guard.ts';
 
 /** TLS verification settings. Defaults to the system CAs. */
 export interface TlsTrust {
@@ -16,33 +17,39 @@ export interface TlsTrust {
   insecure?: boolean;
 }
 
-/** The host resolves to an address that the policy denies. */
-export class AddressDenied extends Error {
-  override readonly name = 'AddressDenied';
-
-  constructor(address: string) {
-    super(`the host resolves to ${address}, which hooks may not access (--hook-deny, --hook-allow)`);
-  }
+interface HookAgentOptions {
+  policy?: AddressPolicy;
+  deniedEndpoints?: readonly Endpoint[];
+  /** Defaults to no proxy. */
+  proxies?: ProxySettings;
+  lookUp?: LookUp;
 }
 
+type TlsOptions = { ca?: string; rejectUnauthorized: boolean };
+
 const CONNECT_TIMEOUT_MS = 10_000;
-const KEEP_ALIVE_MS = 10_000;
+/** No per-host limit on connections: hanging requests would block those queued behind them. */
+const POOL_OPTIONS = { allowH2: false, keepAliveTimeout: 10_000, connections: null } as const;
 /** Above this limit, the least recently used agent is closed. */
 const MAX_AGENTS = 32;
 
 export class HookAgents {
-  readonly #policy: AddressPolicy;
-  readonly #lookUp: LookUp;
-  readonly #agents = new Map<string, Agent>();
+  readonly #guard: ConnectionGuard;
+  readonly #proxies: ProxySettings;
+  readonly #agents = new Map<string, Dispatcher>();
 
-  constructor(policy = new AddressPolicy(), lookUp: LookUp = lookUpName) {
-    this.#policy = policy;
-    this.#lookUp = dedupeLookups(lookUp);
+  constructor({ policy = new AddressPolicy(), deniedEndpoints = [], proxies, lookUp }: HookAgentOptions = {}) {
+    this.#guard = new ConnectionGuard(policy, deniedEndpoints, lookUp);
+    this.#proxies = proxies ?? new ProxySettings({});
   }
 
-  for({ ca, insecure = false }: TlsTrust = {}): Dispatcher {
-    const key = JSON.stringify([ca, insecure]);
-    const agent = this.#agents.get(key) ?? this.#createAgent({ ca, insecure });
+  /** Returns the dispatcher for one request. @throws AddressDenied, or a DNS error. */
+  async route(url: URL, { ca, insecure = false }: TlsTrust = {}): Promise<Dispatcher> {
+    const proxy = this.#proxies.for(url);
+    if (proxy !== undefined) await this.#guard.checkProxied(url);
+    const key = JSON.stringify([ca, insecure, proxy]);
+    const tls = { ...(ca !== undefined && { ca }), rejectUnauthorized: !insecure };
+    const agent = this.#agents.get(key) ?? this.#createAgent(tls, proxy);
     // Reinsert to keep the map in LRU order.
     this.#agents.delete(key);
     this.#agents.set(key, agent);
@@ -61,51 +68,31 @@ export class HookAgents {
     await Promise.all(agents.map((agent) => agent.destroy()));
   }
 
-  #createAgent({ ca, insecure }: TlsTrust): Agent {
-    const connect = buildConnector({
-      timeout: CONNECT_TIMEOUT_MS,
-      allowH2: false,
-      lookup: createCheckedLookup(this.#policy, this.#lookUp),
-      ...(ca !== undefined && { ca }),
-      rejectUnauthorized: insecure !== true,
-    });
-    return new Agent({
-      allowH2: false,
-      keepAliveTimeout: KEEP_ALIVE_MS,
-      // No per-host limit: hanging requests would block those queued behind them.
-      connections: null,
-      connect: (options, callback) => {
-        // IP literals skip DNS resolution, so check them here.
-        const host = options.hostname.replace(/^\[|\]$/g, '');
-        if (isIP(host) !== 0 && !this.#policy.permits(host)) callback(new AddressDenied(host), null);
-        else connect(options, callback);
-      },
-    });
+  #createAgent(tls: TlsOptions, proxy: string | undefined): Dispatcher {
+    if (proxy !== undefined) {
+      return new ProxyAgent({ ...POOL_OPTIONS, uri: proxy, requestTls: tls, connectTimeout: CONNECT_TIMEOUT_MS });
+    }
+    // One connector per origin, because a lookup function is not told the port.
+    const factory = (origin: string | URL): Pool =>
+      new Pool(origin, { ...POOL_OPTIONS, connect: this.#createConnector(new URL(origin), tls) });
+    return new Agent({ ...POOL_OPTIONS, factory });
   }
-}
 
-type LookUp = (hostname: string, options: LookupAllOptions) => Promise<LookupAddress[]>;
-
-/** Shares concurrent lookups of a hostname, because each one occupies a thread of libuv's small pool. */
-function dedupeLookups(lookUp: LookUp): LookUp {
-  const inFlight = new Map<string, Promise<LookupAddress[]>>();
-  return (hostname, options) => {
-    const key = JSON.stringify([hostname, options.family, options.hints]);
-    const pending = inFlight.get(key) ?? lookUp(hostname, options).finally(() => inFlight.delete(key));
-    inFlight.set(key, pending);
-    return pending;
-  };
-}
-
-/** Rejects a hostname if any of its addresses is denied. */
-function createCheckedLookup(policy: AddressPolicy, lookUp: LookUp): LookupFunction {
-  return (hostname, options, callback) => {
-    const check = (addresses: LookupAddress[]) => {
-      const denied = addresses.find(({ address }) => !policy.permits(address));
-      if (denied !== undefined) return callback(new AddressDenied(denied.address), []);
-      if (options.all) return callback(null, addresses);
-      return callback(null, addresses[0]?.address ?? '', addresses[0]?.family);
+  #createConnector(origin: URL, tls: TlsOptions): buildConnector.connector {
+    const lookup: LookupFunction = (_hostname, options, callback) => {
+      this.#guard.resolve(origin, { ...options, all: true }).then(
+        (found) => (options.all ? callback(null, found) : callback(null, found[0]?.address ?? '', found[0]?.family)),
+        (error: NodeJS.ErrnoException) => callback(error, []),
+      );
     };
-    lookUp(hostname, { ...options, all: true }).then(check, (error: NodeJS.ErrnoException) => callback(error, []));
-  };
+    const connect = buildConnector({ ...tls, timeout: CONNECT_TIMEOUT_MS, allowH2: false, lookup });
+    if (isIP(hostOf(origin)) === 0) return connect;
+    // Node does not call `lookup` for an IP address.
+    return (options, callback) => {
+      this.#guard
+        .resolve(origin)
+        .then(() => connect(options, callback))
+        .catch((error: Error) => callback(error, null));
+    };
+  }
 }

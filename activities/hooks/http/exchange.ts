@@ -3,7 +3,8 @@
  * if the keep-alive connection was closed. Error messages never include headers, the query string or the body.
  */
 import { type Dispatcher, errors, request } from 'undici';
-import type { Deadline } from '../../../kubernetes/deadline.ts';
+import { type Deadline, untilAborted } from '../../../kubernetes/deadline.ts';
+import { HOOK_REQUEST_HEADER } from './hook-header.ts';
 
 /** An error whose message is safe to show to users. */
 export class ExchangeError extends Error {
@@ -31,7 +32,7 @@ export interface HookHttpResponse {
 }
 
 interface SendOptions {
-  dispatcher: Dispatcher;
+  route: (url: URL) => Promise<Dispatcher>;
   deadline: Deadline;
 }
 
@@ -62,13 +63,11 @@ async function sendWithRetry(httpRequest: HookHttpRequest, options: SendOptions)
   }
 }
 
-async function sendOnce(
-  httpRequest: HookHttpRequest,
-  { dispatcher, deadline }: SendOptions,
-): Promise<ResponseOrRedirect> {
+async function sendOnce(httpRequest: HookHttpRequest, { route, deadline }: SendOptions): Promise<ResponseOrRedirect> {
+  const dispatcher = await untilAborted(route(httpRequest.url), deadline.signal);
   const { statusCode, headers, body } = await request(withoutCredentials(httpRequest.url), {
     method: httpRequest.method,
-    headers: buildHeaders(httpRequest),
+    headers: [HOOK_REQUEST_HEADER, 'true', ...buildHeaders(httpRequest)],
     body: httpRequest.body,
     dispatcher,
     signal: deadline.signal,

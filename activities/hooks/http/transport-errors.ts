@@ -1,7 +1,7 @@
 /** Short messages for hook transport errors. They never include request or response content. */
 import { errors } from 'undici';
-import { AddressDenied } from './agents.ts';
 import { ExchangeError } from './exchange.ts';
+import { AddressDenied } from './guard.ts';
 
 const MESSAGE_BY_CODE: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'the connection is refused',

@@ -14,21 +14,29 @@ interface RequestOptions {
   tlsField: string;
   tls: ProviderTls | undefined;
   timeoutSeconds: number;
+  /** Sent within the same timeout if the first response has one of these status codes. */
+  fallback?: { statuses: ReadonlySet<number>; request: HookHttpRequest };
 }
 
-/** @throws ProviderError, or the abort reason. */
+/** Returns the response with the request that it answers. @throws ProviderError, or the abort reason. */
 export async function sendProviderRequest(
-  request: HookHttpRequest,
+  first: HookHttpRequest,
   options: RequestOptions,
   context: ProviderContext,
-): Promise<HookHttpResponse> {
+): Promise<HookHttpResponse & { request: HookHttpRequest }> {
   const { ports, secrets, signal } = context;
-  const dispatcher = ports.agents.for(await resolveTlsTrust(options.tlsField, options.tls, secrets));
+  const trust = await resolveTlsTrust(options.tlsField, options.tls, secrets);
+  const route = (url: URL) => ports.agents.route(url, trust);
   const deadline = startDeadline(options.timeoutSeconds * 1000, signal);
+  let request = first;
   try {
-    const response = await exchange(request, { dispatcher, deadline });
+    let response = await exchange(request, { route, deadline });
+    if (options.fallback?.statuses.has(response.status)) {
+      request = options.fallback.request;
+      response = await exchange(request, { route, deadline });
+    }
     // The server may echo a secret. Redact before truncating, because a partial secret would not be matched.
-    return { ...response, contentType: secrets.redact(response.contentType).slice(0, MAX_TYPE_LENGTH) };
+    return { ...response, request, contentType: secrets.redact(response.contentType).slice(0, MAX_TYPE_LENGTH) };
   } catch (error) {
     signal.throwIfAborted();
     const isTimeout = deadline.ended() === 'expired';

@@ -16,6 +16,8 @@ beforeAll(async () => {
   server = createServer(async (request, response) => {
     const body = Buffer.concat(await request.toArray()).toString();
     lastRequest = { url: request.url, headers: request.headers, form: new URLSearchParams(body) };
+    const [, refusal] = /^\/refuses-post-(\d+)/.exec(request.url ?? '') ?? [];
+    if (refusal !== undefined && request.method === 'POST') return void response.writeHead(Number(refusal)).end();
     response.writeHead(nextResponse.status ?? 200, { 'content-type': 'text/x-test' }).end(nextResponse.text);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -56,9 +58,35 @@ describe('requests', () => {
   it('handles trailing slashes and very long runs of slashes', async () => {
     nextResponse = vector('1');
     await measure({ address: `${origin}/tenant//?x=1#y` });
-    expect(lastRequest.url).toBe('/tenant/api/v1/query');
+    expect(lastRequest.url).toBe('/tenant/api/v1/query?x=1');
     const many = `http://127.0.0.1:1${'/'.repeat(500_000)}x`;
     expect(await catchProviderError(measure({ address: '{{ args.many }}' }, { many }))).toContain('/x/api/v1/query: ');
+  });
+
+  const headers = [
+    { key: 'X-Scope-OrgID', value: '{{ args.tenant }}' },
+    { key: 'X-Key', valueFrom: { secretKeyRef: { name: 'prometheus', key: 'token' } } },
+  ];
+
+  it('sends headers with arguments and from Secrets', async () => {
+    nextResponse = vector('1');
+    await measure({ headers }, { tenant: 'games' });
+    expect(lastRequest.headers).toMatchObject({ 'x-scope-orgid': 'games', 'x-key': 't0ken' });
+  });
+
+  it.each([405, 501])('repeats the query as a GET after status %i', async (status) => {
+    nextResponse = vector('1');
+    const address = `${origin}/refuses-post-${status}?org=7`;
+    expect(await measure({ address, headers, query: 'a&b' }, { tenant: 'games' })).toMatchObject({ value: [1] });
+    expect(lastRequest.url).toBe(`/refuses-post-${status}/api/v1/query?org=7&query=a%26b&timeout=30s`);
+    expect(lastRequest.headers['x-scope-orgid']).toBe('games');
+    nextResponse = { status, text: '' };
+    expect(await catchProviderError(measure({ address }))).toMatch(new RegExp(`: GET [^?]*: HTTP status ${status}$`));
+  });
+
+  it('does not repeat the query after another status', async () => {
+    const problem = await catchProviderError(measure({ address: `${origin}/refuses-post-403` }));
+    expect(problem).toMatch(/: POST .*: HTTP status 403$/);
   });
 
   it('a bearer token and basic auth come from Secrets', async () => {

@@ -5,6 +5,7 @@
 import { templateRenderer } from '../../../core/hooks/template.ts';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
 import { basicAuthorization, type HookHttpRequest, type HookHttpResponse } from '../http/exchange.ts';
+import { resolveHeaders } from './headers.ts';
 import { buildRequestError, parseHttpUrl, sendProviderRequest } from './http-provider.ts';
 import {
   type MeasureProvider,
@@ -22,47 +23,58 @@ const MAX_DETAIL_LENGTH = 200;
 const MAX_WARNINGS = 100;
 /** Status codes for which Prometheus returns a result or a query error in the body. */
 const API_STATUSES: ReadonlySet<number> = new Set([200, 400, 422, 503]);
+/** Some proxies accept only GET. Prometheus' own client falls back to it on these status codes. */
+const POST_REFUSED_STATUSES: ReadonlySet<number> = new Set([405, 501]);
 
 /** @throws ProviderError if the query fails. */
 export const measurePrometheus: MeasureProvider<PrometheusProvider> = async (prometheus, context) => {
-  const request = await buildRequest(prometheus, context);
-  const { tls, timeoutSeconds } = prometheus;
-  const options = { urlField: ADDRESS_FIELD, tlsField: 'provider.prometheus.tls', tls };
+  const { post, get } = await buildRequests(prometheus, context);
+  const { tls, timeoutSeconds, emptyResult = context.dialect === 'BCS' ? 'Evaluate' : undefined } = prometheus;
+  const fallback = { statuses: POST_REFUSED_STATUSES, request: get };
+  const options = { urlField: ADDRESS_FIELD, tlsField: 'provider.prometheus.tls', tls, fallback };
   const httpResponse = await sendProviderRequest(
-    request,
+    post,
     { ...options, timeoutSeconds: timeoutSeconds || DEFAULT_TIMEOUT_SECONDS },
     context,
   );
-  const response = redactResponse(parseResponse(request, httpResponse), context.secrets);
+  const response = redactResponse(parseResponse(httpResponse.request, httpResponse), context.secrets);
   if (response.status !== 'success') {
     const error = formatDetail([response.errorType, response.error]);
     throw new ProviderError(QUERY_FIELD, `Prometheus rejected the query: ${error}`);
   }
-  return evaluateSamples(prometheus, response);
+  return evaluateSamples({ emptyResult }, response);
 };
 
-async function buildRequest(prometheus: PrometheusProvider, context: ProviderContext): Promise<HookHttpRequest> {
+/** Returns the same query as a POST and as a GET. */
+async function buildRequests(
+  prometheus: PrometheusProvider,
+  context: ProviderContext,
+): Promise<Record<'post' | 'get', HookHttpRequest>> {
   const render = templateRenderer(context.args);
-  const url = queryUrl(parseHttpUrl(ADDRESS_FIELD, render(prometheus.address ?? '')));
+  const url = queryUrl(parseHttpUrl(ADDRESS_FIELD, render.url(prometheus.address ?? '')));
   const timeoutSeconds = prometheus.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS;
-  const query = render(prometheus.query ?? '');
+  const form = new URLSearchParams({ query: render(prometheus.query ?? ''), timeout: `${timeoutSeconds}s` });
+  const headers = [
+    ...(await resolveHeaders('provider.prometheus.headers', prometheus.headers ?? [], render, context.secrets)),
+    ...(await authorization(prometheus, context)),
+  ];
+  const shared = { isSafe: true, wantsBody: (status: number) => API_STATUSES.has(status) };
+  const formHeaders = ['content-type', 'application/x-www-form-urlencoded', ...headers];
+  const urlWithForm = new URL(url);
+  for (const [name, value] of form) urlWithForm.searchParams.set(name, value);
   return {
-    method: 'POST',
-    url,
-    isSafe: true,
-    wantsBody: (status) => API_STATUSES.has(status),
-    headers: ['content-type', 'application/x-www-form-urlencoded', ...(await authorization(prometheus, context))],
-    body: new URLSearchParams({ query, timeout: `${timeoutSeconds}s` }).toString(),
+    post: { ...shared, method: 'POST', url, headers: formHeaders, body: form.toString() },
+    get: { ...shared, method: 'GET', url: urlWithForm, headers },
   };
 }
 
-/** Appends the API path to the address, dropping its query string and fragment. */
+/** Appends the API path to the address. The query string is kept, because it may select a tenant. */
 function queryUrl(address: URL): URL {
   const path = address.pathname;
   let end = path.length;
   while (path[end - 1] === '/') end -= 1;
   const url = new URL(address);
-  [url.search, url.hash, url.pathname] = ['', '', `${path.slice(0, end)}/api/v1/query`];
+  [url.hash, url.pathname] = ['', `${path.slice(0, end)}/api/v1/query`];
   return url;
 }
 

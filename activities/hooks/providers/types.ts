@@ -1,6 +1,8 @@
 /** Types shared by the metric providers. */
 import type { Value } from '../../../core/hooks/expression/syntax.ts';
+import type { ProviderPolicy } from '../../../core/hooks/provider-policy.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import type { Dialect } from '../../../crds/metric.ts';
 import type { JobProvider, SecretKey } from '../../../crds/provider.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { ResourceType } from '../../../kubernetes/resource-types.ts';
@@ -62,8 +64,9 @@ export interface ProviderPorts {
   client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog' | 'exec'>;
   /** Kinds other than Pod that the `kubernetes` provider may read and patch, keyed by `group/version/Kind`. */
   kinds: ReadonlyMap<string, ResourceType>;
-  /** Whether the `exec` provider is enabled. Defaults to false. */
-  execHooks?: boolean;
+  providerPolicy?: ProviderPolicy;
+  /** For metrics that do not set one. */
+  defaultDialect?: Dialect;
 }
 
 export interface ProviderContext {
@@ -71,6 +74,7 @@ export interface ProviderContext {
   run: MeasuredRun;
   args: ReadonlyMap<string, string>;
   metricName: string;
+  dialect?: Dialect;
   /** The 1-based sequence number of this measurement within its metric. */
   number: number;
   /** Start time from the HookRun status, if this measurement is already running externally. */

@@ -3,9 +3,11 @@
  * the method, host and path, but never the query string, headers or body.
  */
 import { JsonPathError, parseJsonPath, readJsonPath } from '../../../core/hooks/json-path.ts';
-import { type Renderer, templateRenderer } from '../../../core/hooks/template.ts';
-import type { WebHeader, WebProvider } from '../../../crds/provider.ts';
+import { templateRenderer } from '../../../core/hooks/template.ts';
+import type { Dialect } from '../../../crds/metric.ts';
+import type { WebProvider } from '../../../crds/provider.ts';
 import type { HookHttpRequest, HookHttpResponse } from '../http/exchange.ts';
+import { resolveHeaders } from './headers.ts';
 import { buildRequestError, parseHttpUrl, sendProviderRequest } from './http-provider.ts';
 import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
 
@@ -25,49 +27,34 @@ export const measureWeb: MeasureProvider<WebProvider> = async (web, context) => 
   );
   if (!isExpected(web, response.status)) throw buildRequestError(URL_FIELD, request, `HTTP status ${response.status}`);
   if (!wantsBody(web)) return { value: String(response.status) };
-  return readValue(web, request, response);
+  return readValue(web, request, response, context.dialect);
 };
 
 async function buildRequest(web: WebProvider, { args, secrets }: ProviderContext): Promise<HookHttpRequest> {
   const render = templateRenderer(args);
-  const url = parseHttpUrl(URL_FIELD, render(web.url));
+  const url = parseHttpUrl(URL_FIELD, render.url(web.url));
   const { method = 'GET', headers = [], body } = web;
-  const pairs = await Promise.all(headers.map((header, index) => resolveHeader(header, index, { render, secrets })));
   return {
     method,
     url,
-    headers: pairs.flat(),
+    headers: await resolveHeaders('provider.web.headers', headers, render, secrets),
     isSafe: SAFE_METHODS.has(method),
     ...(body !== undefined && { body: render(body) }),
     wantsBody: (status) => wantsBody(web) && isExpected(web, status),
   };
 }
 
-type HeaderContext = Pick<ProviderContext, 'secrets'> & { render: Renderer };
-
-async function resolveHeader(
-  { key, value = '', valueFrom }: WebHeader,
-  index: number,
-  { render, secrets }: HeaderContext,
-) {
-  if (valueFrom === undefined) return [key, asBytes(render(value))];
-  const field = `provider.web.headers[${index}].valueFrom.secretKeyRef`;
-  return [key, asBytes(await secrets.read(field, valueFrom.secretKeyRef))];
-}
-
-/** undici sends one byte per character. Re-encoding makes the server receive UTF-8, as from the BCS operators. */
-const asBytes = (text: string): string => Buffer.from(text, 'utf8').toString('latin1');
-
 /** Always returns a string, which BCS conditions expect (`asInt(result)`). Defaults to the whole body. */
 function readValue(
   { jsonPath }: WebProvider,
   request: HookHttpRequest,
   { text, contentType }: HookHttpResponse,
+  dialect: Dialect | undefined,
 ): ProviderResult {
   const document = parseJson(text);
   if (document === undefined) throw buildRequestError(URL_FIELD, request, `the response is not JSON (${contentType})`);
   try {
-    return { value: readJsonPath(parseJsonPath(jsonPath || '{$}'), document.json) };
+    return { value: readJsonPath(parseJsonPath(jsonPath || '{$}'), document.json, dialect) };
   } catch (error) {
     if (!(error instanceof JsonPathError)) throw error;
     throw new ProviderError('provider.web.jsonPath', error.message);

@@ -1,5 +1,6 @@
 /** The work limit of one evaluation. Every operation whose cost depends on its input must charge this budget. */
 
+import type { Dialect } from '../../../crds/metric.ts';
 import { EvaluationError } from './errors.ts';
 import { LIMITS } from './syntax.ts';
 
@@ -10,6 +11,7 @@ const CHARACTERS_PER_STEP = 64;
 export interface OperatorContext {
   column: number;
   budget: Budget;
+  dialect: Dialect;
 }
 
 export class Budget {

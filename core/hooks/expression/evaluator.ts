@@ -3,35 +3,51 @@
  * functions.
  */
 
+import type { Dialect } from '../../../crds/metric.ts';
 import { PatternError } from '../pattern/limits.ts';
 import { compilePattern, matchesPattern, type Pattern } from '../pattern/pattern.ts';
 import { Budget, type OperatorContext } from './budget.ts';
 import { EvaluationError } from './errors.ts';
 import { callFunction, typeName } from './functions.ts';
+import { isIntegerConstant, isIntegerTyped } from './integers.ts';
 import { iterate } from './iterations.ts';
 import { getItem, getProperty, isInRange, slice } from './lists.ts';
 import { applyBinary } from './operators.ts';
 import type { Expression, Value } from './syntax.ts';
+import { countBytes } from './utf8.ts';
 
 /** Matcher steps that cost as much as visiting one node. */
 const PATTERN_STEPS_PER_STEP = 32;
 
 /** @throws EvaluationError on a type mismatch, missing data or an exceeded limit. */
-export function evaluate(expression: Expression, variables: Readonly<Record<string, Value>>): Value {
-  return new Evaluation(variables).value(expression);
+export function evaluate(
+  expression: Expression,
+  variables: Readonly<Record<string, Value>>,
+  dialect: Dialect = 'Holdfast',
+): Value {
+  return new Evaluation(variables, dialect).value(expression);
 }
 
 type Node<Type extends Expression['type']> = Extract<Expression, { type: Type }>;
 
+interface Item {
+  value: Value;
+  isInteger: boolean;
+}
+
 class Evaluation {
   readonly #variables: Readonly<Record<string, Value>>;
+  readonly #dialect: Dialect;
   readonly #budget = new Budget();
   readonly #patterns = new Map<string, Pattern>();
   /** Stack of values bound to `#`, innermost last. */
-  readonly #elements: Value[] = [];
+  readonly #elements: Item[] = [];
+  /** A cache, so that a predicate's syntax tree is not analyzed again for each item. */
+  readonly #integers = new Map<Expression, boolean>();
 
-  constructor(variables: Readonly<Record<string, Value>>) {
+  constructor(variables: Readonly<Record<string, Value>>, dialect: Dialect) {
     this.#variables = variables;
+    this.#dialect = dialect;
   }
 
   value(node: Expression): Value {
@@ -41,10 +57,12 @@ class Evaluation {
         return node.value;
       case 'list':
         return node.items.map((each) => this.value(each));
+      case 'object':
+        return this.#object(node);
       case 'name':
         return this.#variable(node.name, node.column);
       case 'element':
-        return this.#elements.at(-1) ?? null;
+        return this.#elements.at(-1)?.value ?? null;
       case 'unary':
         return this.#unary(node);
       case 'binary':
@@ -70,7 +88,25 @@ class Evaluation {
   }
 
   #contextFor({ column }: Expression): OperatorContext {
-    return { column, budget: this.#budget };
+    return { column, budget: this.#budget, dialect: this.#dialect };
+  }
+
+  #object({ entries }: Node<'object'>): Value {
+    const pairs = entries.map(([keyNode, valueNode]): [string, Value] => {
+      const key = this.value(keyNode);
+      if (typeof key !== 'string') throw new EvaluationError(`a key is a string, not ${typeName(key)}`, keyNode.column);
+      this.#budget.spendOnText(key.length, keyNode.column);
+      return [key, this.value(valueNode)];
+    });
+    return Object.fromEntries(pairs);
+  }
+
+  /** Only the BCS dialect has integers. */
+  #isInteger(node: Expression): boolean {
+    if (this.#dialect !== 'BCS') return false;
+    const isInteger = this.#integers.get(node) ?? isIntegerTyped(node, this.#elements.at(-1)?.isInteger ?? false);
+    this.#integers.set(node, isInteger);
+    return isInteger;
   }
 
   #optional(node: Expression | undefined): Value {
@@ -98,10 +134,18 @@ class Evaluation {
     if (operator === 'or') return this.#boolean(left, 'or') || this.#boolean(right, 'or');
     if (operator === '??') return this.value(left) ?? this.value(right);
     if (operator === 'matches') return this.#matches(node);
-    if (operator === 'in' && right.type === 'binary' && right.operator === '..') {
-      return isInRange(this.value(left), this.value(right.left), this.value(right.right), right.column);
-    }
-    return applyBinary(operator, this.value(left), this.value(right), this.#contextFor(node));
+    if (operator === 'in' && right.type === 'binary' && right.operator === '..') return this.#inRange(left, right);
+    const value = applyBinary(operator, this.value(left), this.value(right), this.#contextFor(node));
+    if (operator !== '/' || !this.#isInteger(node)) return value;
+    if (!Number.isFinite(value)) throw new EvaluationError('an integer is divided by zero', node.column);
+    return Math.trunc(value as number) + 0;
+  }
+
+  /** As in the BCS operators, a range with constant bounds is an interval, and any other is a list of integers. */
+  #inRange(needle: Expression, range: Node<'binary'>): boolean {
+    const value = this.value(needle);
+    if (!isInRange(value, this.value(range.left), this.value(range.right), range.column)) return false;
+    return Number.isInteger(value) || (isIntegerConstant(range.left) && isIntegerConstant(range.right));
   }
 
   #matches({ left, right, column }: Node<'binary'>): boolean {
@@ -143,6 +187,7 @@ class Evaluation {
     const args = node.arguments.map((each) => this.value(each));
     const [first] = args;
     if (typeof first === 'string') this.#budget.spendOnText(first.length, node.column);
+    if (this.#dialect === 'BCS' && node.name === 'len' && typeof first === 'string') return countBytes(first);
     const outcome = callFunction(node.name, args);
     if ('problem' in outcome) throw new EvaluationError(outcome.problem, node.column);
     return outcome.value;
@@ -154,12 +199,13 @@ class Evaluation {
       throw new EvaluationError(`${node.name} needs a list, not ${typeName(list)}`, node.column);
     }
     const { predicate } = node;
-    const test = (element: Value) => this.#withElement(element, () => this.#boolean(predicate, node.name));
-    const compute = (element: Value) => this.#withElement(element, () => this.value(predicate));
+    const isInteger = this.#isInteger(node.list);
+    const test = (value: Value) => this.#withElement({ value, isInteger }, () => this.#boolean(predicate, node.name));
+    const compute = (value: Value) => this.#withElement({ value, isInteger }, () => this.value(predicate));
     return iterate(node.name, list, test, compute);
   }
 
-  #withElement<Result>(element: Value, callback: () => Result): Result {
+  #withElement<Result>(element: Item, callback: () => Result): Result {
     this.#elements.push(element);
     const result = callback();
     this.#elements.pop();

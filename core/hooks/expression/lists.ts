@@ -4,6 +4,7 @@ import type { OperatorContext } from './budget.ts';
 import { EvaluationError } from './errors.ts';
 import { typeName } from './functions.ts';
 import { LIMITS, type Value } from './syntax.ts';
+import { sliceBytes } from './utf8.ts';
 
 /** Returns an own property. A missing key yields nil, as in the BCS operators. */
 export function getProperty(target: Value, key: string, column: number): Value {
@@ -38,7 +39,7 @@ export function getItem(target: Value, index: Value, column: number): Value {
 }
 
 /** `target[from:to]` for a list or string. Bounds are clamped, and negative bounds count from the end. */
-export function slice(target: Value, from: Value, to: Value, { budget, column }: OperatorContext): Value {
+export function slice(target: Value, from: Value, to: Value, { budget, column, dialect }: OperatorContext): Value {
   const [first, last] = [bound(from, 0, column), bound(to, Number.MAX_SAFE_INTEGER, column)];
   if (Array.isArray(target)) {
     const part = target.slice(first, last);
@@ -48,7 +49,7 @@ export function slice(target: Value, from: Value, to: Value, { budget, column }:
   if (typeof target !== 'string') throw new EvaluationError(`${typeName(target)} cannot be sliced`, column);
   // Slicing by code point converts the whole string to an array, so charge for every character.
   budget.spend(target.length, column);
-  return Array.from(target).slice(first, last).join('');
+  return dialect === 'BCS' ? sliceBytes(target, first, last) : Array.from(target).slice(first, last).join('');
 }
 
 function bound(value: Value, fallback: number, column: number): number {
@@ -68,14 +69,14 @@ export function makeRange(first: Value, last: Value, { budget, column }: Operato
   return Array.from({ length }, (_, index) => from + index);
 }
 
-/** `value in first..last` without allocating the list. */
+/** Whether `value` is a number from `first` to `last`. It need not be an integer. */
 export function isInRange(value: Value, first: Value, last: Value, column: number): boolean {
   const [from, to] = rangeBounds(first, last, column);
   if (typeof value !== 'number') {
     const hint = typeof value === 'string' ? ', use asInt' : '';
     throw new EvaluationError(`in cannot look for ${typeName(value)} in a range${hint}`, column);
   }
-  return Number.isInteger(value) && value >= from && value <= to;
+  return value >= from && value <= to;
 }
 
 function rangeBounds(first: Value, last: Value, column: number): [number, number] {

@@ -16,7 +16,8 @@ import {
   NOT_POWER,
   SIGN_POWER,
 } from './syntax.ts';
-import { type Token, tokenize } from './tokens.ts';
+import { TokenStream } from './token-stream.ts';
+import { tokenize } from './tokens.ts';
 
 const CONSTANTS: ReadonlyMap<string, boolean | null> = new Map([
   ['true', true],
@@ -29,29 +30,28 @@ const CONSTANTS: ReadonlyMap<string, boolean | null> = new Map([
  * @throws ExpressionSyntaxError
  */
 export function parseExpression(source: string, variables: readonly string[]): Expression {
-  const parser = new Parser(tokenize(source), new Set(variables));
+  const parser = new Parser(new TokenStream(tokenize(source)), new Set(variables));
   return parser.parseWhole();
 }
 
 class Parser {
-  readonly #tokens: Token[];
+  readonly #tokens: TokenStream;
   readonly #variables: ReadonlySet<string>;
-  #position = 0;
   #depth = 0;
   #nodes = 0;
   #patternParts = 0;
   /** `#` is valid only inside a predicate. */
   #predicateDepth = 0;
 
-  constructor(tokens: Token[], variables: ReadonlySet<string>) {
+  constructor(tokens: TokenStream, variables: ReadonlySet<string>) {
     this.#tokens = tokens;
     this.#variables = variables;
   }
 
   parseWhole(): Expression {
-    if (this.#peek().type === 'end') throw new ExpressionSyntaxError('the expression is empty', 1);
+    if (this.#tokens.peek().type === 'end') throw new ExpressionSyntaxError('the expression is empty', 1);
     const expression = this.#parse(0);
-    if (this.#peek().type !== 'end') throw this.#unexpected();
+    if (this.#tokens.peek().type !== 'end') throw this.#tokens.unexpected();
     return expression;
   }
 
@@ -59,7 +59,10 @@ class Parser {
   #parse(power: number): Expression {
     this.#depth += 1;
     if (this.#depth > LIMITS.depth) {
-      throw new ExpressionSyntaxError(`the expression is nested deeper than ${LIMITS.depth}`, this.#peek().column);
+      throw new ExpressionSyntaxError(
+        `the expression is nested deeper than ${LIMITS.depth}`,
+        this.#tokens.peek().column,
+      );
     }
     let left = this.#parsePrefix();
     while (true) {
@@ -72,16 +75,17 @@ class Parser {
   }
 
   #parsePrefix(): Expression {
-    const token = this.#next();
+    const token = this.#tokens.next();
     const { column } = token;
     if (token.type === 'number' || token.type === 'string') {
-      return this.#node({ type: 'literal', value: token.value, column });
+      const isInteger = token.type === 'number' && token.isInteger;
+      return this.#node({ type: 'literal', value: token.value, isInteger, column });
     }
     if (token.type === 'name') return this.#parseName(token.value, column);
     const parsed = token.type === 'operator' ? this.#parsePrefixOperator(token.value, column) : undefined;
     if (parsed !== undefined) return parsed;
-    this.#position -= 1;
-    throw this.#unexpected();
+    this.#tokens.back();
+    throw this.#tokens.unexpected();
   }
 
   #parsePrefixOperator(operator: string, column: number): Expression | undefined {
@@ -90,6 +94,8 @@ class Parser {
         return this.#parseGroup();
       case '[':
         return this.#node({ type: 'list', items: this.#parseItems(']'), column });
+      case '{':
+        return this.#parseObject(column);
       case 'not':
         return this.#node({ type: 'unary', operator: '!', operand: this.#parse(NOT_POWER), column });
       case '!':
@@ -99,7 +105,7 @@ class Parser {
       case '#':
         return this.#element(column);
       case '.':
-        this.#position -= 1;
+        this.#tokens.back();
         return this.#parseAccess(this.#element(column));
       default:
         return undefined;
@@ -120,7 +126,7 @@ class Parser {
   #parseName(name: string, column: number): Expression {
     const constant = CONSTANTS.get(name);
     if (constant !== undefined) return this.#node({ type: 'literal', value: constant, column });
-    if (this.#accept('(')) return this.#parseCall(name, column);
+    if (this.#tokens.accept('(')) return this.#parseCall(name, column);
     if (!this.#variables.has(name)) {
       const known = [...this.#variables].join(', ');
       throw new ExpressionSyntaxError(`${name} is not defined, only ${known} is`, column);
@@ -145,45 +151,67 @@ class Parser {
 
   /** `all(list, {# > 1})`. The braces are optional. */
   #parseIteration(name: Iteration, column: number): Expression {
-    if (this.#accept(')')) throw new ExpressionSyntaxError(`${name} takes a list and a predicate`, column);
+    if (this.#tokens.accept(')')) throw new ExpressionSyntaxError(`${name} takes a list and a predicate`, column);
     const list = this.#parse(0);
-    if (!this.#accept(',')) throw this.#unexpected(`${name} takes a list and a predicate, a comma is missing`);
-    const isBraced = this.#accept('{');
+    if (!this.#tokens.accept(','))
+      throw this.#tokens.unexpected(`${name} takes a list and a predicate, a comma is missing`);
+    const isBraced = this.#tokens.accept('{');
     this.#predicateDepth += 1;
     const predicate = this.#parse(0);
     this.#predicateDepth -= 1;
-    if (isBraced) this.#expect('}');
-    this.#expect(')');
+    if (isBraced) this.#tokens.expect('}');
+    this.#tokens.expect(')');
     return this.#node({ type: 'iteration', name, list, predicate, column });
   }
 
   #parseGroup(): Expression {
     const inner = this.#parse(0);
-    this.#expect(')');
+    this.#tokens.expect(')');
     return inner;
   }
 
   #parseItems(closing: string): Expression[] {
     const items: Expression[] = [];
-    if (this.#accept(closing)) return items;
+    if (this.#tokens.accept(closing)) return items;
     do items.push(this.#parse(0));
-    while (this.#accept(','));
-    this.#expect(closing);
+    while (this.#tokens.accept(',') && !(closing === ']' && this.#tokens.isAhead(']')));
+    this.#tokens.expect(closing);
     return items;
+  }
+
+  /** `{a: 1, "b c": 2, (result): 3}`. */
+  #parseObject(column: number): Expression {
+    const entries: [Expression, Expression][] = [];
+    while (!this.#tokens.isAhead('}')) {
+      const key = this.#parseKey();
+      this.#tokens.expect(':');
+      entries.push([key, this.#parse(0)]);
+      if (!this.#tokens.accept(',')) break;
+    }
+    this.#tokens.expect('}');
+    return this.#node({ type: 'object', entries, column });
+  }
+
+  #parseKey(): Expression {
+    if (this.#tokens.accept('(')) return this.#parseGroup();
+    if (this.#tokens.peek().type === 'operator') throw this.#tokens.unexpected('a key is missing');
+    const { value, column } = this.#tokens.next();
+    return this.#node({ type: 'literal', value: String(value), column });
   }
 
   /** Extends `left` with the next operator. Returns undefined if that operator binds no tighter than `power`. */
   #parseInfix(left: Expression, power: number): Expression | undefined {
-    const token = this.#peek();
+    const token = this.#tokens.peek();
     if (token.type !== 'operator') return undefined;
     if (token.value === '.' || token.value === '?.') return this.#parseAccess(left);
     if (token.value === '[') return this.#parseBrackets(left);
     if (token.value === '?') return power < CONDITIONAL_POWER ? this.#parseConditional(left) : undefined;
     const isNegated = this.#isNegationAhead();
-    const operator = String(isNegated ? this.#tokens[this.#position + 1]?.value : token.value) as BinaryOperator;
+    const operator = String(isNegated ? this.#tokens.peek(1).value : token.value) as BinaryOperator;
     const binding = BINDING_POWERS.get(operator);
     if (binding === undefined || binding <= power) return undefined;
-    this.#position += isNegated ? 2 : 1;
+    this.#tokens.next();
+    if (isNegated) this.#tokens.next();
     const right = this.#parse(operator === '**' ? binding - 1 : binding);
     if (operator === 'matches') this.#checkPattern(right);
     const { column } = token;
@@ -200,13 +228,13 @@ class Parser {
   }
 
   #isNegationAhead(): boolean {
-    const [token, following] = [this.#peek(), this.#tokens[this.#position + 1]];
-    return token.value === 'not' && following?.type === 'operator' && NEGATABLE.has(following.value);
+    const [token, following] = [this.#tokens.peek(), this.#tokens.peek(1)];
+    return token.value === 'not' && following.type === 'operator' && NEGATABLE.has(following.value);
   }
 
   #parseAccess(target: Expression): Expression {
-    const { column, value } = this.#next();
-    const key = this.#next();
+    const { column, value } = this.#tokens.next();
+    const key = this.#tokens.next();
     // Keywords such as `in` are valid member names.
     const isName = key.type === 'name' || (key.type === 'operator' && key.isWord);
     if (!isName) throw new ExpressionSyntaxError('a name must follow the dot', key.column);
@@ -215,19 +243,20 @@ class Parser {
 
   /** `[index]`, `[from:to]`, `[from:]`, `[:to]` or `[:]`. */
   #parseBrackets(target: Expression): Expression {
-    const { column } = this.#next();
-    const from = this.#isAhead(':') ? undefined : this.#parse(0);
-    if (from !== undefined && this.#accept(']')) return this.#node({ type: 'index', target, index: from, column });
-    if (!this.#accept(':')) throw this.#unexpected('] is missing');
-    const to = this.#isAhead(']') ? undefined : this.#parse(0);
-    this.#expect(']');
+    const { column } = this.#tokens.next();
+    const from = this.#tokens.isAhead(':') ? undefined : this.#parse(0);
+    if (from !== undefined && this.#tokens.accept(']'))
+      return this.#node({ type: 'index', target, index: from, column });
+    if (!this.#tokens.accept(':')) throw this.#tokens.unexpected('] is missing');
+    const to = this.#tokens.isAhead(']') ? undefined : this.#parse(0);
+    this.#tokens.expect(']');
     return this.#node({ type: 'slice', target, from, to, column });
   }
 
   #parseConditional(test: Expression): Expression {
-    const { column } = this.#next();
+    const { column } = this.#tokens.next();
     const then = this.#parse(0);
-    this.#expect(':');
+    this.#tokens.expect(':');
     const otherwise = this.#parse(0);
     return this.#node({ type: 'conditional', test, then, otherwise, column });
   }
@@ -239,39 +268,6 @@ class Parser {
     }
     return node;
   }
-
-  #peek(): Token {
-    return this.#tokens[this.#position] as Token;
-  }
-
-  /** Consumes one token. Throws at the end of input. */
-  #next(): Token {
-    const token = this.#peek();
-    if (token.type === 'end') throw this.#unexpected();
-    this.#position += 1;
-    return token;
-  }
-
-  #isAhead(operator: string): boolean {
-    const token = this.#peek();
-    return token.type === 'operator' && token.value === operator;
-  }
-
-  #accept(operator: string): boolean {
-    const isNext = this.#isAhead(operator);
-    if (isNext) this.#position += 1;
-    return isNext;
-  }
-
-  #expect(operator: string): void {
-    if (!this.#accept(operator)) throw this.#unexpected(`${operator} is missing`);
-  }
-
-  #unexpected(expected?: string): ExpressionSyntaxError {
-    const token = this.#peek();
-    const found = token.type === 'end' ? 'the expression ends too early' : `${describe(token)} is not expected here`;
-    return new ExpressionSyntaxError(expected === undefined ? found : `${expected}: ${found}`, token.column);
-  }
 }
 
 /** Compiles at parse time so that validation reports an invalid pattern before any measurement. */
@@ -282,8 +278,4 @@ function compileLiteralPattern(source: string, column: number): Pattern {
     if (error instanceof PatternError) throw new ExpressionSyntaxError(`the pattern: ${error.message}`, column);
     throw error;
   }
-}
-
-function describe(token: Token): string {
-  return token.type === 'string' ? 'a string' : String(token.value);
 }

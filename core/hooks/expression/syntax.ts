@@ -56,8 +56,10 @@ export const ITERATIONS: ReadonlySet<string> = new Set<Iteration>([
 
 /** A syntax tree node. Errors are reported at `column`, which for an operator is the position of the operator token. */
 export type Expression =
-  | { type: 'literal'; value: number | string | boolean | null; column: number }
+  /** `isInteger` is set for `2` but not for `2.0`. */
+  | { type: 'literal'; value: number | string | boolean | null; isInteger?: boolean; column: number }
   | { type: 'list'; items: Expression[]; column: number }
+  | { type: 'object'; entries: [key: Expression, value: Expression][]; column: number }
   | { type: 'name'; name: string; column: number }
   /** `#`: the current item of the innermost predicate. */
   | { type: 'element'; column: number }

@@ -4,7 +4,7 @@ import { ExpressionSyntaxError } from './errors.ts';
 import { LIMITS } from './syntax.ts';
 
 export type Token =
-  | { type: 'number'; value: number; column: number }
+  | { type: 'number'; value: number; isInteger: boolean; column: number }
   | { type: 'string'; value: string; column: number }
   | { type: 'name'; value: string; column: number }
   /**
@@ -84,7 +84,7 @@ function numberToken(text: string, column: number): Token {
   if (Number.isNaN(value)) throw new ExpressionSyntaxError(`${text} is not a number`, column);
   if (isInexact)
     throw new ExpressionSyntaxError(`${text} cannot be represented exactly, compare it as a string`, column);
-  return { type: 'number', value, column };
+  return { type: 'number', value, isInteger: /^0[xX]|^[^.eE]+$/.test(text), column };
 }
 
 function wordToken(word: string, column: number): Token {

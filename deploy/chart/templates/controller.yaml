@@ -59,6 +59,9 @@ spec:
             - --listen=:10251
             - --register-search-attributes
             - --log-level={{ .Values.logLevel }}
+            {{- range $name, $value := .Values.hooks }}
+            - {{ printf "--hook-%s=%s" (kebabcase $name) (join "," $value) | quote }}
+            {{- end }}
             {{- with .Values.hookKinds }}
             - --hook-kinds={{ join "," . }}
             {{- end }}

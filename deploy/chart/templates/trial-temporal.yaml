@@ -38,6 +38,8 @@ spec:
             - server
             - start-dev
             - --ip=0.0.0.0
+            # A fixed port, so that hooks.denyEndpoints covers it.
+            - --http-port=7243
             # The UI has no login. On loopback, only `kubectl port-forward` reaches it.
             - --ui-ip=127.0.0.1
             - {{ printf "--namespace=%s" .Values.temporal.namespace | quote }}

@@ -27,7 +27,7 @@ test('can be enabled on a release that predates the values, and keeps its certif
   const older = join(stack.dir, 'older-chart');
   cpSync(join(ROOT, 'deploy/chart'), older, { recursive: true });
   const values = parse(readFileSync(join(older, 'values.yaml'), 'utf8'));
-  for (const key of ['admission', 'execHooks', 'busyboxImage']) delete values[key];
+  for (const key of ['admission', 'hooks', 'execHooks', 'busyboxImage']) delete values[key];
   writeFileSync(join(older, 'values.yaml'), stringify(values));
   await cluster.helm(['install', 'holdfast', older], { image: IMAGE, ...NO_CRDS });
   const upgrade = (set: string) =>

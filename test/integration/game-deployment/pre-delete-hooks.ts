@@ -49,6 +49,22 @@ export const preDeleteHooks: WorkloadScenarios = {
     await ns.untilEvent('GateFailed');
   },
 
+  'a hook that runs out of tries keeps the pod, unless exhaustedResult lets it go': async (fixture) => {
+    const ns = await fixture.namespace('hook-tries');
+    const tries = { count: 3, interval: '100ms', successfulLimit: 1 };
+    const { requestCount } = await createLobby(ns, {}, tries);
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    expect(await ns.untilReason('lobby', 'Degraded', 'GateFailed')).toContain('ended Inconclusive');
+    expect([requestCount(), (await ns.pods()).length]).toEqual([3, 3]);
+    const url = `${fixture.target.origin}/${ns.name}`;
+    const invalid = JSON.stringify(hookTemplate('drained', url, { exhaustedResult: 'Successful' }));
+    const { stderr } = await fixture.kubectl(['apply', '-n', ns.name, '-f', '-'], invalid);
+    expect(stderr).toContain('spec.metrics[0].exhaustedResult: ');
+    await ns.apply(hookTemplate('drained', url, { ...tries, exhaustedResult: 'Successful' }));
+    await ns.signal(ns.workloadId('lobby'), 'retry', { by: 'ana' });
+    await ns.untilPods({ 'game:1': 2 });
+  },
+
   'skip allows deleting a pod whose hook failed': async (fixture) => {
     const ns = await fixture.namespace('hook-skip');
     await createLobby(ns);

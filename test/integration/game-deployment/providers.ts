@@ -30,6 +30,15 @@ export const providers: WorkloadScenarios = {
     await ns.untilReady('lobby');
   },
 
+  'a HookRun with the longest name runs, and cannot call Temporal': async (fixture) => {
+    const ns = await fixture.namespace('provider-denied');
+    const url = `http://${fixture.stack.env.TEMPORAL_ADDRESS}/`;
+    const template = hookTemplate('n'.repeat(253), url, { args: [], consecutiveErrorLimit: 0 });
+    await ns.apply({ ...template, kind: 'HookRun' });
+    await ns.eventually('the run has ended', async () => (await ns.hookRuns())[0]?.status?.phase === 'Error');
+    expect((await ns.hookRuns())[0]?.status?.message).toContain('(--hook-deny-endpoints)');
+  },
+
   'a canary step whose Job is rejected pauses and reports the reason': async (fixture) => {
     const ns = await fixture.namespace('provider-job');
     const job = { spec: { parallelism: -1, template: { spec: { containers: [{ name: 'm', image: 'm:1' }] } } } };

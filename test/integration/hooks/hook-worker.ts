@@ -7,6 +7,8 @@ import { createEventRecorder } from '../../../kubernetes/event-recorder.ts';
 import { HOOK_QUEUE } from '../../../workflows/queues.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
 
+const SLOTS = 200;
+
 Runtime.install({ logger: new DefaultLogger('ERROR') });
 const client = createKubernetesClient({ kubeconfigPath: process.env.KUBECONFIG });
 const recorder = createEventRecorder({
@@ -20,7 +22,8 @@ const worker = await Worker.create({
   connection,
   identity: TEST_IDENTITY,
   taskQueue: HOOK_QUEUE,
-  activities: createHookActivities({ client, recorder, log, nowMs: Date.now, ...createHookResources(client) }),
+  activities: createHookActivities({ client, recorder, log, nowMs: Date.now, ...createHookResources(client) }, SLOTS),
+  maxConcurrentActivityTaskExecutions: SLOTS,
 });
 const running = worker.run();
 process.on('SIGTERM', () => worker.shutdown());

@@ -31,7 +31,13 @@ describe('rendering', () => {
     expect(template.spec.serviceAccountName).toBe('holdfast');
     expect(template.spec.containers[0]).toMatchObject({
       image: `${IMAGE.repository}:${readVersion()}`,
-      args: ['controller', '--listen=:10251', '--register-search-attributes', '--log-level=info'],
+      args: [
+        ...['controller', '--listen=:10251', '--register-search-attributes', '--log-level=info'],
+        '--hook-deny-endpoints=temporal,*:7233,*:7243',
+        '--hook-dialect=Holdfast',
+        '--hook-job-service-accounts=default',
+        '--hook-providers=web,prometheus,kubernetes',
+      ],
       ports: [{ containerPort: readConfig({}, {}).listen.port }],
       livenessProbe: { httpGet: { path: '/healthz' } },
       readinessProbe: { httpGet: { path: '/readyz' } },
@@ -114,6 +120,7 @@ describe('rendering', () => {
     [{ replicas: -1 }, '/replicas'],
     [{ temporal: { address: 'https://temporal' } }, '/temporal/address'],
     [{ temporal: { apiKey: { secretName: 'key' } } }, 'need temporal.address'],
+    [{ hooks: { providers: ['exec'] } }, '/hooks/providers/0'],
     [{ hookKinds: ['deployments'] }, '/hookKinds/0'],
     [{ hookKinds: ['secrets.v1=Secret'] }, 'hookKinds may not include Secrets'],
     [{ deleteProtection: true }, 'deleteProtection needs Kubernetes 1.30'],
