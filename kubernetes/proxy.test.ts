@@ -39,7 +39,7 @@ const kubeconfigFor = (cluster: object): string =>
     'current-context': 'x',
   });
 
-it('calls the API server through HTTPS_PROXY, unless the kubeconfig has a proxy-url', { timeout: 30_000 }, async () => {
+it('calls the API server through HTTPS_PROXY, unless the kubeconfig has a proxy-url', async () => {
   const tunnels: string[] = [];
   const proxy = createServer().on('connect', ({ url = '' }, socket) => {
     tunnels.push(url);
@@ -49,7 +49,7 @@ it('calls the API server through HTTPS_PROXY, unless the kubeconfig has a proxy-
   onTestFinished(() => void vi.unstubAllEnvs());
   const transport = new Transport({ kubeconfigText: kubeconfigFor({}), userAgent: 'test', connections: 1 });
   onTestFinished(() => transport.close());
-  await expect(transport.send({ method: 'GET', path: '/version' }, { timeoutMs: 20_000 })).rejects.toThrow('failed');
+  await expect(transport.send({ method: 'GET', path: '/version' }, { timeoutMs: 60_000 })).rejects.toThrow('failed');
   expect(tunnels).toEqual(['api.test:443']);
   const explicit = new Credentials({ kubeconfigText: kubeconfigFor({ 'proxy-url': PROXY }) });
   expect((await explicit.current()).proxyUrl).toBe(PROXY);
