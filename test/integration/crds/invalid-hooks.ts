@@ -99,6 +99,14 @@ const metricFields: InvalidCase[] = [
   ...LIMITS.map((limit) =>
     invalidMetric(`a ${limit} above the count`, limit, { count: 3, interval: '1s', [limit]: 4 }, 'cannot exceed count'),
   ),
+  ...[{ successfulLimit: 1 }, { count: 2, successfulLimit: 0 }].map((fields) =>
+    invalidMetric(
+      `exhaustedResult with ${JSON.stringify(fields)}`,
+      'exhaustedResult',
+      { ...fields, interval: '1s', exhaustedResult: 'Successful' },
+      'needs a count above 1',
+    ),
+  ),
   invalidMetric('a consecutiveSuccessfulLimit of 0', 'consecutiveSuccessfulLimit', { consecutiveSuccessfulLimit: 0 }),
   ...['-5s', '5', '5 s', 'soon', '1d', 's', '.s', ''].map((interval) =>
     invalidMetric(`an interval of ${JSON.stringify(interval)}`, 'interval', { interval }, WITH_UNIT),

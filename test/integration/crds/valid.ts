@@ -111,6 +111,13 @@ const strategies: ValidCase[] = [
 
 const hooks: ValidCase[] = [
   metric('an interval without a count', { interval: '1s', consecutiveSuccessfulLimit: 3 }),
+  ...['successfulLimit', 'consecutiveSuccessfulLimit'].map((limit) =>
+    metric(`exhaustedResult with ${limit}`, { count: 2, interval: '1s', [limit]: 1, exhaustedResult: 'Successful' }),
+  ),
+  metric('a Prometheus check with a tenant header, in the BCS dialect', {
+    dialect: 'BCS',
+    provider: { prometheus: { query: 'up', headers: [{ key: 'X-Scope-OrgID', value: 'games' }] } },
+  }),
   metric('a count of zero with limits', { count: 0, interval: '1s', failureLimit: 5 }),
   metric('a limit as large as the count', { count: 3, interval: '1s', failureLimit: 3 }),
   ...['1h30m', '500ms', '1.5s', '.5s', '0', '+2s', '10µs'].map((interval) =>

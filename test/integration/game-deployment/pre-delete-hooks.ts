@@ -57,9 +57,6 @@ export const preDeleteHooks: WorkloadScenarios = {
     expect(await ns.untilReason('lobby', 'Degraded', 'GateFailed')).toContain('ended Inconclusive');
     expect([requestCount(), (await ns.pods()).length]).toEqual([3, 3]);
     const url = `${fixture.target.origin}/${ns.name}`;
-    const invalid = JSON.stringify(hookTemplate('drained', url, { exhaustedResult: 'Successful' }));
-    const { stderr } = await fixture.kubectl(['apply', '-n', ns.name, '-f', '-'], invalid);
-    expect(stderr).toContain('spec.metrics[0].exhaustedResult: ');
     await ns.apply(hookTemplate('drained', url, { ...tries, exhaustedResult: 'Successful' }));
     await ns.signal(ns.workloadId('lobby'), 'retry', { by: 'ana' });
     await ns.untilPods({ 'game:1': 2 });
