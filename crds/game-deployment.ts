@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { API_GROUP, GAME_DEPLOYMENT } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { count, intOrCappedPercent, intOrPercent } from './primitives.ts';
+import { count, intOrCappedPercent, podsOrPercent } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 import { selectorMatchesTemplate } from './selector.ts';
 import {
@@ -31,10 +31,10 @@ const updateStrategySchema = withRules(
       .describe(
         'Maximum number or percentage of `replicas` that may be unavailable during an update, including pods ' +
           'waiting for a pre-delete or pre-update hook; defaults to 25%. A percentage is rounded up if `maxSurge` ' +
-          'is 0, otherwise down. Setting both fields to 0 is rejected, and if both otherwise resolve to 0, one pod ' +
-          'may be unavailable.',
+          'is 0, otherwise down. Setting both fields to 0 is rejected, except with `OnDelete`. If both otherwise ' +
+          'resolve to 0, one pod may be unavailable.',
       ),
-    maxSurge: intOrPercent
+    maxSurge: podsOrPercent
       .optional()
       .describe(
         'Maximum number of pods above `replicas` during an update, or a percentage of `replicas`, rounded up. ' +
@@ -42,7 +42,7 @@ const updateStrategySchema = withRules(
       ),
     ...updateStrategyFields,
   }),
-  [nonZeroBudget],
+  [nonZeroBudget('')],
 );
 
 const gameDeploymentScaleStrategySchema = scaleStrategySchema.extend({

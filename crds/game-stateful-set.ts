@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { API_GROUP, GAME_STATEFUL_SET } from './api.ts';
 import { claimTemplateNamesImmutable, claimTemplatesSchema } from './claim-template.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { count, intOrCappedPercent, intOrPercent, isDnsLabel, isDnsLabelInCel } from './primitives.ts';
+import { count, intOrCappedPercent, isDnsLabel, isDnsLabelInCel, podsOrPercent } from './primitives.ts';
 import { withRules } from './rule.ts';
 import { selectorMatchesTemplate } from './selector.ts';
 import {
@@ -15,32 +15,29 @@ import {
 import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
 import { UNOBSERVED_STATUS, WIDE_COLUMNS, workloadStatusFields } from './workload-status.ts';
 
-const rollingUpdateSchema = withRules(
-  z.object({
-    partition: intOrCappedPercent
-      .optional()
-      .describe(
-        'Number or percentage of `replicas` to keep at the old revision, from the lowest ordinal up and not ' +
-          'counting reserved ordinals; a percentage is rounded down. Ignored if canary steps are set. Defaults to 0.',
-      ),
-    maxUnavailable: intOrCappedPercent
-      .optional()
-      .describe(
-        'Maximum number or percentage of `replicas` that may be unavailable during an update, rounded up; ' +
-          'defaults to 25%. `OrderedReady` updates one pod at a time regardless. Setting both this and `maxSurge` ' +
-          'to 0 is rejected, and if both otherwise resolve to 0, one pod may be unavailable.',
-      ),
-    maxSurge: intOrPercent
-      .optional()
-      .describe(
-        'Maximum number of extra pods, at the next ordinals, during an update, or a percentage of `replicas`, ' +
-          'rounded up. Applies only with the `Parallel` policy, and not to `OnDelete`. Defaults to 0.',
-      ),
-  }),
-  [nonZeroBudget],
-);
+const rollingUpdateSchema = z.object({
+  partition: intOrCappedPercent
+    .optional()
+    .describe(
+      'Number or percentage of `replicas` to keep at the old revision, from the lowest ordinal up and not ' +
+        'counting reserved ordinals; a percentage is rounded down. Ignored if canary steps are set. Defaults to 0.',
+    ),
+  maxUnavailable: intOrCappedPercent
+    .optional()
+    .describe(
+      'Maximum number or percentage of `replicas` that may be unavailable during an update, rounded up; ' +
+        'defaults to 25%. `OrderedReady` updates one pod at a time regardless. Setting both this and `maxSurge` ' +
+        'to 0 is rejected, except with `OnDelete`. If both otherwise resolve to 0, one pod may be unavailable.',
+    ),
+  maxSurge: podsOrPercent
+    .optional()
+    .describe(
+      'Maximum number of extra pods, at the next ordinals, during an update, or a percentage of `replicas`, ' +
+        'rounded up. Applies only with the `Parallel` policy, and not to `OnDelete`. Defaults to 0.',
+    ),
+});
 
-const updateStrategySchema = z.object({
+const updateStrategyShape = z.object({
   type: z
     .enum(['RollingUpdate', 'OnDelete', 'InplaceUpdate', 'HotPatchUpdate'])
     .optional()
@@ -50,6 +47,8 @@ const updateStrategySchema = z.object({
     .describe('The partition and the availability limits. Despite its name, it applies to every update type.'),
   ...updateStrategyFields,
 });
+
+const updateStrategySchema = withRules(updateStrategyShape, [nonZeroBudget('.rollingUpdate')]);
 
 const serviceName = withRules(z.string().max(63), [
   {

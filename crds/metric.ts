@@ -99,11 +99,11 @@ type Limit = 'successfulLimit' | 'failureLimit' | 'inconclusiveLimit';
 
 const metricSchema = withRules(metricShape, [
   {
-    cel: '!has(self.count) || self.count <= 1 || has(self.interval)',
+    cel: '!has(self.count) || self.count <= 1 || (has(self.interval) && self.interval != "")',
     message: 'A metric with a count above 1 needs an interval.',
     reason: 'FieldValueRequired',
     fieldPath: '.interval',
-    isValid: (metric) => (metric.count ?? 0) <= 1 || metric.interval !== undefined,
+    isValid: (metric) => (metric.count ?? 0) <= 1 || Boolean(metric.interval),
   },
   {
     cel:

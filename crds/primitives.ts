@@ -1,6 +1,7 @@
 /** Schemas shared by several kinds. Each is bounded, to keep the API server's CEL cost estimate low. */
 import { z } from 'zod';
 import type { IntOrString } from './kubernetes.ts';
+import { MAX_REPLICAS } from './limits.ts';
 import { withRules } from './rule.ts';
 
 export const count = z.int32().min(0);
@@ -30,20 +31,30 @@ export const timestamp = z.string().max(64).meta({ format: 'date-time' });
 
 const DURATION = String.raw`^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$`;
 
-/** A non-negative Go duration, such as `90s` or `1h30m`. */
+/** A non-negative Go duration, such as `90s` or `1h30m`. An empty string means unset, as it does for BCS. */
 export const duration = withRules(z.string().max(64), [
   {
-    cel: `self.matches(r'${DURATION}')`,
+    cel: `self == '' || self.matches(r'${DURATION}')`,
     message: 'A duration must be a number with a unit, such as 30s, 500ms or 1h30m.',
     reason: 'FieldValueInvalid',
-    isValid: (text) => new RegExp(DURATION).test(text),
+    isValid: (text) => text === '' || new RegExp(DURATION).test(text),
   },
 ]);
 
+const PERCENT = '^[0-9]+%$';
+const PERCENT_MESSAGE = 'The value must be a count from 0 up or a percentage, such as 2 or 25%.';
+
 /** A count or a percentage. The percentage may exceed 100%, as `maxSurge` may. */
-export const intOrPercent = intOrString(
-  '^[0-9]+%$',
-  'The value must be a count from 0 up or a percentage, such as 2 or 25%.',
+export const intOrPercent = intOrString(PERCENT, PERCENT_MESSAGE);
+
+/**
+ * A number of pods up to `MAX_REPLICAS`, or a percentage up to 9999%. The bounds are not CEL rules, because API servers
+ * before 1.33 also apply those to status writes, and an object stored with a larger value would get no status.
+ */
+export const podsOrPercent = intOrString(
+  PERCENT,
+  PERCENT_MESSAGE,
+  z.union([z.int32().max(MAX_REPLICAS), z.string().max('9999%'.length)]),
 );
 
 const CAPPED_PERCENT = '^0*([0-9]{1,2}|100)%$';
@@ -64,8 +75,12 @@ export const intOrCappedPercentInList: z.ZodType<IntOrString, IntOrString> = z.u
   z.string().max(12).regex(new RegExp(CAPPED_PERCENT)),
 ]);
 
-function intOrString(pattern: string, message: string): z.ZodType<IntOrString, IntOrString> {
-  return withRules(z.union([z.int32(), z.string().max(12)]), [
+function intOrString(
+  pattern: string,
+  message: string,
+  bounded: z.ZodType<IntOrString, IntOrString> = z.union([z.int32(), z.string().max(12)]),
+): z.ZodType<IntOrString, IntOrString> {
+  return withRules(bounded, [
     {
       cel: `type(self) == int ? self >= 0 : self.matches(r'${pattern}')`,
       message,

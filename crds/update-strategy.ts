@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { hookStepSchema } from './hook-step.ts';
 import type { IntOrString } from './kubernetes.ts';
-import { count, intOrCappedPercentInList, intOrPercent } from './primitives.ts';
+import { count, intOrCappedPercentInList, podsOrPercent } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const canaryStepShape = z.object({
@@ -105,7 +105,7 @@ export const updateStrategyFields = {
 };
 
 export const scaleStrategySchema = z.object({
-  createBatch: intOrPercent
+  createBatch: podsOrPercent
     .optional()
     .describe(
       'Number or percentage of `replicas` (rounded up, at least 1) to create at a time during the initial ' +
@@ -119,14 +119,30 @@ interface Budgets {
   maxSurge?: IntOrString;
 }
 
-/** Rejects only explicit zeros. The planner handles percentages that round to zero. */
-export const nonZeroBudget: Rule<Budgets> = {
-  cel: '!has(self.maxUnavailable) || !has(self.maxSurge) || !(self.maxUnavailable == 0 || self.maxUnavailable == "0%") || !(self.maxSurge == 0 || self.maxSurge == "0%")',
-  message: 'maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.',
-  reason: 'FieldValueInvalid',
-  fieldPath: '.maxUnavailable',
-  isValid: ({ maxUnavailable, maxSurge }) => !(isZero(maxUnavailable) && isZero(maxSurge)),
-};
+interface Strategy extends Budgets {
+  type?: string;
+  rollingUpdate?: Budgets;
+}
+
+/**
+ * A rule for an update strategy whose limits are at `path`. Rejects only explicit zeros: the planner handles an absent
+ * `maxSurge` and percentages that round to zero. OnDelete updates no pod, so it needs no budget.
+ */
+export function nonZeroBudget(path: '' | '.rollingUpdate'): Rule<Strategy> {
+  const isZeroInCel = (field: string) => `has(${field}) && (${field} == 0 || ${field} == "0%")`;
+  const zeros = ['maxUnavailable', 'maxSurge'].map((field) => isZeroInCel(`self${path}.${field}`));
+  const areBothZero = [...(path === '' ? [] : [`has(self${path})`]), ...zeros].join(' && ');
+  return {
+    cel: `(has(self.type) && self.type == "OnDelete") || !(${areBothZero})`,
+    message: 'maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.',
+    reason: 'FieldValueInvalid',
+    fieldPath: `${path}.maxUnavailable`,
+    isValid: (strategy) => {
+      const { maxUnavailable, maxSurge } = strategy.rollingUpdate ?? strategy;
+      return strategy.type === 'OnDelete' || !(isZero(maxUnavailable) && isZero(maxSurge));
+    },
+  };
+}
 
 function isZero(value: IntOrString | undefined): boolean {
   return value === 0 || value === '0%';

@@ -100,10 +100,10 @@ spec:
               properties:
                 replicas:
                   default: 1
-                  description: Desired number of pods. `kubectl scale` and autoscalers write this field. Defaults to 1.
+                  description: Desired number of pods, at most 150,000. `kubectl scale` and autoscalers write this field. Defaults to 1.
                   type: integer
                   minimum: 0
-                  maximum: 2147483647
+                  maximum: 150000
                   format: int32
                 selector:
                   type: object
@@ -250,8 +250,8 @@ spec:
                         - rule: "type(self) == int ? self >= 0 : self.matches(r'^[0-9]+%$')"
                           message: The value must be a count from 0 up or a percentage, such as 2 or 25%.
                           reason: FieldValueInvalid
-                      maximum: 2147483647
-                      maxLength: 12
+                      maximum: 150000
+                      maxLength: 5
                       x-kubernetes-int-or-string: true
                     podsToDelete:
                       description: Names of pods to delete, subject to the pre-delete hook and `maxUnavailable`. They are replaced unless `replicas` is also lowered. Unknown names are ignored, and the controller never modifies the list.
@@ -264,7 +264,7 @@ spec:
                   description: Controls how a template change is rolled out.
                   type: object
                   x-kubernetes-validations:
-                    - rule: '!has(self.maxUnavailable) || !has(self.maxSurge) || !(self.maxUnavailable == 0 || self.maxUnavailable == "0%") || !(self.maxSurge == 0 || self.maxSurge == "0%")'
+                    - rule: (has(self.type) && self.type == "OnDelete") || !(has(self.maxUnavailable) && (self.maxUnavailable == 0 || self.maxUnavailable == "0%") && has(self.maxSurge) && (self.maxSurge == 0 || self.maxSurge == "0%"))
                       message: maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.
                       reason: FieldValueInvalid
                       fieldPath: .maxUnavailable
@@ -287,7 +287,7 @@ spec:
                       maxLength: 12
                       x-kubernetes-int-or-string: true
                     maxUnavailable:
-                      description: Maximum number or percentage of `replicas` that may be unavailable during an update, including pods waiting for a pre-delete or pre-update hook; defaults to 25%. A percentage is rounded up if `maxSurge` is 0, otherwise down. Setting both fields to 0 is rejected, and if both otherwise resolve to 0, one pod may be unavailable.
+                      description: Maximum number or percentage of `replicas` that may be unavailable during an update, including pods waiting for a pre-delete or pre-update hook; defaults to 25%. A percentage is rounded up if `maxSurge` is 0, otherwise down. Setting both fields to 0 is rejected, except with `OnDelete`. If both otherwise resolve to 0, one pod may be unavailable.
                       x-kubernetes-validations:
                         - rule: "type(self) == int ? self >= 0 : self.matches(r'^0*([0-9]{1,2}|100)%$')"
                           message: The value must be a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.
@@ -301,8 +301,8 @@ spec:
                         - rule: "type(self) == int ? self >= 0 : self.matches(r'^[0-9]+%$')"
                           message: The value must be a count from 0 up or a percentage, such as 2 or 25%.
                           reason: FieldValueInvalid
-                      maximum: 2147483647
-                      maxLength: 12
+                      maximum: 150000
+                      maxLength: 5
                       x-kubernetes-int-or-string: true
                     paused:
                       description: If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.

@@ -106,10 +106,10 @@ spec:
               properties:
                 replicas:
                   default: 1
-                  description: Desired number of pods. `kubectl scale` and autoscalers write this field. Defaults to 1.
+                  description: Desired number of pods, at most 150,000. `kubectl scale` and autoscalers write this field. Defaults to 1.
                   type: integer
                   minimum: 0
-                  maximum: 2147483647
+                  maximum: 150000
                   format: int32
                 selector:
                   type: object
@@ -324,12 +324,17 @@ spec:
                         - rule: "type(self) == int ? self >= 0 : self.matches(r'^[0-9]+%$')"
                           message: The value must be a count from 0 up or a percentage, such as 2 or 25%.
                           reason: FieldValueInvalid
-                      maximum: 2147483647
-                      maxLength: 12
+                      maximum: 150000
+                      maxLength: 5
                       x-kubernetes-int-or-string: true
                 updateStrategy:
                   description: Controls how a template change is rolled out.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: (has(self.type) && self.type == "OnDelete") || !(has(self.rollingUpdate) && has(self.rollingUpdate.maxUnavailable) && (self.rollingUpdate.maxUnavailable == 0 || self.rollingUpdate.maxUnavailable == "0%") && has(self.rollingUpdate.maxSurge) && (self.rollingUpdate.maxSurge == 0 || self.rollingUpdate.maxSurge == "0%"))
+                      message: maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.
+                      reason: FieldValueInvalid
+                      fieldPath: .rollingUpdate.maxUnavailable
                   properties:
                     type:
                       description: How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, with the pod annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.
@@ -342,11 +347,6 @@ spec:
                     rollingUpdate:
                       description: The partition and the availability limits. Despite its name, it applies to every update type.
                       type: object
-                      x-kubernetes-validations:
-                        - rule: '!has(self.maxUnavailable) || !has(self.maxSurge) || !(self.maxUnavailable == 0 || self.maxUnavailable == "0%") || !(self.maxSurge == 0 || self.maxSurge == "0%")'
-                          message: maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.
-                          reason: FieldValueInvalid
-                          fieldPath: .maxUnavailable
                       properties:
                         partition:
                           description: Number or percentage of `replicas` to keep at the old revision, from the lowest ordinal up and not counting reserved ordinals; a percentage is rounded down. Ignored if canary steps are set. Defaults to 0.
@@ -358,7 +358,7 @@ spec:
                           maxLength: 12
                           x-kubernetes-int-or-string: true
                         maxUnavailable:
-                          description: Maximum number or percentage of `replicas` that may be unavailable during an update, rounded up; defaults to 25%. `OrderedReady` updates one pod at a time regardless. Setting both this and `maxSurge` to 0 is rejected, and if both otherwise resolve to 0, one pod may be unavailable.
+                          description: Maximum number or percentage of `replicas` that may be unavailable during an update, rounded up; defaults to 25%. `OrderedReady` updates one pod at a time regardless. Setting both this and `maxSurge` to 0 is rejected, except with `OnDelete`. If both otherwise resolve to 0, one pod may be unavailable.
                           x-kubernetes-validations:
                             - rule: "type(self) == int ? self >= 0 : self.matches(r'^0*([0-9]{1,2}|100)%$')"
                               message: The value must be a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.
@@ -372,8 +372,8 @@ spec:
                             - rule: "type(self) == int ? self >= 0 : self.matches(r'^[0-9]+%$')"
                               message: The value must be a count from 0 up or a percentage, such as 2 or 25%.
                               reason: FieldValueInvalid
-                          maximum: 2147483647
-                          maxLength: 12
+                          maximum: 150000
+                          maxLength: 5
                           x-kubernetes-int-or-string: true
                     paused:
                       description: If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.

@@ -88,7 +88,7 @@ spec:
                       - name
                       - provider
                     x-kubernetes-validations:
-                      - rule: "!has(self.count) || self.count <= 1 || has(self.interval)"
+                      - rule: '!has(self.count) || self.count <= 1 || (has(self.interval) && self.interval != "")'
                         message: A metric with a count above 1 needs an interval.
                         reason: FieldValueRequired
                         fieldPath: .interval
@@ -119,7 +119,7 @@ spec:
                         type: string
                         maxLength: 64
                         x-kubernetes-validations:
-                          - rule: self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
+                          - rule: self == '' || self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
                             message: A duration must be a number with a unit, such as 30s, 500ms or 1h30m.
                             reason: FieldValueInvalid
                       initialDelay:
@@ -127,7 +127,7 @@ spec:
                         type: string
                         maxLength: 64
                         x-kubernetes-validations:
-                          - rule: self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
+                          - rule: self == '' || self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
                             message: A duration must be a number with a unit, such as 30s, 500ms or 1h30m.
                             reason: FieldValueInvalid
                       count:

@@ -103,10 +103,10 @@ spec:
               properties:
                 replicas:
                   default: 1
-                  description: Desired number of pods. `kubectl scale` and autoscalers write this field. Defaults to 1.
+                  description: Desired number of pods, at most 150,000. `kubectl scale` and autoscalers write this field. Defaults to 1.
                   type: integer
                   minimum: 0
-                  maximum: 2147483647
+                  maximum: 150000
                   format: int32
                 selector:
                   type: object
@@ -253,8 +253,8 @@ spec:
                         - rule: "type(self) == int ? self >= 0 : self.matches(r'^[0-9]+%$')"
                           message: The value must be a count from 0 up or a percentage, such as 2 or 25%.
                           reason: FieldValueInvalid
-                      maximum: 2147483647
-                      maxLength: 12
+                      maximum: 150000
+                      maxLength: 5
                       x-kubernetes-int-or-string: true
                     podsToDelete:
                       description: Names of pods to delete, subject to the pre-delete hook and `maxUnavailable`. They are replaced unless `replicas` is also lowered. Unknown names are ignored, and the controller never modifies the list.
@@ -267,7 +267,7 @@ spec:
                   description: Controls how a template change is rolled out.
                   type: object
                   x-kubernetes-validations:
-                    - rule: '!has(self.maxUnavailable) || !has(self.maxSurge) || !(self.maxUnavailable == 0 || self.maxUnavailable == "0%") || !(self.maxSurge == 0 || self.maxSurge == "0%")'
+                    - rule: (has(self.type) && self.type == "OnDelete") || !(has(self.maxUnavailable) && (self.maxUnavailable == 0 || self.maxUnavailable == "0%") && has(self.maxSurge) && (self.maxSurge == 0 || self.maxSurge == "0%"))
                       message: maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.
                       reason: FieldValueInvalid
                       fieldPath: .maxUnavailable
@@ -290,7 +290,7 @@ spec:
                       maxLength: 12
                       x-kubernetes-int-or-string: true
                     maxUnavailable:
-                      description: Maximum number or percentage of `replicas` that may be unavailable during an update, including pods waiting for a pre-delete or pre-update hook; defaults to 25%. A percentage is rounded up if `maxSurge` is 0, otherwise down. Setting both fields to 0 is rejected, and if both otherwise resolve to 0, one pod may be unavailable.
+                      description: Maximum number or percentage of `replicas` that may be unavailable during an update, including pods waiting for a pre-delete or pre-update hook; defaults to 25%. A percentage is rounded up if `maxSurge` is 0, otherwise down. Setting both fields to 0 is rejected, except with `OnDelete`. If both otherwise resolve to 0, one pod may be unavailable.
                       x-kubernetes-validations:
                         - rule: "type(self) == int ? self >= 0 : self.matches(r'^0*([0-9]{1,2}|100)%$')"
                           message: The value must be a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.
@@ -304,8 +304,8 @@ spec:
                         - rule: "type(self) == int ? self >= 0 : self.matches(r'^[0-9]+%$')"
                           message: The value must be a count from 0 up or a percentage, such as 2 or 25%.
                           reason: FieldValueInvalid
-                      maximum: 2147483647
-                      maxLength: 12
+                      maximum: 150000
+                      maxLength: 5
                       x-kubernetes-int-or-string: true
                     paused:
                       description: If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.
@@ -1037,10 +1037,10 @@ spec:
               properties:
                 replicas:
                   default: 1
-                  description: Desired number of pods. `kubectl scale` and autoscalers write this field. Defaults to 1.
+                  description: Desired number of pods, at most 150,000. `kubectl scale` and autoscalers write this field. Defaults to 1.
                   type: integer
                   minimum: 0
-                  maximum: 2147483647
+                  maximum: 150000
                   format: int32
                 selector:
                   type: object
@@ -1255,12 +1255,17 @@ spec:
                         - rule: "type(self) == int ? self >= 0 : self.matches(r'^[0-9]+%$')"
                           message: The value must be a count from 0 up or a percentage, such as 2 or 25%.
                           reason: FieldValueInvalid
-                      maximum: 2147483647
-                      maxLength: 12
+                      maximum: 150000
+                      maxLength: 5
                       x-kubernetes-int-or-string: true
                 updateStrategy:
                   description: Controls how a template change is rolled out.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: (has(self.type) && self.type == "OnDelete") || !(has(self.rollingUpdate) && has(self.rollingUpdate.maxUnavailable) && (self.rollingUpdate.maxUnavailable == 0 || self.rollingUpdate.maxUnavailable == "0%") && has(self.rollingUpdate.maxSurge) && (self.rollingUpdate.maxSurge == 0 || self.rollingUpdate.maxSurge == "0%"))
+                      message: maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.
+                      reason: FieldValueInvalid
+                      fieldPath: .rollingUpdate.maxUnavailable
                   properties:
                     type:
                       description: How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes container images without recreating the pod, and `HotPatchUpdate` does so without lifecycle hooks and, with the pod annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.
@@ -1273,11 +1278,6 @@ spec:
                     rollingUpdate:
                       description: The partition and the availability limits. Despite its name, it applies to every update type.
                       type: object
-                      x-kubernetes-validations:
-                        - rule: '!has(self.maxUnavailable) || !has(self.maxSurge) || !(self.maxUnavailable == 0 || self.maxUnavailable == "0%") || !(self.maxSurge == 0 || self.maxSurge == "0%")'
-                          message: maxUnavailable and maxSurge cannot both be zero, because no pod could ever be updated.
-                          reason: FieldValueInvalid
-                          fieldPath: .maxUnavailable
                       properties:
                         partition:
                           description: Number or percentage of `replicas` to keep at the old revision, from the lowest ordinal up and not counting reserved ordinals; a percentage is rounded down. Ignored if canary steps are set. Defaults to 0.
@@ -1289,7 +1289,7 @@ spec:
                           maxLength: 12
                           x-kubernetes-int-or-string: true
                         maxUnavailable:
-                          description: Maximum number or percentage of `replicas` that may be unavailable during an update, rounded up; defaults to 25%. `OrderedReady` updates one pod at a time regardless. Setting both this and `maxSurge` to 0 is rejected, and if both otherwise resolve to 0, one pod may be unavailable.
+                          description: Maximum number or percentage of `replicas` that may be unavailable during an update, rounded up; defaults to 25%. `OrderedReady` updates one pod at a time regardless. Setting both this and `maxSurge` to 0 is rejected, except with `OnDelete`. If both otherwise resolve to 0, one pod may be unavailable.
                           x-kubernetes-validations:
                             - rule: "type(self) == int ? self >= 0 : self.matches(r'^0*([0-9]{1,2}|100)%$')"
                               message: The value must be a count from 0 up or a percentage from 0% to 100%, such as 2 or 25%.
@@ -1303,8 +1303,8 @@ spec:
                             - rule: "type(self) == int ? self >= 0 : self.matches(r'^[0-9]+%$')"
                               message: The value must be a count from 0 up or a percentage, such as 2 or 25%.
                               reason: FieldValueInvalid
-                          maximum: 2147483647
-                          maxLength: 12
+                          maximum: 150000
+                          maxLength: 5
                           x-kubernetes-int-or-string: true
                     paused:
                       description: If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.
@@ -2007,7 +2007,7 @@ spec:
                       - name
                       - provider
                     x-kubernetes-validations:
-                      - rule: "!has(self.count) || self.count <= 1 || has(self.interval)"
+                      - rule: '!has(self.count) || self.count <= 1 || (has(self.interval) && self.interval != "")'
                         message: A metric with a count above 1 needs an interval.
                         reason: FieldValueRequired
                         fieldPath: .interval
@@ -2038,7 +2038,7 @@ spec:
                         type: string
                         maxLength: 64
                         x-kubernetes-validations:
-                          - rule: self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
+                          - rule: self == '' || self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
                             message: A duration must be a number with a unit, such as 30s, 500ms or 1h30m.
                             reason: FieldValueInvalid
                       initialDelay:
@@ -2046,7 +2046,7 @@ spec:
                         type: string
                         maxLength: 64
                         x-kubernetes-validations:
-                          - rule: self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
+                          - rule: self == '' || self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
                             message: A duration must be a number with a unit, such as 30s, 500ms or 1h30m.
                             reason: FieldValueInvalid
                       count:
@@ -2674,7 +2674,7 @@ spec:
                       - name
                       - provider
                     x-kubernetes-validations:
-                      - rule: "!has(self.count) || self.count <= 1 || has(self.interval)"
+                      - rule: '!has(self.count) || self.count <= 1 || (has(self.interval) && self.interval != "")'
                         message: A metric with a count above 1 needs an interval.
                         reason: FieldValueRequired
                         fieldPath: .interval
@@ -2705,7 +2705,7 @@ spec:
                         type: string
                         maxLength: 64
                         x-kubernetes-validations:
-                          - rule: self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
+                          - rule: self == '' || self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
                             message: A duration must be a number with a unit, such as 30s, 500ms or 1h30m.
                             reason: FieldValueInvalid
                       initialDelay:
@@ -2713,7 +2713,7 @@ spec:
                         type: string
                         maxLength: 64
                         x-kubernetes-validations:
-                          - rule: self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
+                          - rule: self == '' || self.matches(r'^\+?(0|(([0-9]+\.?[0-9]*|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
                             message: A duration must be a number with a unit, such as 30s, 500ms or 1h30m.
                             reason: FieldValueInvalid
                       count:

@@ -26,6 +26,12 @@ const malformed: InvalidCase[] = [
   invalidField(makeGameStatefulSet, 'spec.scaleStrategy.createBatch', 'all', PERCENTAGE),
 ];
 
+const tooLarge: InvalidCase[] = [150_001, '10000%'].flatMap((value) => [
+  invalidField(makeGameDeployment, `${STRATEGY}.maxSurge`, value),
+  invalidField(makeGameStatefulSet, `${ROLLING}.maxSurge`, value),
+  invalidField(makeGameDeployment, 'spec.scaleStrategy.createBatch', value),
+]);
+
 /** If both limits are zero, no pod could ever be updated. */
 const zeros = [0, '0%'].flatMap((maxUnavailable) => [0, '0%'].map((maxSurge) => ({ maxUnavailable, maxSurge })));
 const bothZero = zeros.flatMap((both): InvalidCase[] => [
@@ -45,4 +51,4 @@ const bothZero = zeros.flatMap((both): InvalidCase[] => [
   },
 ]);
 
-export const INVALID_BUDGETS: readonly InvalidCase[] = [...malformed, ...bothZero];
+export const INVALID_BUDGETS: readonly InvalidCase[] = [...malformed, ...tooLarge, ...bothZero];

@@ -94,6 +94,7 @@ const LIMITS = ['successfulLimit', 'failureLimit', 'inconclusiveLimit'];
 
 const metricFields: InvalidCase[] = [
   invalidMetric('a count above 1 without an interval', 'interval', { count: 2 }, 'needs an interval'),
+  invalidMetric('a count above 1 with an empty interval', 'interval', { count: 2, interval: '' }, 'needs an interval'),
   invalidMetric('a negative count', 'count', { count: -1 }),
   ...[...LIMITS, 'consecutiveErrorLimit'].map((limit) => invalidMetric(`a negative ${limit}`, limit, { [limit]: -1 })),
   ...LIMITS.map((limit) =>
@@ -108,7 +109,7 @@ const metricFields: InvalidCase[] = [
     ),
   ),
   invalidMetric('a consecutiveSuccessfulLimit of 0', 'consecutiveSuccessfulLimit', { consecutiveSuccessfulLimit: 0 }),
-  ...['-5s', '5', '5 s', 'soon', '1d', 's', '.s', ''].map((interval) =>
+  ...['-5s', '5', '5 s', 'soon', '1d', 's', '.s'].map((interval) =>
     invalidMetric(`an interval of ${JSON.stringify(interval)}`, 'interval', { interval }, WITH_UNIT),
   ),
   invalidMetric('a count given as a string', 'count', { count: 'three', interval: '1s' }),

@@ -69,6 +69,8 @@ const IN_PLACE = 'spec.updateStrategy.inPlaceUpdateStrategy';
 const fields: InvalidCase[] = [
   invalidField(makeGameDeployment, 'a negative number of replicas', 'spec.replicas', -1),
   invalidField(makeGameStatefulSet, 'replicas given as a string', 'spec.replicas', '3'),
+  invalidField(makeGameDeployment, 'more replicas than the limit', 'spec.replicas', 150_001),
+  invalidField(makeGameStatefulSet, 'two billion replicas', 'spec.replicas', 2_000_000_000),
   invalidField(makeGameDeployment, 'more replicas than an int32 holds', 'spec.replicas', 2 ** 31),
   invalidField(makeGameDeployment, 'an unknown strategy', 'spec.updateStrategy.type', 'BlueGreen'),
   invalidField(makeGameStatefulSet, 'the Recreate strategy of Deployments', 'spec.updateStrategy.type', 'Recreate'),

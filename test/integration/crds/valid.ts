@@ -30,6 +30,7 @@ function metric(name: string, fields: Changes): ValidCase {
 }
 
 const workloads: ValidCase[] = [
+  { name: 'the most replicas', object: makeGameDeployment, set: { 'spec.replicas': 150_000 } },
   { name: 'zero replicas', object: makeGameStatefulSet, set: { 'spec.replicas': 0 } },
   {
     name: 'a lifecycle hook strategy with only retry',
@@ -101,9 +102,17 @@ const strategies: ValidCase[] = [
   strategy('a partition above the replicas', { partition: 50 }),
   strategy('a partition of 100 %', { partition: '100%' }),
   strategy('a surge above 100 %', { maxUnavailable: 0, maxSurge: '200%' }),
+  strategy('the largest surge', { maxSurge: 150_000 }),
+  strategy('the largest surge percentage', { maxSurge: '9999%' }),
   strategy('maxUnavailable 0 with maxSurge unset', { maxUnavailable: 0 }),
   strategy('maxSurge 0 with maxUnavailable unset', { maxSurge: '0%' }),
   strategy('both budgets given and one above zero', { maxUnavailable: '0%', maxSurge: 1 }),
+  strategy('OnDelete with both budgets at zero', { type: 'OnDelete', maxUnavailable: 0, maxSurge: 0 }),
+  {
+    name: 'a GameStatefulSet under OnDelete with both budgets at zero',
+    object: makeGameStatefulSet,
+    set: { 'spec.updateStrategy': { type: 'OnDelete', rollingUpdate: { maxUnavailable: '0%', maxSurge: 0 } } },
+  },
   steps('no canary steps'),
   steps('a pause duration of 0', { pause: { duration: 0 } }),
   steps('all keys in one step', { partition: '50%', pause: {}, hook: { templateName: 'drained' }, onFailure: 'abort' }),
@@ -118,6 +127,7 @@ const hooks: ValidCase[] = [
     dialect: 'BCS',
     provider: { prometheus: { query: 'up', headers: [{ key: 'X-Scope-OrgID', value: 'games' }] } },
   }),
+  metric('empty durations', { interval: '', initialDelay: '' }),
   metric('a count of zero with limits', { count: 0, interval: '1s', failureLimit: 5 }),
   metric('a limit as large as the count', { count: 3, interval: '1s', failureLimit: 3 }),
   ...['1h30m', '500ms', '1.5s', '.5s', '0', '+2s', '10µs'].map((interval) =>

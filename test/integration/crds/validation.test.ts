@@ -83,6 +83,17 @@ describe('the selector cannot be changed', () => {
   });
 });
 
+test.each([
+  ['GameDeployment', makeGameDeployment],
+  ['GameStatefulSet', makeGameStatefulSet],
+])('the scale subresource of a %s enforces the limit on replicas', async (kind, makeObject) => {
+  const object = change(makeObject(), { 'metadata.name': 'scaled' });
+  expect(await server.kubectl(['apply', '-f', '-'], JSON.stringify(object))).toMatchObject({ code: 0 });
+  const scale = (replicas: number) => server.kubectl(['scale', kind, 'scaled', `--replicas=${replicas}`]);
+  expect(await scale(150_000)).toMatchObject({ code: 0 });
+  expect(await scale(150_001)).toMatchObject({ code: 1, stderr: expect.stringMatching(/spec\.replicas.*150000/) });
+});
+
 describe('edits of a GameStatefulSet', () => {
   const claim = (name: string, storage = '1Gi') => ({
     metadata: { name },
