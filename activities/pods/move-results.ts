@@ -1,4 +1,5 @@
 /** Collects the outcomes of one move attempt into the `MoveResult` that the workflow receives. */
+import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import type { Move, MoveAction, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -81,7 +82,7 @@ export class MoveResultCollector {
     return {
       done: this.#done,
       moved: this.#moved,
-      unresolved: this.#unresolved,
+      unresolved: limitMessages(this.#unresolved),
       written: this.#written,
       gone: [...this.#gone],
       quorum: this.#needsConsistentRead,

@@ -1,5 +1,6 @@
 /** Builds the `Observation` that the observe activities return to the workflow. */
 import { createHash } from 'node:crypto';
+import { countExcessRevisions } from '../../core/revisions/history-limit.ts';
 import { hashSteps, stepsOf, toSteps } from '../../core/rollout/steps-hash.ts';
 import {
   PAUSED_AT_ANNOTATION,
@@ -11,6 +12,7 @@ import { NO_PODS } from '../../core/workload/plan/counts.ts';
 import { isCreatedInFull } from '../../core/workload/plan/create-batch.ts';
 import { findObsoleteCommandPods } from '../../core/workload/plan/hooks/deleted-pods.ts';
 import { getActiveSpecPartition } from '../../core/workload/plan/limits.ts';
+import { fitWaveToPayloadLimit } from '../../core/workload/plan/payload-size.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { MAX_BLOCKERS, selectWave } from '../../core/workload/plan/wave.ts';
@@ -68,6 +70,10 @@ export function buildObservation(
   const isNew = context.stableRevision === undefined && isFirst && workload.status?.currentRevision === undefined;
   const needsRecovery = context.stableRevision === undefined && !isFirst && isRecorded;
   const unresolved = pruneUnresolvedWrites(observed.unresolved, input.pods, retired);
+  const issued = pruneIssuedPods(observed.issued, input.pods, { unresolved, isQuorum: false, retired });
+  // The revision must be recorded as the newest before pods move to it.
+  const moves = isRecorded ? fitWaveToPayloadLimit(selectWave(plan.moves), { unresolved, issued }) : [];
+  const excessRevisions = countExcessRevisions(input);
   const staleCommandPods = findObsoleteCommandPods(input);
   const partition = getActiveSpecPartition(input);
   return {
@@ -79,9 +85,10 @@ export function buildObservation(
     firstCreation: isFirst,
     ...(isNew ? { isNew } : {}),
     recovered: needsRecovery ? recoverRollout(observed) : undefined,
-    // The revision must be recorded as the newest before pods move to it.
-    moves: isRecorded ? selectWave(plan.moves) : [],
+    moves,
     counts: plan.counts,
+    ...(moves.some(({ act }) => act === 'create') ? { podCount: plan.podCount } : {}),
+    ...(excessRevisions === 0 ? {} : { excessRevisions }),
     partition: plan.resolved.partition,
     asked: { replicas: plan.resolved.replicas, ...(partition === undefined ? {} : { partition }) },
     reached: plan.reached && isRecorded,
@@ -93,7 +100,7 @@ export function buildObservation(
     lookAgainAtMs: plan.lookAgainAtMs,
     replacesFailed: plan.replacesFailed,
     unresolved,
-    issued: pruneIssuedPods(observed.issued, input.pods, { unresolved, isQuorum: false, retired }),
+    issued,
     ...(staleCommandPods.length === 0 ? {} : { idleWords: staleCommandPods }),
     fence: observed.fence,
     asOfMs,

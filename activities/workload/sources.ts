@@ -4,7 +4,7 @@ import { isAdoptable, type KnownRevisions, shouldReleasePod } from '../../core/p
 import { ordinalOf } from '../../core/pods/ordinals.ts';
 import { isNodeReady } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
-import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL } from '../../core/well-known-keys.ts';
+import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL, ZONE_LABEL } from '../../core/well-known-keys.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { ClaimSummary, NodeSummary } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -137,6 +137,7 @@ export function summarizeNodes(stores: Stores, pods: Pod[]): Record<string, Node
     nodes[node.metadata.name] = {
       ready: isNodeReady(node),
       deletionCost: node.metadata.annotations?.[NODE_DELETION_COST_ANNOTATION],
+      zone: node.metadata.labels?.[ZONE_LABEL],
     };
   }
   return nodes;

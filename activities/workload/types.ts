@@ -9,6 +9,7 @@ import type {
   BackOff,
   Blocker,
   Counts,
+  CreateBackOff,
   HookCommandState,
   IssuedPod,
   Move,
@@ -44,7 +45,7 @@ export interface PlanContext {
   unresolved: UnresolvedWrite[];
   /** Names assigned to creates whose pods have not been observed yet. */
   issued: IssuedPod[];
-  backOff: BackOff;
+  backOff: CreateBackOff;
   failures?: BackOff;
   /** User commands and other workflow state for lifecycle hooks. */
   gates: HookCommandState;
@@ -129,6 +130,10 @@ export interface Observation {
   spec: RolloutSpec;
   moves: Move[];
   counts: Counts;
+  /** The number of pods in any state. Present only if `moves` has a create. */
+  podCount?: number;
+  /** The number of revisions that the next `report` deletes. Absent if there are none. */
+  excessRevisions?: number;
   partition: number;
   /** The replicas and partition as written in the spec. */
   asked?: DesiredScale;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { firstOrdinals, ordinalOf, ordinalPodName } from './ordinals.ts';
+import { firstOrdinals, lastOrdinal, ordinalOf, ordinalPodName } from './ordinals.ts';
 
 describe('ordinalOf', () => {
   it.each([
@@ -31,4 +31,14 @@ describe('firstOrdinals', () => {
   ])('%i replicas with %j reserved use %j', (count, reserved, expected) => {
     expect(firstOrdinals(count, new Set(reserved))).toEqual(expected);
   });
+});
+
+it.each([
+  [1, [], 0],
+  [3, [3], 2],
+  [3, [3, 1], 4],
+  [2, [9, 1, 0], 3],
+  [2_000_000_000, [5], 2_000_000_000],
+])('the last ordinal of %i replicas with %j reserved is %i', (count, reserved, want) => {
+  expect(lastOrdinal(count, new Set(reserved))).toBe(want);
 });

@@ -25,3 +25,10 @@ export function firstOrdinals(count: number, reserved: ReadonlySet<number>): num
   for (let ordinal = 0; ordinals.length < count; ordinal += 1) if (!reserved.has(ordinal)) ordinals.push(ordinal);
   return ordinals;
 }
+
+/** The last of `firstOrdinals`, without listing them. `count` must be at least 1. */
+export function lastOrdinal(count: number, reserved: ReadonlySet<number>): number {
+  let ordinal = count - 1;
+  for (const skipped of [...reserved].sort((a, b) => a - b)) if (skipped >= 0 && skipped <= ordinal) ordinal += 1;
+  return ordinal;
+}

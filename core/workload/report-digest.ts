@@ -9,16 +9,17 @@ interface StatusObservation {
   reached: boolean;
   blockers: Blocker[];
   hooks?: string;
+  excessRevisions?: number;
 }
 
 /**
  * Pending events are not included. The digest is carried through continue-as-new and decides whether an activity runs,
- * so its format must not change.
+ * so it must not change for the observations in released histories.
  */
 export function reportDigest(state: WorkloadState, observation: StatusObservation, isMoving: boolean): string {
   const { stableRevision, updateRevision, invalid, rollout, notices, collisionCount, pauseWriteError } = state;
-  const { generation, counts, partition, reached, blockers, hooks } = observation;
-  const observed = { generation, counts, partition, reached, blockers, hooks };
+  const { generation, counts, partition, reached, blockers, hooks, excessRevisions } = observation;
+  const observed = { generation, counts, partition, reached, blockers, hooks, excessRevisions };
   const own = {
     stableRevision,
     updateRevision,

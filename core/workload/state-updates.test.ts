@@ -10,6 +10,7 @@ import {
   recordRestartWarning,
   recordWaveResults,
   resetBackoffs,
+  restartCreateBackoff,
 } from './state-updates.ts';
 
 const deletion: Move = {
@@ -247,4 +248,24 @@ it('warns of a restart by a hot patch once per revision', () => {
     recordRestartWarning(state, [{ reason: 'HotPatchRestarted', message: revision, isNotice: true }]);
   }
   expect(state.events.map(({ message }) => message)).toEqual(['r2', 'r3']);
+});
+
+describe('after three rejections with five pods, the create backoff', () => {
+  const create = (pod: string): Move => ({ act: 'create', pod, revision: 'r1', reason: 'test' });
+  const unresolved: UnresolvedWrite[] = [{ act: 'create', pod: 'lobby-a', outcome: 'refused' }];
+
+  it.each([
+    { title: 'keeps doubling', podCount: 5, done: 0, want: { count: 4, untilMs: 80_000, podCount: 5 } },
+    { title: 'restarts after a success', podCount: 5, done: 1, want: { count: 1, untilMs: 10_000, podCount: 6 } },
+    { title: 'is short after a pod is gone', podCount: 4, done: 0, want: { count: 0, untilMs: 1_000, podCount: 4 } },
+  ])('$title', ({ podCount, done, want }) => {
+    const state = newWorkloadState();
+    state.backOff = { count: 3, untilMs: 0, podCount: 5 };
+    state.unresolved = unresolved.map((write) => ({ ...write, backOff: { count: 3, untilMs: 0 } }));
+    const moves = ['lobby-a', 'lobby-b'].slice(0, 1 + done).map(create);
+    increaseBackoffs(state, [{ done, unresolved }], 0, 0);
+    restartCreateBackoff(state, { moves, podCount, asOfMs: 0 }, [{ done, unresolved }]);
+    expect(state.backOff).toEqual(want);
+    expect(state.unresolved[0]?.backOff).toEqual({ count: want.count, untilMs: want.untilMs });
+  });
 });

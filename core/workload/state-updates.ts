@@ -2,12 +2,15 @@
 
 import type { RolloutView } from '../rollout/types.ts';
 import { pruneHookCommands } from './hook-commands.ts';
+import { isPodGoneSinceRejection, isRejectedCreate } from './plan/create-limits.ts';
 import type { Allowance, BackOff, Blocker, Counts, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
 import { toIssuedPod } from './plan/unresolved-writes.ts';
 import type { RolloutLink, WorkloadState } from './state.ts';
 
 const INITIAL_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 600_000;
+/** The quota controller frees a deleted pod's share asynchronously, so the first retry can come too early. */
+const QUOTA_LAG_MS = 1_000;
 const INITIAL_NO_PROGRESS_DELAY_MS = 500;
 const MAX_NO_PROGRESS_DELAY_MS = 30_000;
 
@@ -155,7 +158,7 @@ export function increaseBackoffs(
   nowMs: number,
 ): void {
   const rejected = new Set(results.flatMap(({ unresolved }) => unresolved.filter(isRejectedCreate)).map(keyOf));
-  if (rejected.size > 0) state.backOff = nextBackoff(state.backOff, nowMs);
+  if (rejected.size > 0) state.backOff = { ...state.backOff, ...nextBackoff(state.backOff, nowMs) };
   state.unresolved = state.unresolved.map((item) =>
     rejected.has(keyOf(item)) ? { ...item, backOff: nextBackoff(item.backOff, nowMs) } : item,
   );
@@ -163,7 +166,33 @@ export function increaseBackoffs(
   state.noProgressCount = results.some(({ done }) => done > 0) ? 0 : state.noProgressCount + 1;
 }
 
-const isRejectedCreate = ({ act, outcome }: UnresolvedWrite): boolean => act === 'create' && outcome === 'refused';
+interface ObservedWave {
+  moves: Move[];
+  podCount?: number;
+  asOfMs: number;
+}
+
+/**
+ * Restarts the create backoff if the wave created a pod or followed the disappearance of one, and records the pod count
+ * that the next plan compares with. Call it after `increaseBackoffs`.
+ */
+export function restartCreateBackoff(state: WorkloadState, wave: ObservedWave, results: BatchResult[]): void {
+  const { moves, podCount, asOfMs } = wave;
+  const creates = moves.filter(({ act }) => act === 'create');
+  if (creates.length === 0 || podCount === undefined) return;
+  const failed = results.flatMap(({ unresolved }) => unresolved.filter(({ act }) => act === 'create'));
+  const done = results.reduce((sum, result) => sum + result.done, 0);
+  const created = Math.min(done, creates.length - failed.length);
+  const rejected = new Set(failed.filter(isRejectedCreate).map(keyOf));
+  const { count, untilMs } = state.backOff;
+  let backOff: BackOff = { count, untilMs };
+  if (created > 0 || isPodGoneSinceRejection(state.backOff, podCount)) {
+    const restarted = created > 0 ? nextBackoff(undefined, asOfMs) : { count: 0, untilMs: asOfMs + QUOTA_LAG_MS };
+    backOff = rejected.size > 0 ? restarted : { count: 0, untilMs: 0 };
+    state.unresolved = state.unresolved.map((item) => (rejected.has(keyOf(item)) ? { ...item, backOff } : item));
+  }
+  state.backOff = state.unresolved.some(isStillRejected) ? { ...backOff, podCount: podCount + created } : backOff;
+}
 
 function nextBackoff(before: BackOff | undefined, nowMs: number): BackOff {
   const { count } = before ?? { count: 0 };

@@ -4,7 +4,7 @@
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { RolloutView } from '../rollout/types.ts';
-import type { Allowance, BackOff, HookCommandState, IssuedPod, UnresolvedWrite } from './plan/types.ts';
+import type { Allowance, BackOff, CreateBackOff, HookCommandState, IssuedPod, UnresolvedWrite } from './plan/types.ts';
 import type { FirstSeenTimes } from './status/blocked-since.ts';
 
 /** The workload's record of its current or last rollout. */
@@ -56,8 +56,7 @@ export interface WorkloadState {
   rollout: RolloutLink | null;
   unresolved: UnresolvedWrite[];
   issued: IssuedPod[];
-  /** Backoff for rejected creates. */
-  backOff: BackOff;
+  backOff: CreateBackOff;
   /** Backoff for replacing Failed pods. */
   failures: BackOff;
   /** Consecutive waves in which no write succeeded. */

@@ -54,6 +54,8 @@ export class ModelApi {
   readonly #recoveredAtMs = new Map<string, number>();
   /** False simulates an exhausted quota: every pod create is rejected. */
   admitsPods = true;
+  /** The pod quota. Terminating pods count toward it. */
+  maxPods = Number.POSITIVE_INFINITY;
   nowMs = EPOCH_MS;
   #version = 1;
 
@@ -73,7 +75,7 @@ export class ModelApi {
 
   create(pod: Pod): WriteResult {
     if (this.pods.has(pod.metadata.name)) return 'exists';
-    if (!this.admitsPods) return 'rejected';
+    if (!this.admitsPods || this.pods.size >= this.maxPods) return 'rejected';
     const uid = `${pod.metadata.name}/${this.#version}`;
     const creationTimestamp = toTimestamp(this.nowMs);
     this.put(pod.metadata.name, { ...pod, metadata: { ...pod.metadata, uid, creationTimestamp, generation: 1 } });

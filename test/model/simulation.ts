@@ -193,6 +193,8 @@ export class Simulation {
       // After a rejected write, the activity reads the pod.
       else version = Math.max(version, Number(this.api.pods.get(move.pod)?.metadata.resourceVersion ?? 0));
       if (roll < 0.05) return 'died';
+      if (result === 'rejected' && move.act === 'create')
+        unresolved.push({ ...toUnresolved(move), outcome: 'refused' });
       if (this.random.chance(0.2)) kubeletStep(this.api, this.random);
       if (result === 'ok' && move.act === 'close-gate' && move.thenPatch && roll >= 0.06) {
         if (patchAfterGate(context, move) === 'ok') version = this.api.version;

@@ -1,5 +1,6 @@
 /** Builds activity requests from the workload state. */
 import type { ObserveRequest, PlanContext, WorkloadKey } from '../../activities/workload/types.ts';
+import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import { isReachedSent, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
 import { allowanceInForce, type WorkloadState } from '../../core/workload/state.ts';
 
@@ -14,7 +15,7 @@ export function buildPlanContext(state: WorkloadState): PlanContext {
     ...stable,
     allowance,
     ...rejected,
-    unresolved,
+    unresolved: limitMessages(unresolved),
     issued,
     backOff,
     failures,

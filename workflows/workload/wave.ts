@@ -7,17 +7,21 @@ import { ActivityCancellationType, ActivityFailure, CancellationScope, proxyActi
 import type { MoveRequest, MoveResult, PodActivities } from '../../activities/pods/types.ts';
 import type { Observation, WorkloadKey } from '../../activities/workload/types.ts';
 import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
+import { MOVES_PER_ACTIVITY } from '../../core/workload/plan/payload-size.ts';
 import type { Move, MoveAction } from '../../core/workload/plan/types.ts';
 import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
 import { isAllowanceStricter, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
-import { increaseBackoffs, recordIssuedNames, recordWaveResults } from '../../core/workload/state-updates.ts';
+import {
+  increaseBackoffs,
+  recordIssuedNames,
+  recordWaveResults,
+  restartCreateBackoff,
+} from '../../core/workload/state-updates.ts';
 import { waveEvents } from '../../core/workload/wave-events.ts';
 import { MOVE_QUEUE } from '../queues.ts';
 import type { WorkloadContext } from './handlers.ts';
 import { buildPlanContext } from './requests.ts';
-
-const ITEMS_PER_ACTIVITY = 200;
 
 /** Cancellation waits for the activity, because the next plan needs the outcome of every write. */
 const moves = proxyActivities<PodActivities>({
@@ -67,8 +71,8 @@ function batchesOf(items: Move[]): Batch[] {
   }
   return [...byActivity].flatMap(([activity, group]) => {
     const batches: Batch[] = [];
-    for (let at = 0; at < group.length; at += ITEMS_PER_ACTIVITY) {
-      batches.push({ activity, items: group.slice(at, at + ITEMS_PER_ACTIVITY) });
+    for (let at = 0; at < group.length; at += MOVES_PER_ACTIVITY) {
+      batches.push({ activity, items: group.slice(at, at + MOVES_PER_ACTIVITY) });
     }
     return batches;
   });
@@ -143,5 +147,6 @@ function recordResults(state: WorkloadState, observation: Observation, results: 
   recordWaveResults(state, observation.moves, results);
   const isAnyDone = results.some(({ done }) => done > 0);
   increaseBackoffs(state, results, isAnyDone ? observation.replacesFailed : 0, observation.asOfMs);
+  restartCreateBackoff(state, observation, results);
   state.events.push(...waveEvents(observation.moves, results));
 }

@@ -67,12 +67,16 @@ export function getOnDeleteBlockers({ isPaused, target }: PlanSnapshot, remainin
   return [{ reason: 'WaitsForDeletion', message, pod }];
 }
 
-/** Reports the unresolved writes that the API server rejected. */
-export const getRejectedWriteBlockers = ({ input }: PlanSnapshot): Blocker[] =>
-  input.unresolved.flatMap(({ act, pod, message }): Blocker[] => {
-    if (message === undefined) return [];
-    return [{ reason: act === 'create' ? 'PodCreateFailed' : 'MoveRefused', message, pod }];
-  });
+/** Reports the unresolved writes that the API server rejected. Those that still have their message come first. */
+export function getRejectedWriteBlockers({ input }: PlanSnapshot): Blocker[] {
+  const explained = input.unresolved.filter(({ message }) => message !== undefined);
+  const others = input.unresolved.filter(({ message, outcome }) => message === undefined && outcome === 'refused');
+  return [...explained, ...others].map(({ act, pod, message = `A write to pod ${pod} was rejected.` }) => ({
+    reason: act === 'create' ? 'PodCreateFailed' : 'MoveRefused',
+    message,
+    pod,
+  }));
+}
 
 /** Keeps the first blocker of each reason and appends how many more there are. Notices come last. */
 export function summarizeBlockers(blockers: Blocker[]): Blocker[] {

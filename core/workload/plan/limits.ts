@@ -2,6 +2,7 @@
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
+import { MAX_REPLICAS } from '../../../crds/limits.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import type { PlanInput } from './types.ts';
@@ -15,6 +16,12 @@ export interface WorkloadLimits {
   minReadySeconds: number;
   gracePeriodSeconds: number;
 }
+
+/** An object that was stored under an earlier CRD can exceed the limit. */
+export const resolveReplicas = ({ replicas = 1 }: { replicas?: number }): number => Math.min(replicas, MAX_REPLICAS);
+
+export const resolveMaxSurge = (maxSurge: IntOrString | undefined, replicas: number): number =>
+  Math.min(resolveIntOrPercent(maxSurge, replicas, 'up') ?? 0, MAX_REPLICAS);
 
 export const getSpecPartition = (workload: GameWorkload): IntOrString | undefined =>
   isGameStatefulSet(workload)
@@ -48,14 +55,14 @@ export function resolveBudgets(
   strategy: { maxUnavailable?: IntOrString; maxSurge?: IntOrString },
   replicas: number,
 ): { maxUnavailable: number; maxSurge: number } {
-  const maxSurge = resolveIntOrPercent(strategy.maxSurge, replicas, 'up') ?? 0;
+  const maxSurge = resolveMaxSurge(strategy.maxSurge, replicas);
   const rounding = maxSurge === 0 ? 'up' : 'down';
   const maxUnavailable = resolveIntOrPercent(strategy.maxUnavailable ?? '25%', replicas, rounding) ?? 0;
   return { maxSurge, maxUnavailable: maxSurge === 0 && maxUnavailable === 0 ? 1 : maxUnavailable };
 }
 
 export function resolveDeploymentLimits(spec: GameDeploymentSpec, partition: IntOrString | undefined): WorkloadLimits {
-  const replicas = spec.replicas ?? 1;
+  const replicas = resolveReplicas(spec);
   const strategy = spec.updateStrategy ?? {};
   return {
     replicas,

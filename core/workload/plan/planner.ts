@@ -76,6 +76,7 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
     moves: addPostUpdateMarks(snapshot, decision.moves),
     retired: decision.retired,
     counts: countPods(snapshot),
+    podCount: snapshot.views.length,
     resolved: { replicas, partition, maxUnavailable, maxSurge },
     reached:
       !snapshot.prewarm.isHolding &&

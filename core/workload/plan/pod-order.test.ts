@@ -1,8 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { filterMoves } from '../../../test/support/fixtures/plans.ts';
+import { filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, planInput } from '../../../test/support/fixtures/pods.ts';
+import {
+  aStatefulPod,
+  formatOrdinalMoves,
+  PARALLEL,
+  statefulSetPlan,
+  updating,
+} from '../../../test/support/fixtures/stateful-sets.ts';
 import { COST_SORT_METHOD_ANNOTATION, POD_DELETION_COST_ANNOTATION } from '../../well-known-keys.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
 
@@ -69,5 +76,60 @@ describe('scale-in order', () => {
     ];
     expect(first(given)).toBe(given[2]!.metadata.name);
     expect(first(given.slice(0, 2))).toBe(given[1]!.metadata.name);
+  });
+});
+
+const costing = (cost: number | undefined): Record<string, string> =>
+  cost === undefined ? {} : { [POD_DELETION_COST_ANNOTATION]: String(cost) };
+
+describe('spread on scale-in', () => {
+  const nodes = Object.fromEntries(['a1', 'a2', 'a3', 'b1'].map((name) => [name, { ready: true, zone: name[0] }]));
+  /** Later pods became ready more recently, so they would go first without the spread. */
+  const remainingNodes = (placement: string[], replicas: number, costs: number[] = []) => {
+    const given = placement.map((node, index) =>
+      aPod('r2')
+        .node(node)
+        .readyFor(600_000 - index * 1_000)
+        .annotated(costing(costs[index]))
+        .build(),
+    );
+    const { moves } = plan({ stableRevision: 'r2', spec: { replicas }, pods: given, nodes });
+    const staying = given.filter(({ metadata }) => !moves.some(({ pod }) => pod === metadata.name));
+    return staying.map(({ spec }) => spec.nodeName);
+  };
+
+  it('takes pods from the fullest node', () => {
+    expect(remainingNodes(['a1', 'a1', 'a1', 'a2', 'a2', 'a3'], 3)).toEqual(['a1', 'a2', 'a3']);
+  });
+  it('takes pods from the fullest zone before the fullest node', () => {
+    expect(remainingNodes(['a1', 'a2', 'a3', 'b1', 'b1'], 4)).toEqual(['a1', 'a2', 'b1', 'b1']);
+    expect(remainingNodes(['a1', 'a2', 'a3', 'b1', 'b1'], 2)).toEqual(['a1', 'b1']);
+  });
+  it('applies only to pods of equal cost, and counts the cheaper ones as gone', () => {
+    expect(remainingNodes(['a1', 'a1', 'a2'], 2, [5, 5, 1])).toEqual(['a1', 'a1']);
+    expect(remainingNodes(['a2', 'a2', 'a1', 'a1', 'a1'], 2, [5, 5, 1, 1, 5])).toEqual(['a2', 'a1']);
+  });
+});
+
+describe('update order', () => {
+  const costs = [99, undefined, 7, 100];
+  const given = costs.map((cost, ordinal) => aStatefulPod(ordinal, 'r1').annotated(costing(cost)).build());
+  const updated = (pods: Pod[], method: string) => {
+    const workload = aWorkload({ replicas: 4, updateStrategy: { maxUnavailable: 4 } });
+    workload.metadata.annotations = { [COST_SORT_METHOD_ANNOTATION]: method };
+    const allowance = { revision: 'r2', partition: 2, paused: false };
+    return formatOrdinalMoves(planGameDeployment({ ...planInput({ pods, allowance }), workload }));
+  };
+
+  it('a GameDeployment updates the cheapest pods, in the direction of the sort method', () => {
+    expect([updated(given, 'ascend'), updated(given, 'descend')]).toEqual(['-2 -0', '-3 -0']);
+  });
+  it('a GameDeployment updates a broken pod before a cheaper one', () => {
+    expect(updated(given.with(1, aStatefulPod(1, 'r1').notReady().build()), 'ascend')).toBe('-1 -2');
+  });
+  it('a GameStatefulSet follows the costs under Parallel, and the ordinals under OrderedReady', () => {
+    const spec = { replicas: 4, ...updating({ maxUnavailable: 2 }) };
+    expect(formatOrdinalMoves(statefulSetPlan({ spec: { ...spec, ...PARALLEL }, pods: given }))).toBe('-2 -0');
+    expect(formatOrdinalMoves(statefulSetPlan({ spec, pods: given }))).toBe('-3');
   });
 });

@@ -1,59 +1,63 @@
 /** The order in which a GameDeployment deletes pods on scale-in. A GameStatefulSet deletes from the highest ordinal down. */
-import { COST_SORT_METHOD_ANNOTATION, POD_DELETION_COST_ANNOTATION } from '../../well-known-keys.ts';
+import { getNodeCost, getPodCost } from './deletion-cost.ts';
 import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
 import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
-import type { NodeSummary } from './types.ts';
+import { orderBySpread } from './topology-spread.ts';
+import type { PlanInput } from './types.ts';
 
-/** Parses a deletion cost into an ascending sort key. A missing or invalid cost sorts last in either direction. */
-function parseCost(text: string | undefined, isDescending = false): number {
-  const cost = text === undefined || text.trim() === '' ? Number.NaN : Number(text);
-  if (!Number.isFinite(cost)) return Number.POSITIVE_INFINITY;
-  return isDescending ? -cost : cost;
+interface SortKeys {
+  view: PodView;
+  priority: number;
+  unhealthyScore: number;
+  nodeCost: number;
+  podCost: number;
 }
 
-interface CostSources {
-  /** The workload's annotations, which set the sort direction for pod costs. */
-  annotations: Record<string, string> | undefined;
-  /** The nodes by name, with their deletion costs. */
-  nodes: Record<string, NodeSummary>;
+const compareKeys = (a: SortKeys, b: SortKeys): number =>
+  b.priority - a.priority ||
+  b.unhealthyScore - a.unhealthyScore ||
+  a.nodeCost - b.nodeCost ||
+  a.podCost - b.podCost ||
+  Number(a.view.isAvailable) - Number(b.view.isAvailable);
+
+interface ScaleInContext extends Pick<PlanInput, 'workload' | 'nodes'> {
+  /** The active pods that are not already chosen, including the candidates. */
+  remaining: readonly PodView[];
 }
 
 /**
  * Returns the pods in deletion order. Each rule breaks the ties left by the previous one:
  *
  * 1. Higher `getPriority` first. game-deployment/scale-in.ts uses it to keep its earlier choices.
- * 2. Unscheduled before scheduled.
- * 3. Pending before running.
- * 4. Not ready before ready, then awaiting the post-update hook before in service.
- * 5. Lower node deletion cost first.
- * 6. Lower pod deletion cost first, or higher if the workload's sort method is `descend`.
- * 7. Ready for a shorter time first.
- * 8. Newer first.
- * 9. Lower UID first, to make the order deterministic.
+ * 2. Unscheduled, then Pending, then not ready, then awaiting the post-update hook.
+ * 3. Lower node deletion cost first.
+ * 4. Lower pod deletion cost first, or higher if the workload's sort method is `descend`.
+ * 5. Not yet available before available.
+ * 6. From the zone with the most pods, then from the node with the most.
+ * 7. Ready for a shorter time first, then newer first.
+ * 8. Lower UID first, to make the order deterministic.
  */
 export function sortForScaleIn(
   views: readonly PodView[],
   getPriority: (view: PodView) => number,
-  { annotations, nodes }: CostSources,
+  { workload, nodes, remaining }: ScaleInContext,
 ): PodView[] {
-  const isDescending = annotations?.[COST_SORT_METHOD_ANNOTATION] === 'descend';
   const unhealthyCriteria = [isUnscheduled, isPending, isNotReady, isAwaitingPostUpdateHook];
   // Compute the sort keys once per pod, not once per comparison: a workload can have thousands of pods.
-  const keyed = views.map((view) => ({
-    view,
-    priority: getPriority(view),
-    unhealthyScore: scoreByCriteria(view, unhealthyCriteria),
-    nodeCost: parseCost(nodes[view.pod.spec.nodeName ?? '']?.deletionCost),
-    podCost: parseCost(view.pod.metadata.annotations?.[POD_DELETION_COST_ANNOTATION], isDescending),
-  }));
-  keyed.sort(
-    (a, b) =>
-      b.priority - a.priority ||
-      b.unhealthyScore - a.unhealthyScore ||
-      // Two missing costs give Infinity - Infinity = NaN, which is falsy and so counts as a tie.
-      a.nodeCost - b.nodeCost ||
-      a.podCost - b.podCost ||
-      longestReadyLast(a.view, b.view),
+  const keyed = views.map(
+    (view): SortKeys => ({
+      view,
+      priority: getPriority(view),
+      unhealthyScore: scoreByCriteria(view, unhealthyCriteria),
+      nodeCost: getNodeCost(nodes[view.pod.spec.nodeName ?? '']),
+      podCost: getPodCost(view, workload),
+    }),
   );
-  return keyed.map(({ view }) => view);
+  keyed.sort((a, b) => compareKeys(a, b) || longestReadyLast(a.view, b.view));
+  const ties: PodView[][] = [];
+  for (const [index, keys] of keyed.entries()) {
+    if (index === 0 || compareKeys(keyed[index - 1]!, keys) !== 0) ties.push([]);
+    ties.at(-1)!.push(keys.view);
+  }
+  return orderBySpread(ties, remaining, nodes);
 }

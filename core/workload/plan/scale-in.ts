@@ -11,7 +11,7 @@ import {
   planPendingHook,
 } from './hooks/lifecycle-hooks.ts';
 import type { PartialPlan } from './kind-planner.ts';
-import type { PodView } from './pod-view.ts';
+import { isAwaitingPostUpdateHook, isRestartPending, isUndisrupted, type PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Move } from './types.ts';
 
@@ -20,23 +20,25 @@ interface GuardedMove extends GuardedOperation {
   markReason: string;
   /** The move needs no budget. */
   isFree: boolean;
+  /** Neither does its hook. */
+  isSpare?: boolean;
   /** Built lazily, because most chosen pods of a large workload are still waiting for budget. */
   move: () => Move;
 }
 
 /** Returns the move if the hook and the budget allow it. Otherwise starts the hook or waits. */
 export function planGuardedMove(snapshot: PlanSnapshot, view: PodView, guarded: GuardedMove): PodDecision {
-  const { purpose, markReason, isFree, move } = guarded;
+  const { purpose, markReason, isFree, isSpare = false, move } = guarded;
   const hook = evaluatePodHook(snapshot, view, guarded);
   const { budget } = snapshot;
   switch (hook.state) {
     case 'exempt':
     case 'passed': {
-      const granted = isFree || (view.mark === undefined ? budget.take(view) : budget.takeReserved(view));
+      const granted = isFree || isSpare || (view.mark === undefined ? budget.take(view) : budget.takeReserved(view));
       return granted ? { move: move() } : {};
     }
     case 'unmarked':
-      return view.mark !== undefined || budget.take(view)
+      return view.mark !== undefined || isSpare || budget.take(view)
         ? { move: buildMarkMove(snapshot, view, purpose, markReason) }
         : {};
     case 'waiting':
@@ -48,6 +50,13 @@ export function planGuardedMove(snapshot: PlanSnapshot, view: PodView, guarded: 
   }
 }
 
+function buildDeletion(view: PodView, purpose: MarkPurpose, reason: string): GuardedMove {
+  const isFree = purpose.kind === 'scale-in' && !view.isServing;
+  const cause = purpose.kind === 'update' ? ({ cause: 'update' } as const) : {};
+  const move = (): Move => ({ act: 'delete', ...buildMoveBase(view, reason), spends: view.isServing, ...cause });
+  return { purpose, isInPlace: false, markReason: reason, isFree, move };
+}
+
 /** Plans the deletion of one pod, either for scale-in or to recreate it at the target revision. */
 export function planPodDeletion(
   snapshot: PlanSnapshot,
@@ -55,10 +64,23 @@ export function planPodDeletion(
   purpose: MarkPurpose,
   reason: string,
 ): PodDecision {
-  const isFree = purpose.kind === 'scale-in' && !view.isServing;
-  const cause = purpose.kind === 'update' ? ({ cause: 'update' } as const) : {};
-  const move = (): Move => ({ act: 'delete', ...buildMoveBase(view, reason), spends: view.isServing, ...cause });
-  return planGuardedMove(snapshot, view, { purpose, isInPlace: false, markReason: reason, isFree, move });
+  return planGuardedMove(snapshot, view, buildDeletion(view, purpose, reason));
+}
+
+/**
+ * Finds the chosen pods that are serving but not yet available, and that can go without waiting for minReadySeconds.
+ * Deleting them leaves the available pods untouched, and at least `replicas - maxUnavailable` pods serving.
+ */
+function findSparePods({ active, limits }: PlanSnapshot, chosen: PodView[]): ReadonlySet<PodView> {
+  const young = chosen.filter((view) => view.isServing && !view.isAvailable && !isRestartPending(view));
+  if (young.length === 0) return new Set();
+  const leaving = new Set(chosen);
+  const holdsSlot = (view: PodView) => view.mark !== undefined || isAwaitingPostUpdateHook(view);
+  const staying = active.filter(
+    (view) => !leaving.has(view) && !holdsSlot(view) && isUndisrupted({ ...view, isAvailable: view.isServing }),
+  );
+  const shortfall = Math.max(0, limits.replicas - limits.maxUnavailable - staying.length);
+  return new Set(young.slice(0, Math.max(0, young.length - shortfall)));
 }
 
 interface ScaleInPlan extends PartialPlan {
@@ -71,7 +93,11 @@ export function planScaleIn(
   views: PodView[],
   getReason: (view: PodView) => string,
 ): ScaleInPlan {
-  const decisions = views.map((view) => planPodDeletion(snapshot, view, { kind: 'scale-in' }, getReason(view)));
+  const spare = findSparePods(snapshot, views);
+  const decisions = views.map((view) => {
+    const deletion = buildDeletion(view, { kind: 'scale-in' }, getReason(view));
+    return planGuardedMove(snapshot, view, { ...deletion, isSpare: spare.has(view) });
+  });
   return {
     waitingForBudget: decisions.filter(({ move, blocker }) => move === undefined && blocker === undefined).length,
     ...collectDecisions(decisions),

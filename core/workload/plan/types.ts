@@ -29,6 +29,7 @@ export interface NodeSummary {
   ready: boolean;
   /** Annotation `io.tencent.bcs.dev/node-deletion-cost`, unparsed. */
   deletionCost?: string;
+  zone?: string;
 }
 
 /**
@@ -122,7 +123,7 @@ export interface UnresolvedWrite {
   uid?: string;
   resourceVersion?: string;
   outcome: 'refused' | 'unknown';
-  /** The reason for the rejection. */
+  /** The reason for the rejection. Kept only for the first few writes (payload-size.ts). */
   message?: string;
   /** For a rejected create, the backoff of this pod name. */
   backOff?: BackOff;
@@ -166,6 +167,12 @@ export interface BackOff {
   untilMs: number;
 }
 
+/** The backoff after rejected creates. */
+export interface CreateBackOff extends BackOff {
+  /** The number of pods after the last wave with creates. Absent if that wave left no create rejected. */
+  podCount?: number;
+}
+
 /** The observed state of one workload. Code shared by both kinds takes `PlanInput<GameWorkload>`. */
 export interface PlanInput<W extends GameWorkload = GameDeployment> {
   workload: W;
@@ -197,8 +204,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   hookTemplates: Record<string, HookTemplate>;
   unresolved: UnresolvedWrite[];
   issued: IssuedPod[];
-  /** The backoff after rejected creates. A GameStatefulSet uses the per-name backoff in `unresolved` instead. */
-  backOff: BackOff;
+  /** A GameStatefulSet takes the delay from the per-name backoff in `unresolved` instead. */
+  backOff: CreateBackOff;
   /** The backoff for deleting Failed and Succeeded pods. Absent if there were none recently. */
   failures?: BackOff;
   /** The user's retry, skip and abort commands for lifecycle hooks. */
@@ -272,6 +279,8 @@ export interface Plan {
   /** Issued pod names that are no longer needed. */
   retired: string[];
   counts: Counts;
+  /** The number of pods in any state, including terminating ones. */
+  podCount: number;
   /** The limits as absolute numbers, for the status. */
   resolved: { replicas: number; partition: number; maxUnavailable: number; maxSurge: number };
   /**

@@ -1,13 +1,15 @@
+import { getPodCost } from './deletion-cost.ts';
 import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
 import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
+import type { PlanSnapshot } from './snapshot.ts';
 import { isInGracePeriodFor } from './updates.ts';
 
 /**
  * Returns a GameDeployment's pods in update order. Pods whose update has started or that were already chosen come
- * first, then superseded revisions, then unhealthy pods. The healthiest pods come last, so they are the ones that a
- * partition keeps.
+ * first, then superseded revisions, then unhealthy pods, then those with the lowest deletion cost. A partition
+ * therefore keeps the healthiest and costliest pods.
  */
-export function sortForUpdate(views: PodView[], { stable, target }: { stable: string; target: string }): PodView[] {
+export function sortForUpdate(views: PodView[], { stable, target, input }: PlanSnapshot): PodView[] {
   const criteria = [
     (view: PodView) => isInGracePeriodFor(view, target),
     ({ mark }: PodView) => mark?.kind === 'update',
@@ -21,7 +23,11 @@ export function sortForUpdate(views: PodView[], { stable, target }: { stable: st
     ...[isUnscheduled, isPending, isNotReady],
     ({ isAvailable }: PodView) => !isAvailable,
   ];
-  const keyed = views.map((view) => ({ view, score: scoreByCriteria(view, criteria) }));
-  keyed.sort((a, b) => b.score - a.score || longestReadyLast(a.view, b.view));
+  const keyed = views.map((view) => ({
+    view,
+    score: scoreByCriteria(view, criteria),
+    cost: getPodCost(view, input.workload),
+  }));
+  keyed.sort((a, b) => b.score - a.score || a.cost - b.cost || longestReadyLast(a.view, b.view));
   return keyed.map(({ view }) => view);
 }

@@ -9,6 +9,7 @@ import {
   evict,
   failNode,
   kubectlDelete,
+  podQuota,
   pods,
   recoverNode,
   rejectCreates,
@@ -197,6 +198,12 @@ const FAILURES: Scenario[] = [
     title: 'Rejected surge creates are retried with backoff even though no replica is missing',
     spec: { replicas: 3, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 0, maxSurge: 1 } },
     script: [rejectCreates, template('r2'), wait(120), admitCreates, completed],
+  }),
+  deployment({
+    name: 'gd-tight-quota',
+    title: 'Under a quota without room for the surge, each replacement is created as soon as its pod is gone',
+    spec: { replicas: 4, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 1 } },
+    script: [podQuota(4), template('r2'), completed],
   }),
   deployment({
     name: 'gd-surge-fails',

@@ -3,7 +3,12 @@
 import type { Move, Plan, UnresolvedWrite } from '../../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../../core/workload/plan/unresolved-writes.ts';
 import { mustDelayCreates } from '../../../core/workload/rollout-notifications.ts';
-import { increaseBackoffs, recordIssuedNames, recordWaveResults } from '../../../core/workload/state-updates.ts';
+import {
+  increaseBackoffs,
+  recordIssuedNames,
+  recordWaveResults,
+  restartCreateBackoff,
+} from '../../../core/workload/state-updates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { ModelApi } from '../api-server.ts';
@@ -99,7 +104,7 @@ export class InOrderRunner {
     this.#workload.report(plan);
     const moves = mustDelayCreates(this.#workload.workflows.state, plan.moves) ? [] : plan.moves;
     this.#trace.recordPlan({ ...plan, moves });
-    this.#applyMoves(moves);
+    this.#applyMoves({ ...plan, moves });
   }
 
   #observe(pods: Pod[]): Plan {
@@ -114,12 +119,14 @@ export class InOrderRunner {
     return plan;
   }
 
-  #applyMoves(moves: Move[]): void {
+  #applyMoves({ moves, podCount }: Plan): void {
     const { state } = this.#workload.workflows;
     recordIssuedNames(state, moves);
     const unresolved = moves.flatMap((move) => (this.#write(move) ? [] : [toRejectedWrite(move)]));
     recordWaveResults(state, moves, [{ unresolved, written: {}, gone: [], quorum: false }]);
-    increaseBackoffs(state, [{ done: moves.length - unresolved.length, unresolved }], 0, this.#api.nowMs);
+    const results = [{ done: moves.length - unresolved.length, unresolved }];
+    increaseBackoffs(state, results, 0, this.#api.nowMs);
+    restartCreateBackoff(state, { moves, podCount, asOfMs: this.#api.nowMs }, results);
   }
 
   /** Returns false if the API server rejects the write. */

@@ -173,6 +173,14 @@ export const rejectCreates: ScriptStep = {
   },
 };
 
+export const podQuota = (maxPods: number): ScriptStep => ({
+  text: `quota of ${maxPods} pods`,
+  by: 'cluster',
+  act: ({ api }) => {
+    api.maxPods = maxPods;
+  },
+});
+
 export const admitCreates: ScriptStep = {
   text: 'quota raised',
   by: 'cluster',

@@ -9,6 +9,7 @@ import {
   evict,
   failNode,
   kubectlDelete,
+  podQuota,
   pods,
   recoverNode,
   release,
@@ -50,6 +51,12 @@ const UPDATES: Scenario[] = [
     title: 'Surge ordinals make room for the update and are deleted afterward',
     spec: { ...PARALLEL, replicas: 3, updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } },
     script: [template('r2'), completed],
+  }),
+  statefulSet({
+    name: 'gsts-tight-quota',
+    title: 'Under a quota without room for the surge, each ordinal is refilled as soon as its pod is gone',
+    spec: { ...PARALLEL, replicas: 4, updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } } },
+    script: [podQuota(4), template('r2'), completed],
   }),
   statefulSet({
     name: 'gsts-in-place',

@@ -1,6 +1,13 @@
 /** Plans the creation of missing GameDeployment pods: their number, revisions and names. */
 import { isActive } from '../../../pods/predicates.ts';
 import { getBatchLimit } from '../create-batch.ts';
+import {
+  getCreateLimit,
+  getRejectedCreateNames,
+  isPodGoneSinceRejection,
+  MAX_CREATES,
+  MAX_REJECTED_CREATES,
+} from '../create-limits.ts';
 import { type Extras, NO_EXTRAS, type PartialPlan } from '../kind-planner.ts';
 import { generatePodNames } from '../pod-names.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
@@ -65,9 +72,10 @@ function planNewCreates(snapshot: DeploymentSnapshot, missing: number): Move[] {
   if (missing === 0) return [];
   const { input, target, stable } = snapshot;
   const taken = getTakenNames(snapshot);
-  const atStable = countStableCreates(snapshot, missing);
-  const allocation = allocateIndexes(snapshot, missing);
-  const count = missing - (allocation?.heldBack ?? 0);
+  const wanted = Math.min(missing, getCreateLimit(input));
+  const atStable = countStableCreates(snapshot, wanted);
+  const allocation = allocateIndexes(snapshot, wanted);
+  const count = wanted - (allocation?.heldBack ?? 0);
   return generatePodNames(input.workload.metadata.name, count, taken, input.seed).map((pod, position) => {
     const revision = position < atStable ? stable : target;
     return {
@@ -93,18 +101,19 @@ export function filterCreatable(snapshot: PlanSnapshot, wanted: Move[]): Partial
 
 /** Creates nothing if the index range is invalid, or during the backoff after a rejected create. */
 export function planCreates(snapshot: DeploymentSnapshot): PartialPlan {
-  const { indexing } = snapshot;
+  const { indexing, input, views } = snapshot;
   if (indexing.kind === 'refused') {
     return { moves: [], blockers: [{ reason: 'FailedScale', message: indexing.message }] };
   }
-  if (snapshot.input.backOff.untilMs > snapshot.input.nowMs) return { moves: [], blockers: [] };
+  const isInBackoff = input.backOff.untilMs > input.nowMs && !isPodGoneSinceRejection(input.backOff, views.length);
+  if (isInBackoff) return { moves: [], blockers: [] };
   const missing = Math.max(0, countMissingPods(snapshot));
   return filterCreatable(snapshot, [...planCreateRetries(snapshot), ...planNewCreates(snapshot, missing)]);
 }
 
 /** Reports the new pods that are waiting for a terminating pod to free its index. */
 export function reportIndexWait(snapshot: DeploymentSnapshot): Extras {
-  const allocation = allocateIndexes(snapshot, Math.max(0, countMissingPods(snapshot)));
+  const allocation = allocateIndexes(snapshot, Math.min(Math.max(0, countMissingPods(snapshot)), MAX_CREATES));
   if (allocation === null || allocation.heldBack === 0) return NO_EXTRAS;
   const pod = allocation.leaving?.name ?? '';
   const waiting = allocation.heldBack === 1 ? '1 new pod waits' : `${allocation.heldBack} new pods wait`;
@@ -121,8 +130,8 @@ function isRevisionWanted(
 }
 
 /**
- * Returns the issued names that are no longer needed. If such a create is applied late, the pod is treated like any
- * other surplus pod.
+ * Returns the issued names that are no longer needed, and the rejected ones beyond the limit. If such a create is
+ * applied late, the pod is treated like any other surplus pod.
  */
 export function getRetiredNames(snapshot: DeploymentSnapshot): string[] {
   const unresolved = getUnresolvedCreateNames(snapshot);
@@ -131,5 +140,6 @@ export function getRetiredNames(snapshot: DeploymentSnapshot): string[] {
   );
   const surplus = Math.max(0, -countMissingPods(snapshot) - superseded.length);
   const unneeded = snapshot.input.issued.filter((name) => unresolved.has(name.pod) && !superseded.includes(name));
-  return [...superseded, ...unneeded.slice(0, surplus)].map(({ pod }) => pod);
+  const unwanted = [...superseded, ...unneeded.slice(0, surplus)].map(({ pod }) => pod);
+  return [...new Set([...unwanted, ...getRejectedCreateNames(snapshot.input).slice(MAX_REJECTED_CREATES)])];
 }

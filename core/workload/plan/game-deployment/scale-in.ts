@@ -69,15 +69,16 @@ function splitSurplus(snapshot: DeploymentSnapshot, candidates: Candidates): { f
  * Prefers pods that are already marked, then pods chosen by a BCS operator, so that the choice survives a restart or a
  * migration. Pods without a unique index come next.
  */
-function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: number): PodView[] {
+function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: number, earlier: PodView[]): PodView[] {
   if (count === 0) return [];
   const { workload, nodes } = snapshot.input;
   const withoutIndex = findPodsWithoutUniqueIndex(snapshot);
   const earlierChoiceRank = ({ mark, isChosenByBcs }: PodView) =>
     mark?.kind === 'scale-in' ? 4 : isChosenByBcs ? 2 : 0;
   const rank = (view: PodView) => earlierChoiceRank(view) + Number(withoutIndex.has(view));
-  const { annotations } = workload.metadata;
-  return sortForScaleIn(candidates, rank, { annotations, nodes }).slice(0, count);
+  const leaving = new Set(earlier);
+  const remaining = snapshot.active.filter((view) => !leaving.has(view));
+  return sortForScaleIn(candidates, rank, { workload, nodes, remaining }).slice(0, count);
 }
 
 /** Chooses the pods in `podsToDelete`, misnumbered pods, surplus pods and broken pods of superseded revisions. */
@@ -85,11 +86,9 @@ export function choosePodsToDelete(snapshot: DeploymentSnapshot): PodView[] {
   const replaced = getPodsToReplace(snapshot);
   const candidates = getCandidates(snapshot);
   const { fromOld, fromNew } = splitSurplus(snapshot, candidates);
-  const toDelete = [
-    ...choose(snapshot, [...replaced], replaced.size),
-    ...choose(snapshot, candidates.old, fromOld),
-    ...choose(snapshot, candidates.updated, fromNew),
-  ];
+  const toReplace = choose(snapshot, [...replaced], replaced.size, []);
+  const withOld = [...toReplace, ...choose(snapshot, candidates.old, fromOld, toReplace)];
+  const toDelete = [...withOld, ...choose(snapshot, candidates.updated, fromNew, withOld)];
   return [...toDelete, ...findBrokenSupersededPods(snapshot, toDelete)];
 }
 

@@ -13,14 +13,14 @@ const canBeReplaced = (snapshot: DeploymentSnapshot, view: PodView, diffOf: Diff
 
 /** Returns the updatable pods in update order, and how many of them the partition allows. */
 function buildUpdateQueue(snapshot: DeploymentSnapshot, toDelete: PodView[], diffOf: DiffLookup) {
-  const { old, limits, target, stable } = snapshot;
+  const { old, limits } = snapshot;
   const deletedUids = new Set(toDelete.map(({ uid }) => uid));
   const staying = deletedUids.size === 0 ? old : old.filter(({ uid }) => !deletedUids.has(uid));
   const movable = staying.filter(
     (view) => isUpdatable(snapshot, view, diffOf) && canBeReplaced(snapshot, view, diffOf),
   );
   const count = Math.max(0, staying.length - limits.partition);
-  return { queue: sortForUpdate(movable, { stable, target }), count };
+  return { queue: sortForUpdate(movable, snapshot), count };
 }
 
 export function choosePodsToUpdate(snapshot: DeploymentSnapshot, toDelete: PodView[], diffOf: DiffLookup): PodView[] {

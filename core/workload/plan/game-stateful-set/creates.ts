@@ -1,11 +1,13 @@
 /** Plans the creation of missing GameStatefulSet pods: their ordinals, revisions and volume claims. */
 import { claimNames } from '../../../pods/volume-claims.ts';
 import { getBatchLimit } from '../create-batch.ts';
+import { getCreateLimit, getRejectedCreateNames, isPodGoneSinceRejection } from '../create-limits.ts';
 import { filterCreatable, getUnresolvedCreateNames } from '../game-deployment/creates.ts';
 import type { PartialPlan } from '../kind-planner.ts';
 import type { Blocker, Move } from '../types.ts';
 import { findFirstUnavailableSlot } from './ordered-ready.ts';
-import type { Slot, StatefulSetSnapshot } from './snapshot.ts';
+import type { Slot } from './slots.ts';
+import type { StatefulSetSnapshot } from './snapshot.ts';
 
 /**
  * `issued` holds the names of pods that were requested but not yet observed. `open` holds those whose create is
@@ -57,12 +59,20 @@ function countAllowedCreates(snapshot: StatefulSetSnapshot, { issued, open, scal
   );
 }
 
-/** Returns the names of the unresolved creates that are still wanted and fit the pod limit, lowest ordinal first. */
+/** Returns the names of the lowest missing ordinals, up to the create limit. Higher ones wait for them. */
+function getNextMissingNames({ slots, surgeSlots, input }: StatefulSetSnapshot, pending: PendingWrites): Set<string> {
+  const missing = [...slots, ...surgeSlots].filter((slot) => isMissing(slot, pending));
+  return new Set(missing.slice(0, getCreateLimit(input)).map(({ name }) => name));
+}
+
+/** Returns the names of the unresolved creates that are still wanted and fit the limits, lowest ordinal first. */
 function getNamesToRetry(snapshot: StatefulSetSnapshot, pending: PendingWrites): string[] {
   const { issued, open } = pending;
   if (open.size === 0) return [];
+  const next = getNextMissingNames(snapshot, pending);
+  const rejected = new Set(getRejectedCreateNames(snapshot.input));
   const wanted = [...snapshot.slots, ...snapshot.surgeSlots].map(({ name }) => name);
-  const names = wanted.filter((name) => issued.has(name) && open.has(name));
+  const names = wanted.filter((name) => issued.has(name) && open.has(name) && (next.has(name) || !rejected.has(name)));
   return names.slice(0, countAllowedCreates(snapshot, pending));
 }
 
@@ -79,7 +89,8 @@ function getSlotsToFill(snapshot: StatefulSetSnapshot, scaleIn: Move[]): Slot[] 
   const kept = new Set(getNamesToRetry(snapshot, pending));
   const missing = getEligibleSlots(snapshot).filter((slot) => isMissing(slot, pending));
   const retries = missing.filter(({ name }) => kept.has(name));
-  const fresh = missing.filter(({ name }) => !pending.issued.has(name));
+  const next = getNextMissingNames(snapshot, pending);
+  const fresh = missing.filter(({ name }) => !pending.issued.has(name) && next.has(name));
   return [...retries, ...fresh.slice(0, countAllowedCreates(snapshot, pending) - kept.size)];
 }
 
@@ -138,10 +149,17 @@ function buildNameConflictBlocker({ name, ordinal }: Slot): Blocker {
   return { reason: 'PodCreateFailed', message, pod: name };
 }
 
-/** Each name has its own backoff after a rejected create. */
-function getNamesInBackoff({ input }: StatefulSetSnapshot): ReadonlySet<string> {
-  const rejected = input.unresolved.filter(({ backOff }) => (backOff?.untilMs ?? 0) > input.nowMs);
-  return new Set(rejected.map(({ pod }) => pod));
+/**
+ * Each name has its own backoff after a rejected create. A rejected surge pod also waits until every replica has a pod,
+ * so that it does not take a replica's share of a quota.
+ */
+function getNamesInBackoff({ input, views, slots, surgeSlots }: StatefulSetSnapshot): ReadonlySet<string> {
+  const isOver = isPodGoneSinceRejection(input.backOff, views.length);
+  const surge = new Set(slots.some(({ view }) => view === undefined) ? surgeSlots.map(({ name }) => name) : []);
+  const waiting = input.unresolved.filter(
+    ({ pod, backOff }) => backOff !== undefined && (surge.has(pod) || (backOff.untilMs > input.nowMs && !isOver)),
+  );
+  return new Set(waiting.map(({ pod }) => pod));
 }
 
 export function planStatefulSetCreates(snapshot: StatefulSetSnapshot, scaleIn: Move[]): PartialPlan {

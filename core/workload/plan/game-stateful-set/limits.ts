@@ -2,17 +2,18 @@
 import type { GameStatefulSetSpec } from '../../../../crds/game-stateful-set.ts';
 import type { IntOrString } from '../../../../crds/kubernetes.ts';
 import { resolveIntOrPercent } from '../../../util/int-or-percent.ts';
-import { resolvePartition, type WorkloadLimits } from '../limits.ts';
+import { resolveMaxSurge, resolvePartition, resolveReplicas, type WorkloadLimits } from '../limits.ts';
 
 /** The policy defaults to OrderedReady. */
 export const isOrdered = ({ podManagementPolicy }: GameStatefulSetSpec): boolean => podManagementPolicy !== 'Parallel';
 
 /** Both percentages always round up. maxSurge applies only under Parallel, and not with OnDelete. */
 export function resolveStatefulSetBudgets(spec: GameStatefulSetSpec): { maxUnavailable: number; maxSurge: number } {
-  const { replicas = 1, updateStrategy = {} } = spec;
+  const { updateStrategy = {} } = spec;
+  const replicas = resolveReplicas(spec);
   const { rollingUpdate = {}, type } = updateStrategy;
   const hasSurge = !isOrdered(spec) && type !== 'OnDelete';
-  const maxSurge = hasSurge ? (resolveIntOrPercent(rollingUpdate.maxSurge, replicas, 'up') ?? 0) : 0;
+  const maxSurge = hasSurge ? resolveMaxSurge(rollingUpdate.maxSurge, replicas) : 0;
   const maxUnavailable = resolveIntOrPercent(rollingUpdate.maxUnavailable ?? '25%', replicas, 'up') ?? 0;
   return { maxSurge, maxUnavailable: maxSurge === 0 && maxUnavailable === 0 ? 1 : maxUnavailable };
 }
@@ -22,7 +23,8 @@ export function resolveStatefulSetLimits(
   spec: GameStatefulSetSpec,
   partition: IntOrString | undefined,
 ): WorkloadLimits {
-  const { replicas = 1, updateStrategy = {} } = spec;
+  const { updateStrategy = {} } = spec;
+  const replicas = resolveReplicas(spec);
   return {
     replicas,
     ...resolveStatefulSetBudgets(spec),

@@ -1,11 +1,13 @@
 /** Orders a GameStatefulSet's deletes and updates, and decides which pods must wait under OrderedReady. */
 import { ordinalOf } from '../../../pods/ordinals.ts';
+import { getPodCost } from '../deletion-cost.ts';
 import type { DiffLookup, PodSelection } from '../kind-planner.ts';
 import { isAwaitingPostUpdateHook, isDown, isOnUnreachableNode, isRestartPending, type PodView } from '../pod-view.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated, isRestartedOrRecreated, isUpdatable } from '../updates.ts';
 import { chooseCondemnedPods } from './scale-in.ts';
-import { getSlotsToUpdate, isSettled, type Slot, type StatefulSetSnapshot } from './snapshot.ts';
+import type { Slot } from './slots.ts';
+import { countOmittedBeyondPartition, getSlotsToUpdate, isSettled, type StatefulSetSnapshot } from './snapshot.ts';
 
 /** Finds the broken pods that the update is about to restart or recreate. */
 function findPodsBeingRepaired(snapshot: StatefulSetSnapshot): ReadonlySet<PodView> {
@@ -52,11 +54,12 @@ function findBrokenSupersededBelowPartition(snapshot: StatefulSetSnapshot): PodV
 
 /**
  * Returns the updatable pods and how many of them the partition allows. The order is: updates already started, broken
- * pods, pods that await their post-update hook, superseded revisions (Parallel only), then the highest ordinal.
- * `partition` pods stay old even if a pod below the partition was updated before the partition was raised.
+ * pods, pods that await their post-update hook, superseded revisions and the lowest deletion cost (both Parallel only),
+ * then the highest ordinal. `partition` pods stay old even if a pod below the partition was updated before the
+ * partition was raised.
  */
 function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
-  const { limits, old, condemned, target, stable, isOrdered } = snapshot;
+  const { limits, old, condemned, target, stable, isOrdered, input } = snapshot;
   const gone = new Set([...condemned, ...findBrokenSupersededBelowPartition(snapshot)]);
   const count = Math.max(0, old.filter((view) => !gone.has(view)).length - limits.partition);
   const isSuperseded = ({ revision }: PodView) => !isOrdered && revision !== stable;
@@ -66,7 +69,13 @@ function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
     2 * Number(isAwaitingPostUpdateHook(view)) +
     Number(isSuperseded(view));
   const movable = getOldPodsBeyondPartition(snapshot).filter((view) => isUpdatable(snapshot, view, diffOf));
-  return { queue: movable.sort((a, b) => rank(b) - rank(a)), count };
+  const keyed = movable.map((view) => ({
+    view,
+    rank: rank(view),
+    cost: isOrdered ? 0 : getPodCost(view, input.workload),
+  }));
+  keyed.sort((a, b) => b.rank - a.rank || a.cost - b.cost);
+  return { queue: keyed.map(({ view }) => view), count };
 }
 
 /**
@@ -147,7 +156,8 @@ function chooseOneAtATime(snapshot: StatefulSetSnapshot, movable: PodView[]): Po
   const areSlotsSettled = snapshot.slots
     .filter(({ isBeyondPartition }) => isBeyondPartition)
     .every((slot) => isSettled(snapshot, slot) || oldPods.has(slot.view!));
-  const canProceed = areSlotsSettled && broken.length === 0 && started.length === 0;
+  const isComplete = countOmittedBeyondPartition(snapshot, snapshot.slots) === 0;
+  const canProceed = areSlotsSettled && isComplete && broken.length === 0 && started.length === 0;
   const chosen = [...new Set([...started, ...broken, ...next])];
   return { chosen, now: canProceed ? next : broken };
 }

@@ -9,7 +9,8 @@ import { ordinalOf } from '../../../pods/ordinals.ts';
 import { BROKEN_AFTER_MS, conditionOf } from '../../../pods/predicates.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { isStuck, type PodView } from '../pod-view.ts';
-import { getTerminationDeadlineMs, type Slot, type StatefulSetSnapshot } from './snapshot.ts';
+import type { Slot } from './slots.ts';
+import { getTerminationDeadlineMs, type StatefulSetSnapshot } from './snapshot.ts';
 
 /** Whether the pod has run out of time to start or to terminate. */
 const isOverdue = (view: PodView, nowMs: number): boolean =>

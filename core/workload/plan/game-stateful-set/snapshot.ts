@@ -3,8 +3,9 @@
  * partition counts slots from the lowest ordinal up, so reserved ordinals do not change how many pods stay old.
  */
 import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
-import { firstOrdinals, ordinalOf, ordinalPodName } from '../../../pods/ordinals.ts';
+import { ordinalOf } from '../../../pods/ordinals.ts';
 import { isCreatedInFull } from '../create-batch.ts';
+import { getRejectedCreateNames } from '../create-limits.ts';
 import { getActivePartition } from '../limits.ts';
 import {
   isAwaitingPostUpdateHook,
@@ -18,23 +19,13 @@ import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
 import { isOrdered, resolveStatefulSetLimits } from './limits.ts';
-
-export interface Slot {
-  ordinal: number;
-  name: string;
-  /** The zero-based position among the slots. Surge slots follow the replica slots. */
-  position: number;
-  /** Whether the partition allows this slot's pod to be updated. */
-  isBeyondPartition: boolean;
-  /** The pod with this name, in any state. */
-  view?: PodView;
-}
+import { buildSlots, getMembers, type Slot } from './slots.ts';
 
 export interface StatefulSetSnapshot extends PlanSnapshot {
   input: PlanInput<GameStatefulSet>;
   /** Whether `podManagementPolicy` is OrderedReady. */
   isOrdered: boolean;
-  /** One per replica, in ascending order. */
+  /** One per replica, in ascending order. If more than 1,000 are empty, the higher empty ones are omitted. */
   slots: Slot[];
   /** The extra slots that the update may use now. */
   surgeSlots: Slot[];
@@ -68,6 +59,10 @@ const hasActivePod = ({ view }: Slot): boolean => view?.isActive === true;
 /** A slot is unusable while its pod is inactive or on an unreachable node. */
 const isUnusable = ({ view }: Slot): boolean => view !== undefined && (!view.isActive || isOnUnreachableNode(view));
 
+/** Counts the empty replica slots beyond the partition that `slots` omits. */
+export const countOmittedBeyondPartition = ({ limits }: PlanSnapshot, slots: readonly Slot[]): number =>
+  limits.replicas - limits.partition - slots.filter(({ isBeyondPartition }) => isBeyondPartition).length;
+
 /** Counts the slots that the update has yet to settle, and reports whether any of them still needs a pod updated. */
 function countUnsettled(snapshot: PlanSnapshot, slots: Slot[]): { count: number; hasOld: boolean } {
   const { target } = snapshot;
@@ -83,8 +78,15 @@ function countUnsettled(snapshot: PlanSnapshot, slots: Slot[]): { count: number;
   const isNewBelow = (slot: Slot) => !slot.isBeyondPartition && hasActivePod(slot) && !isOld(snapshot, slot);
   const isKept = (slot: Slot) => slot.isBeyondPartition && isOld(snapshot, slot) && !moving.has(slot.view!);
   const staying = Math.min(old, Math.max(0, slots.filter(isNewBelow).length - slots.filter(isKept).length));
-  const count = toSettle.filter((slot) => !isSettled(snapshot, slot)).length - staying;
+  const unsettled = toSettle.filter((slot) => !isSettled(snapshot, slot)).length;
+  const count = unsettled + countOmittedBeyondPartition(snapshot, slots) - staying;
   return { count, hasOld: old > staying || toSettle.some(isPartlyUpdated) };
+}
+
+/** Surge pods must then not wait for that replica, because they may hold the quota that it needs. */
+function isReplicaRejected({ input }: PlanSnapshot, slots: Slot[]): boolean {
+  const rejected = new Set(getRejectedCreateNames(input));
+  return slots.some(({ name }) => rejected.has(name));
 }
 
 /**
@@ -97,42 +99,11 @@ function getSurgeSlots(snapshot: PlanSnapshot, slots: Slot[], extra: Slot[]): Sl
   const { isPaused, target, stable } = snapshot;
   const { count, hasOld } = countUnsettled(snapshot, slots);
   if (isPaused) return hasOld ? extra.filter((slot) => hasActivePod(slot) && slot.view?.revision === target) : [];
-  if (count === 0 || (!hasOld && target === stable)) return [];
+  if (count === 0 || (!hasOld && (target === stable || isReplicaRejected(snapshot, slots)))) return [];
   const usable = extra.filter((slot) => !hasActivePod(slot) || slot.view?.revision !== stable || target === stable);
   const inUse = new Set(usable.filter((slot) => !isUnusable(slot)).slice(0, count));
   const room = usable.filter((slot) => inUse.has(slot) || isUnusable(slot));
   return hasOld ? room : room.filter(hasActivePod);
-}
-
-/** `ordinals[i]` is the ordinal of `input.pods[i]`. */
-interface Members {
-  input: PlanInput<GameStatefulSet>;
-  ordinals: number[];
-}
-
-/** Drops the pods that are not named `<workload>-<ordinal>`, even if the workload owns them. */
-function getMembers(unfiltered: PlanInput<GameStatefulSet>): Members {
-  const { name } = unfiltered.workload.metadata;
-  const members: Members = { input: { ...unfiltered, pods: [] }, ordinals: [] };
-  for (const pod of unfiltered.pods) {
-    const ordinal = ordinalOf(name, pod.metadata.name);
-    if (ordinal === undefined) continue;
-    members.input.pods.push(pod);
-    members.ordinals.push(ordinal);
-  }
-  return members;
-}
-
-function buildSlots({ limits, views }: PlanSnapshot, { input, ordinals }: Members): Slot[] {
-  const { metadata, spec } = input.workload;
-  const wanted = firstOrdinals(limits.replicas + limits.maxSurge, new Set(spec.reserveOrders));
-  const byOrdinal = new Array<PodView | undefined>((wanted.at(-1) ?? -1) + 1);
-  for (const [index, ordinal] of ordinals.entries()) if (ordinal < byOrdinal.length) byOrdinal[ordinal] = views[index];
-  return wanted.map((ordinal, position) => {
-    const view = byOrdinal[ordinal];
-    const name = view?.name ?? ordinalPodName(metadata.name, ordinal);
-    return { ordinal, name, position, isBeyondPartition: position >= limits.partition, view };
-  });
 }
 
 /**
@@ -140,13 +111,14 @@ function buildSlots({ limits, views }: PlanSnapshot, { input, ordinals }: Member
  * Otherwise creation would wait forever for a broken pod, or create another from the same bad template
  * (kubernetes/kubernetes#67250).
  */
-function relaxPartitionDuringCreation(snapshot: PlanSnapshot, slots: Slot[]): Slot[] {
+function relaxPartitionDuringCreation(snapshot: PlanSnapshot, slots: Slot[]): { slots: Slot[]; partition: number } {
   const input = snapshot.input as PlanInput<GameStatefulSet>;
   const { spec } = input.workload;
   const isIncomplete = isOrdered(spec) && !isCreatedInFull(input, { replicas: snapshot.active.length });
-  if (snapshot.isPaused || !isIncomplete) return slots;
+  if (snapshot.isPaused || !isIncomplete) return { slots, partition: snapshot.limits.partition };
   const mayServe = (slot: Slot) => isOld(snapshot, slot) && !isDown(slot.view!);
-  return slots.map((slot) => ({ ...slot, isBeyondPartition: slot.isBeyondPartition || !mayServe(slot) }));
+  const relaxed = slots.map((slot) => ({ ...slot, isBeyondPartition: slot.isBeyondPartition || !mayServe(slot) }));
+  return { slots: relaxed, partition: relaxed.filter(({ isBeyondPartition }) => !isBeyondPartition).length };
 }
 
 export function buildStatefulSetSnapshot(unfiltered: PlanInput<GameStatefulSet>): StatefulSetSnapshot {
@@ -156,12 +128,10 @@ export function buildStatefulSetSnapshot(unfiltered: PlanInput<GameStatefulSet>)
   const partition = getActivePartition(input);
   const base = buildPlanSnapshot(input, { limits: resolveStatefulSetLimits(spec, partition), partition });
   const all = buildSlots(base, members);
-  const { replicas } = base.limits;
-  const slots = relaxPartitionDuringCreation(base, all.slice(0, replicas));
-  const kept = slots.filter(({ isBeyondPartition }) => !isBeyondPartition);
-  const limits = { ...base.limits, partition: kept.length };
-  const snapshot: PlanSnapshot = { ...base, limits };
-  const surgeSlots = getSurgeSlots(snapshot, slots, all.slice(replicas));
+  const isReplica = ({ position }: Slot) => position < base.limits.replicas;
+  const { slots, partition: kept } = relaxPartitionDuringCreation(base, all.filter(isReplica));
+  const snapshot: PlanSnapshot = { ...base, limits: { ...base.limits, partition: kept } };
+  const surgeSlots = getSurgeSlots(snapshot, slots, all.slice(slots.length));
   const leftOver = findPodsWithoutSlot(snapshot.views, [...slots, ...surgeSlots]);
   const ordinal = ({ name }: PodView) => ordinalOf(metadata.name, name) ?? 0;
   const condemned = [...leftOver].filter(({ isActive }) => isActive).sort((a, b) => ordinal(b) - ordinal(a));

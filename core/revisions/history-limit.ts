@@ -1,0 +1,22 @@
+/** Detects from cached objects that a workload has more unused revisions than `revisionHistoryLimit` allows. */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import { revisionOf } from '../pods/predicates.ts';
+import type { PlanInput } from '../workload/plan/types.ts';
+
+const DEFAULT_REVISION_HISTORY_LIMIT = 10;
+
+export const getRevisionHistoryLimit = ({ spec }: GameWorkload): number =>
+  spec.revisionHistoryLimit ?? DEFAULT_REVISION_HISTORY_LIMIT;
+
+/** A revision can become unused without a status change, when its last terminating pod disappears. */
+export function countExcessRevisions(input: PlanInput<GameWorkload>): number {
+  const { workload, controllerRevisions = [], pods, unselected = [], issued, stableRevision, updateRevision } = input;
+  const limit = getRevisionHistoryLimit(workload);
+  const others = controllerRevisions.filter(
+    ({ metadata: { name, deletionTimestamp } }) =>
+      deletionTimestamp === undefined && name !== stableRevision && name !== updateRevision,
+  );
+  if (others.length <= limit) return 0;
+  const inUse = new Set([...[...pods, ...unselected].map(revisionOf), ...issued.map(({ revision }) => revision)]);
+  return Math.max(0, others.filter(({ metadata }) => !inUse.has(metadata.name)).length - limit);
+}

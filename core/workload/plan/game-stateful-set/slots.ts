@@ -1,0 +1,73 @@
+/** Maps a GameStatefulSet's pods to slots. The cost depends on the pods that exist, and not on `replicas`. */
+import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
+import { ordinalOf, ordinalPodName } from '../../../pods/ordinals.ts';
+import { MAX_CREATES } from '../create-limits.ts';
+import type { PodView } from '../pod-view.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
+import type { PlanInput } from '../types.ts';
+
+export interface Slot {
+  ordinal: number;
+  name: string;
+  /** The zero-based position among the unreserved ordinals. Surge slots follow the replica slots. */
+  position: number;
+  /** Whether the partition allows this slot's pod to be updated. */
+  isBeyondPartition: boolean;
+  /** The pod with this name, in any state. */
+  view?: PodView;
+}
+
+/** `ordinals[i]` is the ordinal of `input.pods[i]`. */
+interface Members {
+  input: PlanInput<GameStatefulSet>;
+  ordinals: number[];
+}
+
+/** Drops the pods that are not named `<workload>-<ordinal>`, even if the workload owns them. */
+export function getMembers(unfiltered: PlanInput<GameStatefulSet>): Members {
+  const { name } = unfiltered.workload.metadata;
+  const members: Members = { input: { ...unfiltered, pods: [] }, ordinals: [] };
+  for (const pod of unfiltered.pods) {
+    const ordinal = ordinalOf(name, pod.metadata.name);
+    if (ordinal === undefined) continue;
+    members.input.pods.push(pod);
+    members.ordinals.push(ordinal);
+  }
+  return members;
+}
+
+/**
+ * Returns the replica and surge slots in ascending order: all that have a pod or an issued name, and the lowest
+ * `MAX_CREATES` others. No plan can fill more than those, so the remaining empty slots are omitted.
+ */
+export function buildSlots({ limits, views }: PlanSnapshot, { input, ordinals }: Members): Slot[] {
+  const { metadata, spec } = input.workload;
+  const used = new Map<number, PodView | undefined>();
+  for (const { pod } of input.issued) used.set(ordinalOf(metadata.name, pod) ?? -1, undefined);
+  for (const [index, ordinal] of ordinals.entries()) used.set(ordinal, views[index]);
+  const reserved = new Set(spec.reserveOrders);
+  const size = limits.replicas + limits.maxSurge;
+  const toSlot = (ordinal: number, position: number): Slot => {
+    const view = used.get(ordinal);
+    const name = view?.name ?? ordinalPodName(metadata.name, ordinal);
+    return { ordinal, name, position, isBeyondPartition: position >= limits.partition, view };
+  };
+
+  const slots: Slot[] = [];
+  let next = 0;
+  for (let empty = 0; slots.length < size && empty < MAX_CREATES; next += 1) {
+    if (reserved.has(next)) continue;
+    if (!used.has(next)) empty += 1;
+    slots.push(toSlot(next, slots.length));
+  }
+  if (slots.length === size) return slots;
+
+  // Each reserved ordinal lowers the positions above it by one.
+  let skipped = next - slots.length;
+  const higher = [...new Set([...used.keys(), ...reserved])].filter((ordinal) => ordinal >= next);
+  for (const ordinal of higher.sort((a, b) => a - b)) {
+    if (reserved.has(ordinal)) skipped += 1;
+    else if (ordinal - skipped < size) slots.push(toSlot(ordinal, ordinal - skipped));
+  }
+  return slots;
+}
