@@ -7,6 +7,7 @@ import { errorBeforeSending, errorFromInvalidBody, errorFromResponse } from './e
 import type { ApiError } from './errors.ts';
 import type { TokenBucket } from './token-bucket.ts';
 import type { HttpRequest, Transport } from './transport.ts';
+import { parseWarnings } from './warnings.ts';
 
 /** Options common to all client methods. */
 export interface CallOptions {
@@ -18,6 +19,8 @@ export interface CallOptions {
   notAfter?: number;
   /** Sends the request on the watch connections instead of the default pool. */
   pool?: 'watches';
+  /** Called with each warning of the API server, even if the request fails. */
+  onWarning?: (text: string) => void;
 }
 
 /** Called before each Retry-After wait, for metrics. */
@@ -67,6 +70,7 @@ export class RestClient {
     query.set('timeout', `${Math.ceil(timeoutMs / 1000)}s`);
     const limits = { timeoutMs: timeoutMs + CLIENT_MARGIN_MS, signal: options.signal, pool: options.pool };
     const response = await this.#transport.send({ ...request, query }, limits);
+    if (options.onWarning) for (const text of parseWarnings(response.warnings ?? [])) options.onWarning(text);
     if (response.status < 200 || response.status > 299) {
       return errorFromResponse(response.status, response.body, response.retryAfter);
     }

@@ -27,6 +27,8 @@ export interface HttpResponse {
   body: string;
   /** The raw Retry-After header. */
   retryAfter: string | undefined;
+  /** The raw Warning headers. */
+  warnings?: string[];
 }
 
 type Pool = 'calls' | 'watches';
@@ -54,7 +56,9 @@ export class Transport {
     try {
       const response = await this.#roundTrip(request, limits.pool ?? 'calls', deadline);
       const retryAfter = response.headers['retry-after'];
-      return { status: response.statusCode, body: await response.body.text(), retryAfter: retryAfter?.toString() };
+      const warnings = [response.headers.warning ?? []].flat();
+      const body = await response.body.text();
+      return { status: response.statusCode, body, retryAfter: retryAfter?.toString(), warnings };
     } catch (error) {
       throw errorFromTransport(error, describe(request), deadline.ended());
     } finally {

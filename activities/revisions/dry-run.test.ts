@@ -29,13 +29,13 @@ it.each([
 ])('maps the rejected pod fields %j to GameStatefulSet fields', async (fields, want) => {
   const fixture = new StatefulSetActivityFixture();
   fixture.cluster.fail({ verb: 'create', plural: 'pods', error: rejection(...fields) });
-  const message = await validatePodTemplate(fixture.ports, fixture.statefulSet, REVISION, anAttempt().signal);
+  const message = await validatePodTemplate(fixture.ports, fixture.statefulSet, REVISION, anAttempt());
   expect(message).toBe(`The API server rejected ${want}`);
 });
 
 it('reports a selector that does not match the template without an API request', async () => {
   const { cluster, ports, workload } = new PodActivityFixture({ selector: { matchLabels: { app: 'other' } } });
-  const message = await validatePodTemplate(ports, workload, REVISION, anAttempt().signal);
+  const message = await validatePodTemplate(ports, workload, REVISION, anAttempt());
   expect(message).toBe(
     'spec.template.metadata.labels: the selector would not match a pod, it requires the label app=other.',
   );

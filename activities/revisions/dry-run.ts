@@ -5,14 +5,16 @@
 
 import { hotPatchConfigOf, validateHotPatch } from '../../core/hot-patch/config.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
-import { firstOrdinals, ordinalPodName } from '../../core/pods/ordinals.ts';
+import { lastOrdinal, ordinalPodName } from '../../core/pods/ordinals.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
+import { resolveReplicas } from '../../core/workload/plan/limits.ts';
 import type { Revision } from '../../core/workload/plan/types.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { CallOptions } from '../../kubernetes/calls.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { injectLoader } from '../hot-patch/inject-loader.ts';
@@ -24,25 +26,26 @@ const INSTANCE_ID = 'proof';
 const REJECTION_REASONS = ['invalid', 'badRequest', 'forbidden', 'alreadyExists', 'notFound'] as const;
 
 /** A representative pod name. For a GameStatefulSet it is the longest one. */
-function dryRunPodName(workload: GameWorkload): string {
+export function dryRunPodName(workload: GameWorkload): string {
   const { name } = workload.metadata;
   if (!isGameStatefulSet(workload)) return `${name}-${INSTANCE_ID}`;
-  const { replicas = 1, reserveOrders } = workload.spec;
-  return ordinalPodName(name, firstOrdinals(Math.max(1, replicas), new Set(reserveOrders)).at(-1) ?? 0);
+  const { spec } = workload;
+  return ordinalPodName(name, lastOrdinal(Math.max(1, resolveReplicas(spec)), new Set(spec.reserveOrders)));
 }
 
+type DryRunOptions = Pick<CallOptions, 'onWarning'> & { signal: AbortSignal };
 type DryRunPorts = Pick<Ports, 'client' | 'limiter' | 'busyboxImage'>;
 
 function dryRunCreate(
   { client, limiter, busyboxImage }: DryRunPorts,
   workload: GameWorkload,
   revision: Revision,
-  signal: AbortSignal,
+  options: DryRunOptions,
 ) {
   const pod = injectLoader(newPod(workload, revision, dryRunPodName(workload)), revision, { busyboxImage });
   const { namespace = '' } = workload.metadata;
-  const send = (): Promise<Pod> => client.create(pods, pod, { dryRun: true, signal });
-  return limiter.runDryRun(namespace, () => signal.aborted, send);
+  const send = (): Promise<Pod> => client.create(pods, pod, { ...options, dryRun: true });
+  return limiter.runDryRun(namespace, () => options.signal.aborted, send);
 }
 
 /**
@@ -55,7 +58,7 @@ export async function getAdmittedPod(ports: DryRunPorts, workload: GameWorkload,
       ports,
       workload,
       { name: INSTANCE_ID, number: 0, template: workload.spec.template },
-      signal,
+      { signal },
     );
   } catch (error) {
     if (isApiError(error, ...REJECTION_REASONS)) return undefined;
@@ -73,12 +76,12 @@ export async function validatePodTemplate(
   ports: DryRunPorts,
   workload: GameWorkload,
   revision: Revision,
-  signal: AbortSignal,
+  options: DryRunOptions,
 ): Promise<string | undefined> {
   const problem = validateSelector(workload) ?? validateHotPatch(revision.template);
   if (problem !== undefined) return formatStatusMessage(problem);
   try {
-    await dryRunCreate(ports, workload, revision, signal);
+    await dryRunCreate(ports, workload, revision, options);
     return undefined;
   } catch (error) {
     if (isApiError(error, 'invalid', 'badRequest')) return describeRejection(workload, error);

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { reportDigest } from '../../core/workload/report-digest.ts';
+import { newWorkloadState } from '../../core/workload/state.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
@@ -8,6 +10,8 @@ import {
   STATEFUL_SET_UID,
   StatefulSetActivityFixture,
 } from '../../test/support/fixtures/stateful-set-activities.ts';
+import { terminating } from '../../test/support/fixtures/stateful-sets.ts';
+import { observeOnce } from '../workload/observe.ts';
 import { report } from '../workload/report.ts';
 import type { ReportRequest } from '../workload/types.ts';
 
@@ -41,6 +45,26 @@ test('truncates the history in the next report if only the limit was lowered', a
   const fixture = createFixture({ revisionHistoryLimit: 0 });
   await runReport(fixture);
   expect(revisionNames(fixture)).toEqual(['r2']);
+});
+
+test('deletes the previous stable revision in the report that completes the rollout', async () => {
+  const fixture = createFixture({ revisionHistoryLimit: 0 });
+  const status = { currentRevision: 'r1', updateRevision: 'r2', canary: { revision: 'r1' } };
+  fixture.cluster.put<GameDeployment>('gamedeployments', { ...fixture.workload, status });
+  await runReport(fixture);
+  expect(revisionNames(fixture)).toEqual(['r2']);
+});
+
+test('a report is due when the last terminating pod of a revision beyond the limit is gone', async () => {
+  const fixture = createFixture({ revisionHistoryLimit: 0 });
+  fixture.adopt(aPod('r2').build());
+  fixture.adopt(terminating(aPod('r1', 'lobby-old').build()));
+  const request = fixture.observeRequest({ context: fixture.context({ stableRevision: 'r2' }) });
+  const digest = async () =>
+    reportDigest(newWorkloadState(), await observeOnce(fixture.ports, request, anAttempt().signal), false);
+  expect(await digest()).not.toContain('excessRevisions');
+  fixture.cluster.remove('pods', 'lobby-old');
+  expect(await digest()).toContain('"excessRevisions":1');
 });
 
 test('truncates the history of a GameStatefulSet, but not that of a GameDeployment with the same name', async () => {

@@ -1,5 +1,6 @@
 /** Adopts, creates and truncates the ControllerRevisions of one workload. */
 
+import { getRevisionHistoryLimit } from '../../core/revisions/history-limit.ts';
 import { equalTemplates } from '../../core/revisions/normalize-template.ts';
 import { isRevisionOfKind, revisionsToDelete, templateOf } from '../../core/revisions/revisions.ts';
 import { isLabelValue } from '../../core/util/label-syntax.ts';
@@ -15,8 +16,6 @@ import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions, pods } from '../../kubernetes/resource-types.ts';
 import type { RecorderPorts } from '../ports.ts';
 import { listRevisions } from './list.ts';
-
-const DEFAULT_REVISION_HISTORY_LIMIT = 10;
 
 /** Errors that mean another writer changed or deleted the object first. */
 const isLostRace = (error: unknown): boolean => isApiError(error, 'conflict', 'notFound', 'gone', 'invalid');
@@ -87,7 +86,7 @@ export async function createOrGetRevision(
   }
 }
 
-function warn({ recorder }: RecorderPorts, workload: GameWorkload, reason: string, note: string): void {
+export function warn({ recorder }: RecorderPorts, workload: GameWorkload, reason: string, note: string): void {
   recorder.record({ regarding: referenceTo(workload), type: 'Warning', reason, action: 'RecordRevision', note });
 }
 
@@ -100,7 +99,10 @@ export const warnRevisionRecreated = (ports: RecorderPorts, workload: GameWorklo
   );
 
 /** Revisions that are kept even if no pod uses them: those named in the status, plus `extraNames`. */
-export function protectedRevisionNames({ status }: GameWorkload, extraNames: (string | undefined)[]): Set<string> {
+export function protectedRevisionNames(
+  status: GameWorkload['status'],
+  extraNames: (string | undefined)[],
+): Set<string> {
   const names = [...extraNames, status?.canary?.revision, status?.currentRevision];
   return new Set(names.filter((name) => name !== undefined));
 }
@@ -117,7 +119,7 @@ export async function truncateHistory(
   live: ReadonlySet<string>,
   signal: AbortSignal,
 ): Promise<void> {
-  const limit = workload.spec.revisionHistoryLimit ?? DEFAULT_REVISION_HISTORY_LIMIT;
+  const limit = getRevisionHistoryLimit(workload);
   const active = revisions.filter((revision) => !isDeleted(revision));
   const named = active.map((revision) => ({ name: revision.metadata.name, number: revision.revision, revision }));
   if (revisionsToDelete(named, live, limit).length === 0) return;

@@ -24,7 +24,7 @@ import type { Attempt } from '../attempt.ts';
 import { CONTROLLER_INDEX, type RecorderPorts } from '../ports.ts';
 import { readWorkload } from '../workload/sources.ts';
 import { FENCE_WAIT_MS, laterVersion } from '../workload/store-fence.ts';
-import { validatePodTemplate } from './dry-run.ts';
+import { checkTemplates } from './check-templates.ts';
 import {
   claimRevisions,
   createOrGetRevision,
@@ -102,11 +102,11 @@ export async function recordWorkloadRevision(
     ports,
     workload,
     recorded.all,
-    protectedRevisionNames(workload, [name, request.stableRevision]),
+    protectedRevisionNames(workload.status, [name, request.stableRevision]),
     signal,
   );
   const revision: Revision = { name, number: recorded.object.revision, template: workload.spec.template };
-  const invalid = await validatePodTemplate(ports, workload, revision, signal);
+  const invalid = await checkTemplates(ports, workload, revision, signal);
   await awaitStore(context);
   return {
     updateRevision: name,

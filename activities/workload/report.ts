@@ -6,6 +6,8 @@ import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import { computeStatusEvents } from '../../core/workload/status/events.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
+import { getSpecWarnings } from '../../core/workload/status/spec-warnings.ts';
+import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
 import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
@@ -36,7 +38,7 @@ interface StatusDraft {
 
 /**
  * Writes the status at the observed resourceVersion, unless it is unchanged, and records events for its transitions.
- * Then truncates the revision history, in case only its limit was edited. Finally records the workflow's events and
+ * Then truncates the revision history, records the workflow's events and
  * deletes unused HookRuns.
  * @throws ApiError if the API server is unreachable or the write keeps conflicting.
  */
@@ -97,12 +99,12 @@ function withHandledGeneration(workload: GameWorkload, handled = 0): GameWorkloa
   return { ...workload, metadata: { ...metadata, generation } };
 }
 
-/** Also keeps the revisions of creates that may still be committed. */
+/** Runs after `draft.status` is written. Also keeps the revisions of creates that may still be committed. */
 async function pruneRevisions(ports: RecorderPorts, draft: StatusDraft, request: ReportRequest, signal: AbortSignal) {
   const { workload, status, revisions } = draft;
   if (status === null) return;
   const issued = request.context.issued.map(({ revision }) => revision);
-  const live = protectedRevisionNames(workload, [request.updateRevision, request.stableRevision, ...issued]);
+  const live = protectedRevisionNames(status, [request.updateRevision, request.stableRevision, ...issued]);
   await truncateHistory(ports, workload, revisions, live, signal);
 }
 
@@ -122,7 +124,7 @@ function buildStatus(input: ObservedState['input'], plan: Plan, request: ReportR
   });
 }
 
-/** Returns the events for the status transitions, or none if nothing was written. */
+/** Returns the events for the status transitions and for a new generation, or none if nothing was written. */
 async function writeDraft(
   { client }: RecorderPorts,
   { workload, status }: StatusDraft,
@@ -134,7 +136,8 @@ async function writeDraft(
   // The cast is safe, because the status was computed for this workload's kind.
   const next = { ...workload, status } as GameWorkload;
   await client.replaceStatus(workloadTypeOf(workload.kind), next, { signal });
-  return computeStatusEvents(previous, status, rolledTo);
+  const isNewSpec = getFullStatusGeneration(previous) !== status.observedGeneration;
+  return [...(isNewSpec ? getSpecWarnings(workload) : []), ...computeStatusEvents(previous, status, rolledTo)];
 }
 
 function recordEvents({ recorder }: RecorderPorts, workload: GameWorkload, notes: EventNote[]): void {

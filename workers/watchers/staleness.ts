@@ -7,6 +7,7 @@ import type { Ports } from '../../activities/ports.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { getCachedState, type ObservedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
 import { isHookRunUnattended } from '../../core/hooks/schedule.ts';
+import { countExcessRevisions } from '../../core/revisions/history-limit.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { parseFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
@@ -76,6 +77,7 @@ function isStale(ports: Ports, workload: GameWorkload): boolean {
     plan.moves.length > 0 ||
     hasPodsAtOtherRevisions(workload, plan) ||
     hasUnusedHookRuns() ||
+    countExcessRevisions(snapshot.input) > 0 ||
     !isStatusUpToDate(snapshot, plan)
   );
 }

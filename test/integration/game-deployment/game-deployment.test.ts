@@ -21,6 +21,7 @@ import { rejectedFirstTemplate } from './rejected-first-template.ts';
 import { rollbacks } from './rollbacks.ts';
 import { rollouts } from './rollouts.ts';
 import { scaling } from './scaling.ts';
+import { specWarnings } from './spec-warnings.ts';
 import { updates } from './updates.ts';
 import { writePaused } from './write-paused.ts';
 
@@ -49,6 +50,7 @@ const SUITES = {
   ...{ manualUpdates, creation, writePaused, rollbacks, providers, inPlaceCompletion },
   ...{
     invalidInput,
+    specWarnings,
     rejectedFirstTemplate,
     lifecycle,
     kubectlOutput,

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { aWorkload } from '../../../test/support/fixtures/pods.ts';
+import { aGameStatefulSet, PARALLEL, updating } from '../../../test/support/fixtures/stateful-sets.ts';
+import { getSpecWarnings } from './spec-warnings.ts';
+
+const DEPLOYMENT_FIELD = 'MaxUnavailableIgnored spec.updateStrategy.maxUnavailable';
+const SET_FIELD = 'MaxUnavailableIgnored spec.updateStrategy.rollingUpdate.maxUnavailable';
+const SURGE_ONLY = { maxUnavailable: 0, maxSurge: '1%' };
+
+it.each<[string, GameWorkload, string[]]>([
+  ['defaults', aWorkload(), []],
+  ['maxUnavailable 0 alone', aWorkload({ updateStrategy: { maxUnavailable: '0%' } }), [DEPLOYMENT_FIELD]],
+  ['maxUnavailable 0 with a surge', aWorkload({ replicas: 0, updateStrategy: SURGE_ONLY }), []],
+  ['maxUnavailable 0 under OnDelete', aWorkload({ updateStrategy: { type: 'OnDelete', maxUnavailable: 0 } }), []],
+  ['Parallel without a surge', aGameStatefulSet({ ...PARALLEL, ...updating({ maxUnavailable: 0 }) }), [SET_FIELD]],
+  ['Parallel with a surge', aGameStatefulSet({ ...PARALLEL, ...updating(SURGE_ONLY) }), []],
+  ['OrderedReady, which ignores the surge', aGameStatefulSet(updating(SURGE_ONLY)), [SET_FIELD]],
+  ['replicas at the limit', aWorkload({ replicas: 150_000 }), []],
+  ['replicas above the limit', aGameStatefulSet({ replicas: 150_001 }), ['ReplicasLimited spec.replicas']],
+])('%s', (_title, workload, want) => {
+  expect(getSpecWarnings(workload).map(({ reason, message }) => `${reason} ${message.split(' ')[0]}`)).toEqual(want);
+});
