@@ -43,3 +43,6 @@ export const MAX_DNS_NAME = 253;
 export const CANARY_ANNOTATION = 'holdfast.dev/canary';
 /** The ValidatingAdmissionPolicy, and its binding, that keep an opted-in Deployment paused. */
 export const UNPAUSE_POLICY = 'holdfast-deployment-unpause';
+
+/** The most pods that Kubernetes supports in one cluster (docs/reference/workloads.md#size-limits). */
+export const MAX_REPLICAS = 150_000;

@@ -1,7 +1,7 @@
 /** Schemas shared by several kinds. Each is bounded, to keep the API server's CEL cost estimate low. */
 import { z } from 'zod';
+import { MAX_REPLICAS } from './api.ts';
 import type { IntOrString } from './kubernetes.ts';
-import { MAX_REPLICAS } from './limits.ts';
 import { withRules } from './rule.ts';
 
 export const count = z.int32().min(0);

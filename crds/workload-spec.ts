@@ -1,7 +1,7 @@
 /** Spec fields that are identical in both workload kinds. */
 import { z } from 'zod';
+import { MAX_REPLICAS } from './api.ts';
 import { podHookSchema } from './hook-step.ts';
-import { MAX_REPLICAS } from './limits.ts';
 import { podTemplateSchema } from './pod-template.ts';
 import { count } from './primitives.ts';
 import { selectorSchema } from './selector.ts';
@@ -10,9 +10,7 @@ export const replicaFields = {
   replicas: count
     .max(MAX_REPLICAS)
     .default(1)
-    .describe(
-      'Desired number of pods, at most 150,000. `kubectl scale` and autoscalers write this field. Defaults to 1.',
-    ),
+    .describe('Desired number of pods. `kubectl scale` and autoscalers write this field. Defaults to 1.'),
   selector: selectorSchema.describe(
     "Label query for the pods of this workload. It must be non-empty and match the template's labels. Immutable.",
   ),

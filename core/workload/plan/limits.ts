@@ -1,8 +1,9 @@
 /** Resolves a workload's update limits, which may be percentages, against its replica count. */
+
+import { MAX_REPLICAS } from '../../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
-import { MAX_REPLICAS } from '../../../crds/limits.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import type { PlanInput } from './types.ts';

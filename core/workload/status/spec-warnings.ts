@@ -1,6 +1,7 @@
 /** Warns about spec fields that are accepted, but that do not have the effect that they suggest. */
+
+import { MAX_REPLICAS } from '../../../crds/api.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { MAX_REPLICAS } from '../../../crds/limits.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { isOrdered } from '../plan/game-stateful-set/limits.ts';

@@ -103,7 +103,7 @@ spec:
               properties:
                 replicas:
                   default: 1
-                  description: Desired number of pods, at most 150,000. `kubectl scale` and autoscalers write this field. Defaults to 1.
+                  description: Desired number of pods. `kubectl scale` and autoscalers write this field. Defaults to 1.
                   type: integer
                   minimum: 0
                   maximum: 150000
@@ -1037,7 +1037,7 @@ spec:
               properties:
                 replicas:
                   default: 1
-                  description: Desired number of pods, at most 150,000. `kubectl scale` and autoscalers write this field. Defaults to 1.
+                  description: Desired number of pods. `kubectl scale` and autoscalers write this field. Defaults to 1.
                   type: integer
                   minimum: 0
                   maximum: 150000
