@@ -32,13 +32,13 @@ async function runController(flags: Flags): Promise<void> {
   const config = readConfig(flags, process.env);
   const stopped = waitForStopSignal();
   // Imported lazily, so that other commands do not load the SDK's native library.
-  const [{ Runtime }, { createLog, temporalLogger }, { startController }] = await Promise.all([
-    import('@temporalio/worker'),
+  const [{ installRuntime }, { createLog }, { startController }] = await Promise.all([
+    import('../workers/temporal/runtime.ts'),
     import('../workers/log.ts'),
     import('../workers/controller.ts'),
   ]);
   const log = createLog(config.logLevel, { identity: config.identity });
-  Runtime.install({ logger: temporalLogger(log), shutdownSignals: [] });
+  installRuntime(log);
   const starting = startController(config, log);
   starting.catch(() => undefined);
   // A process that is still starting has no work to drain, so it can exit immediately.

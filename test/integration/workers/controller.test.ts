@@ -204,6 +204,18 @@ describe('while Temporal is unavailable', () => {
       until: (text) => text.split(' ').every((image) => image.endsWith('game:2')),
     });
   });
+
+  test("logs the warnings of the SDK's native core as JSON", async () => {
+    const controller = await start();
+    await installation.stack.process('temporal').kill();
+    await eventually(
+      'the core logs',
+      () => controller.lines.some((line) => line.includes('"sdkComponent":"core"')),
+      WAIT,
+    );
+    expect(controller.lines.filter((line) => !line.startsWith('{"level":'))).toEqual([]);
+    await installation.stack.process('temporal').restart();
+  });
 });
 
 describe('once it is installed', () => {
