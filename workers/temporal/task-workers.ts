@@ -10,6 +10,7 @@ import { createBookkeepingActivities } from '../../activities/workload/activitie
 import { DISPATCHER_QUEUE, HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature } from '../feature.ts';
+import { createSignalSinks } from './signal-sinks.ts';
 
 export interface TaskWorkersOptions {
   connection: NativeConnection;
@@ -84,6 +85,7 @@ function buildWorkerOptions({
       workflowBundle: { codePath: bundlePath },
       // Local activities must be registered on the workflow worker (docs/adr/0018).
       activities: { startRollout, ...localActivities },
+      sinks: createSignalSinks(ports),
       maxCachedWorkflows: cachedWorkflows,
       // Short enough for a quick failover after a crash, but longer than the queueing delay when hundreds of workloads
       // update at once. A task that times out of the sticky queue costs a replay.

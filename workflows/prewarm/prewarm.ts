@@ -10,11 +10,13 @@ import {
   defineUpdate,
   proxyActivities,
   setCurrentDetails,
+  setDefaultSignalHandler,
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
 import type { PrewarmActivities, PrewarmKey, PrewarmReport } from '../../activities/prewarm/types.ts';
 import { temporalSignalCommand } from '../../core/rollout/command-text.ts';
+import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { commandSignal, wake } from '../messages.ts';
 import { PREWARM_QUEUE } from '../queues.ts';
 
@@ -40,6 +42,7 @@ export async function prewarm(key: PrewarmKey): Promise<PrewarmReport> {
   setHandler(wake, () => {
     needsReconcile = true;
   });
+  setDefaultSignalHandler((name) => reportIgnoredSignal(`unknown signal ${name}: this workflow takes retry`));
   for (;;) {
     const report = await pullImages({ ...key, workflowId: workflowInfo().workflowId });
     display(report);

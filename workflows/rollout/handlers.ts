@@ -5,7 +5,6 @@
 import {
   ApplicationFailure,
   CancellationScope,
-  log,
   setDefaultSignalHandler,
   setDefaultUpdateHandler,
   setHandler,
@@ -21,6 +20,7 @@ import {
 import { applyRevise } from '../../core/rollout/spec-changes.ts';
 import type { RolloutState } from '../../core/rollout/state.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
+import { reportIgnoredSignal } from '../ignored-signals.ts';
 import {
   isBlocked,
   isFinished,
@@ -102,7 +102,7 @@ function registerInternalSignals(context: RolloutContext): void {
   setHandler(finished, (message: unknown) => applyIfValid(context, 'finished', message, isFinished, applyFinished));
 }
 
-/** A signal has no response, so a rejection goes to the log and the current details. */
+/** A signal has no response, so a rejection goes to an event and the current details. */
 function onCommandSignal(context: RolloutContext, command: RolloutCommand, message: unknown): void {
   try {
     context.state = evaluateCommand(context, command, message).state;
@@ -149,6 +149,6 @@ function applyIfValid<T>(
 }
 
 function ignoreMessage(context: RolloutContext, text: string): void {
-  log.warn(text);
+  reportIgnoredSignal(text);
   context.state = recordIgnoredMessage(context.state, text, Date.now());
 }

@@ -1,7 +1,6 @@
 /** Signal and update handlers of the workload. They only change the state, and the reconcile loop acts on it. */
 import {
   ApplicationFailure,
-  log,
   setDefaultSignalHandler,
   setDefaultUpdateHandler,
   setHandler,
@@ -17,6 +16,7 @@ import {
 } from '../../core/workload/hook-commands.ts';
 import { addWorkloadNotice, type WorkloadState } from '../../core/workload/state.ts';
 import { recordAllowance } from '../../core/workload/state-updates.ts';
+import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
 import { allow, commandSignal, commandUpdate, wake } from '../messages.ts';
 
@@ -118,6 +118,6 @@ function reconcileNow(context: WorkloadContext): void {
 
 /** `text` becomes a notice. Before rewording one, see notice-migration.ts. */
 function ignoreMessage(context: WorkloadContext, text: string): void {
-  log.warn(text);
+  reportIgnoredSignal(text);
   addWorkloadNotice(context.state, text);
 }

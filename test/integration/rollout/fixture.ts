@@ -83,7 +83,8 @@ export class RolloutFixture {
     const { tell } = createSignalActivities({ messenger: createSignalSender(this.client) });
     const localActivities = { closeRollout: activities.closeRollout, tell };
     const bundle = { workflowBundle: this.#bundle, activities: localActivities };
-    const workflows = { ...shared, ...bundle, taskQueue: WORKFLOW_QUEUE };
+    const sinks = { signals: { ignored: { fn: () => undefined } } };
+    const workflows = { ...shared, ...bundle, sinks, taskQueue: WORKFLOW_QUEUE };
     for (const options of [workflows, { ...shared, activities, taskQueue: MOVE_QUEUE }]) {
       const worker = await Worker.create(options);
       this.#workers.push({ worker, ended: worker.run() });
