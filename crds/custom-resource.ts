@@ -27,6 +27,8 @@ export interface KindDefinition {
   kind: string;
   plural: string;
   singular: string;
+  /** For kubectl. Avoid those of common CRDs, such as Flux's `hr` and KubeVirt's `vm`: kubectl would pick either. */
+  shortNames?: readonly string[];
   /** Defaults to `Namespaced`. */
   scope?: 'Namespaced' | 'Cluster';
   /** A limit on `metadata.name` below the API server's own. */

@@ -30,14 +30,14 @@ export interface CustomResourceDefinition {
 }
 
 export function toCustomResourceDefinition(definition: KindDefinition): CustomResourceDefinition {
-  const { group, kind, plural, singular, scope = 'Namespaced' } = definition;
+  const { group, kind, plural, singular, shortNames, scope = 'Namespaced' } = definition;
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: { name: `${plural}.${group}` },
     spec: {
       group,
-      names: { kind, listKind: `${kind}List`, plural, singular },
+      names: { kind, listKind: `${kind}List`, plural, singular, ...(shortNames && { shortNames }) },
       scope,
       versions: [toVersion(definition)],
     },

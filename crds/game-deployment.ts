@@ -12,7 +12,7 @@ import {
   updateStrategyFields,
 } from './update-strategy.ts';
 import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
-import { UNOBSERVED_STATUS, WIDE_COLUMNS, workloadStatusFields } from './workload-status.ts';
+import { SHARED_COLUMNS, UNOBSERVED_STATUS, workloadStatusFields } from './workload-status.ts';
 
 const updateStrategySchema = withRules(
   z.object({
@@ -101,6 +101,7 @@ export type GameDeployment = CustomResource<typeof GAME_DEPLOYMENT.kind, GameDep
 
 export const gameDeploymentDefinition: KindDefinition = {
   ...GAME_DEPLOYMENT,
+  shortNames: ['gd'],
   group: API_GROUP,
   description: 'GameDeployment manages interchangeable pods, with in-place updates, canary steps and lifecycle hooks.',
   spec: gameDeploymentSpecSchema,
@@ -122,7 +123,7 @@ export const gameDeploymentDefinition: KindDefinition = {
     },
     { name: 'READY', type: 'integer', jsonPath: '.status.readyReplicas', description: 'Pods that are ready.' },
     { name: 'TOTAL', type: 'integer', jsonPath: '.status.replicas', description: 'Active pods.' },
-    ...WIDE_COLUMNS,
+    ...SHARED_COLUMNS,
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };

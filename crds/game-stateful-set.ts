@@ -13,7 +13,7 @@ import {
   updateStrategyFields,
 } from './update-strategy.ts';
 import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
-import { UNOBSERVED_STATUS, WIDE_COLUMNS, workloadStatusFields } from './workload-status.ts';
+import { SHARED_COLUMNS, UNOBSERVED_STATUS, workloadStatusFields } from './workload-status.ts';
 
 const rollingUpdateSchema = z.object({
   partition: intOrCappedPercent
@@ -123,6 +123,7 @@ export type GameStatefulSet = CustomResource<typeof GAME_STATEFUL_SET.kind, Game
 
 export const gameStatefulSetDefinition: KindDefinition = {
   ...GAME_STATEFUL_SET,
+  shortNames: ['gsts'],
   group: API_GROUP,
   description:
     'GameStatefulSet manages pods that have stable names and storage, with in-place updates, canary steps and lifecycle hooks.',
@@ -157,7 +158,7 @@ export const gameStatefulSetDefinition: KindDefinition = {
       description: 'Desired number of pods.',
       priority: 1,
     },
-    ...WIDE_COLUMNS,
+    ...SHARED_COLUMNS,
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };

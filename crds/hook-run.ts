@@ -110,6 +110,7 @@ export type HookRun = CustomResource<typeof HOOK_RUN.kind, HookRunSpec, HookRunS
 
 export const hookRunDefinition: KindDefinition = {
   ...HOOK_RUN,
+  shortNames: ['hook'],
   group: API_GROUP,
   description: 'HookRun is one execution of a HookTemplate. Its status holds the measurements and the result.',
   spec: hookRunSpecSchema,

@@ -61,6 +61,7 @@ export type HookTemplate = CustomResource<typeof HOOK_TEMPLATE.kind, HookTemplat
 
 export const hookTemplateDefinition: KindDefinition = {
   ...HOOK_TEMPLATE,
+  shortNames: ['ht'],
   group: API_GROUP,
   description:
     'HookTemplate defines checks that must succeed before a canary step, pod deletion or in-place update proceeds.',

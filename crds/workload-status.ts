@@ -69,20 +69,25 @@ const podHookConditions = z.array(podHookConditionSchema).max(10_000).optional()
  */
 export const UNOBSERVED_STATUS = { observedGeneration: -1 } as const;
 
-/** Columns that both kinds show with `kubectl get -o wide`. */
-export const WIDE_COLUMNS: readonly PrinterColumn[] = [
+/** Columns of both kinds. Those with a priority need `kubectl get -o wide`. */
+export const SHARED_COLUMNS: readonly PrinterColumn[] = [
   {
-    name: 'AVAILABLE',
-    type: 'integer',
-    jsonPath: '.status.availableReplicas',
-    description: 'Pods that are available.',
-    priority: 1,
+    name: 'PHASE',
+    type: 'string',
+    jsonPath: '.status.conditions[?(@.type=="Progressing")].reason',
+    description: 'Phase of the rollout: the reason of the Progressing condition.',
   },
   {
     name: 'STEP',
     type: 'integer',
     jsonPath: '.status.currentStepIndex',
     description: 'Index of the current canary step.',
+  },
+  {
+    name: 'AVAILABLE',
+    type: 'integer',
+    jsonPath: '.status.availableReplicas',
+    description: 'Pods that are available.',
     priority: 1,
   },
   {

@@ -10,6 +10,8 @@ spec:
     listKind: GameDeploymentList
     plural: gamedeployments
     singular: gamedeployment
+    shortNames:
+      - gd
   scope: Namespaced
   versions:
     - name: v1alpha1
@@ -36,15 +38,18 @@ spec:
           type: integer
           jsonPath: .status.replicas
           description: Active pods.
-        - name: AVAILABLE
-          type: integer
-          jsonPath: .status.availableReplicas
-          description: Pods that are available.
-          priority: 1
+        - name: PHASE
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: "Phase of the rollout: the reason of the Progressing condition."
         - name: STEP
           type: integer
           jsonPath: .status.currentStepIndex
           description: Index of the current canary step.
+        - name: AVAILABLE
+          type: integer
+          jsonPath: .status.availableReplicas
+          description: Pods that are available.
           priority: 1
         - name: STATE
           type: string

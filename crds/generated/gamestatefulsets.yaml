@@ -10,6 +10,8 @@ spec:
     listKind: GameStatefulSetList
     plural: gamestatefulsets
     singular: gamestatefulset
+    shortNames:
+      - gsts
   scope: Namespaced
   versions:
     - name: v1alpha1
@@ -41,15 +43,18 @@ spec:
           jsonPath: .spec.replicas
           description: Desired number of pods.
           priority: 1
-        - name: AVAILABLE
-          type: integer
-          jsonPath: .status.availableReplicas
-          description: Pods that are available.
-          priority: 1
+        - name: PHASE
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: "Phase of the rollout: the reason of the Progressing condition."
         - name: STEP
           type: integer
           jsonPath: .status.currentStepIndex
           description: Index of the current canary step.
+        - name: AVAILABLE
+          type: integer
+          jsonPath: .status.availableReplicas
+          description: Pods that are available.
           priority: 1
         - name: STATE
           type: string

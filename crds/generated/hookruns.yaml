@@ -10,6 +10,8 @@ spec:
     listKind: HookRunList
     plural: hookruns
     singular: hookrun
+    shortNames:
+      - hook
   scope: Namespaced
   versions:
     - name: v1alpha1

@@ -10,6 +10,8 @@ spec:
     listKind: HookTemplateList
     plural: hooktemplates
     singular: hooktemplate
+    shortNames:
+      - ht
   scope: Namespaced
   versions:
     - name: v1alpha1

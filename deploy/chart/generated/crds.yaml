@@ -13,6 +13,8 @@ spec:
     listKind: GameDeploymentList
     plural: gamedeployments
     singular: gamedeployment
+    shortNames:
+      - gd
   scope: Namespaced
   versions:
     - name: v1alpha1
@@ -39,15 +41,18 @@ spec:
           type: integer
           jsonPath: .status.replicas
           description: Active pods.
-        - name: AVAILABLE
-          type: integer
-          jsonPath: .status.availableReplicas
-          description: Pods that are available.
-          priority: 1
+        - name: PHASE
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: "Phase of the rollout: the reason of the Progressing condition."
         - name: STEP
           type: integer
           jsonPath: .status.currentStepIndex
           description: Index of the current canary step.
+        - name: AVAILABLE
+          type: integer
+          jsonPath: .status.availableReplicas
+          description: Pods that are available.
           priority: 1
         - name: STATE
           type: string
@@ -941,6 +946,8 @@ spec:
     listKind: GameStatefulSetList
     plural: gamestatefulsets
     singular: gamestatefulset
+    shortNames:
+      - gsts
   scope: Namespaced
   versions:
     - name: v1alpha1
@@ -972,15 +979,18 @@ spec:
           jsonPath: .spec.replicas
           description: Desired number of pods.
           priority: 1
-        - name: AVAILABLE
-          type: integer
-          jsonPath: .status.availableReplicas
-          description: Pods that are available.
-          priority: 1
+        - name: PHASE
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: "Phase of the rollout: the reason of the Progressing condition."
         - name: STEP
           type: integer
           jsonPath: .status.currentStepIndex
           description: Index of the current canary step.
+        - name: AVAILABLE
+          type: integer
+          jsonPath: .status.availableReplicas
+          description: Pods that are available.
           priority: 1
         - name: STATE
           type: string
@@ -1949,6 +1959,8 @@ spec:
     listKind: HookTemplateList
     plural: hooktemplates
     singular: hooktemplate
+    shortNames:
+      - ht
   scope: Namespaced
   versions:
     - name: v1alpha1
@@ -2596,6 +2608,8 @@ spec:
     listKind: HookRunList
     plural: hookruns
     singular: hookrun
+    shortNames:
+      - hook
   scope: Namespaced
   versions:
     - name: v1alpha1

@@ -97,10 +97,20 @@ test('defaults replicas to 1, and no other spec field', async () => {
 
 describe('kubectl', () => {
   const tables: [string, string[]][] = [
-    ['gamedeployment', ['NAME', 'DESIRED', 'UPDATED', 'UPDATED_READY', 'READY', 'TOTAL', 'AGE']],
+    ['gamedeployment', ['NAME', 'DESIRED', 'UPDATED', 'UPDATED_READY', 'READY', 'TOTAL', 'PHASE', 'STEP', 'AGE']],
     [
       'gamestatefulset',
-      ['NAME', 'REPLICAS', 'READY_REPLICAS', 'CURRENT_REPLICAS', 'UPDATED_REPLICAS', 'UPDATED_READY_REPLICAS', 'AGE'],
+      [
+        'NAME',
+        'REPLICAS',
+        'READY_REPLICAS',
+        'CURRENT_REPLICAS',
+        'UPDATED_REPLICAS',
+        'UPDATED_READY_REPLICAS',
+        'PHASE',
+        'STEP',
+        'AGE',
+      ],
     ],
     ['hookrun', ['NAME', 'PHASE', 'METRIC', 'VALUE', 'NEXT', 'AGE']],
     ['hooktemplate', ['NAME', 'AGE']],
@@ -109,6 +119,17 @@ describe('kubectl', () => {
   test.each(tables)('prints the columns of %s', async (kind, want) => {
     const { stdout } = await server.kubectl(['get', kind]);
     expect(stdout.split('\n')[0]?.trim().split(/\s+/)).toEqual(want);
+  });
+
+  test.each([
+    ['gd', 'gamedeployments'],
+    ['gsts', 'gamestatefulsets'],
+    ['hook', 'hookruns'],
+    ['ht', 'hooktemplates'],
+  ])('takes %s for %s', async (short, plural) => {
+    expect(await server.kubectl(['get', short, '-o', 'name'])).toEqual(
+      await server.kubectl(['get', plural, '-o', 'name']),
+    );
   });
 
   test.each(['gamedeployment/lobby', 'gamestatefulset/world'])('scales %s', async (name) => {
