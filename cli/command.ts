@@ -2,6 +2,7 @@
 import { Command, CommanderError } from 'commander';
 import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { readVersion } from '../workers/version.ts';
+import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './completion/command.ts';
 import { addVmCommand } from './compute-node/command.ts';
 import { addControllerCommand } from './controller.ts';
 import { addGetCommand } from './get.ts';
@@ -9,9 +10,12 @@ import { addHistoryCommand } from './history.ts';
 import { addInstallCommand } from './install.ts';
 import { addRollbackCommand } from './rollback.ts';
 import { addRolloutCommands } from './rollout-commands.ts';
+import { addStatusCommand } from './status/command.ts';
+import { addTemplateCommands } from './template-commands.ts';
 
 const HELP_FOOTER = `
 Exit codes: 0 success, 1 rejected or failed (see standard error), 2 invalid arguments.
+\`holdfast status\` has further exit codes.
 Set HOLDFAST_DEBUG=1 to print stack traces.`;
 
 /** Builds the program with all commands, without parsing arguments or running anything. */
@@ -24,20 +28,25 @@ export function buildProgram(): Command {
   addControllerCommand(program);
   addInstallCommand(program);
   addGetCommand(program);
+  addStatusCommand(program);
+  addTemplateCommands(program);
   addRolloutCommands(program);
   addHistoryCommand(program);
   addRollbackCommand(program);
   addVmCommand(program);
+  addCompletionCommand(program);
   return program;
 }
 
 /** Parses `argv`, runs the command and sets the exit code. */
 export async function runCommand(argv: readonly string[]): Promise<void> {
   // `holdfast get … | head` closes the pipe before all output is written.
-  process.stdout.on('error', () => process.exit(0));
+  process.stdout.on('error', () => process.exit());
   const program = buildProgram();
   try {
-    await program.parseAsync(argv);
+    // An unfinished command line must not be parsed, or its flags would take effect.
+    if (argv[2] === COMPLETE_COMMAND) await printCandidates(program, argv.slice(3));
+    else await program.parseAsync(argv);
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : 2;
     else reportFailure(error);

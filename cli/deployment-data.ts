@@ -1,4 +1,4 @@
-/** Reads an apps/v1 Deployment in the shape of a game workload, so that `get`, `history` and `rollback` serve both. */
+/** Reads an apps/v1 Deployment in the shape of a game workload, so that each command serves both. */
 import {
   findNewReplicaSet,
   isActive,
@@ -10,6 +10,7 @@ import { RECORD_CONDITION, readRecord } from '../core/deployment/rollout-record.
 import { isPausedByUser } from '../core/deployment/settings.ts';
 import type { RecordedRevision } from '../core/revisions/revisions.ts';
 import { pausedPath } from '../core/rollout/state.ts';
+import { formatLabelSelector } from '../core/util/label-selector.ts';
 import { isControlledBy } from '../core/util/ownership.ts';
 import type { Deployment, ReplicaSet } from '../crds/deployment.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
@@ -30,11 +31,12 @@ export const pausedPathOf = ({ kind }: { kind: string }): string => pausedPath({
 export async function readDeployment(
   client: KubernetesClient,
   ref: ObjectRef,
-): Promise<{ workload: GameWorkload; revisions: DeploymentRevision[] }> {
+): Promise<{ workload: GameWorkload; revisions: DeploymentRevision[]; deployment: Deployment; sets: ReplicaSet[] }> {
   const deployment = await client.get(deployments, ref);
-  const { items } = await client.list(replicaSets, { namespace: ref.namespace });
+  const labelSelector = formatLabelSelector(deployment.spec.selector);
+  const { items } = await client.list(replicaSets, { namespace: ref.namespace, labelSelector });
   const sets = items.filter((set) => isControlledBy(set, deployment.metadata.uid)).sort(lowestRevisionFirst);
-  return { workload: await toWorkload(deployment, sets), revisions: sets.map(toRevision) };
+  return { workload: await toWorkload(deployment, sets), revisions: sets.map(toRevision), deployment, sets };
 }
 
 export async function listDeployments(

@@ -19,6 +19,7 @@ import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
 import { isWorkloadKind, parseTarget } from './targets.ts';
 import { withTemporal } from './temporal.ts';
+import { terminalWidth } from './terminal.ts';
 
 interface GetFlags extends NamespaceFlags, TemporalFlags, OutputFlags {
   watch?: boolean;
@@ -78,7 +79,7 @@ async function showRollout(client: KubernetesClient, key: RolloutKey, flags: Get
       const { metadata, spec, status } = overview.workload;
       const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
       const data = { ...identity, rollout: overview.rollout, revisions: overview.revisions, status };
-      return { text: renderRollout(overview, Date.now()), data };
+      return { text: renderRollout(overview, Date.now(), terminalWidth()), data };
     };
     await show(read, flags, format);
   });

@@ -1,5 +1,6 @@
 /** `holdfast history`: lists a workload's revisions, or shows the template of one. */
 import type { Command } from 'commander';
+import { UserFacingError } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { findEntry, readHistory } from './history-data.ts';
 import { renderHistory, renderRevision } from './history-page.ts';
@@ -35,6 +36,8 @@ export function addHistoryCommand(program: Command): void {
 async function history(args: string[], flags: HistoryFlags): Promise<void> {
   const format = readFormat(flags);
   const target = parseWorkloadTarget(args);
+  if (flags.diff && flags.revision === undefined)
+    throw new UserFacingError('--diff needs --revision: the revision to compare with spec.template', { exitCode: 2 });
   await withCluster(flags, async (client, namespace) => {
     const found = await readHistory(client, { ...target, namespace });
     const { revision, diff = false } = flags;

@@ -18,6 +18,13 @@ import { renderHookRun } from './hook-page.ts';
 import type { CliOutput } from './output.ts';
 import { type Columns, formatTable, formatTimeSince, formatTimeUntil } from './table.ts';
 import type { Target } from './targets.ts';
+import { terminalWidth } from './terminal.ts';
+
+/** The columns that move below their row if a list is wider than the terminal. */
+const OVERFLOW_COLUMNS = ['MESSAGE', 'VALUE', 'TYPE', 'METRIC', 'ROLLOUT', 'REASON', 'NODE', 'CLUSTER'];
+
+/** In a pipe each object stays on one line, for grep and awk. */
+const listWidth = (): number => (process.stdout.isTTY ? terminalWidth() : Number.POSITIVE_INFINITY);
 
 /** Lists all objects of the kind, or only the named one. An undefined `namespace` means all namespaces. */
 export async function readList(client: KubernetesClient, { kind, name }: Target, namespace: string | undefined) {
@@ -43,7 +50,7 @@ async function readComputeNodes(
     throw new UserFacingError('The ComputeNode CRD is not installed: see `holdfast install --help`', { cause });
   });
   if (name === undefined) return renderList(vms, computeNodeColumns, namespace);
-  const text = vms.map((vm) => renderComputeNode(vm, Date.now())).join('\n\n');
+  const text = vms.map((vm) => renderComputeNode(vm, Date.now(), listWidth())).join('\n\n');
   // Across namespaces, a name can match several VMs.
   return { text, data: namespace === undefined ? vms : vms[0] };
 }
@@ -115,12 +122,13 @@ function renderList<T extends KubernetesObject>(items: T[], columns: Columns<T>,
   const allColumns =
     namespace === undefined ? { NAMESPACE: ({ metadata }: T) => metadata.namespace ?? '', ...columns } : columns;
   const rows = items.map((item) => Object.values(allColumns).map((column) => column(item, nowMs)));
+  const fit = { width: listWidth(), overflow: OVERFLOW_COLUMNS };
   const emptyMessage = namespace === undefined ? 'None found.' : `None found in namespace ${namespace}.`;
-  return { text: rows.length === 0 ? emptyMessage : formatTable(Object.keys(allColumns), rows), data: items };
+  return { text: rows.length === 0 ? emptyMessage : formatTable(Object.keys(allColumns), rows, fit), data: items };
 }
 
 /** Appends the measurements if a HookRun was requested by name. */
 function appendMeasurements({ text, data }: { text: string; data: HookRun[] }, name: string | undefined) {
-  const pages = name === undefined ? [] : data.map((run) => renderHookRun(run, Date.now()));
+  const pages = name === undefined ? [] : data.map((run) => renderHookRun(run, Date.now(), listWidth()));
   return { text: [text, ...pages.filter((page) => page !== '')].join('\n\n'), data };
 }

@@ -32,13 +32,13 @@ export function addTemporalOptions(command: Command): Command {
     );
 }
 
+export const WORKLOAD_HELP =
+  'the workload, as gamedeployment/<name> (gd/<name>), gamestatefulset/<name> (gsts/<name>) or deployment/<name> (deploy/<name>)';
+
 /** Accepts a workload as `<kind>/<name>` or `<kind> <name>`. */
 export function addWorkloadArguments(command: Command): Command {
   return command
-    .argument(
-      '<kind/name>',
-      'the workload, as gamedeployment/<name> (gd/<name>), gamestatefulset/<name> (gsts/<name>) or deployment/<name> (deploy/<name>)',
-    )
+    .argument('<kind/name>', WORKLOAD_HELP)
     .argument('[name]', 'name of the workload, if the first argument is only a kind');
 }
 

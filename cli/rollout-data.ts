@@ -65,16 +65,20 @@ export async function readRolloutOverview(
 
 /** @throws UserFacingError if the workload does not exist. */
 export async function readWorkload(client: KubernetesClient, key: RolloutKey): Promise<GameWorkload> {
-  const { kind, namespace, name } = key;
-  try {
-    return kind === 'Deployment'
-      ? (await readDeployment(client, key)).workload
-      : await client.get(workloadTypeOf(kind), key);
-  } catch (cause) {
+  const read =
+    key.kind === 'Deployment'
+      ? readDeployment(client, key).then(({ workload }) => workload)
+      : client.get(workloadTypeOf(key.kind), key);
+  return await read.catch(explainNotFound(key));
+}
+
+/** Returns a rejection handler that names the missing workload, and rethrows other errors. */
+export const explainNotFound =
+  ({ kind, namespace, name }: RolloutKey) =>
+  (cause: unknown): never => {
     if (!isApiError(cause, 'notFound')) throw cause;
     throw new UserFacingError(`There is no ${kind.toLowerCase()}/${name} in namespace ${namespace}`, { cause });
-  }
-}
+  };
 
 /** Counts the active pods of each revision. The result is sorted by revision name. */
 export async function countRevisions(client: KubernetesClient, workload: GameWorkload): Promise<RevisionCount[]> {
@@ -96,7 +100,11 @@ export async function countRevisions(client: KubernetesClient, workload: GameWor
 }
 
 /** Reads the latest run of the rollout workflow: its state if it is running, its result if it has completed. */
-async function readRollout(temporal: Client, client: KubernetesClient, workload: GameWorkload): Promise<RolloutLookup> {
+export async function readRollout(
+  temporal: Client,
+  client: KubernetesClient,
+  workload: GameWorkload,
+): Promise<RolloutLookup> {
   const { kind, metadata } = workload;
   const handle = temporal.workflow.getHandle(
     rolloutId({ kind, namespace: metadata.namespace ?? '', name: metadata.name }),

@@ -1,11 +1,16 @@
 import { describe, expect, test } from 'vitest';
+import { computeStatus } from '../core/workload/status/status.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
+import { CONDITION_CASES } from '../test/support/fixtures/condition-cases.ts';
+import { makeInput, NOW_MS, paused, ROLLOUT_DUE } from '../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 import type { RolloutLookup, RolloutOverview } from './rollout-data.ts';
-import { renderRollout } from './rollout-page.ts';
+import { renderRollout as render } from './rollout-page.ts';
 import { formatAge, formatTable } from './table.ts';
 
 const NOW = Date.parse('2030-01-01T00:10:00Z');
+
+const renderRollout = (given: RolloutOverview, nowMs: number) => render(given, nowMs, 80);
 
 const STEPS = [{ partition: 3 }, { pause: {} }, { hook: { templateName: 'drain' } }, { pause: { duration: 5 } }];
 
@@ -47,8 +52,8 @@ const overview = (rollout: RolloutLookup, status?: GameDeployment['status']): Ro
 
 const PAUSED = `GameDeployment games/lobby: 5 of 5 ready, 2 updated; generation 2
 
-Rollout 4: r1 → r2, Paused for 5m
-Waiting for: Step 1 waits for a user
+Rollout 4: r1 → r2, Paused for 4m
+Step 1 waits for a user
 
     STEP   WHAT          STATE    SINCE   BY
 ✔   0      partition 3   done     4m
@@ -56,14 +61,13 @@ Waiting for: Step 1 waits for a user
 ·   2      hook drain
 ·   3      pause 5s
 
-REVISION   PODS   READY
+[████████░░░░░░░░░░░░] 2/5 updated and ready
+REVISION   PODS   READY   ROLE
 r1         3      3       stable
 r2         2      2       update
 
-To resume, any of:
-  holdfast resume gamedeployment/lobby -n games --step 1
-  temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input '{"step":1}'
-  kubectl annotate gamedeployment/lobby -n games --overwrite holdfast.dev/resume=r2/1`;
+To resume:
+  holdfast resume gamedeployment/lobby -n games --step 1`;
 
 test('shows the steps, pods, wait reason and resume commands of a paused rollout', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
@@ -74,10 +78,9 @@ test('adds a non-default Temporal namespace to the suggested commands', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
   const pageIn = (temporalNamespace: string) => renderRollout({ ...overview(rollout), temporalNamespace }, NOW);
   expect(pageIn('default')).toBe(PAUSED);
-  expect(pageIn('staging')).toContain(`To resume, any of:
-  holdfast resume gamedeployment/lobby -n games --temporal-namespace staging --step 1
-  temporal workflow signal -w gamedeployment/games/lobby/rollout --namespace staging --name resume --input '{"step":1}'
-`);
+  expect(pageIn('staging')).toContain(`To resume:
+  holdfast resume gamedeployment/lobby -n games --temporal-namespace staging \\
+    --step 1`);
 });
 
 const pageOf = (view: RolloutReport['view']) =>
@@ -85,13 +88,12 @@ const pageOf = (view: RolloutReport['view']) =>
 
 test('suggests retry, abort and resume after a failed hook', () => {
   const page = pageOf({ ...report.view, pause: { reason: 'PausedByStepBasedHook', startedAtMs: NOW } });
-  expect(page).toContain(`To retry the hook, or to roll all pods back:
+  expect(page).toContain(`To run the hook again:
   holdfast retry gamedeployment/lobby -n games --step 1
-  holdfast abort gamedeployment/lobby -n games
-
-To continue without it, any of:
+To continue without it:
   holdfast resume gamedeployment/lobby -n games --step 1
-`);
+To roll all pods back:
+  holdfast abort gamedeployment/lobby -n games`);
 });
 
 test('suggests only a spec edit if the spec pauses the rollout', () => {
@@ -99,16 +101,16 @@ test('suggests only a spec edit if the spec pauses the rollout', () => {
   const given = overview({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' });
   const { workload } = given;
   const updateStrategy = { ...workload.spec.updateStrategy, paused: true };
-  const paused = { ...workload, spec: { ...workload.spec, updateStrategy } } as typeof workload;
-  expect(renderRollout({ ...given, workload: paused }, NOW)).toMatch(
-    /\n\nTo resume, any of:\n {2}spec\.updateStrategy\.paused: false$/,
+  const held = { ...workload, spec: { ...workload.spec, updateStrategy } } as typeof workload;
+  expect(renderRollout({ ...given, workload: held }, NOW)).toMatch(
+    /\n\nTo resume, set spec\.updateStrategy\.paused to false\.$/,
   );
 });
 
 test('suggests retry for an aborted rollout', () => {
   const { pause: _, ...view } = report.view;
   expect(pageOf({ ...view, phase: 'Aborted' })).toMatch(
-    /\nTo start again at step 0:\n {2}holdfast retry gamedeployment\/lobby -n games\n {2}temporal workflow signal .* --name retry$/,
+    /\nTo start again at step 0:\n {2}holdfast retry gamedeployment\/lobby -n games$/,
   );
 });
 
@@ -125,11 +127,10 @@ describe('when Temporal is unavailable', () => {
   );
 
   test('reports the error and falls back to the workload status', () => {
-    expect(page).toContain(
-      'Rollout r1 → r2, according to the workload status (Temporal: no worker responded)\nStep 1 waits.',
-    );
+    expect(page).toContain('Rollout r1 → r2, according to the workload status\nTemporal: no worker responded');
+    expect(page).toMatch(/RolloutPaused +Step 1 waits$/m);
     expect(page).toMatch(/▶ +1 +pause +paused/);
-    expect(page).toContain('--overwrite holdfast.dev/resume=r2/1');
+    expect(page).toContain('holdfast.dev/resume=r2/1');
   });
 });
 
@@ -145,27 +146,58 @@ test('shows the step log of a finished rollout with users and durations', () => 
     ],
   };
   const page = renderRollout(overview({ from: 'result', result }), NOW);
-  expect(page).toContain('Rollout 4: r1 → r2, Completed at 2030-01-01T00:02:30Z after 2m');
+  expect(page).toContain('Rollout 4: r1 → r2\nCompleted at 2030-01-01T00:02:30Z after 2m');
   expect(page).toMatch(/✔ +1 +pause until resumed +resumed +60s +ana +looks good/);
   expect(page).not.toContain('To resume');
 });
 
 test('reports a generation that the controller has not observed', () => {
   const page = renderRollout({ ...overview({ from: 'nothing' }), workload: workload({}, 3) }, NOW);
-  expect(page).toContain('generation 3, not yet observed by the controller (observed generation 2)');
+  expect(page).toContain('generation 3, not yet\n  observed by the controller (observed generation 2)');
 });
 
 test('prints a message shared by several conditions once', () => {
-  const conditions = ['Ready', 'Paused'].map((type) => ({
+  const conditions = ['Degraded', 'Stalled'].map((type) => ({
     type,
     status: 'True' as const,
     reason: 'R',
     message: 'Long.',
   }));
   const page = renderRollout(overview({ from: 'nothing' }, { conditions }), NOW);
-  expect(page.match(/Long\./g)).toHaveLength(1);
-  expect(page).toContain('(same as above)');
+  expect(page.match(/Long/g)).toHaveLength(1);
 });
+
+test('counts a pause from its own start, not from that of the rollout or the step', () => {
+  const page = pageOf({ ...report.view, pause: { reason: 'PausedByCanaryPauseStep', startedAtMs: NOW - 3_000 } });
+  expect(page).toContain('Paused for 3s');
+  expect(page).toMatch(/▶ +1 +pause +paused +3s/);
+});
+
+describe.each(['run', 'status'] as const)(
+  'with the conditions of the controller, and the state from the %s',
+  (from) => {
+    const pageFor = (input: Parameters<typeof computeStatus>[0]) => {
+      const { view, planInput } = input;
+      const rollout: RolloutLookup =
+        from === 'run' && view ? { from, report: { ...report, view }, startedAt: '' } : { from: 'status', why: 'down' };
+      const given = { ...overview(rollout), workload: { ...planInput.workload, status: computeStatus(input) } };
+      return renderRollout(given, NOW_MS);
+    };
+
+    test.each(CONDITION_CASES)('fits 80 columns and repeats no command: %s', (_, input) => {
+      const page = pageFor(input);
+      expect(page.split('\n').filter((line) => line.length > 80)).toEqual([]);
+      const commands = page.match(/holdfast(?: \w+|\.dev\/resume)|temporal workflow/g) ?? [];
+      expect(commands).toEqual([...new Set(commands)]);
+      expect(commands).not.toContain('temporal workflow');
+    });
+
+    test('keeps an error that follows the ways to resume', () => {
+      const view = paused('PausedByCanaryPauseStep');
+      expect(pageFor(makeInput(ROLLOUT_DUE, { view, pauseTrouble: 'Forbidden' }))).toContain('Forbidden');
+    });
+  },
+);
 
 test('keeps a cell with newlines on one table row', () => {
   expect(formatTable(['A', 'B'], [['x\ny', 'z']])).toBe('A     B\nx y   z');

@@ -1,27 +1,28 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 
 import { describePulls } from '../core/prewarm/progress.ts';
-import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
-import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
-import { resumeToken, signalCommand } from '../core/workload/status/resume-hint.ts';
-import type { Condition } from '../crds/kubernetes.ts';
-import { pausedPathOf } from './deployment-data.ts';
+import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { formatUpdatedReplicas } from './lists.ts';
+import { renderConditions } from './rollout-conditions.ts';
 import { getRolloutTarget, type RevisionCount, type RolloutOverview } from './rollout-data.ts';
+import { withoutHints } from './rollout-messages.ts';
+import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatAge, formatTable, formatTimeSince } from './table.ts';
+import { formatProgressBar, wrapText } from './terminal.ts';
 
-/** The result has no trailing newline. */
-export function renderRollout(overview: RolloutOverview, nowMs: number): string {
+/** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */
+export function renderRollout(overview: RolloutOverview, nowMs: number, width: number): string {
+  const wrap = (...lines: string[]): string => lines.map((line) => wrapText(line, width, '', '  ')).join('\n');
   return [
-    renderWorkloadHeader(overview),
-    renderRolloutHeader(overview, nowMs),
-    renderPrewarm(overview),
-    renderSteps(overview, nowMs),
-    renderRevisions(overview),
-    renderConditions(overview),
-    ...renderSuggestions(overview),
+    wrap(renderWorkloadHeader(overview)),
+    wrap(...renderRolloutHeader(overview, nowMs)),
+    wrap(renderPrewarm(overview)),
+    renderSteps(overview, nowMs, width),
+    renderRevisions(overview, width),
+    renderConditions(overview, width),
+    renderSuggestions(overview, width),
   ]
     .filter((part) => part !== '')
     .join('\n\n');
@@ -35,69 +36,76 @@ function renderWorkloadHeader({ workload: { kind, metadata, spec, status = {} } 
   return `${kind} ${namespace}/${name}: ${readyReplicas} of ${spec.replicas ?? 1} ready, ${formatUpdatedReplicas(status)} updated; generation ${generation}${lagNote}`;
 }
 
-function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: number): string {
+function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: number): string[] {
+  const { currentRevision = '?', updateRevision = '?', conditions = [] } = workload.status ?? {};
   switch (rollout.from) {
     case 'nothing':
-      return 'No rollout: the workload is at its first revision, or no rollout was recorded.';
+      return ['No rollout: the workload is at its first revision, or no rollout was recorded.'];
     case 'result':
       return renderResultHeader(rollout.result);
     case 'status': {
-      const { currentRevision = '?', updateRevision = '?' } = workload.status ?? {};
       const summary =
         currentRevision === updateRevision ? `At ${currentRevision}` : `Rollout ${currentRevision} → ${updateRevision}`;
-      return `${summary}, according to the workload status (Temporal: ${rollout.why})${formatProgressingMessage(workload.status?.conditions)}`;
+      return [`${summary}, according to the workload status`, `Temporal: ${rollout.why}`];
     }
     case 'run': {
       const { view, fromRevision, toRevision, blocked } = rollout.report;
-      const lines = [
-        `Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${view.phase} for ${formatTimeSince(rollout.startedAt, nowMs)}`,
-        `Waiting for: ${view.message}`,
-      ];
-      // The rollout keeps the first message of a blocker, so its node count would be out of date.
-      if (blocked && blocked.reason !== 'Prewarming')
+      const phase = describePhase(rollout.report, rollout.startedAt, nowMs);
+      const lines = [`Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${phase}`, withoutHints(view.message)];
+      // The rollout keeps the first message of a blocker, so a condition with the same reason is more recent.
+      if (blocked && blocked.reason !== 'Prewarming' && !conditions.some(({ reason }) => reason === blocked.reason))
         lines.push(`Blocked for ${formatAge(blocked.sinceMs, nowMs)}: ${blocked.message} (${blocked.reason})`);
-      return lines.join('\n');
+      return lines;
     }
   }
+}
+
+function describePhase({ view, log }: RolloutReport, runStartedAt: string, nowMs: number): string {
+  if (view.pause) return `${view.phase} for ${formatAge(view.pause.startedAtMs, nowMs)}`;
+  // An abort opens the last entry. The first entry is older than the run after a continue-as-new.
+  if (view.phase === 'Aborted') return `Aborted ${formatTimeSince(log.at(-1)?.startedAt ?? runStartedAt, nowMs)} ago`;
+  return `${view.phase}, started ${formatTimeSince(log[0]?.startedAt ?? runStartedAt, nowMs)} ago`;
 }
 
 const renderPrewarm = ({ workload: { status } }: RolloutOverview): string =>
   status?.prewarm === undefined ? '' : `Prewarm: ${status.prewarm.phase}, ${describePulls(status.prewarm)}`;
 
-const formatProgressingMessage = (conditions: Condition[] = []): string => {
-  const progressing = conditions.find(({ type }) => type === 'Progressing');
-  return progressing?.message ? `\n${progressing.message}` : '';
-};
-
-function renderResultHeader({ outcome, number, fromRevision, toRevision, startedAt, endedAt }: RolloutResult): string {
+function renderResultHeader({
+  outcome,
+  number,
+  fromRevision,
+  toRevision,
+  startedAt,
+  endedAt,
+}: RolloutResult): string[] {
   const took = formatAge(Date.parse(startedAt), Date.parse(endedAt));
-  return `Rollout ${number}: ${fromRevision} → ${toRevision}, ${outcome} at ${endedAt} after ${took}`;
+  return [`Rollout ${number}: ${fromRevision} → ${toRevision}`, `${outcome} at ${endedAt} after ${took}`];
 }
 
 /** Renders the steps of a running rollout, or the step log of a finished one. */
-function renderSteps(overview: RolloutOverview, nowMs: number): string {
+function renderSteps(overview: RolloutOverview, nowMs: number, width: number): string {
   const { workload, rollout } = overview;
-  if (rollout.from === 'result') return renderStepLog(rollout.result.steps, nowMs);
+  if (rollout.from === 'result') return renderStepLog(rollout.result.steps, nowMs, width);
   const isRunning = rollout.from === 'run';
   const steps = isRunning ? rollout.report.steps : toSteps(workload.spec);
   if (steps.length === 0 || rollout.from === 'nothing') return '';
   const index = isRunning ? rollout.report.view.stepIndex : (workload.status?.currentStepIndex ?? steps.length);
   const log = isRunning ? rollout.report.log : [];
-  const isPaused = isRunning
-    ? rollout.report.view.pause !== undefined
-    : (workload.status?.pauseConditions ?? []).length > 0;
-  const rows = steps.map((step, position) => buildStepRow(step, position, { index, isPaused, log, nowMs }));
-  return formatTable(['', 'STEP', 'WHAT', 'STATE', 'SINCE', 'BY'], rows);
+  const stored = workload.status?.pauseConditions?.[0];
+  const pause = isRunning ? rollout.report.view.pause : stored && { startedAtMs: Date.parse(stored.startTime ?? '') };
+  const rows = steps.map((step, position) => buildStepRow(step, position, { index, pause, log, nowMs }));
+  return formatTable(['', 'STEP', 'WHAT', 'STATE', 'SINCE', 'BY'], rows, { width, overflow: ['BY', 'WHAT'] });
 }
 
 interface StepProgress {
   index: number;
-  isPaused: boolean;
+  /** `startedAtMs` is NaN if the status has no start time. */
+  pause: { startedAtMs: number } | undefined;
   log: StepLogEntry[];
   nowMs: number;
 }
 
-function buildStepRow(step: Step, position: number, { index, isPaused, log, nowMs }: StepProgress): string[] {
+function buildStepRow(step: Step, position: number, { index, pause, log, nowMs }: StepProgress): string[] {
   const entries = log.filter((entry) => entry.step === position);
   const last = entries.at(-1);
   const description = describeStep(step);
@@ -105,14 +113,10 @@ function buildStepRow(step: Step, position: number, { index, isPaused, log, nowM
   const since = formatTimeSince(last?.endedAt ?? last?.startedAt, nowMs);
   const by = last?.by ?? '';
   if (position < index) return ['✔', String(position), description, last?.outcome ?? 'done', since, by];
-  return [
-    '▶',
-    String(position),
-    description,
-    isPaused ? 'paused' : 'now',
-    formatTimeSince(entries[0]?.startedAt, nowMs),
-    by,
-  ];
+  if (pause === undefined)
+    return ['▶', String(position), description, 'now', formatTimeSince(entries[0]?.startedAt, nowMs), by];
+  const pausedFor = Number.isNaN(pause.startedAtMs) ? '' : formatAge(pause.startedAtMs, nowMs);
+  return ['▶', String(position), description, 'paused', pausedFor, by];
 }
 
 function describeStep({ partition, hook, pause }: Step): string {
@@ -123,89 +127,26 @@ function describeStep({ partition, hook, pause }: Step): string {
   return parts.join(', ');
 }
 
-function renderStepLog(log: StepLogEntry[], nowMs: number): string {
+function renderStepLog(log: StepLogEntry[], nowMs: number, width: number): string {
   const rows = log.map(({ step, what, startedAt, endedAt, outcome, by, reason }) => [
     ...[outcome === 'failed' || outcome === 'aborted' ? '✘' : '✔', String(step), what, outcome ?? 'open'],
     formatAge(Date.parse(startedAt), endedAt === undefined ? nowMs : Date.parse(endedAt)),
     ...[by ?? '', reason ?? ''],
   ]);
-  return rows.length === 0 ? '' : formatTable(['', 'STEP', 'WHAT', 'OUTCOME', 'TOOK', 'BY', 'REASON'], rows);
+  const fit = { width, overflow: ['REASON', 'BY', 'WHAT'] };
+  return rows.length === 0 ? '' : formatTable(['', 'STEP', 'WHAT', 'OUTCOME', 'TOOK', 'BY', 'REASON'], rows, fit);
 }
 
-function renderRevisions(overview: RolloutOverview): string {
+function renderRevisions(overview: RolloutOverview, width: number): string {
   const { workload, revisions } = overview;
-  const role = ({ name }: RevisionCount) => {
-    const isUpdate = name === getRolloutTarget(overview);
-    if (name === workload.status?.currentRevision) return isUpdate ? 'stable, update' : 'stable';
-    return isUpdate ? 'update' : '';
+  if (revisions.length === 0) return 'No pods.';
+  const target = getRolloutTarget(overview);
+  const role = ({ name }: RevisionCount): string => {
+    if (name === workload.status?.currentRevision) return name === target ? 'stable, update' : 'stable';
+    return name === target ? 'update' : '';
   };
+  const { pods: updated = 0, ready: updatedReady = 0 } = revisions.find(({ name }) => name === target) ?? {};
+  const bar = formatProgressBar({ desired: workload.spec.replicas ?? 1, updated, updatedReady });
   const rows = revisions.map((count) => [count.name, String(count.pods), String(count.ready), role(count)]);
-  return rows.length === 0 ? 'No pods.' : formatTable(['REVISION', 'PODS', 'READY', ''], rows);
-}
-
-/** A message shared by several conditions is printed once. */
-function renderConditions({ workload: { status } }: RolloutOverview): string {
-  const printedMessages = new Set<string>();
-  const rows = (status?.conditions ?? []).map(({ type, status: value, reason = '', message = '' }) => {
-    const cell = printedMessages.has(message) && message !== '' ? '(same as above)' : message;
-    printedMessages.add(message);
-    return [type, value, reason, cell];
-  });
-  return rows.length === 0 ? '' : formatTable(['CONDITION', 'STATUS', 'REASON', 'MESSAGE'], rows);
-}
-
-/** Suggests ready-to-paste commands for a paused or aborted rollout. */
-function renderSuggestions(overview: RolloutOverview): string[] {
-  const { rollout, workload, temporalNamespace } = overview;
-  const namespaceArgs = temporalNamespaceFlags(temporalNamespace);
-  if (rollout.from === 'result' || rollout.from === 'nothing') return [];
-  if (rollout.from === 'run' && rollout.report.view.phase === 'Aborted')
-    return [
-      renderBlock('To start again at step 0:', [
-        holdfastCommand('retry', workload, ...namespaceArgs),
-        signalCommand(workload, 'retry', { temporalNamespace }),
-      ]),
-    ];
-  const reason = getPauseReason(overview);
-  if (reason === undefined) return [];
-  const isFailure = reason === 'PausedByStepBasedHook';
-  const { step, options } = getResumeOptions(overview);
-  const retryOrAbort = [
-    holdfastCommand('retry', workload, ...namespaceArgs, `--step ${step}`),
-    holdfastCommand('abort', workload, ...namespaceArgs),
-  ];
-  return [
-    ...(isFailure ? [renderBlock('To retry the hook, or to roll all pods back:', retryOrAbort)] : []),
-    renderBlock(isFailure ? 'To continue without it, any of:' : 'To resume, any of:', options),
-  ];
-}
-
-const renderBlock = (title: string, lines: string[]): string => [title, ...lines].join('\n  ');
-
-const getPauseReason = ({
-  workload: { status },
-  rollout,
-}: Pick<RolloutOverview, 'workload' | 'rollout'>): string | undefined =>
-  rollout.from === 'run' ? rollout.report.view.pause?.reason : status?.pauseConditions?.[0]?.reason;
-
-function getResumeOptions({ workload, rollout, temporalNamespace }: RolloutOverview): {
-  step: number;
-  options: string[];
-} {
-  const { kind, metadata, spec, status } = workload;
-  const isRunning = rollout.from === 'run';
-  const step = isRunning ? rollout.report.view.stepIndex : (status?.currentStepIndex ?? 0);
-  const isPausedInSpec = spec.updateStrategy?.paused === true;
-  // Commands cannot override `spec.updateStrategy.paused`.
-  if (isPausedInSpec && getPauseReason({ workload, rollout }) === 'PausedByUser')
-    return { step, options: [`${pausedPathOf(workload)}: false`] };
-  const revision = getRolloutTarget({ workload, rollout });
-  const annotated = `${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace}`;
-  const options = [
-    holdfastCommand('resume', workload, ...temporalNamespaceFlags(temporalNamespace), `--step ${step}`),
-    signalCommand(workload, 'resume', { step, temporalNamespace }),
-    `kubectl annotate ${annotated} --overwrite ${RESUME_ANNOTATION}=${resumeToken(revision, step)}`,
-    ...(isPausedInSpec ? [`${pausedPathOf(workload)}: false`] : []),
-  ];
-  return { step, options };
+  return `${bar}\n${formatTable(['REVISION', 'PODS', 'READY', 'ROLE'], rows, { width, overflow: ['ROLE'] })}`;
 }

@@ -1,22 +1,52 @@
 /** Formats tables and ages in the style of kubectl. */
+import { wrapText } from './terminal.ts';
 
 const GAP = '   ';
 
 /** The cell of each column, by heading. */
 export type Columns<T> = Readonly<Record<string, (object: T, nowMs: number) => string>>;
 
+export interface TableFit {
+  width: number;
+  /** Headings of the columns that may move to a line below their row, in that order, until the table fits. */
+  overflow: readonly string[];
+}
+
+type Rows = readonly (readonly string[])[];
+
+const OVERFLOW_INDENT = '    ';
+
 /** Whitespace in cells is collapsed, so that each row stays on one line. */
-export function formatTable(headings: readonly string[], rows: readonly (readonly string[])[]): string {
-  const lines = [headings, ...rows].map((cells) => cells.map((cell) => cell.replace(/\s+/g, ' ').trim()));
-  const widths = headings.map((_, column) => Math.max(...lines.map((cells) => (cells[column] ?? '').length)));
-  return lines
-    .map((cells) =>
-      cells
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join(GAP)
-        .trimEnd(),
-    )
-    .join('\n');
+export function formatTable(headings: readonly string[], rows: Rows, fit?: TableFit): string {
+  const table = [headings, ...rows].map((cells) =>
+    headings.map((_, column) => (cells[column] ?? '').replace(/\s+/g, ' ').trim()),
+  );
+  let lines = alignColumns(table);
+  if (fit === undefined) return lines.join('\n');
+  const moved: number[] = [];
+  for (const column of fit.overflow.map((heading) => headings.indexOf(heading))) {
+    if (column < 0 || lines.every((line) => line.length <= fit.width)) continue;
+    moved.push(column);
+    lines = alignColumns(table.map((cells) => cells.filter((_, each) => !moved.includes(each))));
+  }
+  const below = (cells: readonly string[] = []): string[] =>
+    moved.flatMap((column) =>
+      cells[column] ? wrapText(`${labelOf(headings[column])}${cells[column]}`, fit.width, OVERFLOW_INDENT) : [],
+    );
+  return lines.flatMap((line, row) => (row === 0 ? [line] : [line, ...below(table[row])])).join('\n');
+}
+
+/** A message explains itself. */
+const labelOf = (heading = ''): string => (heading === 'MESSAGE' ? '' : `${heading.toLowerCase()}: `);
+
+function alignColumns(table: Rows): string[] {
+  const widths = (table[0] ?? []).map((_, column) => Math.max(...table.map((cells) => (cells[column] ?? '').length)));
+  return table.map((cells) =>
+    cells
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join(GAP)
+      .trimEnd(),
+  );
 }
 
 /** `45s`, `12m`, `5h`, `3d`. */

@@ -11,7 +11,7 @@ export interface Target {
   name?: string;
 }
 
-const KIND_ALIASES: readonly { kind: TargetKind; aliases: readonly string[] }[] = [
+export const KIND_ALIASES: readonly { kind: TargetKind; aliases: readonly string[] }[] = [
   { kind: GAME_DEPLOYMENT.kind, aliases: [GAME_DEPLOYMENT.singular, GAME_DEPLOYMENT.plural, 'gd'] },
   { kind: GAME_STATEFUL_SET.kind, aliases: [GAME_STATEFUL_SET.singular, GAME_STATEFUL_SET.plural, 'gsts'] },
   { kind: 'Deployment', aliases: ['deployment', 'deployments', 'deploy'] },

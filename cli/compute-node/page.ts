@@ -2,6 +2,7 @@
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus, Placement } from '../../crds/compute/compute-node-status.ts';
 import { type Columns, formatTable, formatTimeSince } from '../table.ts';
+import { wrapText } from '../terminal.ts';
 
 /** Reasons and messages come from the VM's pod, which must not be able to send escape sequences to a terminal. */
 export const printable = (text = ''): string => text.replace(/[\p{Cc}\p{Bidi_Control}]+/gu, ' ').trim();
@@ -24,29 +25,31 @@ export function describePhase({ phase = 'Pending', reason, message }: ComputeNod
 }
 
 /** The result has no trailing newline. */
-export function renderComputeNode(vm: ComputeNode, nowMs: number): string {
+export function renderComputeNode(vm: ComputeNode, nowMs: number, width = Number.POSITIVE_INFINITY): string {
   const { candidates = [], conditions = [] } = vm.status ?? {};
   return [
-    `ComputeNode ${vm.metadata.namespace}/${vm.metadata.name} is ${describePhase(vm.status)}`,
+    wrapText(`ComputeNode ${vm.metadata.namespace}/${vm.metadata.name} is ${describePhase(vm.status)}`, width),
     renderFields(vm),
     renderTable(
       ['CLUSTER', 'SCORE', 'REASON', 'MESSAGE'],
       candidates.map(({ cluster, score, reason, message }) => [cluster, score?.toString(), reason, message]),
+      width,
     ),
     renderTable(
       ['CONDITION', 'STATUS', 'SINCE', 'REASON', 'MESSAGE'],
       conditions.map(({ type, status, lastTransitionTime, reason, message }) => {
         return [type, status, formatTimeSince(lastTransitionTime ?? undefined, nowMs), reason, message];
       }),
+      width,
     ),
   ]
     .filter((part) => part !== '')
     .join('\n\n');
 }
 
-function renderTable(headings: string[], rows: (string | undefined)[][]): string {
+function renderTable(headings: string[], rows: (string | undefined)[][], width: number): string {
   const cells = rows.map((row) => row.map(printable));
-  return rows.length === 0 ? '' : formatTable(headings, cells);
+  return rows.length === 0 ? '' : formatTable(headings, cells, { width, overflow: ['MESSAGE'] });
 }
 
 function renderFields(vm: ComputeNode): string {

@@ -2,6 +2,7 @@
 import { getRolloutTarget, type RolloutOverview, readRolloutOverview } from '../../cli/rollout-data.ts';
 import { renderRollout } from '../../cli/rollout-page.ts';
 import { Screen } from '../../cli/screen.ts';
+import { terminalWidth } from '../../cli/terminal.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { waitFor } from '../wait.ts';
 import type { DemoEnvironment } from './environment.ts';
@@ -27,7 +28,7 @@ export async function watchRollout(
   const poll = async () => {
     const key = { kind: 'GameDeployment', ...demo.workload } as const;
     const data = await readRolloutOverview(demo.cluster, demo.temporal, key);
-    page = renderRollout(data, Date.now());
+    page = renderRollout(data, Date.now(), terminalWidth());
     render(page, data);
     return isDone(data) && data;
   };

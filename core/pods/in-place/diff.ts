@@ -7,7 +7,7 @@ import { parseTimestampMs } from '../../util/timestamps.ts';
 import { findContainer, isSidecar } from '../containers.ts';
 import { diffResources, type ResourceValue } from './resources.ts';
 
-const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 
 /** New CPU and memory values. `where` is the first such field, for pods that cannot be resized. */
 interface Resize {

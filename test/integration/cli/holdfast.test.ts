@@ -115,6 +115,24 @@ describe('a paused rollout', () => {
     expect(stdout).toMatch(/^Rollout 1: lobby-\w+ → lobby-\w+, Paused for \d+s$/m);
     expect(stdout).toMatch(/^▶ +1 +pause +paused/m);
     expect(stdout).toMatch(/^ {2}holdfast resume gamedeployment\/lobby -n default --step 1$/m);
+    expect(stdout).toContain('[██████░░░░░░░░░░░░░░] 1/3 updated and ready');
+    expect(stdout.match(/resume[ =:]/g)).toEqual(['resume:', 'resume ']);
+    expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([]);
+  });
+
+  test('kubectl takes the short name, and shows the phase and the step', async () => {
+    expect(await installation.kubectl(['get', 'gd'])).toMatch(/^lobby +3 +1 +1 +3 +3 +RolloutPaused +1 /m);
+  });
+
+  test('a misspelt signal to either workflow gets a Warning that lists the valid names', async () => {
+    for (const id of ['gamedeployment/default/lobby/rollout', 'gamedeployment/default/lobby'])
+      await installation.temporal(['workflow', 'signal', '-w', id, '--name', 'Resume']);
+    const text = await eventually('both events exist', () => installation.kubectl(['describe', 'gd/lobby']), {
+      ...WAIT,
+      until: (seen) => seen.match(/Warning +SignalIgnored/g)?.length === 2,
+    });
+    expect(text).toContain('unknown signal Resume: this workflow takes pause, resume, skip, retry, abort, promote.');
+    expect(text).toContain('send rollout commands to gamedeployment/default/lobby/rollout');
   });
 
   test('get -o json prints the rollout and its revisions', async () => {
@@ -143,6 +161,8 @@ describe('a paused rollout', () => {
     ['no rollout', ['resume', 'gd/nobody'], 1, /^holdfast: No rollout of gamedeployment\/nobody is in progress/],
     ['no such kind', ['get', 'pods'], 2, /^holdfast: Unknown kind "pods": must be one of/],
     ['a non-numeric step', ['resume', 'gd/lobby', '--step', 'x'], 2, /^holdfast: --step is "x": must be a whole/],
+    ['a diff of nothing', ['history', 'gd/lobby', '--diff'], 2, /^holdfast: --diff needs --revision/],
+    ['a malformed timeout', ['status', 'gd/lobby', '--timeout', 'soon'], 2, /^holdfast: --timeout is "soon": must/],
     ['no such format', ['get', 'gd/lobby', '-o', 'xml'], 2, /^holdfast: -o xml: must be table, json, yaml\n$/],
   ];
   test.each(rejections)('rejects: %s', async (_, args, code, want) => {
@@ -209,7 +229,8 @@ describe('a paused rollout', () => {
       'good',
     ]);
     expect([code, stdout]).toEqual([0, expect.stringMatching(/^Resumed step 1\. /)]);
-    await waitForPause(3);
+    const followed = await installation.holdfast(['status', 'gd/lobby']);
+    expect([followed.code, followed.stdout]).toEqual([3, expect.stringMatching(/ is paused .*--step 3\n$/s)]);
     const { stdout: page } = await installation.holdfast(['get', 'gd/lobby']);
     expect(page).toMatch(/^✔ +1 +pause +resumed +\w+ +ana$/m);
   });
@@ -218,7 +239,7 @@ describe('a paused rollout', () => {
     await controller.kill();
     const { stdout, code } = await installation.holdfast(['get', 'gd/lobby']);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/according to the workload status \(Temporal: .+\)/);
+    expect(stdout).toMatch(/according to the workload status\nTemporal: .+/);
     expect(stdout).toMatch(/^▶ +3 +pause +paused/m);
     const result = await installation.holdfast(['resume', 'gd/lobby']);
     expect([result.code, result.stderr]).toEqual([
@@ -227,10 +248,16 @@ describe('a paused rollout', () => {
     ]);
   });
 
+  test('without a controller, status times out instead of reporting the previous rollout', async () => {
+    await installation.kubectl(['scale', 'gd/lobby', '--replicas=4']);
+    const { code, stdout } = await installation.holdfast(['status', 'gd/lobby', '--timeout', '100ms']);
+    expect([code, stdout]).toEqual([5, expect.stringMatching(/^Waiting for the controller.*did not finish in time/s)]);
+  });
+
   test('without Temporal, get falls back to the workload status and resume reports the connection error', async () => {
     const unreachable = ['--temporal-address', '127.0.0.1:1'];
     const { stdout } = await installation.holdfast(['get', 'gd/lobby', ...unreachable]);
-    expect(stdout).toContain('(Temporal: Cannot connect to Temporal at 127.0.0.1:1');
+    expect(stdout).toContain('Temporal: Cannot connect to Temporal at 127.0.0.1:1');
     expect(stdout).toMatch(/^▶ +3 +pause +paused/m);
     const result = await installation.holdfast(['resume', 'gd/lobby', ...unreachable]);
     expect([result.code, result.stderr]).toEqual([1, expect.stringMatching(/^holdfast: Cannot connect to Temporal/)]);

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type CommandInput, ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
 /** The timeout is generous because five servers and other tests may share two CPU cores. */
@@ -65,7 +66,9 @@ describe.each([
   beforeAll(async () => {
     await installation.kubectl(['apply', '-f', '-'], make('lobby', 'game:1'));
     await waitForReady();
-    await installation.kubectl(['apply', '-f', '-'], make('lobby', 'game:2', STEPS));
+    await installation.kubectl(['apply', '-f', '-'], make('lobby', 'game:1', STEPS));
+    const { stdout } = await installation.holdfast(['set', 'image', target, 'game=game:2']);
+    expect(stdout).toBe(`${target} image updated\n  game: game:1 → game:2\n`);
     await waitForPause(1);
   });
 
@@ -128,4 +131,18 @@ describe.each([
     expect([idle.code, idle.stderr]).toEqual([1, expect.stringContaining('no lifecycle hook had failed')]);
     await waitForReady();
   });
+
+  if (IS_FULL)
+    test('restart recreates the pods through the steps, and status follows each outcome', async () => {
+      const uids = () => installation.kubectl(['get', 'pods', '-o', 'jsonpath={.items[*].metadata.uid}']);
+      const before = (await uids()).split(' ');
+      const exitCodeAfter = async (command: string) => {
+        expect(await installation.holdfast([command, target])).toMatchObject({ code: 0 });
+        return (await installation.holdfast(['status', target])).code;
+      };
+      const codes = [];
+      for (const command of ['restart', 'abort', 'retry', 'promote']) codes.push(await exitCodeAfter(command));
+      expect(codes).toEqual([3, 4, 3, 0]);
+      expect((await uids()).split(' ').filter((uid) => !before.includes(uid))).toHaveLength(3);
+    });
 });

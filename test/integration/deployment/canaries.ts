@@ -56,6 +56,24 @@ function testCommands(cluster: OperatorFixture, start: Start) {
     );
   });
 
+  if (IS_FULL)
+    test.concurrent('restart and set image start canaries, and status follows each outcome', async () => {
+      const app = await start('daily', { steps: [{ partition: 1, pause: {} }] }, { replicas: 2 });
+      const statusAfter = async (...command: string[]) => {
+        await cluster.holdfast(...command);
+        return await cluster.holdfast('status', 'deploy/daily', '--timeout=90s').catch(String);
+      };
+      await app.hasCondition(...PAUSE);
+      expect(await statusAfter('abort', 'deploy/daily')).toContain('has failed (RolloutAborted)');
+      expect(await statusAfter('set', 'image', 'deploy/daily', 'web=web:3')).toContain('is paused');
+      expect(await statusAfter('resume', 'deploy/daily')).toContain('is complete');
+      const before = await app.podNames();
+      expect(await statusAfter('restart', 'deploy/daily')).toContain('is paused');
+      expect(await statusAfter('resume', 'deploy/daily')).toContain('is complete');
+      await app.hasPods('web:3=2/2');
+      expect(await app.podNames()).not.toEqual(expect.arrayContaining(before));
+    });
+
   test.concurrent('pauses at a failed hook, and continues when it passes', async () => {
     const template = (phase: string) => ({
       apiVersion: 'tkex.tencent.com/v1alpha1',

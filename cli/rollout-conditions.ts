@@ -1,0 +1,37 @@
+/** Renders a workload's conditions for `holdfast get`. A message is printed only if it adds something to the page. */
+import type { Condition } from '../crds/kubernetes.ts';
+import type { RolloutOverview } from './rollout-data.ts';
+import { HALTED_ROLLOUT_REASONS, textAfterHints, withoutHints } from './rollout-messages.ts';
+import { formatTable } from './table.ts';
+
+const HEALTHY_STATUS: Readonly<Record<string, string>> = {
+  Ready: 'True',
+  Available: 'True',
+  Progressing: 'True',
+  Paused: 'False',
+  Degraded: 'False',
+};
+
+export function renderConditions(overview: RolloutOverview, width: number): string {
+  const conditions = overview.workload.status?.conditions ?? [];
+  const seen = new Set<string>();
+  const rows = conditions.map((condition) => {
+    const { type, status, reason = '', message = '' } = condition;
+    if (HEALTHY_STATUS[type] === status || seen.has(message)) return [type, status, reason, ''];
+    seen.add(message);
+    return [type, status, reason, describeCondition(condition, overview)];
+  });
+  if (rows.length === 0) return '';
+  const hasMessages = rows.some((row) => row[3] !== '');
+  const headings = ['CONDITION', 'STATUS', 'REASON', ...(hasMessages ? ['MESSAGE'] : [])];
+  return formatTable(headings, rows, { width, overflow: ['MESSAGE'] });
+}
+
+function describeCondition({ reason = '', message = '' }: Condition, { workload, rollout }: RolloutOverview): string {
+  if (reason === 'Prewarming' && workload.status?.prewarm !== undefined) return '';
+  // The page starts with the message of a running rollout, and has a progress bar.
+  const isInHeader =
+    rollout.from === 'run' &&
+    (HALTED_ROLLOUT_REASONS.has(reason) || reason === 'RolloutInProgress' || reason === 'DeploymentPaused');
+  return [isInHeader ? '' : withoutHints(message), textAfterHints(message)].filter(Boolean).join('. ');
+}

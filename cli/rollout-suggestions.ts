@@ -1,0 +1,48 @@
+/** Suggests ready-to-paste commands for a paused or aborted rollout, one for each thing that the user can do. */
+import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
+import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
+import { resumeToken } from '../core/workload/status/resume-hint.ts';
+import { pausedPathOf } from './deployment-data.ts';
+import { getRolloutTarget, type RolloutOverview } from './rollout-data.ts';
+import { wrapCommand, wrapText } from './terminal.ts';
+
+type RolloutState = Omit<RolloutOverview, 'revisions'>;
+
+/** Empty if the rollout needs no command. */
+export function renderSuggestions(state: RolloutState, width: number): string {
+  const { rollout, workload, temporalNamespace } = state;
+  if (rollout.from === 'result' || rollout.from === 'nothing') return '';
+  const suggest = (title: string, command: string): string => `${title}\n${wrapCommand(command, width)}`;
+  const holdfast = (name: string, ...flags: string[]): string =>
+    holdfastCommand(name, workload, ...temporalNamespaceFlags(temporalNamespace), ...flags);
+  const { isAborted, pauseReason, step } = readPosition(state);
+  if (isAborted) return suggest('To start again at step 0:', holdfast('retry'));
+  if (pauseReason === undefined) return '';
+  // Commands cannot override `paused` in the spec.
+  if (pauseReason === 'PausedByUser' && workload.spec.updateStrategy?.paused === true)
+    return wrapText(`To resume, set ${pausedPathOf(workload)} to false.`, width);
+  // The annotation also works for a user who cannot reach Temporal.
+  const resume = rollout.from === 'run' ? holdfast('resume', `--step ${step}`) : annotateCommand(state, step);
+  if (pauseReason !== 'PausedByStepBasedHook') return suggest('To resume:', resume);
+  return [
+    suggest('To run the hook again:', holdfast('retry', `--step ${step}`)),
+    suggest('To continue without it:', resume),
+    suggest('To roll all pods back:', holdfast('abort')),
+  ].join('\n');
+}
+
+function readPosition({ workload, rollout }: RolloutState): { isAborted: boolean; pauseReason?: string; step: number } {
+  if (rollout.from === 'run') {
+    const { phase, pause, stepIndex } = rollout.report.view;
+    return { isAborted: phase === 'Aborted', pauseReason: pause?.reason, step: stepIndex };
+  }
+  const { conditions = [], pauseConditions = [], currentStepIndex = 0 } = workload.status ?? {};
+  const isAborted = conditions.some(({ reason }) => reason === 'RolloutAborted');
+  return { isAborted, pauseReason: pauseConditions[0]?.reason, step: currentStepIndex };
+}
+
+function annotateCommand(state: RolloutState, step: number): string {
+  const { kind, metadata } = state.workload;
+  const annotation = `${RESUME_ANNOTATION}=${resumeToken(getRolloutTarget(state), step)}`;
+  return `kubectl annotate ${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace} --overwrite ${annotation}`;
+}

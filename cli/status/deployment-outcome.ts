@@ -1,0 +1,83 @@
+/**
+ * Decides how the rollout of a Deployment stands, whether Holdfast or the native controller runs it. Its conditions have
+ * no generation, and in opt-in mode the native controller advances `observedGeneration`. So a condition counts only if
+ * it is about the ReplicaSet of the current template.
+ */
+import { conditionsOf, findCondition } from '../../core/deployment/conditions.ts';
+import { isComplete } from '../../core/deployment/native-status.ts';
+import { buildReplicaSet } from '../../core/deployment/new-replica-set.ts';
+import { findNewReplicaSet } from '../../core/deployment/replica-sets.ts';
+import { type RolloutRecord, readRecord } from '../../core/deployment/rollout-record.ts';
+import { isPausedByUser } from '../../core/deployment/settings.ts';
+import { resumeToken } from '../../core/workload/status/resume-hint.ts';
+import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
+import { withoutHints } from '../rollout-messages.ts';
+import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
+
+/** These keep a rollout from starting, so no record names its ReplicaSet. */
+const START_PROBLEMS: ReadonlySet<string> = new Set([
+  'InvalidCanaryAnnotation',
+  'InvalidRevision',
+  'AdmissionPolicyMissing',
+]);
+
+/** `sets` are the Deployment's own ReplicaSets. */
+export function judgeDeployment(deployment: Deployment, sets: ReplicaSet[]): RolloutOutcome {
+  const { metadata, spec, status = {} } = deployment;
+  if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) return NOT_OBSERVED;
+  const newSet = findNewReplicaSet(deployment, sets);
+  const target = (newSet ?? buildReplicaSet(deployment, sets)).metadata.name;
+  const record = readRecord(deployment);
+  const { replicas: updated = 0, readyReplicas: updatedReady = 0 } = newSet?.status ?? {};
+  const pods = { desired: spec.replicas, updated, updatedReady };
+  if (record !== undefined && isResuming(deployment, record)) return NOT_OBSERVED;
+  const failure = findFailure(deployment, target, record);
+  if (failure !== undefined)
+    return { state: 'failed', reason: failure.reason ?? '', message: withoutHints(failure.message ?? ''), pods };
+  if (newSet !== undefined && record === undefined && isComplete(spec.replicas, status))
+    return { state: 'completed', reason: 'NewReplicaSetAvailable', message: `All pods are at ${target}`, pods };
+  if (isPausedByUser(deployment))
+    return { state: 'paused', reason: 'DeploymentPaused', message: 'spec.paused is true', pods, isFromSpec: true };
+  if (record !== undefined && record.to !== target) return NOT_OBSERVED;
+  return { ...judgeOpenRollout(record), pods };
+}
+
+function isResuming(deployment: Deployment, { to, last }: RolloutRecord): boolean {
+  if (last?.view.pause === undefined || isPausedByUser(deployment)) return false;
+  return isResumePending(deployment.metadata, resumeToken(to, last.view.stepIndex), last.view.consumedResume);
+}
+
+function findFailure(
+  deployment: Deployment,
+  target: string,
+  record: RolloutRecord | undefined,
+): DeploymentCondition | undefined {
+  const conditions = conditionsOf(deployment);
+  const stalled = findCondition(conditions, 'Stalled');
+  if (stalled !== undefined && (record?.to === target || START_PROBLEMS.has(stalled.reason ?? ''))) {
+    // A new record is stored before the conditions of the previous rollout are removed.
+    const isAboutRun = stalled.reason === 'RolloutAborted' || stalled.reason === 'HookFailed';
+    if (!isAboutRun || record?.last !== undefined) return stalled;
+  }
+  const progressing = findCondition(conditions, 'Progressing');
+  const isLate = progressing?.reason === 'ProgressDeadlineExceeded' && progressing.message?.includes(`"${target}"`);
+  return isLate ? progressing : undefined;
+}
+
+function judgeOpenRollout(record: RolloutRecord | undefined): RolloutOutcome {
+  const view = record?.last?.view;
+  if (view === undefined)
+    return {
+      state: 'progressing',
+      reason: 'RolloutInProgress',
+      message: 'Waiting for all pods to be updated and available',
+    };
+  const { pause } = view;
+  // A failed hook is reported once the Stalled condition follows the record.
+  const waitsForUser = pause !== undefined && pause.endsAtMs === undefined && pause.reason !== 'PausedByStepBasedHook';
+  return {
+    state: waitsForUser ? 'paused' : 'progressing',
+    reason: pause?.reason ?? 'RolloutInProgress',
+    message: withoutHints(view.message),
+  };
+}

@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import type { GameWorkload } from '../crds/game-workload.ts';
+import { parseImages, requestRestart, setImages } from './template-edits.ts';
+
+const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+
+const workload = (annotations = {}) =>
+  ({
+    metadata: { uid: 'u' },
+    spec: {
+      template: {
+        metadata: { annotations },
+        spec: {
+          initContainers: [{ name: 'proxy', image: 'proxy:1' }],
+          containers: [
+            { name: 'log', image: 'log:1' },
+            { name: 'game', image: 'game:1' },
+          ],
+        },
+      },
+    },
+  }) as unknown as GameWorkload;
+
+const set = (...args: string[]) => setImages(workload(), parseImages(args));
+
+test('patches a container only if the workload and its position are unchanged', () => {
+  expect(set('game=registry:5000/game@sha256:ab', 'log=log:1').patch).toEqual({
+    kind: 'json',
+    operations: [
+      { op: 'test', path: '/metadata/uid', value: 'u' },
+      { op: 'test', path: '/spec/template/spec/containers/1/name', value: 'game' },
+      { op: 'add', path: '/spec/template/spec/containers/1/image', value: 'registry:5000/game@sha256:ab' },
+    ],
+  });
+});
+
+test('* stands for the containers and init containers that are not named', () => {
+  expect(set('log=log:2', '*=all:2').changes).toEqual([
+    'proxy: proxy:1 → all:2',
+    'log: log:1 → log:2',
+    'game: game:1 → all:2',
+  ]);
+});
+
+test('writes nothing if the images are already set', () => {
+  expect(set('game=game:1')).toEqual({ changes: [] });
+});
+
+test.each([
+  [[], 'Missing image'],
+  [['game:2'], '"game:2" must have the form <container>=<image>'],
+  [['game='], '"game=" must have the form'],
+  [['game=game:2 '], 'must have the form'],
+  [['game=a', 'game=b'], 'Container "game" is given twice'],
+  [['gaem=game:2'], 'spec.template has no container "gaem": it has proxy, log, game'],
+])('rejects %j', (args, message) => {
+  expect(() => set(...args)).toThrow(message);
+});
+
+test.each([
+  [undefined, '2030-01-01T00:00:10Z'],
+  ['yesterday', '2030-01-01T00:00:10Z'],
+  ['2030-01-01T00:00:10Z', '2030-01-01T00:00:11Z'],
+  ['2030-01-01T03:00:00+02:00', '2030-01-01T01:00:01Z'],
+])('a restart after %s has the later time %s', (previous, want) => {
+  const { patch } = requestRestart(workload({ [RESTARTED_AT]: previous }), Date.parse('2030-01-01T00:00:10.5Z'));
+  expect(patch).toEqual({
+    kind: 'merge',
+    body: { metadata: { uid: 'u' }, spec: { template: { metadata: { annotations: { [RESTARTED_AT]: want } } } } },
+  });
+});
