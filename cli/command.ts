@@ -24,6 +24,8 @@ export function buildProgram(): Command {
     .description('Runs and manages durable rollouts of stateful workloads on Kubernetes.')
     .version(readVersion())
     .addHelpText('after', HELP_FOOTER)
+    // By default, commander does not wrap the list of commands at 80 columns.
+    .configureHelp({ minWidthToWrap: 30 })
     .exitOverride();
   addControllerCommand(program);
   addInstallCommand(program);
