@@ -28,10 +28,8 @@ export function renderConditions(overview: RolloutOverview, width: number): stri
 }
 
 function describeCondition({ reason = '', message = '' }: Condition, { workload, rollout }: RolloutOverview): string {
-  if (reason === 'Prewarming' && workload.status?.prewarm !== undefined) return '';
+  if (reason === 'DeploymentPaused' || (reason === 'Prewarming' && workload.status?.prewarm !== undefined)) return '';
   // The page starts with the message of a running rollout, and has a progress bar.
-  const isInHeader =
-    rollout.from === 'run' &&
-    (HALTED_ROLLOUT_REASONS.has(reason) || reason === 'RolloutInProgress' || reason === 'DeploymentPaused');
+  const isInHeader = rollout.from === 'run' && (HALTED_ROLLOUT_REASONS.has(reason) || reason === 'RolloutInProgress');
   return [isInHeader ? '' : withoutHints(message), textAfterHints(message)].filter(Boolean).join('. ');
 }

@@ -109,6 +109,7 @@ test('suggests only a spec edit if the spec pauses the rollout', () => {
 
 test('suggests retry for an aborted rollout', () => {
   const { pause: _, ...view } = report.view;
+  expect(pageOf({ ...view, phase: 'Aborted' })).toMatch(/^✘ +1 +pause +aborted/m);
   expect(pageOf({ ...view, phase: 'Aborted' })).toMatch(
     /\nTo start again at step 0:\n {2}holdfast retry gamedeployment\/lobby -n games$/,
   );

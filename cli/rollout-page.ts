@@ -93,7 +93,8 @@ function renderSteps(overview: RolloutOverview, nowMs: number, width: number): s
   const log = isRunning ? rollout.report.log : [];
   const stored = workload.status?.pauseConditions?.[0];
   const pause = isRunning ? rollout.report.view.pause : stored && { startedAtMs: Date.parse(stored.startTime ?? '') };
-  const rows = steps.map((step, position) => buildStepRow(step, position, { index, pause, log, nowMs }));
+  const isAborted = isRunning && rollout.report.view.phase === 'Aborted';
+  const rows = steps.map((step, position) => buildStepRow(step, position, { index, pause, isAborted, log, nowMs }));
   return formatTable(['', 'STEP', 'WHAT', 'STATE', 'SINCE', 'BY'], rows, { width, overflow: ['BY', 'WHAT'] });
 }
 
@@ -101,11 +102,12 @@ interface StepProgress {
   index: number;
   /** `startedAtMs` is NaN if the status has no start time. */
   pause: { startedAtMs: number } | undefined;
+  isAborted: boolean;
   log: StepLogEntry[];
   nowMs: number;
 }
 
-function buildStepRow(step: Step, position: number, { index, pause, log, nowMs }: StepProgress): string[] {
+function buildStepRow(step: Step, position: number, { index, pause, isAborted, log, nowMs }: StepProgress): string[] {
   const entries = log.filter((entry) => entry.step === position);
   const last = entries.at(-1);
   const description = describeStep(step);
@@ -113,6 +115,7 @@ function buildStepRow(step: Step, position: number, { index, pause, log, nowMs }
   const since = formatTimeSince(last?.endedAt ?? last?.startedAt, nowMs);
   const by = last?.by ?? '';
   if (position < index) return ['✔', String(position), description, last?.outcome ?? 'done', since, by];
+  if (isAborted) return ['✘', String(position), description, 'aborted', since, by];
   if (pause === undefined)
     return ['▶', String(position), description, 'now', formatTimeSince(entries[0]?.startedAt, nowMs), by];
   const pausedFor = Number.isNaN(pause.startedAtMs) ? '' : formatAge(pause.startedAtMs, nowMs);
