@@ -249,6 +249,7 @@ describe('a paused rollout', () => {
   });
 
   test('without a controller, status times out instead of reporting the previous rollout', async () => {
+    await controller.kill();
     await installation.kubectl(['scale', 'gd/lobby', '--replicas=4']);
     const { code, stdout } = await installation.holdfast(['status', 'gd/lobby', '--timeout', '100ms']);
     expect([code, stdout]).toEqual([5, expect.stringMatching(/^Waiting for the controller.*did not finish in time/s)]);
