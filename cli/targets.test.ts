@@ -28,7 +28,7 @@ test('a VM is named with or without its kind, and is not a workload', () => {
 
 describe('invalid targets', () => {
   const cases: [string[], RegExp][] = [
-    [['pod/x'], /Unknown kind "pod": must be one of gamedeployment, gamestatefulset, hookrun/],
+    [['pod/x'], /Unknown kind "pod": must be one of gamedeployment, gamestatefulset, deployment, hookrun/],
     [['gd/'], /is not a valid object reference/],
     [['gd/a/b'], /is not a valid object reference/],
     [['gd', 'a/b'], /is not a valid object reference/],

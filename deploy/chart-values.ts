@@ -112,7 +112,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   admission: admission.partial().optional(),
   deployments: z
     .strictObject({
-      mode: z.enum(['off', 'opt-in', 'replace']),
+      mode: z.enum(['none', 'opt-in', 'replace']),
       bootstrapNamespaces: z.array(text.regex(/^[a-z0-9-]+$/)),
     })
     .partial()

@@ -30,10 +30,19 @@ test('parses every flag', () => {
     'e',
     '--dir=d',
     '--build-only',
+    '--without-deployment-controller',
     '--help',
   ];
   const components = ['kwok', 'temporal'];
-  expect(readArguments(args)).toEqual({ nodes: 5, components, envFile: 'e', dir: 'd', buildOnly: true, help: true });
+  expect(readArguments(args)).toEqual({
+    nodes: 5,
+    components,
+    envFile: 'e',
+    dir: 'd',
+    buildOnly: true,
+    withoutDeploymentController: true,
+    help: true,
+  });
 });
 
 test.each([

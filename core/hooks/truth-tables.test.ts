@@ -142,7 +142,7 @@ describe('run phase and scheduling', () => {
       run({}, { provider: {} }),
       run({}, { provider: { ...web, exec: {} } }),
     ];
-    expect(specs.map((spec) => validateHookRun(spec).length)).toEqual([1, 1, 1, 1]);
+    expect(specs.map((spec) => validateHookRun(spec, { execHooks: true }).length)).toEqual([1, 1, 1, 1]);
   });
 });
 

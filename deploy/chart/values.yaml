@@ -72,9 +72,9 @@ deleteProtection: false
 
 # apps/v1 Deployments. See docs/guides/deployments.md.
 deployments:
-  # "off", opt-in (next to the native controller; needs Kubernetes 1.30) or replace (instead of it).
+  # none, opt-in (next to the native controller; needs Kubernetes 1.30) or replace (instead of it).
   # In replace mode, the controller runs as a StatefulSet.
-  mode: "off"
+  mode: none
   # In replace mode, the Deployments here and in the release's namespace are also rolled out while Temporal is unavailable.
   # Add the namespaces of Temporal, its database and cluster DNS.
   bootstrapNamespaces: [kube-system]

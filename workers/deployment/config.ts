@@ -12,8 +12,8 @@ export interface DeploymentConfig {
 const MODE = setting(
   '--deployments',
   'mode',
-  'off',
-  z.enum(['off', 'opt-in', 'replace'], { error: 'must be off, opt-in or replace' }),
+  'none',
+  z.enum(['none', 'opt-in', 'replace'], { error: 'must be none, opt-in or replace' }),
   'manage apps/v1 Deployments: opt-in runs next to the native controller, and replace instead of it; pass the same value to `holdfast install`',
 );
 const BOOTSTRAP = setting(
@@ -28,7 +28,7 @@ export const DEPLOYMENT_SETTINGS: readonly Setting[] = [MODE, BOOTSTRAP];
 
 /** Returns undefined if Deployments are not managed. */
 export function readDeploymentConfig(read: <T>(definition: Setting) => T): DeploymentConfig | undefined {
-  const mode = read<DeploymentMode | 'off'>(MODE);
+  const mode = read<DeploymentMode | 'none'>(MODE);
   const bootstrapNamespaces = read<string[]>(BOOTSTRAP);
-  return mode === 'off' ? undefined : { mode, bootstrapNamespaces };
+  return mode === 'none' ? undefined : { mode, bootstrapNamespaces };
 }

@@ -28,7 +28,7 @@ labels:
 {{- end }}
 
 {{- define "holdfast.deploymentMode" -}}
-{{ (.Values.deployments).mode | default "off" }}
+{{ (.Values.deployments).mode | default "none" }}
 {{- end }}
 
 {{/* The controller cannot roll out its own Deployment. */}}

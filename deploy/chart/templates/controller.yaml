@@ -68,7 +68,7 @@ spec:
             {{- with .Values.busyboxImage }}
             - {{ printf "--busybox-image=%s" . | quote }}
             {{- end }}
-            {{- if ne $mode "off" }}
+            {{- if ne $mode "none" }}
             - --deployments={{ $mode }}
             {{- end }}
             {{- if eq $mode "replace" }}

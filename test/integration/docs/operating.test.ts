@@ -49,7 +49,9 @@ test('documented search attributes and workflow names match the code', () => {
     expect(read('docs/installing.md')).toMatch(listed);
   }
   expect(OPERATING).toContain(`temporal workflow terminate -w ${DISPATCHER_WORKFLOW_ID}`);
-  expect(OPERATING).toContain(`WorkflowType IN ('workload','rollout','${HOOK_RUN_WORKFLOW}','computeNode')`);
+  expect(OPERATING).toContain(
+    `WorkflowType IN ('workload','rollout','${HOOK_RUN_WORKFLOW}','prewarm','deployment','computeNode')`,
+  );
 });
 
 const PAGES = [

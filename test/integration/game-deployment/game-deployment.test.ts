@@ -1,6 +1,7 @@
 /** User-visible GameDeployment behavior on real servers. All scenarios run concurrently against one controller. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkAuditLog } from '../../support/audit/checker.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { bcsCanary } from './bcs-canary.ts';
 import { commands } from './commands.ts';
 import { costs } from './costs.ts';
@@ -35,7 +36,6 @@ afterAll(() => fixture?.close());
 /** The slowest suites come first. */
 const SUITES = {
   ...{
-    hungWebhook,
     bcsCanary,
     preDeleteHooks,
     inPlaceHooks,
@@ -55,6 +55,9 @@ const SUITES = {
     costs,
   },
 };
+
+// Runs alone, because its healthy namespace must finish a rollout before the hung writes time out after 10 s.
+if (IS_FULL) it.each(Object.entries(hungWebhook))('%s', (_name, run) => run(fixture));
 
 describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
   it.each(Object.entries(scenarios))('%s', (_name, run) => run(fixture));

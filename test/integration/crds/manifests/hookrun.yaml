@@ -73,7 +73,7 @@ spec:
                   - { name: migrate, image: "migrate:1" }
     - name: saved
       provider:
-        exec: { container: game, command: [/bin/save] }
+        exec: { container: game, command: [/bin/save], timeoutSeconds: 5 }
 status:
   phase: Running
   message: players waits for its next measurement.

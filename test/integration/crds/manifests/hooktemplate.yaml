@@ -86,3 +86,4 @@ spec:
         exec:
           container: game
           command: [/bin/save, --all]
+          timeoutSeconds: 5
