@@ -58,7 +58,12 @@ describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
     await publishGameServer(stack, 2);
     const { clusterIP } = (await cluster.get('service/holdfast-temporal', SYSTEM)).spec;
     const holdfast = (...args: string[]) =>
-      cluster.exec('in-cluster', [process.execPath, 'cli/main.ts', ...args, `--temporal-address=${clusterIP}:7233`]);
+      cluster.exec('in-cluster', [
+        process.execPath,
+        join(ROOT, 'cli/main.ts'),
+        ...args,
+        `--temporal-address=${clusterIP}:7233`,
+      ]);
     expect(await holdfast('retry', 'deployment/arena')).toContain('pulled again on 1 node');
     await waitForPause('PausedByCanaryPauseStep');
     expect((await cluster.get('imageloaders')).items).toEqual([]);
