@@ -55,6 +55,14 @@ describe.each(HOOKED_KINDS)('a pod that awaits its post-update hook (%s)', (kind
     expect(planFor('UUU', 'Failed', ABORTED).moves.map(({ act }) => act)).toEqual(['close-gate']);
   });
 
+  it('is drained within maxUnavailable if more hooks have failed than it allows', () => {
+    const draining = { ...DRAINED, revision: 'r1' };
+    const pods = [aMarkedPod(0, 'r2', UPDATED), aMarkedPod(1, 'r2', UPDATED), aMarkedPod(2, 'r2', UPDATED, draining)];
+    const hookRuns = [...[0, 1, 2].map((ordinal) => aRunOf(ordinal, UPDATED, 'Failed')), aRunOf(2, DRAINED, 'Running')];
+    const { moves } = planWithHooks(kind, { ...ABORTED, pods, hookRuns });
+    expect(moves.filter(({ act, pod }) => act === 'mark' && pod !== 'lobby-2')).toEqual([]);
+  });
+
   it('is not blocked by a marked pod that waits for the same slot', () => {
     const pods = [aMarkedPod(0, 'r2', UPDATED), aMarkedPod(1, 'r2', { ...DRAINED, revision: 'r1' })];
     const hookRuns = [aRunOf(0, UPDATED, 'Failed'), aRunOf(1, DRAINED, 'Successful')];

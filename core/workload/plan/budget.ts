@@ -10,11 +10,14 @@ export class Budget {
   #reserved: number;
   /** The slots held by pods that are available, but have yet to pass their post-update hook. */
   #awaitingHook: number;
+  /** Those of them that are being drained for their next move. */
+  #drainingAgain: number;
 
   constructor(views: PodView[], minAvailable: number) {
     const undisrupted = views.filter(isUndisrupted);
     const inService = undisrupted.filter((view) => !isAwaitingPostUpdateHook(view));
     this.#awaitingHook = undisrupted.length - inService.length;
+    this.#drainingAgain = undisrupted.filter((view) => isAwaitingPostUpdateHook(view) && view.mark).length;
     this.#reserved = inService.filter(({ mark }) => mark !== undefined).length;
     this.free = inService.length - minAvailable - this.#reserved;
   }
@@ -27,7 +30,7 @@ export class Budget {
   take(view: PodView): boolean {
     if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
     if (view.unresolved !== undefined || isRestartPending(view)) return !this.#isOverdrawn();
-    if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot();
+    if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot(view);
     if (this.free < 1) return false;
     this.free -= 1;
     return true;
@@ -37,7 +40,7 @@ export class Budget {
   takeReserved(view: PodView): boolean {
     if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
     if (isRestartPending(view)) return !this.#isOverdrawn();
-    if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot();
+    if (isAwaitingPostUpdateHook(view)) return this.#takeOwnSlot(view);
     if (this.free + this.#reserved < 1) return false;
     this.#reserved -= 1;
     return true;
@@ -52,9 +55,11 @@ export class Budget {
    * A pod that awaits its post-update hook needs no second slot, or a failed hook would block its own rollback. The pod
    * may have players all the same, so the number of available pods must still allow the move.
    */
-  #takeOwnSlot(): boolean {
-    if (this.free + this.#reserved + this.#awaitingHook < 1) return false;
+  #takeOwnSlot({ mark }: PodView): boolean {
+    const drained = mark === undefined ? this.#drainingAgain : 0;
+    if (this.free + this.#reserved + this.#awaitingHook - drained < 1) return false;
     this.#awaitingHook -= 1;
+    if (mark !== undefined) this.#drainingAgain -= 1;
     return true;
   }
 }

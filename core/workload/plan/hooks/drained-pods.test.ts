@@ -34,6 +34,13 @@ describe.each(HOOKED_KINDS)('a drained pod (%s)', (kind) => {
   const movesOf = (marks: Mark[], changes: Changes) =>
     planFor(marks, changes).moves.filter(({ pod }) => pod === 'lobby-1');
 
+  it('has its running post-update hook replaced when a scale-in drains it', () => {
+    const scaleIn = { spec: { replicas: 1, preDeleteUpdateStrategy: DRAIN }, hookTemplates, ...allow('r1') };
+    expect(movesOf([UPDATED], { ...scaleIn, hookRuns: [aRunOf(1, UPDATED, 'Running')] })).toMatchObject([
+      { act: 'mark', mark: { kind: 'scale-in' }, postUpdateMark: { attempt: '100' } },
+    ]);
+  });
+
   it.each<[string, Changes, string]>([
     ['a rollback', ROLLED_BACK, 'unmark'],
     ['an abort', allow('r1'), 'unmark'],

@@ -32,7 +32,7 @@ function needsNewMark(snapshot: PlanSnapshot, view: PodView, move: Move): boolea
     case 'mark':
       if (move.mark.kind === 'updated' || move.mark.attempt === view.mark?.attempt) return false;
       // Replacing a pending mark cancels its run, which would undo the new drain.
-      return (isHookPending && move.mark.kind === 'update') || (isDrained && !isPreUpdateMark(snapshot, move.mark));
+      return isHookPending || (isDrained && !isPreUpdateMark(snapshot, move.mark));
     default:
       return false;
   }
