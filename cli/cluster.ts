@@ -18,7 +18,7 @@ export async function withCluster<T>(
   // Imported lazily, so that --help and --version do not load the HTTP client.
   const { createKubernetesClient } = await import('../kubernetes/client.ts');
   // A separate field manager attributes these writes to the user instead of the controller.
-  const client = createKubernetesClient({ kubeconfigPath, context, fieldManager: 'holdfast-cli' });
+  const client = createKubernetesClient({ kubeconfigPath, context, env: process.env, fieldManager: 'holdfast-cli' });
   try {
     return await use(client, namespace);
   } finally {

@@ -133,7 +133,7 @@ async function install(flags: InstallFlags): Promise<void> {
     return;
   }
   const { createKubernetesClient } = await import('../kubernetes/client.ts');
-  const client = createKubernetesClient({ kubeconfigPath: flags.kubeconfig, context: flags.context });
+  const client = createKubernetesClient({ kubeconfigPath: flags.kubeconfig, context: flags.context, env: process.env });
   try {
     for (const object of objects) await apply(client, object);
     const crds = objects.filter(({ kind }) => kind === customResourceDefinitions.kind);

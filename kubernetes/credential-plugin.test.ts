@@ -5,6 +5,7 @@ import { CredentialPlugin, type PluginConfig } from './credential-plugin.ts';
 import { Transport } from './transport.ts';
 
 const CLUSTER = { name: 'c', server: 'https://api.test', skipTLSVerify: false };
+const ENV = { PATH: '/usr/bin:/bin' };
 const NEVER = new AbortController().signal;
 const shell = (script: string): PluginConfig => ({ command: 'sh', args: ['-c', script] });
 const printing = (status: string): PluginConfig => shell(`printf '{"status":{${status}}}' $$`);
@@ -21,7 +22,7 @@ async function connectWith(exec: PluginConfig) {
     contexts: [{ name: 'x', context: { cluster: 'c', user: 'u' } }],
     'current-context': 'x',
   });
-  const transport = new Transport({ kubeconfigText, userAgent: 'test', connections: 1 });
+  const transport = new Transport({ kubeconfigText, env: ENV, userAgent: 'test', connections: 1 });
   onTestFinished(() => transport.close());
   return (timeoutMs: number) => transport.send({ method: 'GET', path: '/' }, { timeoutMs });
 }
@@ -53,13 +54,13 @@ it.each([
   ['a future expiry', '"token":"%s","expirationTimestamp":"2999-01-01T00:00:00Z"', 1],
   ['a past expiry', '"token":"%s","expirationTimestamp":"2001-01-01T00:00:00Z"', 2],
 ])('a credential with %s', async (_title, status, runs) => {
-  const plugin = new CredentialPlugin(printing(status), CLUSTER);
+  const plugin = new CredentialPlugin(printing(status), CLUSTER, ENV);
   const results = [await plugin.requestOptions(NEVER), await plugin.requestOptions(NEVER)];
   expect(new Set(results.map((each) => JSON.stringify(each))).size).toBe(runs);
 });
 
 it('returns a client certificate', async () => {
-  const plugin = new CredentialPlugin(printing('"clientCertificateData":"c","clientKeyData":"k"'), CLUSTER);
+  const plugin = new CredentialPlugin(printing('"clientCertificateData":"c","clientKeyData":"k"'), CLUSTER, ENV);
   expect(await plugin.requestOptions(NEVER)).toEqual({ cert: 'c', key: 'k' });
 });
 
@@ -69,6 +70,6 @@ it.each<[string, PluginConfig, number?]>([
   ['sh printed no token or certificate', shell('echo s3cret')],
   ['/no/such/plugin failed: ENOENT', { command: '/no/such/plugin' }],
 ])('reports that %s', async (message, config, timeoutMs = undefined) => {
-  const running = new CredentialPlugin(config, CLUSTER, timeoutMs).requestOptions(NEVER);
+  const running = new CredentialPlugin(config, CLUSTER, ENV, timeoutMs).requestOptions(NEVER);
   await expect(running).rejects.toThrow(new Error(`the credential plugin ${message}`));
 });

@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:https';
 import { promisify } from 'node:util';
 import type { Cluster } from '@kubernetes/client-node';
+import type { Environment } from './proxy.ts';
 
 /** The `exec` field of a kubeconfig's user. */
 export interface PluginConfig {
@@ -29,12 +30,14 @@ const TIMEOUT_MS = 60_000;
 export class CredentialPlugin {
   readonly #config: PluginConfig;
   readonly #cluster: Cluster;
+  readonly #env: Environment;
   readonly #timeoutMs: number;
   #status: CredentialStatus | undefined;
 
-  constructor(config: PluginConfig, cluster: Cluster, timeoutMs = TIMEOUT_MS) {
+  constructor(config: PluginConfig, cluster: Cluster, env: Environment, timeoutMs = TIMEOUT_MS) {
     this.#config = config;
     this.#cluster = cluster;
+    this.#env = env;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -52,7 +55,7 @@ export class CredentialPlugin {
     if (!command) throw new Error('user.exec.command of the kubeconfig is empty');
     const spec = { interactive: false, ...(provideClusterInfo && { cluster: await describeCluster(this.#cluster) }) };
     const env = {
-      ...process.env,
+      ...this.#env,
       ...Object.fromEntries((variables ?? []).map(({ name, value }) => [name, value])),
       KUBERNETES_EXEC_INFO: JSON.stringify({ apiVersion, kind: 'ExecCredential', spec }),
     };

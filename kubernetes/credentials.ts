@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { CredentialPlugin } from './credential-plugin.ts';
-import { ProxySettings } from './proxy.ts';
+import { type Environment, ProxySettings } from './proxy.ts';
 
 export interface KubeconfigSource {
   /** Defaults to `$KUBECONFIG`, the home directory or the in-cluster config, in that order. */
@@ -15,6 +15,8 @@ export interface KubeconfigSource {
   kubeconfigText?: string;
   /** Defaults to the current context. */
   context?: string;
+  /** Selects the proxy and is passed to a credential plugin. Defaults to no variables. */
+  env?: Environment;
 }
 
 /** Like client-go's rest.Config. Configs with the same fingerprint can share connections. */
@@ -93,24 +95,25 @@ async function loadKubeConfig(source: KubeconfigSource): Promise<LoadedConfig> {
   else if (source.kubeconfigPath === undefined) config.loadFromDefault();
   else config.loadFromFile(source.kubeconfigPath);
   if (source.context !== undefined) config.setCurrentContext(source.context);
-  applyProxySettings(config);
-  return { config, plugin: takePlugin(config) };
+  const { env = {} } = source;
+  applyProxySettings(config, env);
+  return { config, plugin: takePlugin(config, env) };
 }
 
 /** As in kubectl, `proxy-url` takes precedence over the environment. */
-function applyProxySettings(config: KubeConfig): void {
+function applyProxySettings(config: KubeConfig, env: Environment): void {
   const current = config.getCurrentCluster();
   if (current === null || current.proxyUrl) return;
-  const proxyUrl = new ProxySettings(process.env).for(new URL(current.server));
+  const proxyUrl = new ProxySettings(env).for(new URL(current.server));
   config.clusters = config.clusters.map((cluster) => (cluster === current ? { ...cluster, proxyUrl } : cluster));
 }
 
 /** Removes the plugin from `config`, so that client-node does not run it too. */
-function takePlugin(config: KubeConfig): CredentialPlugin | undefined {
+function takePlugin(config: KubeConfig, env: Environment): CredentialPlugin | undefined {
   const [current, cluster] = [config.getCurrentUser(), config.getCurrentCluster()];
   if (!current?.exec || cluster === null) return undefined;
   config.users = config.users.map((user) => (user === current ? { ...user, exec: undefined } : user));
-  return new CredentialPlugin(current.exec, cluster);
+  return new CredentialPlugin(current.exec, cluster, env);
 }
 
 async function buildRestConfig({ config, plugin }: LoadedConfig, signal: AbortSignal): Promise<RestConfig> {

@@ -1,5 +1,5 @@
 import { createServer } from 'node:http';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { listenForTest } from '../test/support/loopback-server.ts';
 import { Credentials } from './credentials.ts';
 import { ProxySettings } from './proxy.ts';
@@ -45,12 +45,11 @@ it('calls the API server through HTTPS_PROXY, unless the kubeconfig has a proxy-
     tunnels.push(url);
     socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
   });
-  vi.stubEnv('HTTPS_PROXY', `127.0.0.1:${await listenForTest(proxy)}`).stubEnv('NO_PROXY', 'other.test');
-  onTestFinished(() => void vi.unstubAllEnvs());
-  const transport = new Transport({ kubeconfigText: kubeconfigFor({}), userAgent: 'test', connections: 1 });
+  const env = { HTTPS_PROXY: `127.0.0.1:${await listenForTest(proxy)}`, NO_PROXY: 'other.test' };
+  const transport = new Transport({ kubeconfigText: kubeconfigFor({}), env, userAgent: 'test', connections: 1 });
   onTestFinished(() => transport.close());
   await expect(transport.send({ method: 'GET', path: '/version' }, { timeoutMs: 60_000 })).rejects.toThrow('failed');
   expect(tunnels).toEqual(['api.test:443']);
-  const explicit = new Credentials({ kubeconfigText: kubeconfigFor({ 'proxy-url': PROXY }) });
+  const explicit = new Credentials({ kubeconfigText: kubeconfigFor({ 'proxy-url': PROXY }), env });
   expect((await explicit.current()).proxyUrl).toBe(PROXY);
 });

@@ -4,7 +4,7 @@
  */
 import { BlockList, isIP } from 'node:net';
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 type Matcher = (host: string, port: number) => boolean;
 
 const NEVER_PROXIED: readonly string[] = ['127.0.0.0/8', '::1'];

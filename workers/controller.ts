@@ -153,7 +153,13 @@ function throwSyncTimeout(cause: unknown): never {
 
 function openCluster(config: ControllerConfig, cleanups: Cleanup[]): KubernetesClient {
   const { kubeconfigPath, context, writes } = config;
-  const client = createKubernetesClient({ kubeconfigPath, context, writes, userAgent: `holdfast/${readVersion()}` });
+  const client = createKubernetesClient({
+    kubeconfigPath,
+    context,
+    env: process.env,
+    writes,
+    userAgent: `holdfast/${readVersion()}`,
+  });
   cleanups.push(() => client.close());
   return client;
 }
@@ -270,7 +276,7 @@ async function serveAdmission(dependencies: WorkerDependencies, isTemporalDown: 
 function createPorts(dependencies: WorkerDependencies) {
   const { config, log, client, temporal, watching, metrics, recorder, shared, undo: cleanups } = dependencies;
   const deniedEndpoints = expandEndpointRules(config.hooks.endpointRules, temporal.address);
-  const hooks = createHookResources(client, { ...config.hooks, deniedEndpoints });
+  const hooks = createHookResources(client, { ...config.hooks, deniedEndpoints, env: process.env });
   cleanups.push(() => hooks.agents.close());
   return {
     log,

@@ -1,6 +1,6 @@
 /** Resources shared by all hooks in the process: connection pools, the Secret cache and the allowed kinds. */
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { ProxySettings } from '../../kubernetes/proxy.ts';
+import { type Environment, ProxySettings } from '../../kubernetes/proxy.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import { AddressPolicy, type AddressRules } from './http/addresses.ts';
 import { HookAgents } from './http/agents.ts';
@@ -13,15 +13,17 @@ interface HookAccessPolicy {
   deniedEndpoints?: readonly Endpoint[];
   /** Kinds other than Pod that the `kubernetes` provider may read and patch. */
   kinds?: readonly ResourceType[];
+  /** Selects the proxy. Defaults to no proxy. */
+  env?: Environment;
 }
 
 export function createHookResources(client: KubernetesClient, access: HookAccessPolicy = {}) {
-  const { addresses, deniedEndpoints, kinds = [] } = access;
+  const { addresses, deniedEndpoints, kinds = [], env = {} } = access;
   return {
     agents: new HookAgents({
       policy: new AddressPolicy(addresses),
       deniedEndpoints,
-      proxies: new ProxySettings(process.env),
+      proxies: new ProxySettings(env),
     }),
     kinds: new Map(kinds.map((type) => [`${type.group}/${type.version}/${type.kind}`, type])),
     secrets: new SecretReader(client, Date.now),

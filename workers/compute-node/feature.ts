@@ -29,7 +29,12 @@ export async function startComputeNodes(dependencies: FeatureDependencies, confi
     computeClusters: members,
     unreachableAfterMs: config.unreachableAfterMs,
     createClient: (kubeconfigText) =>
-      createKubernetesClient({ kubeconfigText, writes: MEMBER_WRITES, userAgent: `holdfast/${readVersion()}` }),
+      createKubernetesClient({
+        kubeconfigText,
+        env: process.env,
+        writes: MEMBER_WRITES,
+        userAgent: `holdfast/${readVersion()}`,
+      }),
     onConnection: ({ cache }) => changes.follow(cache),
   });
   const stop = async (): Promise<void> => {
