@@ -19,7 +19,17 @@ export function addControllerCommand(program: Command): void {
     'after',
     '\nThe Temporal connection reads the same variables as the Temporal CLI: TEMPORAL_ADDRESS, TEMPORAL_NAMESPACE, TEMPORAL_TLS_* and others.',
   );
-  command.action((options: Record<string, string | boolean | undefined>) => runController(toKebabCaseFlags(options)));
+  command.action((options: Record<string, string | boolean | undefined>) =>
+    runController(toKebabCaseFlags(options)).finally(exitSoon),
+  );
+}
+
+/** Longer than the SDK buffers its log entries. */
+const EXIT_DELAY_MS = 500;
+
+/** The SDK's log forwarding keeps the event loop alive, so a controller that has failed would never exit by itself. */
+function exitSoon(): void {
+  setTimeout(() => process.exit(), EXIT_DELAY_MS).unref();
 }
 
 /** Converts commander's camelCase option names back to flag names, which `readConfig` expects. */
