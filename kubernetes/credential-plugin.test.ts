@@ -1,5 +1,5 @@
 import { createServer } from 'node:http';
-import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { listenForTest } from '../test/support/loopback-server.ts';
 import { CredentialPlugin, type PluginConfig } from './credential-plugin.ts';
 import { Transport } from './transport.ts';
@@ -9,9 +9,6 @@ const ENV = { PATH: '/usr/bin:/bin' };
 const NEVER = new AbortController().signal;
 const shell = (script: string): PluginConfig => ({ command: 'sh', args: ['-c', script] });
 const printing = (status: string): PluginConfig => shell(`printf '{"status":{${status}}}' $$`);
-
-// The client imports this lazily, which would count against the timeout of the first request.
-beforeAll(() => import('@kubernetes/client-node'), 60_000);
 
 /** Returns a function that sends one request to a server that answers with the Authorization header. */
 async function connectWith(exec: PluginConfig) {

@@ -41,6 +41,14 @@ interface LoadedConfig {
 /** Reload interval for certificates and tokens. client-node itself rereads token files every minute. */
 const REREAD_AFTER_MS = 30_000;
 
+let library: Promise<typeof import('@kubernetes/client-node')> | undefined;
+
+/** Await this before starting a deadline: on a busy machine the import can take longer than a request may. */
+export function importKubeConfigLibrary(): Promise<typeof import('@kubernetes/client-node')> {
+  library ??= import('@kubernetes/client-node');
+  return library;
+}
+
 /** Caches the credentials. Reloads them periodically and after `invalidate`. */
 export class Credentials {
   readonly #source: KubeconfigSource;
@@ -89,7 +97,7 @@ export class Credentials {
 }
 
 async function loadKubeConfig(source: KubeconfigSource): Promise<LoadedConfig> {
-  const { KubeConfig } = await import('@kubernetes/client-node');
+  const { KubeConfig } = await importKubeConfigLibrary();
   const config = new KubeConfig();
   if (source.kubeconfigText !== undefined) config.loadFromString(source.kubeconfigText);
   else if (source.kubeconfigPath === undefined) config.loadFromDefault();

@@ -1,7 +1,7 @@
 /** The HTTP transport to one API server. It retries only a 401, once, after reloading the credentials. */
 import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
-import { Credentials, type KubeconfigSource, type RestConfig } from './credentials.ts';
+import { Credentials, importKubeConfigLibrary, type KubeconfigSource, type RestConfig } from './credentials.ts';
 import { type Deadline, startDeadline, untilAborted } from './deadline.ts';
 import { errorBeforeSending, errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
 import { ApiError, isApiError } from './errors.ts';
@@ -52,6 +52,7 @@ export class Transport {
     request: HttpRequest,
     limits: { timeoutMs: number; signal?: AbortSignal; pool?: Pool },
   ): Promise<HttpResponse> {
+    await importKubeConfigLibrary();
     const deadline = startDeadline(limits.timeoutMs, limits.signal);
     try {
       const response = await this.#roundTrip(request, limits.pool ?? 'calls', deadline);
@@ -74,6 +75,7 @@ export class Transport {
     request: HttpRequest,
     limits: { openTimeoutMs: number; signal: AbortSignal; onBytes?: () => void },
   ): AsyncGenerator<Buffer> {
+    await importKubeConfigLibrary();
     const deadline = startDeadline(limits.openTimeoutMs, limits.signal);
     try {
       const response = await this.#roundTrip(request, 'watches', deadline);
@@ -93,6 +95,7 @@ export class Transport {
 
   /** @throws ApiError unless the command ran and exited. */
   async exec(path: string, options: ExecOptions): Promise<ExecResult> {
+    await importKubeConfigLibrary();
     const deadline = startDeadline(options.timeoutMs, options.signal);
     const run = (config: RestConfig): Promise<ExecResult> => {
       const headers = { 'user-agent': this.#userAgent, ...config.headers };
