@@ -24,6 +24,8 @@ spec:
       failureLimit: 1
       inconclusiveLimit: 1
       consecutiveErrorLimit: 0
+      exhaustedResult: Successful
+      dialect: BCS
       successCondition: asInt(result) == 0
       failureCondition: asInt(result) > 100
       provider:
@@ -43,6 +45,9 @@ spec:
         prometheus:
           address: http://prometheus.example:9090
           query: vector(0)
+          headers:
+            - { key: X-Scope-OrgID, value: games }
+            - { key: X-Token, valueFrom: { secretKeyRef: { name: game, key: token } } }
           timeoutSeconds: 5
           bearerTokenSecret: { name: prometheus, key: token }
           emptyResult: Evaluate

@@ -20,6 +20,8 @@ spec:
       failureLimit: 25
       inconclusiveLimit: 2
       consecutiveErrorLimit: 4
+      exhaustedResult: Successful
+      dialect: BCS
       successCondition: asInt(result) == 0
       failureCondition: asInt(result) > 100
       provider:
@@ -44,6 +46,9 @@ spec:
         prometheus:
           address: http://prometheus.example:9090
           query: sum(rate(errors_total{pod_ip="{{ args.PodIP }}"}[1m]))
+          headers:
+            - { key: X-Scope-OrgID, value: games }
+            - { key: X-Token, valueFrom: { secretKeyRef: { name: game, key: token } } }
           timeoutSeconds: 5
           bearerTokenSecret: { name: prometheus, key: token }
           emptyResult: Inconclusive
