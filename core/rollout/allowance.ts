@@ -42,7 +42,7 @@ function nextSequence({ sequence }: RolloutState, nowMs: number): number {
   return Math.max(sequence + 1, nowMs);
 }
 
-/** Forgets that the allowance was reached, and sends it again so that the workload reports on it anew. */
+/** Clears `reached` and resends the allowance, so that the workload signals again when it reaches it. */
 export function resetReached(state: RolloutState, nowMs: number): void {
   scheduleAllowSignal(state, nowMs);
   state.allowanceSequence = state.sequence;
