@@ -1,18 +1,15 @@
 /** Builds the image, installs the chart and runs a canary on a real node. The tests depend on their order. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { parse } from 'yaml';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { publishImage } from '../../deploy/images/build.ts';
-import { temporalImage } from '../../deploy/images/temporal.ts';
 import { readGameStatus, sendOnce } from '../../devstack/arena/client.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
-import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
+import { type Commands, commandsFor } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { publishChartImages } from './chart-images.ts';
 
 vi.setConfig({ testTimeout: 420_000, hookTimeout: 900_000 });
 
@@ -55,14 +52,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'Holdfast installed with Helm on a real no
   beforeAll(async () => {
     stack = await startDevstack({ realNodes: 1, components: [] });
     cluster = commandsFor(stack.env);
-    const { trialTemporal } = parse(readFileSync(join(ROOT, 'deploy/chart/values.yaml'), 'utf8'));
-    await Promise.all([
-      cluster.exec('npm', ['run', 'image', '--', 'holdfast', `--push=${stack.env.DEVSTACK_REGISTRY}`]),
-      // Published under the chart's default image name, because tests never pull from a public registry.
-      publishImage(temporalImage, `${stack.env.DEVSTACK_REGISTRY}/temporalio/temporal:${trialTemporal.image.tag}`),
-      publishGameServer(stack, 1),
-      publishGameServer(stack, 2),
-    ]);
+    await Promise.all([publishChartImages(stack), publishGameServer(stack, 1), publishGameServer(stack, 2)]);
   });
   afterAll(() => stack?.stop());
   beforeEach(({ onTestFailed }) =>

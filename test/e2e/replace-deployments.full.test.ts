@@ -1,10 +1,6 @@
 /** Installs and upgrades the chart on a real node of a cluster that has no Deployment controller. */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { parse } from 'yaml';
-import { publishImage } from '../../deploy/images/build.ts';
-import { temporalImage } from '../../deploy/images/temporal.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
@@ -12,6 +8,7 @@ import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { aDeployment } from '../support/fixtures/deployments.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { publishChartImages } from './chart-images.ts';
 import { SLOW } from './updates.ts';
 
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 900_000 });
@@ -25,12 +22,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
   beforeAll(async () => {
     stack = await startDevstack({ realNodes: 1, components: [], withoutDeploymentController: true });
     cluster = commandsFor(stack.env);
-    const { trialTemporal } = parse(readFileSync(join(ROOT, 'deploy/chart/values.yaml'), 'utf8'));
-    await Promise.all([
-      cluster.exec('npm', ['run', 'image', '--', 'holdfast', `--push=${stack.env.DEVSTACK_REGISTRY}`]),
-      publishImage(temporalImage, `${stack.env.DEVSTACK_REGISTRY}/temporalio/temporal:${trialTemporal.image.tag}`),
-      publishGameServer(stack, 1),
-    ]);
+    await Promise.all([publishChartImages(stack), publishGameServer(stack, 1)]);
   });
   afterAll(() => stack?.stop());
 
