@@ -2,11 +2,27 @@ import { describe, expect, test } from 'vitest';
 import { PARTS, readBenchArguments } from './arguments.ts';
 
 describe('bench arguments', () => {
-  test('defaults to all parts at full size', () => {
+  test('defaults to the whole comparison at full size', () => {
     expect(readBenchArguments([])).toMatchObject({
-      ...{ parts: PARTS, kind: 'gamedeployment', pods: 500, slowPods: 1000, hooks: 500 },
-      ...{ largePods: 3000, workloads: 300, podsEach: 10 },
+      ...{ parts: ['speed'], kind: 'gamedeployment', pods: 1000, workloads: 100, podsEach: 10 },
+      ...{ contenders: ['native', 'rolling', 'in-place'], rows: ['create', 'roll', 'many', 'edit'] },
+      ...{ growthContenders: ['rolling'], largePods: [1000, 3000, 10_000], herdWorkloads: [100, 300, 1000] },
     });
+  });
+
+  test('selects contenders, rows and sizes', () => {
+    const args = ['--contenders=in-place,native', '--rows=many', '--parts=growth,speed', '--large-pods=5,50'];
+    expect(readBenchArguments(args)).toMatchObject({
+      ...{ parts: ['speed', 'large', 'herd'], rows: ['many'], largePods: [5, 50] },
+      ...{ contenders: ['native', 'in-place'], growthContenders: ['native', 'in-place'] },
+    });
+  });
+
+  test.each([
+    ['--contenders=kruise', '--contenders: unknown contender "kruise"; expected native, rolling, in-place or all'],
+    ['--rows=', '--rows: unknown row ""; expected create, roll, many, edit or all'],
+  ])('rejects %s and lists the valid values', (arg, message) => {
+    expect(() => readBenchArguments([arg])).toThrow(message);
   });
 
   test.each([
@@ -16,6 +32,7 @@ describe('bench arguments', () => {
     ['--slow-seconds', '0'],
     ['--downtime-rounds', '0'],
     ['--workloads', '-1'],
+    ['--herd-workloads', '10,,30'],
   ])('rejects %s %s and names the flag', (flag, value) => {
     expect(() => readBenchArguments([`${flag}=${value}`])).toThrow(`${flag} must be a whole number`);
   });
@@ -34,7 +51,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, deployments, placement, vm, downtime or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, deployments, planner, placement, vm, downtime or all',
     );
   });
 });

@@ -1,18 +1,28 @@
 /** Command-line arguments of `npm run bench`. */
 import { parseArgs } from 'node:util';
+import { CONTENDERS, type Contender } from './contenders.ts';
+import { ROWS, type SpeedOptions } from './speed/measure.ts';
 import { KINDS, type Kind } from './workloads.ts';
 
-/** These share one cluster with simulated nodes. `herd` is the benchmark with many small workloads. */
-export const WORKLOAD_PARTS = ['speed', 'slow', 'hooks', 'large', 'herd'] as const;
-/** In execution order. */
-export const PARTS = [...WORKLOAD_PARTS, 'deployments', 'placement', 'vm', 'downtime'] as const;
+/** In execution order. `large` and `herd` measure growth with the number of pods and of workloads. */
+export const PARTS = [
+  'speed',
+  'slow',
+  'hooks',
+  'large',
+  'herd',
+  'deployments',
+  'planner',
+  'placement',
+  'vm',
+  'downtime',
+] as const;
 export type Part = (typeof PARTS)[number];
 
-export interface BenchArguments {
+export interface BenchArguments extends SpeedOptions {
   parts: readonly Part[];
   kind: Kind;
-  /** Pod count of the `speed` part. */
-  pods: number;
+  cpuProfile: string | undefined;
   /** Pod count of the `slow` part. */
   slowPods: number;
   /** Maximum restart time of a pod in the `slow` part. */
@@ -21,11 +31,12 @@ export interface BenchArguments {
   hooks: number;
   /** Measurement window of the `hooks` part, after every HookRun has polled once. */
   hookSeconds: number;
-  /** Pod count of the `large` part. */
-  largePods: number;
-  /** Workload count of the `herd` part. */
-  workloads: number;
-  podsEach: number;
+  /** The contenders of the `large` and `herd` parts. */
+  growthContenders: readonly Contender[];
+  /** Pod counts of the `large` part. */
+  largePods: number[];
+  /** Workload counts of the `herd` part. */
+  herdWorkloads: number[];
   /** How long the `herd` part measures idle workloads. */
   idleSeconds: number;
   /** Deployment count of the `deployments` part, which rolls each `deploymentRounds` times. */
@@ -42,29 +53,40 @@ export interface BenchArguments {
 
 export const HELP = `Usage: npm run bench -- [options]
 
-Starts a local cluster and compares the operator with a baseline loop that sends the same pod writes.
-Progress goes to standard error.
+Starts local clusters and compares Holdfast with the native Deployment controller. Progress goes to standard error.
 
-  --parts A,B        parts to run, or "all" (default, 60 minutes); times are for 2 otherwise idle CPUs
-                       speed      one workload: create, update in place, scale to zero      2 minutes
+  --parts A,B        parts to run, or "all" (default: speed); rough times are for 2 otherwise idle CPUs
+                       speed      throughput, CPU, memory and latency, against native      10 minutes
                        slow       history size of a rollout whose pods restart slowly       8 minutes
                        hooks      poll delay and cost of HookRuns that poll every second    3 minutes
-                       large      like speed, with one large workload                       9 minutes
-                       herd       like speed, with many small workloads, plus idle cost    12 minutes
+                       large      time, CPU and memory per pod, as one workload grows      15 minutes
+                       herd       the same per workload, as their number grows; idle cost  25 minutes
+                       growth     large and herd
                        deployments  Deployments of 20 pods, against the native controller  15 minutes
+                       planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
+  --contenders A,B   speed, growth: native, rolling, in-place (default: all for speed, rolling for growth)
+  --rows A,B         speed: what to measure (default: all)
+                       create     create one large workload
+                       roll       roll one large workload
+                       many       roll many small workloads, with CPU time
+                       edit       roll one small workload: time to the first pod write, and history size
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
-  --pods N           speed: number of pods (default 500)
+  --cpu-profile DIR  speed, growth: write V8 CPU profiles of Holdfast's threads to DIR/CONTENDER
+  --pods N           speed: pods of the large workload (default 1000)
+  --workloads N      speed: number of small workloads (default 100)
+  --pods-each N      speed, herd: pods per small workload (default 10)
+  --edits N          speed: number of rolls in the edit row (default 5)
   --slow-pods N      slow: number of pods (default 1000)
   --slow-seconds N   slow: maximum restart time of a pod (default 40)
   --hooks N          hooks: number of HookRuns (default 500)
   --hook-seconds N   hooks: measurement time (default 120)
-  --large-pods N     large: number of pods (default 3000)
-  --workloads N      herd: number of workloads (default 300)
-  --pods-each N      herd: pods per workload (default 10)
-  --idle-seconds N   herd, deployments: idle measurement time (default 60)
+  --large-pods N,N   large: numbers of pods (default 1000,3000,10000)
+  --herd-workloads N,N
+                     herd: numbers of workloads (default 100,300,1000)
+  --idle-seconds N   herd (first size), deployments: idle measurement time (default 60)
   --deployments N    deployments: number of Deployments (default 50)
   --deployment-rounds N
                      deployments: rolls of each Deployment (default 3)
@@ -77,40 +99,50 @@ Progress goes to standard error.
   --help             show this text
 `;
 
+const OPTIONS = {
+  parts: { type: 'string', default: 'speed' },
+  contenders: { type: 'string' },
+  rows: { type: 'string', default: 'all' },
+  'cpu-profile': { type: 'string' },
+  edits: { type: 'string', default: '5' },
+  kind: { type: 'string', default: 'gamedeployment' },
+  pods: { type: 'string', default: '1000' },
+  'slow-pods': { type: 'string', default: '1000' },
+  'slow-seconds': { type: 'string', default: '40' },
+  hooks: { type: 'string', default: '500' },
+  'hook-seconds': { type: 'string', default: '120' },
+  'large-pods': { type: 'string', default: '1000,3000,10000' },
+  'herd-workloads': { type: 'string', default: '100,300,1000' },
+  workloads: { type: 'string', default: '100' },
+  'pods-each': { type: 'string', default: '10' },
+  'idle-seconds': { type: 'string', default: '60' },
+  deployments: { type: 'string', default: '50' },
+  'deployment-rounds': { type: 'string', default: '3' },
+  'idle-deployments': { type: 'string', default: '1000' },
+  'vm-rounds': { type: 'string', default: '5' },
+  'downtime-rounds': { type: 'string', default: '3' },
+  json: { type: 'boolean', default: false },
+  help: { type: 'boolean', default: false },
+} as const;
+
 /** @throws Error if an argument is invalid. */
 export function readBenchArguments(args: readonly string[]): BenchArguments {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      parts: { type: 'string', default: 'all' },
-      kind: { type: 'string', default: 'gamedeployment' },
-      pods: { type: 'string', default: '500' },
-      'slow-pods': { type: 'string', default: '1000' },
-      'slow-seconds': { type: 'string', default: '40' },
-      hooks: { type: 'string', default: '500' },
-      'hook-seconds': { type: 'string', default: '120' },
-      'large-pods': { type: 'string', default: '3000' },
-      workloads: { type: 'string', default: '300' },
-      'pods-each': { type: 'string', default: '10' },
-      'idle-seconds': { type: 'string', default: '60' },
-      deployments: { type: 'string', default: '50' },
-      'deployment-rounds': { type: 'string', default: '3' },
-      'idle-deployments': { type: 'string', default: '1000' },
-      'vm-rounds': { type: 'string', default: '5' },
-      'downtime-rounds': { type: 'string', default: '3' },
-      json: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
-    },
-  });
+  const { values } = parseArgs({ args: [...args], options: OPTIONS });
   return {
-    parts: readParts(values.parts),
+    parts: readChoices('part', values.parts.replace(/\bgrowth\b/, 'large,herd'), PARTS),
+    contenders: readChoices('contender', values.contenders ?? 'all', CONTENDERS),
+    growthContenders: readChoices('contender', values.contenders ?? 'rolling', CONTENDERS),
+    rows: readChoices('row', values.rows, ROWS),
+    cpuProfile: values['cpu-profile'],
+    edits: readCount('--edits', values.edits, 1),
     kind: readKind(values.kind),
     pods: readCount('--pods', values.pods, 1),
     slowPods: readCount('--slow-pods', values['slow-pods'], 1),
     slowSeconds: readCount('--slow-seconds', values['slow-seconds'], 1),
     hooks: readCount('--hooks', values.hooks, 1),
     hookSeconds: readCount('--hook-seconds', values['hook-seconds'], 1),
-    largePods: readCount('--large-pods', values['large-pods'], 1),
+    largePods: readCounts('--large-pods', values['large-pods']),
+    herdWorkloads: readCounts('--herd-workloads', values['herd-workloads']),
     workloads: readCount('--workloads', values.workloads, 1),
     podsEach: readCount('--pods-each', values['pods-each'], 1),
     idleSeconds: readCount('--idle-seconds', values['idle-seconds'], 1),
@@ -124,13 +156,17 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
   };
 }
 
-function readParts(text: string): readonly Part[] {
-  if (text === 'all') return PARTS;
+/** Returns the chosen values in the order of `choices`. The flag is the plural of `noun`. */
+function readChoices<T extends string>(noun: string, text: string, choices: readonly T[]): readonly T[] {
+  if (text === 'all') return choices;
   const wanted = text.split(',');
-  const unknown = wanted.find((name) => !PARTS.some((part) => part === name));
-  if (unknown !== undefined) throw new Error(`--parts: unknown part "${unknown}"; expected ${PARTS.join(', ')} or all`);
-  return PARTS.filter((part) => wanted.includes(part));
+  const unknown = wanted.find((name) => !choices.some((choice) => choice === name));
+  if (unknown !== undefined)
+    throw new Error(`--${noun}s: unknown ${noun} "${unknown}"; expected ${choices.join(', ')} or all`);
+  return choices.filter((choice) => wanted.includes(choice));
 }
+
+const readCounts = (flag: string, text: string): number[] => text.split(',').map((each) => readCount(flag, each, 1));
 
 function readKind(text: string): Kind {
   const kind = KINDS.find((each) => each === text);

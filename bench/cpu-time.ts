@@ -1,17 +1,22 @@
 /** Reads per-process CPU time and memory from /proc. Unlike throughput, CPU time barely depends on other load. */
 import { readFile } from 'node:fs/promises';
 import type { Operator } from '../devstack/operator.ts';
+import type { Contender } from './contenders.ts';
 
-/** CPU milliseconds by process name. `bench` is this process, which runs the baselines and polls for progress. */
+/** CPU milliseconds by process name. `bench` is this process, which edits workloads and watches for progress. */
 export type CpuTime = Record<string, number>;
 
 /** /proc reports CPU time in ticks of 1/100 s (USER_HZ). */
 const TICK_MS = 10;
 
-/** Returns the cumulative CPU time of each process. */
+/** Returns the cumulative CPU time of each running process. */
 export async function readCpuTime({ stack, controller }: Operator): Promise<CpuTime> {
   const servers = stack.running().map(({ name, pid }) => [name, pid] as const);
-  const all = [...servers, ['operator', controller.pid] as const, ['bench', process.pid] as const];
+  const all = [
+    ...servers,
+    ...(controller.isRunning ? [['operator', controller.pid] as const] : []),
+    ['bench', process.pid] as const,
+  ];
   const times = await Promise.all(all.map(async ([name, pid]) => [name, await readProcessCpuMs(pid)] as const));
   return Object.fromEntries(times);
 }
@@ -21,6 +26,12 @@ export function cpuTimePerUnit(before: CpuTime, after: CpuTime, count: number): 
   const perUnit = ([name, ms]: [string, number]) => [name, (ms - (before[name] ?? 0)) / count];
   return Object.fromEntries(Object.entries(after).map(perUnit));
 }
+
+export const totalCpuTime = (time: CpuTime): number => Object.values(time).reduce((sum, each) => sum + each, 0);
+
+/** The native figure is for all of kube-controller-manager, which includes the ReplicaSet controller. */
+export const controllerCpuMs = (time: CpuTime, contender: Contender): number =>
+  time[contender === 'native' ? 'kube-controller-manager' : 'operator'] ?? Number.NaN;
 
 async function readProcessCpuMs(pid: number | undefined): Promise<number> {
   // The command name in parentheses may contain spaces. utime and stime are fields 12 and 13 after it.
@@ -34,3 +45,6 @@ export async function readMemoryMib(pid: number | undefined, field: 'VmHWM' | 'V
   const status = await readFile(`/proc/${pid}/status`, 'utf8');
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1] ?? Number.NaN) / 1024;
 }
+
+export const readMemoryMb = async (pid: number | undefined, field: 'VmHWM' | 'VmRSS'): Promise<number> =>
+  ((await readMemoryMib(pid, field)) * 2 ** 20) / 1e6;

@@ -1,65 +1,43 @@
-/** Counts a workload's Temporal history events across all workflow runs. */
+/** Counts Temporal history events across all runs of a workflow. */
 import type { Operator } from '../devstack/operator.ts';
 import { rolloutId, workloadId } from '../workflows/ids.ts';
-import type { BenchWorkloadRef } from './workloads.ts';
+import { type BenchWorkloadRef, NAMESPACE } from './workloads.ts';
 
 export interface HistoryCost {
-  /** Events of the workload workflow. */
   events: number;
-  /** Scheduled `observe` activities. */
-  looks: number;
-  /** Scheduled activities that write to pods. */
-  moves: number;
-  /** Events of the rollout workflows. */
-  rolloutEvents: number;
+  workflowTasks: number;
+  /** Excludes local activities. */
+  activities: number;
+  localActivities: number;
 }
 
-const MOVE_ACTIVITIES = new Set(['createPods', 'deletePods', 'updatePodsInPlace', 'markPods', 'adoptPods']);
+/** The marker that the Temporal SDK records for the result of a local activity. */
+const LOCAL_ACTIVITY_MARKER = 'core_local_activity';
 
-/** Returns cumulative counts. Use `costBetween` for an interval. */
-export async function readHistoryCost({ temporal }: Operator, { kind, name }: BenchWorkloadRef): Promise<HistoryCost> {
-  const key = { kind, namespace: 'default', name };
-  const workload = await readHistories(temporal, workloadId(key));
-  const rollout = await readHistories(temporal, rolloutId(key));
-  return {
-    events: workload.events,
-    looks: workload.names.filter((each) => each === 'observe').length,
-    moves: workload.names.filter((each) => MOVE_ACTIVITIES.has(each)).length,
-    rolloutEvents: rollout.events,
-  };
+/** Returns the cumulative cost of the workload workflow and its rollout workflows. Use `costBetween` for an interval. */
+export function readHistoryCost({ temporal }: Operator, { kind, name }: BenchWorkloadRef): Promise<HistoryCost> {
+  const key = { kind, namespace: NAMESPACE, name };
+  return readHistories(temporal, workloadId(key), rolloutId(key));
 }
 
-export function costBetween(before: HistoryCost, after: HistoryCost): HistoryCost {
-  return {
-    events: after.events - before.events,
-    looks: after.looks - before.looks,
-    moves: after.moves - before.moves,
-    rolloutEvents: after.rolloutEvents - before.rolloutEvents,
-  };
-}
+export const costBetween = (before: HistoryCost, after: HistoryCost): HistoryCost => ({
+  events: after.events - before.events,
+  workflowTasks: after.workflowTasks - before.workflowTasks,
+  activities: after.activities - before.activities,
+  localActivities: after.localActivities - before.localActivities,
+});
 
-export function averageCost(costs: readonly HistoryCost[]): HistoryCost {
-  const average = (field: keyof HistoryCost) => costs.reduce((sum, cost) => sum + cost[field], 0) / costs.length;
-  return {
-    events: average('events'),
-    looks: average('looks'),
-    moves: average('moves'),
-    rolloutEvents: average('rolloutEvents'),
-  };
-}
-
-export async function readHistories(
-  temporal: Operator['temporal'],
-  workflowId: string,
-): Promise<{ events: number; names: string[] }> {
-  let events = 0;
-  const names: string[] = [];
-  for await (const { runId } of temporal.workflow.list({ query: `WorkflowId = '${workflowId}'` })) {
-    const history = await temporal.workflow.getHandle(workflowId, runId).fetchHistory();
-    const all = history.events ?? [];
-    events += all.length;
-    const scheduled = all.map((event) => event.activityTaskScheduledEventAttributes?.activityType?.name);
-    names.push(...scheduled.filter((name) => typeof name === 'string'));
+export async function readHistories(temporal: Operator['temporal'], ...workflowIds: string[]): Promise<HistoryCost> {
+  const cost: HistoryCost = { events: 0, workflowTasks: 0, activities: 0, localActivities: 0 };
+  const query = workflowIds.map((id) => `WorkflowId = '${id}'`).join(' OR ');
+  for await (const { workflowId, runId } of temporal.workflow.list({ query })) {
+    const { events } = await temporal.workflow.getHandle(workflowId, runId).fetchHistory();
+    for (const event of events ?? []) {
+      cost.events++;
+      if (event.workflowTaskScheduledEventAttributes) cost.workflowTasks++;
+      if (event.activityTaskScheduledEventAttributes) cost.activities++;
+      if (event.markerRecordedEventAttributes?.markerName === LOCAL_ACTIVITY_MARKER) cost.localActivities++;
+    }
   }
-  return { events, names };
+  return cost;
 }

@@ -1,96 +1,71 @@
-/** Measures the operator's response to one change, using the audit log, Temporal histories and CPU time. */
-import type { Operator } from '../devstack/operator.ts';
-import { readFirstEditTime, readPodWriteSpan } from './audit-span.ts';
+/** Creates, rolls and deletes a group of identical workloads. Each operation leaves the cluster quiet for the next. */
+import { runConcurrently } from './concurrency.ts';
+import { buildContenderWorkload, type Testbed, workloadType } from './contenders.ts';
 import { type CpuTime, cpuTimePerUnit, readCpuTime } from './cpu-time.ts';
-import { costBetween, type HistoryCost } from './history.ts';
+import { waitUntilQuiet } from './quiet.ts';
+import { benchImage, imagePatch, NAMESPACE } from './workloads.ts';
 
-export interface Change {
-  /** Name prefix of the affected workloads and their pods. */
+/** A cluster has one group at a time, because the pod watch counts all pods. */
+export interface Group {
   prefix: string;
-  /** Number of affected pods. */
-  pods: number;
-  apply: () => Promise<void>;
-  untilSettled: () => Promise<void>;
-  /** Returns the cumulative history cost. */
-  cost: () => Promise<HistoryCost>;
+  workloads: number;
+  podsEach: number;
 }
 
-interface ChangeTiming {
-  /** From the first write to a pod to the last one. */
-  spanMs: number;
-  /** From the change being accepted by the API server to the first write to a pod. */
+export interface Timing {
+  /** From sending the first edit until all pods are ready at the new image. */
+  seconds: number;
+  podsPerSecond: number;
+  /** From sending the first edit until the watch delivers the first pod write. */
   firstWriteMs: number;
-  /** From the change being accepted until the workloads were observed Ready. */
-  readyMs: number;
-  /** Number of pod writes by the operator. */
-  writes: number;
-  history: HistoryCost;
-  /** CPU milliseconds per pod, by process. */
-  processor: CpuTime;
+  /** From the first edit until the cluster is quiet, so that deferred work counts too. */
+  cpuMs: CpuTime;
 }
 
-async function timeChange(operator: Operator, change: Change): Promise<ChangeTiming> {
-  const { auditLogPath } = operator.stack;
-  const [costBefore, cpuBefore] = [await change.cost(), await readCpuTime(operator)];
-  const startedAt = Date.now();
-  await change.apply();
-  await change.untilSettled();
-  const readyAt = Date.now();
-  const processor = cpuTimePerUnit(cpuBefore, await readCpuTime(operator), change.pods);
-  const editedAt = await readFirstEditTime(auditLogPath, change.prefix, startedAt);
-  const { firstMs, lastMs, writes } = await readPodWriteSpan(auditLogPath, change.prefix, editedAt);
-  return {
-    spanMs: lastMs - firstMs,
-    firstWriteMs: firstMs - editedAt,
-    readyMs: readyAt - editedAt,
-    writes,
-    processor,
-    history: costBetween(costBefore, await change.cost()),
-  };
+export const workloadName = ({ prefix }: Group, index: number): string => `${prefix}-${index}`;
+
+export const timeCreate = (testbed: Testbed, group: Group): Promise<Timing> =>
+  timeEdits(testbed, group, benchImage(1), (name) =>
+    testbed.operator.cluster.create(workloadType(testbed), buildContenderWorkload(testbed, name, group.podsEach)),
+  );
+
+/** `timeCreate` uses version 1. */
+export function timeRoll(testbed: Testbed, group: Group, version: number): Promise<Timing> {
+  const image = benchImage(version);
+  const patch = { kind: 'json', operations: imagePatch(image) } as const;
+  return timeEdits(testbed, group, image, (name) =>
+    testbed.operator.cluster.patch(workloadType(testbed), { namespace: NAMESPACE, name }, patch),
+  );
 }
 
-export interface Speed {
-  what: string;
-  pods: number;
-  /** Target for `ratio`, the operator's throughput divided by the baseline's. */
-  aim: number;
-  /** Baseline throughput in pods per second, from the first write to the last. */
-  bare: number;
-  operator: number;
-  ratio: number;
-  /** Throughput of the paced baseline. Absent for deletes. */
-  paced?: number;
-  /** This and the following fields are documented in `ChangeTiming`. */
-  firstWriteMs: number;
-  readyMs: number;
-  writes: number;
-  history: HistoryCost;
-  processor: CpuTime;
+export async function deleteGroup(testbed: Testbed, group: Group): Promise<void> {
+  const { operator, podWatch } = testbed;
+  await runConcurrently(group.workloads, async (index) => {
+    const ref = { namespace: NAMESPACE, name: workloadName(group, index) };
+    await operator.cluster.delete(workloadType(testbed), ref, { propagationPolicy: 'Background' });
+  });
+  await podWatch.until('the deletion of all pods', () => podWatch.counts.total === 0);
+  await waitUntilQuiet(testbed);
 }
 
-export interface Comparison {
-  what: string;
-  pods: number;
-  aim: number;
-  bareMs: number;
-  pacedMs?: number;
-}
-
-/** Logs each result immediately, because a full run takes a long time. */
-export async function measureSpeed(
-  operator: Operator,
-  comparison: Comparison,
-  change: Change,
-  log: (line: string) => void,
-): Promise<Speed> {
-  log(`operator: ${comparison.what}`);
-  const speed = computeSpeed(comparison, await timeChange(operator, change));
-  log(`${speed.operator.toFixed(1)} pods per second, ${speed.ratio.toFixed(2)} of the baseline`);
-  return speed;
-}
-
-function computeSpeed({ what, pods, aim, bareMs, pacedMs }: Comparison, { spanMs, ...rest }: ChangeTiming): Speed {
-  const [bare, operator] = [(pods / bareMs) * 1000, (pods / spanMs) * 1000];
-  const paced = pacedMs === undefined ? {} : { paced: (pods / pacedMs) * 1000 };
-  return { what, pods, aim, bare, operator, ratio: operator / bare, ...paced, ...rest };
+async function timeEdits(
+  testbed: Testbed,
+  group: Group,
+  image: string,
+  edit: (name: string) => Promise<unknown>,
+): Promise<Timing> {
+  const { operator, podWatch } = testbed;
+  const pods = group.workloads * group.podsEach;
+  const cpuBefore = await readCpuTime(operator);
+  const eventsBefore = podWatch.events;
+  const startedAt = performance.now();
+  const [firstWriteAt, readyAt] = await Promise.all([
+    podWatch.until('the first pod write', () => podWatch.events > eventsBefore),
+    podWatch.until(`${pods} ready pods at ${image}`, () => podWatch.counts.isRolledOut(pods, image)),
+    runConcurrently(group.workloads, async (index) => void (await edit(workloadName(group, index)))),
+  ]);
+  await waitUntilQuiet(testbed);
+  const seconds = (readyAt - startedAt) / 1000;
+  const cpuMs = cpuTimePerUnit(cpuBefore, await readCpuTime(operator), 1);
+  return { seconds, podsPerSecond: pods / seconds, firstWriteMs: firstWriteAt - startedAt, cpuMs };
 }

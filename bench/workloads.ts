@@ -1,18 +1,15 @@
 /** Builds the benchmark workloads and changes them with kubectl, as a user would. */
-import { READINESS_GATE } from '../core/well-known-keys.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
-import type { Pod } from '../crds/kubernetes.ts';
 import type { Operator } from '../devstack/operator.ts';
 import { run } from '../devstack/run.ts';
 import { waitFor } from '../devstack/wait.ts';
 import { gameDeployments, gameStatefulSets, pods as podType, type ResourceType } from '../kubernetes/resource-types.ts';
 import { runConcurrently } from './concurrency.ts';
 
-const NAMESPACE = 'default';
+export const NAMESPACE = 'default';
 const POLL_INTERVAL_MS = 500;
-const spec = (image: string) => ({ containers: [{ name: 'game', image }] });
 
 export const KINDS = ['gamedeployment', 'gamestatefulset'] as const;
 export type Kind = (typeof KINDS)[number];
@@ -24,16 +21,21 @@ export interface BenchWorkloadRef {
 
 export interface BenchWorkloadOptions extends BenchWorkloadRef {
   pods: number;
-  maxUnavailable: string;
+  maxUnavailable: string | number;
+  type: 'InplaceUpdate' | 'RollingUpdate';
 }
 
-/** A baseline pod, about the same size as one that the operator creates. */
-export const buildBaselinePod = (image: string): Pod => ({
-  apiVersion: 'v1',
-  kind: 'Pod',
-  metadata: { name: '', namespace: NAMESPACE, labels: { app: 'bare', 'bench.holdfast.dev/kind': 'bare' } },
-  spec: { ...spec(image), readinessGates: [{ conditionType: READINESS_GATE }] },
-});
+export const benchImage = (version: number): string => `bench/game:${version}`;
+
+export const imagePatch = (image: string) =>
+  [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: image }] as const;
+
+/** The fields that a Deployment has too. */
+export function buildCommonSpec(name: string, pods: number) {
+  const labels = { app: name };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'game', image: benchImage(1) }] } };
+  return { replicas: pods, selector: { matchLabels: labels }, template };
+}
 
 /** Typed as `GameWorkload`, because the benchmark only uses fields that both kinds have. */
 export const resourceOf = (kind: Kind): ResourceType<GameWorkload> =>
@@ -45,14 +47,16 @@ export function buildWorkload({
   name,
   pods,
   maxUnavailable,
+  type,
 }: BenchWorkloadOptions): GameDeployment | GameStatefulSet {
-  const labels = { app: name };
   const object = { apiVersion: 'tkex.tencent.com/v1alpha1', metadata: { name, namespace: NAMESPACE } } as const;
-  const template = { metadata: { labels }, spec: spec('bench/game:1') };
-  const common = { replicas: pods, selector: { matchLabels: labels }, template };
-  const type = 'InplaceUpdate';
+  const common = buildCommonSpec(name, pods);
   if (kind === 'gamedeployment')
-    return { ...object, kind: 'GameDeployment', spec: { ...common, updateStrategy: { type, maxUnavailable } } };
+    return {
+      ...object,
+      kind: 'GameDeployment',
+      spec: { ...common, updateStrategy: { type, maxUnavailable, maxSurge: 0 } },
+    };
   const statefulSetFields = { serviceName: name, podManagementPolicy: 'Parallel' } as const;
   const updateStrategy = { type, rollingUpdate: { maxUnavailable } } as const;
   return { ...object, kind: 'GameStatefulSet', spec: { ...common, ...statefulSetFields, updateStrategy } };
@@ -67,12 +71,8 @@ export const applyWorkload = (operator: Operator, workload: BenchWorkloadOptions
 
 /** Starts a rollout. */
 export async function changeImage({ stack }: Operator, { kind, name }: BenchWorkloadRef, image: string): Promise<void> {
-  const patch = JSON.stringify([{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: image }]);
+  const patch = JSON.stringify(imagePatch(image));
   await kubectl(stack, ['patch', kind, name, '-n', NAMESPACE, '--type=json', '-p', patch]);
-}
-
-export async function scaleToZero({ stack }: Operator, { kind, name }: BenchWorkloadRef): Promise<void> {
-  await kubectl(stack, ['scale', kind, name, '-n', NAMESPACE, '--replicas=0']);
 }
 
 /** Deletes the workload and waits until its pods are gone, so that the next part starts with an empty cluster. */
@@ -106,7 +106,7 @@ export async function waitForReady(
   await waitFor(check, { what: `readiness of ${name}`, timeoutMs, intervalMs: POLL_INTERVAL_MS });
 }
 
-export function isReady({ metadata, status }: GameWorkload): boolean {
+function isReady({ metadata, status }: GameWorkload): boolean {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return status?.observedGeneration === metadata.generation && ready?.status === 'True';
 }

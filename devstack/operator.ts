@@ -30,6 +30,8 @@ export interface Operator {
 export interface OperatorFlags {
   install?: readonly string[];
   controller?: readonly string[];
+  /** Flags of the Node process that runs the controller. */
+  node?: readonly string[];
 }
 
 export interface OperatorOptions
@@ -106,7 +108,16 @@ async function startController(
     name: 'controller',
     command: process.execPath,
     env: stack.env,
-    args: ['--', ENTRY, 'controller', ...connection, '--listen', listen, ...(flags?.controller ?? [])],
+    args: [
+      ...(flags?.node ?? []),
+      '--',
+      ENTRY,
+      'controller',
+      ...connection,
+      '--listen',
+      listen,
+      ...(flags?.controller ?? []),
+    ],
     logPath: join(stack.dir, 'logs', 'controller.log'),
     isReady: async () => (await fetch(`http://${listen}/readyz`)).ok,
   };

@@ -6,9 +6,9 @@ import type { Log } from '../../devstack/build.ts';
 import { type Operator, type OperatorOptions, withOperator } from '../../devstack/operator.ts';
 import { waitFor } from '../../devstack/wait.ts';
 import { deployments } from '../../kubernetes/resource-types.ts';
+import { SETTLE_TIMEOUT_MS, simulatedCluster } from '../cluster.ts';
 import { runConcurrently } from '../concurrency.ts';
 import { type CpuTime, cpuTimePerUnit, readCpuTime, readMemoryMib } from '../cpu-time.ts';
-import { SETTLE_TIMEOUT_MS } from '../measurements.ts';
 
 export interface DeploymentBenchOptions {
   count: number;
@@ -36,7 +36,6 @@ export interface DeploymentResult extends DeploymentBenchOptions {
 }
 
 const NAMESPACE = 'default';
-const PODS_PER_NODE = 110;
 const REPLACE = ['--deployments=replace'];
 
 function buildDeployment(name: string, replicas: number, version: number): Deployment {
@@ -52,15 +51,8 @@ export async function measureDeployments(
   log: Log,
   signal: AbortSignal,
 ): Promise<DeploymentResult> {
-  const cluster: OperatorOptions = {
-    components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
-    // Leaves room for the surge and for terminating pods.
-    nodes: Math.ceil((2 * options.count * options.podsEach) / PODS_PER_NODE),
-    audit: 'metadata',
-    userAgent: 'bench',
-    log,
-    signal,
-  };
+  // Leaves room for the surge and for terminating pods.
+  const cluster: OperatorOptions = { ...simulatedCluster(2 * options.count * options.podsEach), log, signal };
   log('deployments: the native controller');
   const native = await withOperator(cluster, (operator) => measureRollouts(operator, options));
   log('deployments: Holdfast');

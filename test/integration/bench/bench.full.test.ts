@@ -1,11 +1,41 @@
 /** Checks that the benchmark runs on the devstack. It asserts no speed. */
-import { expect, test } from 'vitest';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { GrowthResult } from '../../../bench/growth/measure.ts';
+import type { SpeedResult } from '../../../bench/speed/measure.ts';
 import { run } from '../../../devstack/run.ts';
 import { ROOT } from '../../support/commands.ts';
 
-test('the benchmark creates, updates and deletes pods, and counts their history', async () => {
-  const args = ['bench/main.ts', '--parts', 'speed', '--pods', '10', '--json'];
-  const { speeds } = JSON.parse(await run(process.execPath, args, { cwd: ROOT }));
-  expect(speeds).toHaveLength(3);
-  for (const { history } of speeds) expect(history.events).toBeGreaterThan(0);
+vi.setConfig({ testTimeout: 420_000 });
+
+const bench = async (...args: string[]): Promise<{ speed: SpeedResult; growth: GrowthResult[] }> =>
+  JSON.parse(await run(process.execPath, ['bench/main.ts', '--json', ...args], { cwd: ROOT }));
+
+test('the benchmark measures every row for the native controller and for Holdfast', async () => {
+  const { speed } = await bench(
+    '--contenders=native,rolling',
+    '--pods=4',
+    '--workloads=2',
+    '--pods-each=2',
+    '--edits=1',
+  );
+  expect(speed.contenders.map(({ contender }) => contender)).toEqual(['native', 'rolling']);
+  for (const { create, roll, many, edit, peakMemoryMb } of speed.contenders)
+    for (const figure of [create?.seconds, roll?.seconds, many?.seconds, edit?.firstWriteMs[0], peakMemoryMb])
+      expect(figure).toBeGreaterThan(0);
+  const [native, rolling] = speed.contenders;
+  expect(Object.keys(native!.many!.cpuMs)).not.toContain('operator');
+  expect(rolling?.many?.cpuMs.operator).toBeGreaterThan(0);
+  expect(rolling?.edit?.history?.activities).toBeGreaterThan(0);
+});
+
+test('the benchmark measures one size of an in-place update, and profiles the controller', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'holdfast-profile-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const { growth } = await bench('--parts=large', '--large-pods=4', '--contenders=in-place', `--cpu-profile=${dir}`);
+  expect(growth).toMatchObject([{ contender: 'in-place', unit: 'pod', workloads: 1, podsEach: 4 }]);
+  expect(growth[0]?.roll.cpuMs.operator).toBeGreaterThan(0);
+  expect(readdirSync(join(dir, 'in-place'))).toContainEqual(expect.stringMatching(/\.cpuprofile$/));
 });

@@ -1,11 +1,11 @@
-/** The slow-rollout benchmark, and helpers shared by all parts. */
+/** The `slow` part: the history size of a rollout whose pods restart slowly. */
 import type { Operator } from '../devstack/operator.ts';
-import { readMemoryMib } from './cpu-time.ts';
+import { SETTLE_TIMEOUT_MS } from './cluster.ts';
 import { costBetween, type HistoryCost, readHistoryCost } from './history.ts';
-import type { Change } from './timing.ts';
 import {
   applyWorkload,
   type BenchWorkloadOptions,
+  benchImage,
   changeImage,
   removeWorkload,
   setRestartDelays,
@@ -19,28 +19,13 @@ export interface SlowRollout {
   history: HistoryCost;
 }
 
-/** Long enough for any part on a slow machine. */
-export const SETTLE_TIMEOUT_MS = 1_200_000;
-
-export const buildWorkloadChange = (
-  operator: Operator,
-  workload: BenchWorkloadOptions,
-  apply: () => Promise<void>,
-): Change => ({
-  prefix: workload.name,
-  pods: workload.pods,
-  apply,
-  untilSettled: () => waitForReady(operator, workload, SETTLE_TIMEOUT_MS),
-  cost: () => readHistoryCost(operator, workload),
-});
-
 /** Measures the history size of a rollout whose pods have varying restart times, with `maxUnavailable: 10%`. */
 export async function measureSlowRollout(
   operator: Operator,
   { kind, pods, longestSeconds }: Pick<BenchWorkloadOptions, 'kind' | 'pods'> & { longestSeconds: number },
   log: (line: string) => void,
 ): Promise<SlowRollout> {
-  const workload: BenchWorkloadOptions = { kind, name: 'slow', pods, maxUnavailable: '10%' };
+  const workload: BenchWorkloadOptions = { kind, name: 'slow', pods, maxUnavailable: '10%', type: 'InplaceUpdate' };
   log(`slow rollout: creating ${pods} pods`);
   await applyWorkload(operator, workload);
   await waitForReady(operator, workload, SETTLE_TIMEOUT_MS);
@@ -48,13 +33,10 @@ export async function measureSlowRollout(
   const before = await readHistoryCost(operator, workload);
   log(`slow rollout: updating ${pods} pods that take up to ${longestSeconds} s each`);
   const started = performance.now();
-  await changeImage(operator, workload, 'bench/game:2');
+  await changeImage(operator, workload, benchImage(2));
   await waitForReady(operator, workload, SETTLE_TIMEOUT_MS + (longestSeconds * 1000 * pods) / (pods / 10));
   const tookSeconds = (performance.now() - started) / 1000;
   const history = costBetween(before, await readHistoryCost(operator, workload));
   await removeWorkload(operator, workload, SETTLE_TIMEOUT_MS);
   return { pods, longestSeconds, tookSeconds, history };
 }
-
-/** Peak resident memory of the controller. Linux only. */
-export const peakMemoryMib = ({ controller }: Operator): Promise<number> => readMemoryMib(controller.pid, 'VmHWM');

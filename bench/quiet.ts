@@ -1,0 +1,27 @@
+/** Waits until the cluster has finished the work that follows a change, such as status writes and Events. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { waitFor } from '../devstack/wait.ts';
+import { SETTLE_TIMEOUT_MS } from './cluster.ts';
+import type { Testbed } from './contenders.ts';
+import { cpuTimePerUnit, readCpuTime, totalCpuTime } from './cpu-time.ts';
+
+const WINDOW_MS = 1_000;
+/** All processes together. */
+const QUIET_CORES = 0.25;
+
+export async function waitUntilQuiet({ contender, operator, podWatch }: Testbed): Promise<void> {
+  const check = async (): Promise<boolean> => {
+    const [eventsBefore, cpuBefore] = [podWatch.events, await readCpuTime(operator)];
+    await delay(WINDOW_MS);
+    const cores = totalCpuTime(cpuTimePerUnit(cpuBefore, await readCpuTime(operator), WINDOW_MS));
+    if (cores > QUIET_CORES) throw new Error(`${cores.toFixed(2)} cores are busy`);
+    if (podWatch.events > eventsBefore || podWatch.counts.terminating > 0) throw new Error(podWatch.counts.describe());
+    if (contender === 'native') return true;
+    const { count } = await operator.temporal.workflow.count(
+      "WorkflowType = 'rollout' AND ExecutionStatus = 'Running'",
+    );
+    if (count > 0) throw new Error(`${count} rollouts are running`);
+    return true;
+  };
+  await waitFor(check, { what: 'a quiet cluster', timeoutMs: SETTLE_TIMEOUT_MS, intervalMs: 0 });
+}
