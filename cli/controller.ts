@@ -49,12 +49,9 @@ async function runController(flags: Flags): Promise<void> {
   ]);
   const log = createLog(config.logLevel, { identity: config.identity });
   installRuntime(log);
-  const starting = startController(config, log);
-  starting.catch(() => undefined);
-  // A process that is still starting has no work to drain, so it can exit immediately.
-  if ((await Promise.race([starting.then(() => 'started'), stopped])) !== 'started') process.exit(0);
-  const controller = await starting;
-  const stopReason = await Promise.race([controller.failed, stopped]);
+  const controller = startController(config, log);
+  // A controller that is still waiting for Temporal may hold the Lease, so it needs a clean stop too.
+  const stopReason = await Promise.race([controller.running.then(({ failed }) => failed), stopped]);
   log.info(
     { why: stopReason instanceof Error ? formatErrorLine(stopReason) : stopReason },
     'holdfast controller is stopping',

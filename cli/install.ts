@@ -51,6 +51,7 @@ const TYPES: Readonly<Record<string, ResourceType>> = {
   ServiceAccount: { group: '', version: 'v1', plural: 'serviceaccounts', kind: 'ServiceAccount', namespaced: true },
   DaemonSet: { group: 'apps', version: 'v1', plural: 'daemonsets', kind: 'DaemonSet', namespaced: true },
   PriorityClass: clusterScoped('scheduling.k8s.io', 'priorityclasses', 'PriorityClass'),
+  Role: { group: RBAC, version: 'v1', plural: 'roles', kind: 'Role', namespaced: true },
   RoleBinding: { group: RBAC, version: 'v1', plural: 'rolebindings', kind: 'RoleBinding', namespaced: true },
   ClusterRole: clusterScoped(RBAC, 'clusterroles', 'ClusterRole'),
   ClusterRoleBinding: clusterScoped(RBAC, 'clusterrolebindings', 'ClusterRoleBinding'),

@@ -10,7 +10,7 @@ import { deleteProtectionObjects } from './delete-protection.ts';
 import { DEPLOYMENT_RULES, unpausePolicyObjects } from './deployments.ts';
 import { writeOrVerify } from './generated-files.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from './node-agent.ts';
-import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, RULES, rbacObjects } from './rbac.ts';
+import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from './rbac.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from './vm-rbac.ts';
 import { WRITE_PAUSED_RULES, writePausedObjects } from './write-paused.ts';
 
@@ -54,6 +54,7 @@ const chart = {
 
 const chartRules = {
   controller: RULES,
+  leaderElection: LEADER_ELECTION_RULES,
   writePaused: WRITE_PAUSED_RULES,
   execHooks: EXEC_HOOK_RULES,
   hookKindVerbs: HOOK_KIND_VERBS,

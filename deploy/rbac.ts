@@ -55,16 +55,27 @@ export const RULES: PolicyRule[] = [
   { ...rule('', ['endpoints'], ['get']), resourceNames: ['gamedeployment-operator', 'gamestatefulset-operator'] },
 ];
 
+/** Granted only in the namespace of the Lease. RBAC cannot restrict `create` to a name. */
+export const LEADER_ELECTION_RULES: PolicyRule[] = [
+  rule('coordination.k8s.io', ['leases'], ['create']),
+  { ...rule('coordination.k8s.io', ['leases'], ['get', 'patch']), resourceNames: [NAME] },
+];
+
 export function rule(group: string, resources: string[], verbs: string[]): PolicyRule {
   return { apiGroups: [group], resources, verbs };
 }
 
-/** The controller's Namespace, ServiceAccount, ClusterRole and ClusterRoleBinding. */
+/** The controller's Namespace, ServiceAccount, roles and bindings. */
 export function rbacObjects(): KubernetesObject[] {
+  const election = { name: `${NAME}-leader-election`, namespace: NAMESPACE };
+  const roleRef = { apiGroup: RBAC_GROUP, kind: 'Role', name: election.name };
+  const subjects = [{ kind: 'ServiceAccount', name: NAME, namespace: NAMESPACE }];
   return [
     object('v1', 'Namespace', { name: NAMESPACE }),
     object('v1', 'ServiceAccount', { name: NAME, namespace: NAMESPACE }),
     ...boundRole(NAME, RULES),
+    object(`${RBAC_GROUP}/v1`, 'Role', election, { rules: LEADER_ELECTION_RULES }),
+    object(`${RBAC_GROUP}/v1`, 'RoleBinding', election, { roleRef, subjects }),
   ];
 }
 

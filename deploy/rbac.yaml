@@ -174,3 +174,39 @@ subjects:
   - kind: ServiceAccount
     name: holdfast
     namespace: holdfast-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: holdfast-leader-election
+  namespace: holdfast-system
+rules:
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - create
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - get
+      - patch
+    resourceNames:
+      - holdfast
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: holdfast-leader-election
+  namespace: holdfast-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: holdfast-leader-election
+subjects:
+  - kind: ServiceAccount
+    name: holdfast
+    namespace: holdfast-system

@@ -114,6 +114,16 @@ export const roleBindings: ResourceType = {
   kind: 'RoleBinding',
   namespaced: true,
 };
+export interface Lease extends KubernetesObject {
+  spec?: { holderIdentity?: string | null; leaseDurationSeconds?: number | null; renewTime?: string | null };
+}
+export const leases: ResourceType<Lease> = {
+  group: 'coordination.k8s.io',
+  version: 'v1',
+  plural: 'leases',
+  kind: 'Lease',
+  namespaced: true,
+};
 export const podDisruptionBudgets: ResourceType = {
   group: 'policy',
   version: 'v1',

@@ -4,7 +4,13 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isPermanentTlsError } from '../kubernetes/connection-errors.ts';
 import { isApiError } from '../kubernetes/errors.ts';
-import { customResourceDefinitions, namespaces, type ResourceType } from '../kubernetes/resource-types.ts';
+import {
+  customResourceDefinitions,
+  type Lease,
+  leases,
+  namespaces,
+  type ResourceType,
+} from '../kubernetes/resource-types.ts';
 import { formatErrorLine, UserFacingError } from './errors.ts';
 
 const KINDS = [GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_TEMPLATE, HOOK_RUN];
@@ -14,30 +20,15 @@ const LOCK_NAMES = ['gamedeployment-operator', 'gamestatefulset-operator'];
 const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
 const DEFAULT_LEASE_SECONDS = 15;
 
-const leases: ResourceType<Lease> = {
-  group: 'coordination.k8s.io',
-  version: 'v1',
-  plural: 'leases',
-  kind: 'Lease',
-  namespaced: true,
-};
 const endpoints: ResourceType = { group: '', version: 'v1', plural: 'endpoints', kind: 'Endpoints', namespaced: true };
 
-interface LockRecord {
-  holderIdentity?: string | null;
-  leaseDurationSeconds?: number | null;
-  renewTime?: string | null;
-}
-
-interface Lease extends KubernetesObject {
-  spec?: LockRecord;
-}
+type LockRecord = NonNullable<Lease['spec']>;
 
 /**
  * An unreachable or overloaded API server is a transient error. That includes an unknown host name, because its Service
  * may not exist yet. Rejected requests, an invalid configuration and an untrusted certificate are permanent.
  */
-function toApiServerError(cause: unknown): UserFacingError {
+export function toApiServerError(cause: unknown): UserFacingError {
   const isUnavailable = isApiError(cause, 'network', 'timeout', 'unavailable', 'tooManyRequests');
   const isTransient = isUnavailable && !isPermanentTlsError(cause);
   return new UserFacingError(`The Kubernetes API server cannot be used: ${formatErrorLine(cause)}`, {

@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { z } from 'zod';
 import type { VmConfig } from '../activities/compute-node/ports.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
+import { isDnsLabel } from '../crds/primitives.ts';
 import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from './admission/config.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { DEPLOYMENT_SETTINGS, type DeploymentConfig, readDeploymentConfig } from './deployment/config.ts';
@@ -24,6 +25,8 @@ export interface ControllerConfig {
   listen: { host: string; port: number };
   /** Identifies this process in Temporal, events and logs. */
   identity: string;
+  /** The namespace of the leader's Lease. */
+  leaderElectionNamespace: string;
   logLevel: LogLevel;
   /** Client-side rate limit for writes to the API server. */
   writes: { qps: number; burst: number };
@@ -56,6 +59,13 @@ const IDENTITY = setting(
   '',
   z.string().max(200),
   'name of this process in Temporal, events and logs; defaults to $POD_NAME, or to the host name and process ID',
+);
+const LEADER_ELECTION_NAMESPACE = setting(
+  '--leader-election-namespace',
+  'namespace',
+  'holdfast-system',
+  z.string().refine(isDnsLabel, { error: 'must be a namespace name' }),
+  'namespace of the Lease that elects the leader; it must be the same for all controllers of a cluster',
 );
 const LOG_LEVEL = setting(
   '--log-level',
@@ -123,7 +133,7 @@ const REGISTER = setting(
 
 /** The settings that have a flag and a `HOLDFAST_*` variable, in `--help` order. */
 export const SETTINGS: readonly Setting[] = [
-  ...[LISTEN, IDENTITY, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
+  ...[LISTEN, IDENTITY, LEADER_ELECTION_NAMESPACE, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
   ...HOOK_SETTINGS,
   BUSYBOX_IMAGE,
@@ -146,6 +156,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     temporalNamespace: text(flags['temporal-namespace']),
     listen: read<ControllerConfig['listen']>(LISTEN),
     identity: read<string>(IDENTITY) || env.POD_NAME || `${hostname()}-${process.pid}`,
+    leaderElectionNamespace: read<string>(LEADER_ELECTION_NAMESPACE),
     logLevel: read<LogLevel>(LOG_LEVEL),
     writes: { qps: read<number>(WRITE_QPS), burst: read<number>(WRITE_BURST) },
     slots: { observe: read<number>(OBSERVE_SLOTS), move: read<number>(MOVE_SLOTS), hooks: read<number>(HOOK_SLOTS) },

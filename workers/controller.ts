@@ -17,6 +17,9 @@ import { type DeploymentController, startDeployments } from './deployment/featur
 import { formatErrorLine, UserFacingError } from './errors.ts';
 import { createHealthSource, type HealthState } from './health.ts';
 import { startHealthServer } from './health-server.ts';
+import type { LeaderElection } from './leader/election.ts';
+import { checkLeaseAccess } from './leader/lease.ts';
+import { startLeaderElection } from './leader/start.ts';
 import { temporalLogger } from './log.ts';
 import { createMetrics, exposeTemporal, type Metrics } from './metrics/registry.ts';
 import { withWriteTimer } from './metrics/write-timer.ts';
@@ -27,47 +30,47 @@ import { startWatching, type WatchedStores } from './stores.ts';
 import { claimCluster, ensureDispatcherWorkflow } from './temporal/cluster-identity.ts';
 import { connectTemporal, connectWorkers, type TemporalConnections } from './temporal/connection.ts';
 import { TemporalHealthCheck } from './temporal/health-check.ts';
-import { createLeaderActivity } from './temporal/leader-election.ts';
 import { createRolloutRuns } from './temporal/rollout-runs.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './temporal/search-attributes.ts';
 import { createSignalSender } from './temporal/signal-sender.ts';
 import { startTaskWorkers, type TaskWorkers } from './temporal/task-workers.ts';
 import { prepareWorkflowBundle } from './temporal/workflow-bundle.ts';
 import { readVersion } from './version.ts';
-import type { Dispatcher } from './watchers/dispatcher.ts';
 import { startWorkloadDispatcher } from './watchers/workload-dispatcher.ts';
 
-export interface Controller {
+export interface RunningController {
   /** Base URL of /metrics, /healthz and /readyz. */
   url: string;
   /** Resolves with the error if a Temporal worker fails. */
   failed: Promise<Error>;
-  /** Waits for in-flight writes, then closes everything. Safe to call twice. */
+}
+
+export interface Controller {
+  /**
+   * Stays pending while Temporal is unavailable. Rejects with a UserFacingError on a permanent error, after closing
+   * everything that was started.
+   */
+  running: Promise<RunningController>;
+  /** Waits for in-flight writes, then closes everything that has started so far. Safe to call twice. */
   stop(): Promise<void>;
 }
 
 /** A shutdown step. Steps run in reverse order of registration. */
 type Cleanup = () => Promise<unknown> | unknown;
 
-/**
- * Resolves once the controller is running. Waits indefinitely while Temporal is unavailable.
- * @throws UserFacingError on a permanent error, after closing everything that was started.
- */
-export async function startController(config: ControllerConfig, log: Logger): Promise<Controller> {
+export function startController(config: ControllerConfig, log: Logger): Controller {
   const cleanups: Cleanup[] = [];
   const stop = async () => {
     for (const step of cleanups.splice(0).reverse()) await step();
   };
-  try {
-    const started = await start(config, log, cleanups);
-    return { ...started, stop };
-  } catch (error) {
+  const running = start(config, log, cleanups).catch(async (error: unknown) => {
     await stop();
     throw error;
-  }
+  });
+  return { running, stop };
 }
 
-async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[]): Promise<Omit<Controller, 'stop'>> {
+async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[]): Promise<RunningController> {
   const metrics = createMetrics();
   const temporalHealth = new TemporalHealthCheck(log);
   cleanups.push(() => temporalHealth.stop());
@@ -78,7 +81,7 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   const client = withWriteTimer(openCluster(config, cleanups), metrics.writeListeners);
   const shutdown = new AbortController();
   cleanups.push(() => shutdown.abort());
-  const clusterUid = await waitForCluster(client, state, log, shutdown.signal);
+  const clusterUid = await waitForCluster(() => checkCluster(client, config), state, log, shutdown.signal);
   const watching = watchCluster(client, log, metrics);
   cleanups.push(() => watching.stop());
   state.watching = watching;
@@ -98,6 +101,8 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   cleanups.push(() => gateOpener.stop());
   const recorder = openRecorder(client, config, log, cleanups);
   const base = { client, log, metrics, recorder, nowMs: Date.now, stores: watching.stores, isTemporalDown };
+  const election = startLeaderElection(openCluster(config, cleanups), config, { ...base, temporalHealth });
+  cleanups.push(() => election.stop());
   const deployments = config.deployments && (await startDeployments(base, config.deployments));
   cleanups.push(() => deployments?.stop());
   const syncSignal = AbortSignal.any([shutdown.signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)]);
@@ -108,7 +113,17 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   ]);
   cleanups.push(() => temporal.close());
   temporalHealth.monitor(() => checkTemporal(temporal, clusterUid, log));
-  const dependencies = { ...base, config, temporal, watching, shared, bundlePath, deployments, undo: cleanups };
+  const dependencies = {
+    ...base,
+    config,
+    temporal,
+    watching,
+    shared,
+    bundlePath,
+    deployments,
+    election,
+    undo: cleanups,
+  };
   const workers = await startWorkers(dependencies);
   await serveAdmission(dependencies, isTemporalDown);
   state.workers = workers;
@@ -165,21 +180,22 @@ function openCluster(config: ControllerConfig, cleanups: Cleanup[]): KubernetesC
 }
 
 /** Runs the cluster checks, retrying while the API server is unavailable. Returns the cluster UID. */
-async function waitForCluster(client: KubernetesClient, state: HealthState, log: Logger, signal: AbortSignal) {
+async function waitForCluster(check: () => Promise<string>, state: HealthState, log: Logger, signal: AbortSignal) {
   const isTransient = (error: unknown) => error instanceof UserFacingError && error.isTransient;
   const onProblem = (problem: string) => {
     state.clusterProblem = problem;
     log.warn({ problem }, 'waiting for the API server');
   };
-  const clusterUid = await retryTransientErrors(() => checkCluster(client), { isTransient, onProblem, signal });
+  const clusterUid = await retryTransientErrors(check, { isTransient, onProblem, signal });
   delete state.clusterProblem;
   return clusterUid;
 }
 
-async function checkCluster(client: KubernetesClient): Promise<string> {
+async function checkCluster(client: KubernetesClient, config: ControllerConfig): Promise<string> {
   const clusterUid = await readClusterUid(client);
   await checkCrdsInstalled(client);
   await checkLeaderLocks(client, Date.now());
+  await checkLeaseAccess(client, config.leaderElectionNamespace);
   return clusterUid;
 }
 
@@ -203,7 +219,7 @@ async function openTemporal(config: ControllerConfig, clusterUid: string): Promi
   }
 }
 
-/** Also restarts the dispatcher workflow if needed, because no leader is elected without it. */
+/** Also restarts the dispatcher workflow if needed, because it records the cluster's identity. */
 async function checkTemporal(temporal: Temporal, clusterUid: string, log: Logger): Promise<void> {
   await temporal.ping();
   if (await ensureDispatcherWorkflow(temporal.client, clusterUid))
@@ -221,44 +237,34 @@ interface WorkerDependencies {
   shared: Pick<Ports, 'limiter' | 'claimedGates'>;
   recorder: EventRecorder;
   deployments: DeploymentController | undefined;
+  election: LeaderElection;
   bundlePath: string;
   undo: Cleanup[];
 }
 
 async function startWorkers(dependencies: WorkerDependencies): Promise<TaskWorkers> {
-  const { config, log, temporal, watching, metrics, bundlePath, deployments, undo: cleanups } = dependencies;
-  const { stores } = watching;
+  const { config, temporal, bundlePath, deployments, election, undo: cleanups } = dependencies;
   const ports = createPorts(dependencies);
   const started =
     config.vms === undefined ? [] : [await startComputeNodes({ ...ports, temporal: temporal.client }, config.vms)];
   started.push(startPrewarming({ ...ports, temporal: temporal.client }));
   cleanups.push(...started.map((feature) => () => feature.stop()));
   const features = deployments ? [...started, deployments.withTemporal(temporal.client)] : started;
-  const open = (): Dispatcher => {
+  const { namespace, native: connection } = temporal;
+  const workers = await startTaskWorkers({ connection, namespace, bundlePath, config, ports, features });
+  cleanups.push(() => workers.stop());
+  election.whileLeading(() => {
     const dispatchers = [
       startWorkloadDispatcher(ports, temporal.client),
       ...features.map((each) => each.startDispatcher()),
     ];
-    return { stop: () => Promise.all(dispatchers.map((each) => each.stop())).then(() => undefined) };
-  };
-  const areStoresFresh = () =>
-    [stores.gameDeployments, stores.gameStatefulSets, stores.pods].every((store) => store.isFresh());
-  const onLeaderChange = (isLeader: boolean) => {
-    metrics.setLeader(isLeader);
-    log.info({}, isLeader ? 'became leader' : 'stopped leading');
-  };
-  const leaderActivity = createLeaderActivity({ open, areStoresFresh, onLeaderChange });
-  const { namespace, native: connection } = temporal;
-  const workers = await startTaskWorkers({
-    connection,
-    namespace,
-    bundlePath,
-    config,
-    ports,
-    leaderActivity,
-    features,
+    // Requests in flight are not awaited: they are harmless, and hang while Temporal does.
+    return () => {
+      for (const dispatcher of dispatchers) void dispatcher.stop();
+    };
   });
-  cleanups.push(() => workers.stop());
+  // Runs before the workers drain, so that another replica leads in the meantime.
+  cleanups.push(() => election.stop());
   return workers;
 }
 

@@ -10,7 +10,7 @@ export const MOVE_QUEUE = 'holdfast-move';
 export const HOOK_QUEUE = 'holdfast-hooks';
 /** Image pulls. */
 export const PREWARM_QUEUE = 'holdfast-prewarm';
-/** The leader election activity. */
+/** Only release 0.1.0 polls it, to elect its leader. */
 export const DISPATCHER_QUEUE = 'holdfast-doorbell';
 /** The steps of ComputeNodes. */
 export const VM_QUEUE = 'holdfast-vm';

@@ -18,7 +18,7 @@ export async function claimCluster({ workflow }: Workflows, clusterUid: string):
     args: [],
     memo: { clusterUid },
     workflowIdConflictPolicy: 'USE_EXISTING',
-    staticSummary: 'Elects the leader, which watches the cluster and sends reconcile requests',
+    staticSummary: 'Records which cluster this Temporal namespace belongs to',
   });
   const { memo } = await handle.describe();
   const recorded = memo?.clusterUid;

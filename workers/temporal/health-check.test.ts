@@ -57,6 +57,19 @@ test('reports a problem after two consecutive failures and clears it on success'
   expect(health.problem).toBeUndefined();
 });
 
+test('measures an outage from the start of the first check that fails or hangs', async () => {
+  const response = Promise.withResolvers<void>();
+  health.monitor(() => response.promise);
+  await vi.advanceTimersByTimeAsync(35_000);
+  expect(health.unavailableForMs).toBe(30_000);
+  const beforeResponseMs = performance.now();
+  response.resolve();
+  await vi.advanceTimersByTimeAsync(1);
+  expect([health.unavailableForMs, health.wasReachableAfter(beforeResponseMs)]).toEqual([0, false]);
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(health.wasReachableAfter(beforeResponseMs)).toBe(true);
+});
+
 test('reports a namespace claimed by another cluster with the original message', async () => {
   health.monitor(() => Promise.reject(new UserFacingError('This Temporal namespace belongs to another cluster')));
   await vi.advanceTimersByTimeAsync(11_000);

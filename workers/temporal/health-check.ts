@@ -19,6 +19,9 @@ export class TemporalHealthCheck {
   readonly #log: Logger;
   #problem: string | undefined;
   #failures = 0;
+  /** When the last successful check started, and when the first one after it did, on the `performance.now()` clock. */
+  #reachedAtMs = Number.NEGATIVE_INFINITY;
+  #tryingSinceMs: number | undefined;
   #timer: NodeJS.Timeout | undefined;
   readonly #stopping = new AbortController();
 
@@ -31,13 +34,23 @@ export class TemporalHealthCheck {
     return this.#problem;
   }
 
+  /** For how long no check has succeeded. A check that hangs counts too. */
+  get unavailableForMs(): number {
+    return this.#tryingSinceMs === undefined ? 0 : performance.now() - this.#tryingSinceMs;
+  }
+
+  /** Whether a check that started after this `performance.now()` time has succeeded. */
+  wasReachableAfter(atMs: number): boolean {
+    return this.#reachedAtMs > atMs;
+  }
+
   /**
    * Retries `open` until it succeeds.
    * @throws permanent errors, such as a missing namespace, and AbortError after `stop`.
    */
   async connect<T>(open: () => Promise<T>): Promise<T> {
     const onProblem = (problem: string) => this.#setProblem(problem);
-    const opened = await retryTransientErrors(open, {
+    const opened = await retryTransientErrors(() => this.#track(open), {
       isTransient: isTransientTemporalError,
       onProblem,
       signal: this.#stopping.signal,
@@ -58,13 +71,22 @@ export class TemporalHealthCheck {
 
   async #runCheck(check: () => Promise<unknown>): Promise<void> {
     try {
-      await check();
+      await this.#track(check);
       this.#setHealthy();
     } catch (error) {
       this.#failures += 1;
       if (this.#failures >= FAILURE_THRESHOLD) this.#setProblem(describeFailure(error));
     }
     if (!this.#stopping.signal.aborted) this.monitor(check);
+  }
+
+  async #track<T>(check: () => Promise<T>): Promise<T> {
+    const startedAtMs = performance.now();
+    this.#tryingSinceMs ??= startedAtMs;
+    const result = await check();
+    this.#reachedAtMs = startedAtMs;
+    this.#tryingSinceMs = undefined;
+    return result;
   }
 
   #setHealthy(): void {

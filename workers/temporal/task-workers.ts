@@ -7,7 +7,7 @@ import type { RecorderPorts } from '../../activities/ports.ts';
 import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
 import { createSignalActivities, type WorkflowSignaler } from '../../activities/signal-workflow.ts';
 import { createBookkeepingActivities } from '../../activities/workload/activities.ts';
-import { DISPATCHER_QUEUE, HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
+import { HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature } from '../feature.ts';
 import { createSignalSinks } from './signal-sinks.ts';
@@ -18,8 +18,6 @@ export interface TaskWorkersOptions {
   bundlePath: string;
   config: Pick<ControllerConfig, 'identity' | 'slots' | 'cachedWorkflows'>;
   ports: RolloutPorts & RecorderPorts & HookPorts & { messenger: WorkflowSignaler };
-  /** The leader election activity. It is registered under the activity type `doorbell`. */
-  leaderActivity: () => Promise<void>;
   features: readonly Pick<Feature, 'worker'>[];
 }
 
@@ -59,7 +57,6 @@ function buildWorkerOptions({
   bundlePath,
   config,
   ports,
-  leaderActivity,
   features,
 }: TaskWorkersOptions): WorkerOptions[] {
   const { identity, slots, cachedWorkflows } = config;
@@ -112,12 +109,6 @@ function buildWorkerOptions({
       // Hundreds of hooks heartbeat at once, and each heartbeat is a database write in Temporal. Measurements lost in a
       // crash are repeated.
       maxHeartbeatThrottleInterval: '5 seconds',
-    },
-    {
-      ...shared,
-      taskQueue: DISPATCHER_QUEUE,
-      activities: { doorbell: leaderActivity },
-      maxConcurrentActivityTaskExecutions: 1,
     },
     ...features.map(({ worker }) => ({ ...shared, ...worker })),
   ];

@@ -1,12 +1,12 @@
 /**
- * Leader election: the process that runs this workflow's only activity is the dispatcher. The memo holds the cluster's
- * identity. The released name of the workflow, activity and task queue is `doorbell`.
+ * Stays open so that its memo records which cluster the Temporal namespace belongs to. The activity remains scheduled,
+ * at no cost, because no worker polls its queue. It is kept for release 0.1.0, whose leader is the process that runs it.
+ * The released name of the workflow, activity and task queue is `doorbell`.
  */
 import { ActivityCancellationType, continueAsNew, proxyActivities, setCurrentDetails } from '@temporalio/workflow';
 import { DISPATCHER_QUEUE } from '../queues.ts';
 
 export interface DispatcherActivities {
-  /** Returns after some hours to keep the history short. If heartbeats stop, another process gets the next attempt. */
   doorbell(): Promise<void>;
 }
 
@@ -20,7 +20,7 @@ const activities = proxyActivities<DispatcherActivities>({
 
 export async function dispatcher(): Promise<void> {
   setCurrentDetails(
-    'The worker of the pending activity is the leader. It watches the cluster and sends reconcile requests.',
+    'The memo names the cluster that this namespace belongs to. The activity is meant to stay pending.',
   );
   await activities.doorbell();
   await continueAsNew<typeof dispatcher>();

@@ -1,2 +1,2 @@
-/** Workflow id of the leader election. There is one per Temporal namespace. */
+/** Id of the workflow that records the cluster's identity. There is one per Temporal namespace. */
 export const DISPATCHER_WORKFLOW_ID = 'holdfast/doorbell';

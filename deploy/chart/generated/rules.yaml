@@ -146,6 +146,22 @@ controller:
     resourceNames:
       - gamedeployment-operator
       - gamestatefulset-operator
+leaderElection:
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - create
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - get
+      - patch
+    resourceNames:
+      - holdfast
 writePaused:
   - apiGroups:
       - tkex.tencent.com

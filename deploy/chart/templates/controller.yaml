@@ -98,6 +98,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: HOLDFAST_LEADER_ELECTION_NAMESPACE
+              value: {{ quote .Release.Namespace }}
             - name: TEMPORAL_ADDRESS
               value: {{ $temporal.address | default "holdfast-temporal:7233" | quote }}
             - name: TEMPORAL_NAMESPACE

@@ -32,6 +32,28 @@ kind: ServiceAccount
 metadata:
   name: holdfast
   {{- include "holdfast.metadata" . | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: holdfast-leader-election
+  {{- include "holdfast.metadata" . | nindent 2 }}
+rules:
+  {{- toYaml $generated.leaderElection | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: holdfast-leader-election
+  {{- include "holdfast.metadata" . | nindent 2 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: holdfast-leader-election
+subjects:
+  - kind: ServiceAccount
+    name: holdfast
+    namespace: {{ .Release.Namespace | quote }}
 {{- range $name, $rules := $roles }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -75,6 +75,12 @@ describe('startup errors', () => {
       expect([code, stderr]).toEqual([0, '']);
     });
 
+    test('a Lease that cannot be created or is not permitted', async () => {
+      const want = /^holdfast: Lease \w+\/holdfast cannot be used for leader election: run `holdfast install`/;
+      await expectExit(['--leader-election-namespace', 'nowhere'], {}, 1, want);
+      const KUBECONFIG = await writeServiceAccountKubeconfig(installation);
+      await expectExit(['--leader-election-namespace', 'default'], { KUBECONFIG }, 1, want);
+    });
     test('no such namespace in Temporal', () =>
       expectExit(
         ['--temporal-namespace', 'nowhere'],
@@ -167,12 +173,16 @@ describe('while Temporal is unavailable', () => {
     expect([code, stderr]).toEqual([0, '']);
   });
 
-  test('waits, reports the cause on /readyz, and stops cleanly', async () => {
+  test('waits, reports the cause on /readyz, leads, and releases the Lease when it stops', async () => {
     const controller = await installation.spawnController({ TEMPORAL_ADDRESS: '127.0.0.1:1' });
     running.push(controller);
     await waitForReadyzMessage(controller.url, 'Cannot connect to Temporal at 127.0.0.1:1 (set TEMPORAL_ADDRESS)');
     expect(await fetchText(`${controller.url}/healthz`)).toBe('ok\n');
+    const holder = () =>
+      installation.kubectl(['get', 'lease/holdfast', '-n', 'holdfast-system', '-o', 'jsonpath={.spec.holderIdentity}']);
+    await eventually('it holds the Lease', holder, { ...WAIT, until: (text) => text !== '' });
     expect(await controller.stop()).toEqual({ code: 0, signal: null });
+    expect(await holder()).toBe('');
   });
 
   test('a new controller sets the readiness gate of an updated pod, and continues once Temporal is back', async () => {

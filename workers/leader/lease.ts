@@ -1,0 +1,76 @@
+/** Reads and writes the Lease that elects the leader. election.ts decides when. */
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { type Lease, leases } from '../../kubernetes/resource-types.ts';
+import { toApiServerError } from '../cluster-checks.ts';
+import { formatErrorLine, UserFacingError } from '../errors.ts';
+
+export const LEASE_NAME = 'holdfast';
+export const LEASE_SECONDS = 10;
+/** The holder sets it while it cannot reach Temporal, so that a replica that can takes over. */
+const WITHOUT_TEMPORAL_ANNOTATION = 'holdfast.dev/without-temporal';
+/** Leaves time for a second attempt before the holder must step down. */
+const REQUEST = { timeoutMs: 2_000 };
+
+export interface LeaseRecord {
+  /** Changes with every renewal. */
+  resourceVersion: string;
+  /** Empty if the Lease is free. */
+  holder: string;
+  isWithoutTemporal: boolean;
+}
+
+export type LeaseClaim = Omit<LeaseRecord, 'resourceVersion'>;
+
+export interface LeaseLock {
+  read(): Promise<LeaseRecord>;
+  /** @throws ApiError `conflict` if the Lease has changed since `previous`. */
+  write(previous: LeaseRecord, claim: LeaseClaim): Promise<void>;
+}
+
+export function createLeaseLock(client: KubernetesClient, namespace: string): LeaseLock {
+  const ref = { namespace, name: LEASE_NAME };
+  return {
+    async read() {
+      const { metadata, spec } = await client.get(leases, ref, REQUEST).catch((error: unknown) => {
+        if (isApiError(error, 'notFound')) return createLease(client, namespace);
+        throw error;
+      });
+      return {
+        resourceVersion: metadata.resourceVersion ?? '',
+        holder: spec?.holderIdentity ?? '',
+        isWithoutTemporal: metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true',
+      };
+    },
+    async write({ resourceVersion, holder: previousHolder }, { holder, isWithoutTemporal }) {
+      // A MicroTime has six decimals. The times are only for people: no replica compares them with its clock.
+      const now = new Date().toISOString().replace('Z', '000Z');
+      const acquired = holder === previousHolder ? {} : { acquireTime: now };
+      const body = {
+        metadata: { annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: isWithoutTemporal ? 'true' : null } },
+        spec: { holderIdentity: holder, leaseDurationSeconds: LEASE_SECONDS, renewTime: now, ...acquired },
+      };
+      await client.patch(leases, ref, mergePatch({ resourceVersion }, body), REQUEST);
+    },
+  };
+}
+
+const createLease = (client: KubernetesClient, namespace: string): Promise<Lease> =>
+  client.create(leases, { metadata: { namespace, name: LEASE_NAME }, spec: {} });
+
+/** Creates the Lease if it is missing. @throws UserFacingError that says how to fix a missing permission or namespace. */
+export async function checkLeaseAccess(client: KubernetesClient, namespace: string): Promise<void> {
+  try {
+    await createLeaseLock(client, namespace).read();
+    await client.patch(leases, { namespace, name: LEASE_NAME }, mergePatch({}, {}), { dryRun: true });
+  } catch (cause) {
+    // Another replica has just created it.
+    if (isApiError(cause, 'alreadyExists')) return;
+    if (!isApiError(cause, 'forbidden', 'notFound')) throw toApiServerError(cause);
+    throw new UserFacingError(
+      `Lease ${namespace}/${LEASE_NAME} cannot be used for leader election: run \`holdfast install\` or \`helm upgrade\` of this version. With another --leader-election-namespace, create the Role and RoleBinding holdfast-leader-election of deploy/rbac.yaml there. ${formatErrorLine(cause)}`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,39 @@
+/** Connects the leader election to the stores, the metrics and the log. */
+import { randomBytes } from 'node:crypto';
+import type { Logger, Stores } from '../../activities/ports.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import type { ControllerConfig } from '../config.ts';
+import type { Metrics } from '../metrics/registry.ts';
+import type { TemporalHealthCheck } from '../temporal/health-check.ts';
+import { LeaderElection } from './election.ts';
+import { createLeaseLock } from './lease.ts';
+
+interface Dependencies {
+  stores: Stores;
+  metrics: Metrics;
+  log: Logger;
+  temporalHealth: TemporalHealthCheck;
+}
+
+export const areWorkloadStoresFresh = ({ gameDeployments, gameStatefulSets, pods }: Stores): boolean =>
+  [gameDeployments, gameStatefulSets, pods].every((store) => store.isFresh());
+
+/** `client` must not be shared, or renewals would queue behind the writes of a large rollout. */
+export function startLeaderElection(
+  client: KubernetesClient,
+  { identity, leaderElectionNamespace }: ControllerConfig,
+  { stores, metrics, log, temporalHealth }: Dependencies,
+): LeaderElection {
+  return new LeaderElection({
+    lock: createLeaseLock(client, leaderElectionNamespace),
+    // Two processes may have been given the same identity.
+    holder: `${identity}_${randomBytes(4).toString('hex')}`,
+    temporal: temporalHealth,
+    areStoresFresh: () => areWorkloadStoresFresh(stores),
+    onLeaderChange(isLeader) {
+      metrics.setLeader(isLeader);
+      log.info({}, isLeader ? 'became leader' : 'stopped leading');
+    },
+    log,
+  });
+}
