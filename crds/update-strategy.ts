@@ -80,8 +80,9 @@ const inPlaceUpdateStrategySchema = z.object({
     .enum(['Recreate', 'Fail'])
     .optional()
     .describe(
-      'Action if the template changes more than images, CPU, memory, labels and annotations. `Recreate` (the ' +
-        'default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.',
+      'Action if the template changes more than images, CPU, memory, labels and annotations, or if a pod ' +
+        'was created under `RollingUpdate` without the readiness gate. `Recreate` (the default) ' +
+        'recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.',
     ),
 });
 
@@ -95,7 +96,12 @@ export const updateStrategyFields = {
     .boolean()
     .optional()
     .describe('If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.'),
-  inPlaceUpdateStrategy: inPlaceUpdateStrategySchema.optional().describe('Settings for in-place updates.'),
+  inPlaceUpdateStrategy: inPlaceUpdateStrategySchema
+    .optional()
+    .describe(
+      'Settings for in-place updates. Under `RollingUpdate`, any value, even `{}`, gives the new pods of a ' +
+        'GameDeployment the readiness gate that a later switch to `InplaceUpdate` needs.',
+    ),
   canary: canarySchema
     .optional()
     .describe(

@@ -51,5 +51,7 @@ export const disableReadinessGate = z
   .optional()
   .describe(
     'If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of ' +
-      'service before an in-place update. Defaults to false.',
+      'service before an in-place update. Defaults to false. A GameDeployment also omits the gate under ' +
+      '`RollingUpdate` without `inPlaceUpdateStrategy` or in-place hooks. Unless this field is true, the first ' +
+      'in-place image update recreates those pods.',
   );

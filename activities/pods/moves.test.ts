@@ -13,9 +13,17 @@ const run = (fixture: PodActivityFixture, items: Move[], attempt = anAttempt()) 
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r2', reason: 'test' };
 
+const IN_PLACE = { updateStrategy: { type: 'InplaceUpdate' } } as const;
+
 describe('createPods', () => {
-  it('creates the pod and opens its readiness gate in two writes', async () => {
+  it('creates a RollingUpdate pod in one write', async () => {
     const fixture = new PodActivityFixture();
+    expect(summaryOf(await run(fixture, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
+    expect(fixture.cluster.requests).toEqual(['create pods lobby-new']);
+  });
+
+  it('creates the pod and opens its readiness gate in two writes', async () => {
+    const fixture = new PodActivityFixture(IN_PLACE);
     const result = await run(fixture, [create]);
     expect(summaryOf(result)).toEqual({ done: 1, moved: 0, unresolved: [] });
     const pod = fixture.cluster.pod('lobby-new')!;
@@ -25,7 +33,7 @@ describe('createPods', () => {
   });
 
   it('rereads a pod that changed before its readiness gate was opened', async () => {
-    const fixture = new PodActivityFixture();
+    const fixture = new PodActivityFixture(IN_PLACE);
     const before = () => fixture.cluster.touch('lobby-new', (pod) => Object.assign(pod.spec, { nodeName: 'node-1' }));
     fixture.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
     await run(fixture, [create]);
@@ -34,7 +42,7 @@ describe('createPods', () => {
   });
 
   it('does not delay creates for the readiness gates of earlier pods', async () => {
-    const fixture = new PodActivityFixture();
+    const fixture = new PodActivityFixture(IN_PLACE);
     fixture.cluster.hasKubelet = false;
     const attempt = anAttempt();
     const items = Array.from({ length: 45 }, (_, index): Move => ({ ...create, pod: `lobby-${index}` }));
@@ -46,7 +54,7 @@ describe('createPods', () => {
   });
 
   it('opens the readiness gate of a pod that an earlier attempt created', async () => {
-    const fixture = new PodActivityFixture();
+    const fixture = new PodActivityFixture(IN_PLACE);
     const clearConditions = (pod: Pod) => Object.assign(pod.status!, { conditions: [] });
     fixture.adopt(aPod('r2', 'lobby-new').with(clearConditions).build());
     expect(summaryOf(await run(fixture, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
@@ -54,7 +62,7 @@ describe('createPods', () => {
   });
 
   it('counts the create as done even if the readiness gate patch fails', async () => {
-    const fixture = new PodActivityFixture();
+    const fixture = new PodActivityFixture(IN_PLACE);
     fixture.cluster.fail({ verb: 'patch', error: apiError('forbidden') });
     expect(summaryOf(await run(fixture, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
   });

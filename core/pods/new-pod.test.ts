@@ -13,6 +13,7 @@ const workload = (disableReadinessGate?: boolean): GameDeployment => ({
     replicas: 1,
     selector: { matchLabels: { app: 'lobby' } },
     template: { spec: { containers: [] } },
+    updateStrategy: { type: 'InplaceUpdate' },
     disableReadinessGate,
   },
 });

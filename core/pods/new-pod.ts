@@ -4,10 +4,11 @@
  */
 import { API_VERSION } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { ObjectMeta, OwnerReference, Pod, PodSpec } from '../../crds/kubernetes.ts';
-import { INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
+import type { ObjectMeta, OwnerReference, Pod } from '../../crds/kubernetes.ts';
+import { INSTANCE_ID_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
 import { isGameStatefulSet } from '../workload/kinds.ts';
 import type { Revision } from '../workload/plan/types.ts';
+import { withReadinessGate } from './readiness-gate.ts';
 import { identityLabels, withIdentity } from './stateful-identity.ts';
 
 interface PodMeta extends ObjectMeta {
@@ -35,13 +36,13 @@ export function newPod(workload: GameWorkload, revision: Revision, name: string)
   };
   const finalizers = template.metadata?.finalizers;
   if (Array.isArray(finalizers)) metadata.finalizers = finalizers.filter((item) => typeof item === 'string');
-  const spec = withReadinessGate(workload, structuredClone(template.spec));
-  return {
+  const spec = structuredClone(template.spec);
+  return withReadinessGate(workload, {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata,
     spec: isGameStatefulSet(workload) ? withIdentity(workload, name, spec) : spec,
-  };
+  });
 }
 
 /** The controller reference to the workload. */
@@ -54,12 +55,4 @@ export function ownerReference({ kind, metadata }: GameWorkload): OwnerReference
     controller: true,
     blockOwnerDeletion: true,
   };
-}
-
-/** With `disableReadinessGate` the readiness gate is not added, but it is kept if the template lists it. */
-function withReadinessGate(workload: GameWorkload, spec: PodSpec): PodSpec {
-  const gates = spec.readinessGates ?? [];
-  const isListed = gates.some((gate) => gate.conditionType === READINESS_GATE);
-  if (workload.spec.disableReadinessGate === true || isListed) return spec;
-  return { ...spec, readinessGates: [...gates, { conditionType: READINESS_GATE }] };
 }

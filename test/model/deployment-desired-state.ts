@@ -1,12 +1,8 @@
 /** A simulated GameDeployment with a random spec and random edits. */
 
 import { getPodIndex, parseIndexRequest } from '../../core/pods/pod-index.ts';
-import {
-  INDEX_ON_ANNOTATION,
-  INDEX_RANGE_ANNOTATION,
-  READINESS_GATE,
-  REVISION_LABEL,
-} from '../../core/well-known-keys.ts';
+import { withReadinessGate } from '../../core/pods/readiness-gate.ts';
+import { INDEX_ON_ANNOTATION, INDEX_RANGE_ANNOTATION, REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { planGameDeployment } from '../../core/workload/plan/game-deployment/planner.ts';
 import { resolveBudgets } from '../../core/workload/plan/limits.ts';
 import type { Plan, Revision } from '../../core/workload/plan/types.ts';
@@ -23,11 +19,11 @@ export class ModelDeployment extends ModelWorkload<GameDeployment> {
   constructor(env: ModelEnvironment, fakeHooks = new RandomHooks(env.random)) {
     super(env);
     const hooks = this.installHooks(fakeHooks);
-    const updateStrategy = {
-      type: this.randomUpdateType(),
-      ...this.randomBudgets(),
-      inPlaceUpdateStrategy: this.randomInPlaceStrategy(),
-    };
+    const rolling = { type: this.randomUpdateType(), ...this.randomBudgets() };
+    const inPlaceUpdateStrategy = this.randomInPlaceStrategy();
+    // Omitting the defaults lets RollingUpdate create pods without the readiness gate.
+    const isDefault = inPlaceUpdateStrategy.policy === 'DisOrdered' && inPlaceUpdateStrategy.gracePeriodSeconds === 0;
+    const updateStrategy = isDefault ? rolling : { ...rolling, inPlaceUpdateStrategy };
     const disableReadinessGate = env.random.chance(0.2);
     const createBatch = env.random.chance(0.3) ? { createBatch: 1 + env.random.below(3) } : {};
     const spec = {
@@ -85,12 +81,11 @@ export class ModelDeployment extends ModelWorkload<GameDeployment> {
   }
 
   newPod(name: string, { name: revision, template }: Revision): Pod {
-    const readinessGates = this.spec.disableReadinessGate === true ? [] : [{ conditionType: READINESS_GATE }];
-    return {
+    return withReadinessGate(this.workload, {
       metadata: { name, labels: { [REVISION_LABEL]: revision }, annotations: {} },
-      spec: { containers: template.spec.containers, readinessGates },
+      spec: { containers: template.spec.containers },
       status: { phase: 'Pending' },
-    };
+    });
   }
 
   protected isComplete(active: Pod[]): boolean {

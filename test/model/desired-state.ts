@@ -5,6 +5,7 @@
 
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { isPercent } from '../../core/util/int-or-percent.ts';
+import { GATE_OMITTED_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isCreatedInFull } from '../../core/workload/plan/create-batch.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import { getActivePartition } from '../../core/workload/plan/limits.ts';
@@ -172,6 +173,9 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
   beforeWrite(pod: Pod, move: Move, sentMs: number): void {
     const { checker } = this.env;
     if (this.fakeHooks?.bypassesHook(this.workload, pod, move)) checker.reportBypassedHook(pod, move.act);
+    const isRestart = move.act === 'patch-images' && move.isHot !== true;
+    const isGateOmitted = pod.metadata.annotations?.[GATE_OMITTED_ANNOTATION] !== undefined;
+    if (isRestart && isGateOmitted && this.spec.disableReadinessGate !== true) checker.reportRestartInService(pod);
     const blockingRun = beginsUpdate(pod, move) ? this.#blocks?.findBlockingRun(sentMs - GRACE_MS) : undefined;
     if (blockingRun !== undefined)
       checker.reportIgnoredFailure(`${move.act} of ${pod.metadata.name}`, blockingRun.metadata.name);

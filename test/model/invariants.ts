@@ -150,6 +150,11 @@ export class InvariantChecker {
     this.report(`${action} of ${metadata.name} bypasses its lifecycle hook`);
   }
 
+  /** A pod whose readiness gate was omitted cannot be taken out of service. */
+  reportRestartInService({ metadata }: Pod): void {
+    this.report(`${metadata.name} is restarted in place without a readiness gate`);
+  }
+
   /** A pod that loses the mark of its pre-update hook must get its post-update hook. */
   checkDrainedPod(before: Pod, after: Pod): void {
     const isDrained = (pod: Pod) => getMoveMark(pod)?.gate === 'preinplace';

@@ -4,6 +4,7 @@ import { isHotPatchMisplaced } from '../../hot-patch/config.ts';
 import { diffRevisions, type RevisionDiff, withoutRestart } from '../../pods/in-place/diff.ts';
 import { isPatchPending } from '../../pods/in-place/state.ts';
 import { hasReadinessGate } from '../../pods/predicates.ts';
+import { lacksRequiredGate } from '../../pods/readiness-gate.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
 import {
   buildMoveBase,
@@ -49,7 +50,15 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     cache.set(revision, diff);
     return diff;
   };
-  return (view) => withResizeOutcome(snapshot, view, compare(view.revision));
+  return (view) => withGateRequirement(snapshot, view, withResizeOutcome(snapshot, view, compare(view.revision)));
+}
+
+/** A pod that cannot be taken out of service for a restart needs a new pod. A hot patch never uses the gate. */
+function withGateRequirement(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): RevisionDiff {
+  if (diff.kind !== 'images' || !lacksRequiredGate(snapshot.input.workload, view.pod)) return diff;
+  if (isHotPatch(snapshot, view, diff)) return diff;
+  const cause = 'it was created under RollingUpdate, without the gate that takes it out of service for a restart';
+  return { kind: 'other', where: 'spec.readinessGates', cause };
 }
 
 const getStrategyType = ({ input }: PlanSnapshot) => input.workload.spec.updateStrategy?.type;

@@ -316,7 +316,7 @@ spec:
                       description: If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.
                       type: boolean
                     inPlaceUpdateStrategy:
-                      description: Settings for in-place updates.
+                      description: Settings for in-place updates. Under `RollingUpdate`, any value, even `{}`, gives the new pods of a GameDeployment the readiness gate that a later switch to `InplaceUpdate` needs.
                       type: object
                       properties:
                         gracePeriodSeconds:
@@ -333,7 +333,7 @@ spec:
                             - OrderedReady
                             - OrderedUpdated
                         fallback:
-                          description: Action if the template changes more than images, CPU, memory, labels and annotations. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
+                          description: Action if the template changes more than images, CPU, memory, labels and annotations, or if a pod was created under `RollingUpdate` without the readiness gate. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
                           type: string
                           enum:
                             - Recreate
@@ -591,7 +591,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 disableReadinessGate:
-                  description: If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of service before an in-place update. Defaults to false.
+                  description: If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of service before an in-place update. Defaults to false. A GameDeployment also omits the gate under `RollingUpdate` without `inPlaceUpdateStrategy` or in-place hooks. Unless this field is true, the first in-place image update recreates those pods.
                   type: boolean
             status:
               description: Most recently observed state. Written by the controller.
@@ -1320,7 +1320,7 @@ spec:
                       description: If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.
                       type: boolean
                     inPlaceUpdateStrategy:
-                      description: Settings for in-place updates.
+                      description: Settings for in-place updates. Under `RollingUpdate`, any value, even `{}`, gives the new pods of a GameDeployment the readiness gate that a later switch to `InplaceUpdate` needs.
                       type: object
                       properties:
                         gracePeriodSeconds:
@@ -1337,7 +1337,7 @@ spec:
                             - OrderedReady
                             - OrderedUpdated
                         fallback:
-                          description: Action if the template changes more than images, CPU, memory, labels and annotations. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
+                          description: Action if the template changes more than images, CPU, memory, labels and annotations, or if a pod was created under `RollingUpdate` without the readiness gate. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
                           type: string
                           enum:
                             - Recreate
@@ -1589,7 +1589,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 disableReadinessGate:
-                  description: If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of service before an in-place update. Defaults to false.
+                  description: If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of service before an in-place update. Defaults to false. A GameDeployment also omits the gate under `RollingUpdate` without `inPlaceUpdateStrategy` or in-place hooks. Unless this field is true, the first in-place image update recreates those pods.
                   type: boolean
                 reserveOrders:
                   description: Ordinals to skip. For example, with `[1]` three replicas have the ordinals 0, 2 and 3.

@@ -39,7 +39,7 @@ const image = (name: string) => ({ spec: { containers: [{ name: 'game', image: n
 
 describe('creating', () => {
   it('creates pods that become ready with their readiness gate True', async () => {
-    const driver = await start('created', { replicas: 3 });
+    const driver = await start('created', { replicas: 3, updateStrategy: inPlace });
     const observation = await driver.settle();
     expect(observation.counts).toMatchObject({ replicas: 3, available: 3, updated: 3 });
     const items = await driver.pods();
@@ -72,7 +72,7 @@ describe('creating', () => {
 
 describe('the readiness gate opener', () => {
   it('sets a readiness gate that was left unset', async () => {
-    const driver = await start('forgotten', { replicas: 1 });
+    const driver = await start('forgotten', { replicas: 1, updateStrategy: inPlace });
     const observation = await driver.observe();
     const workload = await controller.client.get(gameDeployments, { namespace: NAMESPACE, name: 'forgotten' });
     const [create] = observation.moves;

@@ -1,5 +1,6 @@
 /** Updates without canary steps: recreation, in-place updates, `maxUnavailable`, `maxSurge` and `partition`. */
 import { expect } from 'vitest';
+import { hasReadinessGate } from '../../../core/pods/predicates.ts';
 import { HOT_PATCH_ANNOTATION, REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { signalsSent } from '../rollout/rollout-history.ts';
@@ -115,6 +116,22 @@ export const updates: WorkloadScenarios = {
     await ns.untilReady('lobby');
     const { note } = await ns.untilEvent('InPlaceNotPossible');
     expect(note).toMatch(/cannot be updated in place because .*env.* differs; the pod is recreated/);
+  },
+
+  'after a switch from RollingUpdate, pods are recreated once and then updated in place': async (fixture) => {
+    const ns = await fixture.namespace('switched');
+    await ns.apply(gameDeployment('lobby', { replicas: 1 }));
+    await ns.untilReady('lobby');
+    const ungated = await ns.pods();
+    expect(ungated.map(hasReadinessGate)).toEqual([false]);
+    await ns.apply(
+      gameDeployment('lobby', { replicas: 1, image: 'game:2', updateStrategy: { type: 'InplaceUpdate' } }),
+    );
+    const gated = await ns.untilPods({ 'game:2': 1 });
+    expect(gated.map(hasReadinessGate)).toEqual([true]);
+    await ns.untilEvent('InPlaceNotPossible');
+    await ns.setImage('lobby', 'game:3');
+    expect(uidsOf(await ns.untilPods({ 'game:3': 1 }))).toEqual(uidsOf(gated));
   },
 
   'template metadata alone is patched without a restart': async (fixture) => {

@@ -49,6 +49,12 @@ const UPDATES: Scenario[] = [
     script: [template('r2'), completed],
   }),
   deployment({
+    name: 'gd-switch-to-in-place',
+    title: 'Pods created under RollingUpdate have no readiness gate, so the first in-place update recreates them',
+    spec: { replicas: 2, updateStrategy: RECREATE },
+    script: [strategy('InplaceUpdate', IN_PLACE), steadyState, template('r2'), completed, template('r1'), completed],
+  }),
+  deployment({
     name: 'gd-in-place-ordered',
     title: 'An ordered in-place update patches one container at a time',
     spec: { replicas: 2, updateStrategy: { ...IN_PLACE, inPlaceUpdateStrategy: { policy: 'OrderedReady' } } },
