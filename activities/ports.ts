@@ -21,8 +21,12 @@ import type { WorkloadKey } from './workload/types.ts';
 export const CONTROLLER_INDEX = 'controller';
 /** Indexes pods without a controller by namespace. */
 export const ORPHAN_INDEX = 'orphan';
-/** Indexes HookTemplates and PersistentVolumeClaims by namespace. */
+/** Indexes workloads, HookTemplates and PersistentVolumeClaims by namespace. */
 export const NAMESPACE_INDEX = 'namespace';
+/** Lets a listener follow one workload or Deployment. */
+export const UID_INDEX = 'uid';
+/** Indexes scheduled pods by node name. */
+export const NODE_INDEX = 'node';
 
 type Indexes = NonNullable<StoreOptions<KubernetesObject>['indexes']>;
 
@@ -32,10 +36,15 @@ export const controllerIndex: Indexes = {
     (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true).map(({ uid }) => uid),
 };
 
-/** For the pod store. The orphan index is cheap, because nearly all pods have a controller. */
-export const podIndexes: Indexes = {
+/** For the ReplicaSet store. The orphan index is cheap, because nearly all objects have a controller. */
+export const ownerIndexes: Indexes = {
   ...controllerIndex,
-  [ORPHAN_INDEX]: (pod) => (hasController(pod) ? [] : [pod.metadata.namespace ?? '']),
+  [ORPHAN_INDEX]: (object) => (hasController(object) ? [] : [object.metadata.namespace ?? '']),
+};
+
+export const podIndexes: NonNullable<StoreOptions<Pod>['indexes']> = {
+  ...ownerIndexes,
+  [NODE_INDEX]: ({ spec }) => (spec.nodeName ? [spec.nodeName] : []),
 };
 
 /** For the HookTemplate and PersistentVolumeClaim stores. */
@@ -43,7 +52,13 @@ export const namespaceIndex: Indexes = {
   [NAMESPACE_INDEX]: ({ metadata }) => [metadata.namespace ?? ''],
 };
 
-/** The process-wide stores, each kept current by a reflector. */
+/** For the stores of both workload kinds and of Deployments. */
+export const workloadIndexes: Indexes = {
+  ...namespaceIndex,
+  [UID_INDEX]: ({ metadata }) => [metadata.uid ?? ''],
+};
+
+/** The process-wide stores, each kept current by a reflector. workers/trim.ts decides which fields they keep. */
 export interface Stores {
   gameDeployments: StoreReader<GameDeployment>;
   gameStatefulSets: StoreReader<GameStatefulSet>;

@@ -44,7 +44,10 @@ export interface Selection {
   fieldSelector?: string;
 }
 
-export interface ListOptions extends CallOptions, Selection {}
+export interface ListOptions<T> extends CallOptions, Selection {
+  /** Applied to each page as it arrives, so that a large list is never held in full. */
+  mapItem?: (object: T) => T;
+}
 
 interface ObjectList<T> {
   items: T[];
@@ -88,7 +91,7 @@ export interface KubernetesClient {
   /** A consistent read. */
   get<T extends KubernetesObject>(type: ResourceType<T>, ref: ObjectRef, options?: CallOptions): Promise<T>;
   /** A consistent read of all pages. Fills in the apiVersion and kind that the server omits from items. */
-  list<T extends KubernetesObject>(type: ResourceType<T>, options?: ListOptions): Promise<ObjectList<T>>;
+  list<T extends KubernetesObject>(type: ResourceType<T>, options?: ListOptions<T>): Promise<ObjectList<T>>;
   /** Returns the collection's current resourceVersion, from a consistent read on the watch connections. */
   latestVersion<T extends KubernetesObject>(type: ResourceType<T>, options?: LatestOptions): Promise<string>;
   create<T extends KubernetesObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>;
@@ -151,13 +154,15 @@ class HttpKubernetesClient implements KubernetesClient {
     return this.#send({ method: 'GET', path: objectPath(type, ref) }, options);
   }
 
-  async list<T extends KubernetesObject>(type: ResourceType<T>, options: ListOptions = {}): Promise<ObjectList<T>> {
+  async list<T extends KubernetesObject>(type: ResourceType<T>, options: ListOptions<T> = {}): Promise<ObjectList<T>> {
     const query = new URLSearchParams({ limit: PAGE_SIZE, ...selectors(options) });
     const path = collectionPath(type, options.namespace);
+    const { mapItem = (object) => object } = options;
     const items: T[] = [];
     for (;;) {
       const page = await this.#send<ListPage<T>>({ method: 'GET', path, query }, options);
-      for (const item of page.items ?? []) items.push({ apiVersion: apiVersionOf(type), kind: type.kind, ...item });
+      for (const item of page.items ?? [])
+        items.push(mapItem({ apiVersion: apiVersionOf(type), kind: type.kind, ...item }));
       if (!page.metadata.continue) return { items, resourceVersion: page.metadata.resourceVersion };
       query.set('continue', page.metadata.continue);
     }

@@ -23,7 +23,7 @@ export class InitialObjects<T extends KubernetesObject> {
         return false;
       case 'ADDED':
       case 'MODIFIED':
-        this.#byUid.set(event.object.metadata.uid ?? '', this.#store.transform(event.object));
+        this.#byUid.set(event.object.metadata.uid ?? '', this.#store.stage(event.object));
         return false;
     }
   }

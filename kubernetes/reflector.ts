@@ -140,7 +140,8 @@ class ReflectorLoop<T extends KubernetesObject> {
     const { namespace, labelSelector, fieldSelector } = this.#options;
     const signal = this.#stopped.signal;
     store.markListStarted();
-    const list = await client.list(type, { namespace, labelSelector, fieldSelector, signal });
+    const mapItem = (object: T): T => store.stage(object);
+    const list = await client.list(type, { namespace, labelSelector, fieldSelector, signal, mapItem });
     store.replace(list.items, list.resourceVersion);
     this.#lastSyncVersion = list.resourceVersion;
   }

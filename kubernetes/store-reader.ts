@@ -38,6 +38,8 @@ export interface StoreReader<T extends KubernetesObject> {
   readonly lastContactAt: number;
   /** True once the initial list has completed. */
   readonly isSynced: boolean;
+  /** How many objects the latest list has delivered so far. They enter the store when the list is complete. */
+  readonly listedCount: number;
   /** Calls `listener` after each change, in order. It must be fast. Its errors go to `onError`. */
   onChange(listener: (change: StoreChange<T>) => void): Unsubscribe;
   /** Like `onChange`, for objects that have the index key before or after the change. */

@@ -36,6 +36,14 @@ describe('contents', () => {
     expect(store.highestResourceVersion).toBe(3n);
   });
 
+  test('a relist buffers the cached object if it is unchanged, and otherwise a stripped one', () => {
+    const cached = make('a', '1');
+    store.apply('ADDED', cached);
+    expect(store.stage(make('a', '1'))).toBe(cached);
+    expect(store.stage(make('a', '2', { managedFields: [] } as object))).toEqual(make('a', '2'));
+    expect(store.list()).toEqual([cached]);
+  });
+
   test('ignores an older version of a cached object', () => {
     store.apply('ADDED', make('a', '10'));
     store.apply('MODIFIED', make('a', '9'));

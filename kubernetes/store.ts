@@ -40,6 +40,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   readonly #awaited = new AwaitedVersions();
   #listStartedAtMs = Number.NEGATIVE_INFINITY;
   #isSynced = false;
+  #listedCount = 0;
 
   constructor(options: StoreOptions<T> = {}) {
     const onError = options.onError ?? (() => undefined);
@@ -103,6 +104,10 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     return this.#isSynced;
   }
 
+  get listedCount(): number {
+    return this.#listedCount;
+  }
+
   onChange(listener: (change: StoreChange<T>) => void): Unsubscribe {
     return this.#listeners.add(ALL_OBJECTS, listener);
   }
@@ -145,7 +150,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     const cached = this.#objects.get(keyOf(object.metadata));
     if (type === 'DELETED') this.#tombstones.add(object.metadata.uid);
     const isStale = cached !== undefined && version < versionOf(cached);
-    if (!isStale) this.#change(type === 'DELETED' ? undefined : this.transform(object), cached, object);
+    if (!isStale) this.#change(type === 'DELETED' ? undefined : this.#transform(object), cached, object);
     this.#notifyProgress();
   }
 
@@ -155,6 +160,14 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
    */
   markListStarted(): void {
     this.#listStartedAtMs = this.health.nowMs();
+    this.#listedCount = 0;
+  }
+
+  /** Reflector only. Returns what to buffer for `replace`. Unchanged objects are shared, so a relist holds no copies. */
+  stage(object: T): T {
+    this.#listedCount += 1;
+    const cached = this.#objects.get(keyOf(object.metadata));
+    return cached !== undefined && isSameVersion(cached, object) ? cached : this.#transform(object);
   }
 
   /** Reflector only. Replaces the contents with a full list. Objects missing from it are reported as deleted. */
@@ -168,7 +181,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
       const key = keyOf(object.metadata);
       const cached = gone.get(key);
       gone.delete(key);
-      if (cached === undefined || !isSameVersion(cached, object)) this.#change(this.transform(object), cached, object);
+      if (cached === undefined || !isSameVersion(cached, object)) this.#change(this.#transform(object), cached, object);
     }
     for (const object of gone.values()) this.#change(undefined, object, object);
     this.#syncedVersion = version;
@@ -186,7 +199,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   }
 
   /** Strips unused fields in place. Idempotent. */
-  transform(object: T): T {
+  #transform(object: T): T {
     const trimmed = this.#trim === undefined ? object : this.#trim(object);
     const metadata: T['metadata'] & { managedFields?: unknown } = trimmed.metadata;
     delete metadata.managedFields;

@@ -105,11 +105,10 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   cleanups.push(() => election.stop());
   const deployments = config.deployments && (await startDeployments(base, config.deployments));
   cleanups.push(() => deployments?.stop());
-  const syncSignal = AbortSignal.any([shutdown.signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)]);
   const [temporal, bundlePath] = await Promise.all([
     temporalHealth.connect(() => openTemporal(config, clusterUid)),
     prepareWorkflowBundle(process.env, temporalLogger(log, 'warn')),
-    watching.whenSynced(syncSignal).catch(throwSyncTimeout),
+    watching.whenSynced(shutdown.signal),
   ]);
   cleanups.push(() => temporal.close());
   temporalHealth.monitor(() => checkTemporal(temporal, clusterUid, log));
@@ -156,14 +155,6 @@ function openRecorder(
   const recorder = createEventRecorder({ client, controller: 'holdfast', instance: identity, onWriteError });
   cleanups.push(() => recorder.flush());
   return recorder;
-}
-
-const SYNC_TIMEOUT_MS = 120_000;
-
-function throwSyncTimeout(cause: unknown): never {
-  throw new UserFacingError(`The caches did not sync within ${SYNC_TIMEOUT_MS / 1000} s: see the log above`, {
-    cause,
-  });
 }
 
 function openCluster(config: ControllerConfig, cleanups: Cleanup[]): KubernetesClient {

@@ -7,9 +7,7 @@ import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import { formatErrorLine, UserFacingError } from './errors.ts';
 import type { FeatureDependencies } from './feature.ts';
-import { whenSynced } from './stores.ts';
-
-const SYNC_TIMEOUT_MS = 120_000;
+import { whenSynced } from './initial-sync.ts';
 
 type Dependencies = Pick<FeatureDependencies, 'client' | 'log' | 'metrics'>;
 
@@ -48,13 +46,10 @@ export class FeatureWatches {
     this.#watches.push({ store, reflector });
   }
 
-  /** @throws UserFacingError on a timeout, after stopping the watches. */
+  /** @throws UserFacingError if the sync stalls, after stopping the watches. */
   async whenSynced(subject: string): Promise<void> {
     try {
-      await whenSynced(
-        this.#watches.map(({ store }) => store),
-        AbortSignal.timeout(SYNC_TIMEOUT_MS),
-      );
+      await whenSynced(this.#watches.map(({ store }) => store));
     } catch (cause) {
       await this.stop();
       throw new UserFacingError(`The ${subject} caches did not sync: see the log above`, { cause });

@@ -1,10 +1,8 @@
 /** The process-wide caches and their reflectors. The activities and the dispatcher share one watch per resource. */
 
-import { controllerIndex, namespaceIndex, podIndexes, type Stores } from '../activities/ports.ts';
-import { controllerOf } from '../core/util/ownership.ts';
+import { controllerIndex, namespaceIndex, podIndexes, type Stores, workloadIndexes } from '../activities/ports.ts';
 import { REVISION_LABEL } from '../core/well-known-keys.ts';
-import { API_GROUP } from '../crds/api.ts';
-import type { ControllerRevision, KubernetesObject } from '../crds/kubernetes.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import type { ApiError } from '../kubernetes/errors.ts';
 import { type Reflector, startReflector } from '../kubernetes/reflector.ts';
@@ -21,11 +19,12 @@ import {
 } from '../kubernetes/resource-types.ts';
 import { ApiServerProber } from '../kubernetes/server-health.ts';
 import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
-import type { StoreReader } from '../kubernetes/store-reader.ts';
+import { whenSynced } from './initial-sync.ts';
+import { trimClaim, trimNode, trimPod, trimRevision } from './trim.ts';
 
 export interface WatchedStores {
   stores: Stores;
-  /** Resolves when every store has completed its initial sync. @throws the signal's reason if it is aborted. */
+  /** Resolves when every store has completed its initial sync. @throws if the sync stalls or the signal aborts. */
   whenSynced(signal: AbortSignal): Promise<void>;
   stop(): Promise<void>;
 }
@@ -37,9 +36,6 @@ export interface WatchingOptions {
   /** Called when an event handler throws. */
   onError: (error: unknown) => void;
 }
-
-/** Maximum time between two checks for the initial sync. */
-const SYNC_POLL_INTERVAL_MS = 1_000;
 
 export function startWatching(options: WatchingOptions): WatchedStores {
   const serverHealth = new ApiServerProber(options.client, options.onError);
@@ -91,34 +87,13 @@ type WatchResource = <T extends KubernetesObject>(
 /** Pods are filtered by the revision label, because Holdfast cannot manage a pod without it. */
 function watchAll(watch: WatchResource): Stores {
   return {
-    gameDeployments: watch(gameDeployments),
-    gameStatefulSets: watch(gameStatefulSets),
-    pods: watch(pods, { indexes: podIndexes, labelSelector: REVISION_LABEL }),
-    controllerRevisions: watch(controllerRevisions, { indexes: controllerIndex, trim: withoutForeignData }),
+    gameDeployments: watch(gameDeployments, { indexes: workloadIndexes }),
+    gameStatefulSets: watch(gameStatefulSets, { indexes: workloadIndexes }),
+    pods: watch(pods, { indexes: podIndexes, trim: trimPod, labelSelector: REVISION_LABEL }),
+    controllerRevisions: watch(controllerRevisions, { indexes: controllerIndex, trim: trimRevision }),
     hookRuns: watch(hookRuns, { indexes: controllerIndex }),
     hookTemplates: watch(hookTemplates, { indexes: namespaceIndex }),
     persistentVolumeClaims: watch(persistentVolumeClaims, { indexes: namespaceIndex, trim: trimClaim }),
-    nodes: watch(nodes),
+    nodes: watch(nodes, { trim: trimNode }),
   };
-}
-
-export async function whenSynced(stores: StoreReader<KubernetesObject>[], signal: AbortSignal): Promise<void> {
-  for (const store of stores) {
-    while (!(await store.waitFor(() => store.isSynced, { timeoutMs: SYNC_POLL_INTERVAL_MS, signal })));
-  }
-}
-
-/** Keeps only the identity and deletion state of a PersistentVolumeClaim, to save memory in large clusters. */
-function trimClaim({ metadata }: KubernetesObject): KubernetesObject {
-  const { name, namespace, uid, resourceVersion, deletionTimestamp } = metadata;
-  return { metadata: { name, namespace, uid, resourceVersion, deletionTimestamp } };
-}
-
-/**
- * Drops the templates from revisions of other controllers, such as StatefulSets and DaemonSets. They are never read.
- */
-function withoutForeignData(revision: ControllerRevision): ControllerRevision {
-  const owner = controllerOf(revision);
-  if (owner !== undefined && !owner.apiVersion.startsWith(`${API_GROUP}/`)) delete revision.data;
-  return revision;
 }

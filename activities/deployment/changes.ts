@@ -1,7 +1,7 @@
 /** Waits for a change to a Deployment or to the objects that it controls. */
 import type { Deployment } from '../../crds/deployment.ts';
-import { CONTROLLER_INDEX } from '../ports.ts';
-import { type DeploymentPorts, UID_INDEX } from './ports.ts';
+import { CONTROLLER_INDEX, UID_INDEX } from '../ports.ts';
+import type { DeploymentPorts } from './ports.ts';
 
 export interface ChangeListener {
   /** Returns true at once if there was a change since the listener was added. @throws the signal's reason. */

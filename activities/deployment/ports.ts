@@ -7,9 +7,6 @@ import type { ImageLoader } from '../../crds/image-loader.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { CONTROLLER_INDEX, ORPHAN_INDEX, type RecorderPorts } from '../ports.ts';
 
-/** Lets a listener follow one Deployment. */
-export const UID_INDEX = 'uid';
-
 export interface DeploymentPorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'log' | 'nowMs'> {
   mode: DeploymentMode;
   deployments: StoreReader<Deployment>;

@@ -7,7 +7,7 @@ import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
-import { CONTROLLER_INDEX, NAMESPACE_INDEX, ORPHAN_INDEX, type Stores } from '../ports.ts';
+import { CONTROLLER_INDEX, NAMESPACE_INDEX, ORPHAN_INDEX, type Stores, UID_INDEX } from '../ports.ts';
 import { workloadStoreOf } from './kinds.ts';
 
 export class ChangeNotifier {
@@ -25,7 +25,7 @@ export class ChangeNotifier {
     this.#nowMs = nowMs;
     this.changedAtMs = nowMs();
     this.#unsubscribes = [
-      workloadStoreOf(stores, workload.kind).onChange(({ object }) => object.metadata.uid === uid && onChange()),
+      workloadStoreOf(stores, workload.kind).subscribe(UID_INDEX, uid, onChange),
       stores.pods.subscribe(CONTROLLER_INDEX, uid, onChange),
       stores.pods.subscribe(
         ORPHAN_INDEX,

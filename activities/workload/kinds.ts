@@ -10,7 +10,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { gameDeployments, gameStatefulSets, type ResourceType } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
-import type { Stores } from '../ports.ts';
+import { NAMESPACE_INDEX, type Stores } from '../ports.ts';
 import type { WorkloadKey } from './types.ts';
 
 export type WorkloadKind = GameWorkload['kind'];
@@ -50,6 +50,9 @@ export const workloadStoreOf = (stores: WorkloadStores, kind: WorkloadKind): Sto
 /** Lists the cached workloads of all kinds. */
 export const listCachedWorkloads = (stores: WorkloadStores): GameWorkload[] =>
   WORKLOAD_KINDS.flatMap((kind) => workloadStoreOf(stores, kind).list());
+
+export const listCachedWorkloadsIn = (stores: WorkloadStores, namespace = ''): GameWorkload[] =>
+  WORKLOAD_KINDS.flatMap((kind) => workloadStoreOf(stores, kind).byIndex(NAMESPACE_INDEX, namespace));
 
 /** Returns the key of the object's controller, or undefined if that is not a GameDeployment or GameStatefulSet. */
 export function ownerKeyOf(object: KubernetesObject): (WorkloadKey & { kind: WorkloadKind }) | undefined {

@@ -1,6 +1,6 @@
 /** Decides which watch events need a reconcile request. The planner tells whether a Deployment has work. */
 import { type DeploymentPorts, readCachedInput } from '../../activities/deployment/ports.ts';
-import { CONTROLLER_INDEX } from '../../activities/ports.ts';
+import { CONTROLLER_INDEX, NAMESPACE_INDEX } from '../../activities/ports.ts';
 import { planDeployment } from '../../core/deployment/planner.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { hasCanaryAnnotation, isOptedIn, NOT_OPTED_IN } from '../../core/deployment/settings.ts';
@@ -76,11 +76,11 @@ function describeOwnWrites({ mode, replicaSets }: DeploymentPorts, deployment: D
 function findConcerned({ deployments }: DeploymentPorts, object: KubernetesObject): (Deployment | undefined)[] {
   const owner = controllerOf(object);
   if (owner !== undefined) return [deployments.getByUid(owner.uid)];
-  const { namespace, labels } = object.metadata;
+  const { namespace = '', labels } = object.metadata;
   if (object.kind !== 'ReplicaSet') return [];
   return deployments
-    .list()
-    .filter(({ metadata, spec }) => metadata.namespace === namespace && matchesLabelSelector(spec.selector, labels));
+    .byIndex(NAMESPACE_INDEX, namespace)
+    .filter(({ spec }) => matchesLabelSelector(spec.selector, labels));
 }
 
 function warnIfNotOptedIn({ mode, recorder }: DeploymentPorts, deployment: Deployment): void {

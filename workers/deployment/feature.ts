@@ -2,10 +2,9 @@
 import { WorkflowNotFoundError } from '@temporalio/common';
 import { Gauge } from 'prom-client';
 import { createDeploymentActivities } from '../../activities/deployment/activities.ts';
-import { type DeploymentPorts, UID_INDEX } from '../../activities/deployment/ports.ts';
+import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import type { RolloutClientPorts } from '../../activities/deployment/rollout-client.ts';
-import { controllerIndex, podIndexes, type Stores } from '../../activities/ports.ts';
-import type { Deployment } from '../../crds/deployment.ts';
+import { controllerIndex, ownerIndexes, type Stores, workloadIndexes } from '../../activities/ports.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resource-types.ts';
@@ -15,6 +14,7 @@ import { formatErrorLine, UserFacingError } from '../errors.ts';
 import type { Feature, FeatureDependencies } from '../feature.ts';
 import { FeatureWatches } from '../feature-watches.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
+import { trimReplicaSet } from '../trim.ts';
 import { runBootstrap } from './bootstrap.ts';
 import type { DeploymentConfig } from './config.ts';
 import { startDeploymentDispatcher } from './dispatcher.ts';
@@ -43,12 +43,11 @@ export async function startDeployments(
   const native = new NativeControllerDetector();
   const policy = new UnpausePolicyCheck(client);
   const watches = new FeatureWatches(dependencies);
-  const indexes = { [UID_INDEX]: ({ metadata }: Deployment) => [metadata.uid ?? ''] };
   const ports: DeploymentPorts = {
     ...dependencies,
     mode,
-    deployments: watches.add(deployments, { indexes, trim: native.inspect }),
-    replicaSets: watches.add(replicaSets, { indexes: podIndexes }),
+    deployments: watches.add(deployments, { indexes: workloadIndexes, trim: native.inspect }),
+    replicaSets: watches.add(replicaSets, { indexes: ownerIndexes, trim: trimReplicaSet }),
     imageLoaders: watches.add(imageLoaders, { indexes: controllerIndex }),
     hookRuns: dependencies.stores.hookRuns,
     nativeController: () => (mode === 'replace' ? native.state : 'stopped'),

@@ -1,7 +1,13 @@
 /** Maps store events to work queue keys. The work queue decides when each request is sent. */
 
-import type { Stores } from '../../activities/ports.ts';
-import { listCachedWorkloads, ownerKeyOf, WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
+import { NAMESPACE_INDEX, NODE_INDEX, type Stores } from '../../activities/ports.ts';
+import {
+  listCachedWorkloads,
+  listCachedWorkloadsIn,
+  ownerKeyOf,
+  WORKLOAD_KINDS,
+  workloadStoreOf,
+} from '../../activities/workload/kinds.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isClaimOf } from '../../core/pods/volume-claims.ts';
@@ -86,7 +92,7 @@ function onPodChange(queue: WorkQueue, stores: Stores, change: StoreChange<Pod>)
   const previousOwner = change.kind === 'modified' ? ownerKey(change.previous) : undefined;
   const concerned = hasController(object)
     ? []
-    : listCachedWorkloads(stores).filter((each) => isAffectedByOrphan(each, object));
+    : listCachedWorkloadsIn(stores, object.metadata.namespace).filter((each) => isAffectedByOrphan(each, object));
   const owners = new Set([ownerKey(object), previousOwner, ...concerned.map(workloadKey)]);
   for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', 'pods');
 }
@@ -126,8 +132,7 @@ function onHookRunChange(queue: WorkQueue, change: StoreChange<HookRun>): void {
 function onTemplateChange(queue: WorkQueue, stores: Stores, change: StoreChange<HookTemplate>): void {
   if (!hasChanged(change, workloadProjection)) return;
   const { namespace, name } = change.object.metadata;
-  for (const workload of listCachedWorkloads(stores)) {
-    if (workload.metadata.namespace !== namespace) continue;
+  for (const workload of listCachedWorkloadsIn(stores, namespace)) {
     if (JSON.stringify(workload.spec).includes(`"templateName":${JSON.stringify(name)}`))
       queue.enqueue(workloadKey(workload), 'hook-template', 'pods');
   }
@@ -136,20 +141,14 @@ function onTemplateChange(queue: WorkQueue, stores: Stores, change: StoreChange<
 /** A pod may be waiting for a claim's deletion, or may have lost its claim. Pod events already cover new claims. */
 function onClaimChange(queue: WorkQueue, { gameStatefulSets }: Stores, change: StoreChange<KubernetesObject>): void {
   if (change.kind !== 'deleted') return;
-  const { namespace, name } = change.object.metadata;
-  for (const statefulSet of gameStatefulSets.list())
-    if (statefulSet.metadata.namespace === namespace && isClaimOf(statefulSet, name))
-      queue.enqueue(workloadKey(statefulSet), 'claim', 'pods');
+  const { namespace = '', name } = change.object.metadata;
+  for (const statefulSet of gameStatefulSets.byIndex(NAMESPACE_INDEX, namespace))
+    if (isClaimOf(statefulSet, name)) queue.enqueue(workloadKey(statefulSet), 'claim', 'pods');
 }
 
 function onNodeChange(queue: WorkQueue, { pods }: Stores, change: StoreChange<Node>): void {
   if (!hasChanged(change, nodeProjection)) return;
-  const owners = new Set(
-    pods
-      .list()
-      .filter(({ spec }) => spec.nodeName === change.object.metadata.name)
-      .map(ownerKey),
-  );
+  const owners = new Set(pods.byIndex(NODE_INDEX, change.object.metadata.name).map(ownerKey));
   for (const key of owners) if (key !== undefined) queue.enqueue(key, 'node', 'pods');
 }
 

@@ -23,6 +23,20 @@ describe('deduplication and rate limiting', () => {
     expect(queue.nextDueAt()).toBeUndefined();
   });
 
+  test('the next due time follows progress, new keys and failures', () => {
+    const queue = new WorkQueue();
+    expect(collectSendTimes(queue, 3_500, 500)).toEqual([0, 1_000, 3_000]);
+    expect(queue.nextDueAt()).toBe(7_000);
+    queue.recordProgress(KEY);
+    expect(queue.nextDueAt()).toBe(4_000);
+    queue.markFailed({ key: KEY, reason: 'pods' }, 3_900);
+    expect(queue.nextDueAt()).toBe(4_400);
+    queue.enqueue(OTHER, 'added', 'object');
+    expect(queue.nextDueAt()).toBe(Number.NEGATIVE_INFINITY);
+    queue.take(3_950);
+    expect(queue.nextDueAt()).toBe(4_400);
+  });
+
   test('backs off by 1, 2, 4, 8 and then 10 seconds without progress', () => {
     expect(collectSendTimes(new WorkQueue(), 40_000, 100)).toEqual([0, 1_000, 3_000, 7_000, 15_000, 25_000, 35_000]);
   });

@@ -39,6 +39,8 @@ export class WorkQueue {
   /** Keys with a pending request, oldest first. */
   readonly #waiting = new Set<string>();
   readonly #intervalMs: number;
+  /** Caches `nextDueAt`, which is called after every watch event. Undefined after a change that can postpone it. */
+  #nextDueAt: number | undefined;
 
   constructor(intervalMs = FIRST_INTERVAL_MS) {
     this.#intervalMs = intervalMs;
@@ -54,6 +56,7 @@ export class WorkQueue {
     }
     if (entry.pending === undefined || (entry.pending.class === 'pods' && eventClass === 'object'))
       this.#setPending(key, entry, { reason, class: eventClass });
+    this.#advanceNextDueAt(entry);
   }
 
   /** When the workload stops reconciling, enqueues one request for all deferred events. */
@@ -67,7 +70,9 @@ export class WorkQueue {
 
   /** Resets the no-progress backoff. */
   recordProgress(key: string): void {
-    this.#getOrCreateEntry(key).noProgressCount = 0;
+    const entry = this.#getOrCreateEntry(key);
+    entry.noProgressCount = 0;
+    this.#advanceNextDueAt(entry);
   }
 
   /** Removes and returns the requests that are due. The caller must call `markSent` or `markFailed` for each. */
@@ -79,6 +84,7 @@ export class WorkQueue {
       if (entry.pending === undefined || dueAt(entry, this.#intervalMs) > now) continue;
       requests.push({ key, reason: entry.pending.reason });
       this.#waiting.delete(key);
+      this.#nextDueAt = undefined;
       const noProgressCount = now - entry.lastTakenAt > BACKOFF_RESET_MS ? 1 : entry.noProgressCount + 1;
       Object.assign(entry, { pending: undefined, lastTakenAt: now, noProgressCount });
     }
@@ -98,13 +104,16 @@ export class WorkQueue {
     if (entry.pending === undefined) this.#setPending(key, entry, { reason, class: 'object' });
     entry.retryAt = now + Math.min(FIRST_RETRY_MS * 2 ** entry.failures, MAX_RETRY_MS);
     entry.failures += 1;
+    this.#nextDueAt = undefined;
   }
 
   /** Returns the time at which the next request is due, or undefined if the queue is empty. */
   nextDueAt(): number | undefined {
     if (this.#waiting.size === 0) return undefined;
+    if (this.#nextDueAt !== undefined) return this.#nextDueAt;
     let next = Number.POSITIVE_INFINITY;
     for (const key of this.#waiting) next = Math.min(next, dueAt(this.#getOrCreateEntry(key), this.#intervalMs));
+    this.#nextDueAt = next;
     return next;
   }
 
@@ -112,6 +121,11 @@ export class WorkQueue {
   forget(key: string): void {
     if (this.#waiting.has(key)) this.#getOrCreateEntry(key).isForgotten = true;
     else this.#entries.delete(key);
+  }
+
+  #advanceNextDueAt(entry: Entry): void {
+    if (this.#nextDueAt !== undefined && entry.pending !== undefined)
+      this.#nextDueAt = Math.min(this.#nextDueAt, dueAt(entry, this.#intervalMs));
   }
 
   #setPending(key: string, entry: Entry, pending: NonNullable<Entry['pending']>): void {

@@ -6,7 +6,13 @@ import { promisify } from 'node:util';
 import type { Attempt } from '../../../activities/attempt.ts';
 import { WriteLimiter } from '../../../activities/pods/write-limiter.ts';
 import type { RecorderPorts } from '../../../activities/ports.ts';
-import { controllerIndex, namespaceIndex, podIndexes, type Stores } from '../../../activities/ports.ts';
+import {
+  controllerIndex,
+  namespaceIndex,
+  podIndexes,
+  type Stores,
+  workloadIndexes,
+} from '../../../activities/ports.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { startDevstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
@@ -98,8 +104,8 @@ async function startStores(client: KubernetesClient): Promise<{ stores: Stores; 
     return store;
   };
   const stores = {
-    gameDeployments: startStore(gameDeployments),
-    gameStatefulSets: startStore(gameStatefulSets),
+    gameDeployments: startStore(gameDeployments, workloadIndexes),
+    gameStatefulSets: startStore(gameStatefulSets, workloadIndexes),
     pods: startStore(pods, podIndexes),
     controllerRevisions: startStore(controllerRevisions, controllerIndex),
     hookRuns: startStore(hookRuns, controllerIndex),

@@ -1,0 +1,58 @@
+/**
+ * Reduces cached objects to the fields that are read. Every replica caches the whole cluster, in which most pods belong
+ * to other controllers. Each function must accept its own result.
+ */
+import { controllerOf } from '../core/util/ownership.ts';
+import { NODE_DELETION_COST_ANNOTATION } from '../core/well-known-keys.ts';
+import { API_GROUP } from '../crds/api.ts';
+import type { ReplicaSet } from '../crds/deployment.ts';
+import type { ControllerRevision, KubernetesObject, Node, ObjectMeta, Pod } from '../crds/kubernetes.ts';
+
+const NO_CONTAINERS: Pod['spec'] = { containers: [] };
+
+function identityOf({ metadata }: KubernetesObject): ObjectMeta {
+  const { name, namespace, uid, resourceVersion, deletionTimestamp } = metadata;
+  return { name, namespace, uid, resourceVersion, deletionTimestamp };
+}
+
+/** Keeps the owner references, without which the object would look like an orphan. */
+function ownedIdentityOf({ metadata }: KubernetesObject): ObjectMeta {
+  const { name, namespace, uid, resourceVersion, deletionTimestamp, ownerReferences } = metadata;
+  return { name, namespace, uid, resourceVersion, deletionTimestamp, ownerReferences };
+}
+
+function hasForeignController(object: KubernetesObject): boolean {
+  const owner = controllerOf(object);
+  return owner !== undefined && !owner.apiVersion.startsWith(`${API_GROUP}/`);
+}
+
+/**
+ * The pods of DaemonSets and StatefulSets have the revision label too. They stay in the store, because fences must tell
+ * a pod that changed owners from a deleted one. A pod that is orphaned arrives whole with that change.
+ */
+export const trimPod = (pod: Pod): Pod =>
+  hasForeignController(pod) ? { metadata: ownedIdentityOf(pod), spec: NO_CONTAINERS } : pod;
+
+export const trimRevision = (revision: ControllerRevision): ControllerRevision =>
+  hasForeignController(revision) ? { metadata: ownedIdentityOf(revision), revision: revision.revision } : revision;
+
+/** ReplicaSets of all Deployments stay whole, because a Deployment can opt in without any change to them. */
+export function trimReplicaSet(set: ReplicaSet): ReplicaSet {
+  const owner = controllerOf(set);
+  return owner === undefined || owner.kind === 'Deployment' ? set : ({ metadata: ownedIdentityOf(set) } as ReplicaSet);
+}
+
+export const trimClaim = (claim: KubernetesObject): KubernetesObject => ({ metadata: identityOf(claim) });
+
+/** Keeps all labels and taints, because an ImageLoader can select and tolerate any of them. */
+export function trimNode({ metadata, spec, status }: Node): Node {
+  const { name, uid, resourceVersion, labels } = metadata;
+  const cost = metadata.annotations?.[NODE_DELETION_COST_ANNOTATION];
+  const annotations = cost === undefined ? undefined : { [NODE_DELETION_COST_ANNOTATION]: cost };
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  return {
+    metadata: { name, uid, resourceVersion, labels, annotations },
+    spec: { taints: spec?.taints },
+    status: { conditions: ready === undefined ? [] : [{ type: 'Ready', status: ready.status }] },
+  };
+}
