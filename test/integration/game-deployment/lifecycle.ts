@@ -111,7 +111,7 @@ export const lifecycle: WorkloadScenarios = {
 
   'adopts orphaned pods of another template as the stable revision and runs the canary': async (fixture) => {
     const ns = await fixture.namespace('adoptold');
-    await ns.apply(gameDeployment('lobby', { replicas: 3 }));
+    await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary([]) }));
     const before = uidsOf(await ns.untilOwned('lobby', 3));
     await ns.untilReady('lobby');
     await ns.kubectl('delete', 'gamedeployment', 'lobby', '--cascade=orphan');
