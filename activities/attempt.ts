@@ -1,6 +1,6 @@
 /**
- * Wraps the Temporal activity context. No other activity module imports `@temporalio/activity`, so all of them can be
- * tested without Temporal.
+ * Wraps the Temporal activity context. Only this file and checkpointed.ts import `@temporalio/activity`, so that
+ * activities can be tested without Temporal.
  */
 import { Context } from '@temporalio/activity';
 

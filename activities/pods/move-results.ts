@@ -1,7 +1,7 @@
 /** Collects the outcomes of one move attempt into the `MoveResult` that the workflow receives. */
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import type { Move, MoveAction, UnresolvedWrite } from '../../core/workload/plan/types.ts';
-import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
+import { toUnresolvedWrite, writeKey } from '../../core/workload/plan/unresolved-writes.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { laterVersion } from '../workload/store-fence.ts';
 import type { MoveResult } from './types.ts';
@@ -15,7 +15,7 @@ export class MoveResultCollector {
   readonly #gone = new Set<string>();
   readonly #unresolved: UnresolvedWrite[] = [];
   #done = 0;
-  #moved = 0;
+  readonly #skipped: string[] = [];
   #rejection: string | undefined;
   readonly #wasPossiblySent: (item: Move) => boolean;
   #needsConsistentRead: boolean;
@@ -34,7 +34,7 @@ export class MoveResultCollector {
 
   /** Counts moves that are no longer planned and that no earlier write can still commit. */
   drop(items: Move[]): void {
-    this.#moved += items.length;
+    this.#skipped.push(...items.map(writeKey));
   }
 
   /** Records the outcome of one move. An image patch chained to a `close-gate` move is recorded as `patch-images`. */
@@ -48,7 +48,7 @@ export class MoveResultCollector {
       case 'gone':
         if ('uid' in item) this.#gone.add(item.uid);
         if (item.act === 'delete') this.#done += 1;
-        else this.#moved += 1;
+        else this.#skipped.push(writeKey(item));
         return;
       case 'moved':
         // This attempt did not send the write, but an earlier one may have, and it may still be committed.
@@ -56,12 +56,12 @@ export class MoveResultCollector {
           this.add(item, { result: 'unknown' });
           return;
         }
-        this.#moved += 1;
+        this.#skipped.push(writeKey(item));
         this.recordVersion('pods', outcome.pod);
         if (item.act === 'create') this.#needsConsistentRead = true;
         return;
       case 'taken':
-        this.#moved += 1;
+        this.#skipped.push(writeKey(item));
         this.#needsConsistentRead = true;
         return;
       case 'refused':
@@ -81,7 +81,8 @@ export class MoveResultCollector {
   result(): MoveResult {
     return {
       done: this.#done,
-      moved: this.#moved,
+      moved: this.#skipped.length,
+      ...(this.#skipped.length === 0 ? {} : { skipped: [...this.#skipped] }),
       unresolved: limitMessages(this.#unresolved),
       written: this.#written,
       gone: [...this.#gone],

@@ -9,7 +9,6 @@ export interface MoveRequest {
   fence: Fence;
   updateRevision: string;
   stableRevision: string;
-  /** At most 200. */
   items: Move[];
   /**
    * Disruptive moves that other activities of the same wave are running. Replanning counts them against the budget
@@ -24,6 +23,8 @@ export interface MoveResult {
   done: number;
   /** Number of skipped moves: another writer changed the pod first, or the attempt dropped the move. */
   moved: number;
+  /** The skipped moves, as `<act>/<pod>`. Absent if there are none. */
+  skipped?: string[];
   unresolved: UnresolvedWrite[];
   /** `written` and `gone` are merged into the workflow's `Fence`. */
   written: Record<string, string>;
@@ -37,6 +38,7 @@ export interface MoveResult {
   refusal?: string;
 }
 
+/** Only runs of workflow version 5 schedule the activities that take a `MoveRequest`. */
 export interface PodActivities {
   createPods(request: MoveRequest): Promise<MoveResult>;
   deletePods(request: MoveRequest): Promise<MoveResult>;

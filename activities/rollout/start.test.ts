@@ -36,10 +36,10 @@ class FakeRuns implements RolloutRuns {
   async start({ uid, number, toRevision, resumeAt }: StartRolloutRequest) {
     const racer = this.racers.shift();
     if (racer !== undefined) this.run = racer;
-    if (this.run?.state === 'running') return false;
+    if (this.run?.state === 'running') return null;
     this.calls.push(`start ${number}${resumeAt === undefined ? '' : ` at step ${resumeAt.stepIndex}`}`);
     this.run = { runId: `run-${number}`, state: 'running', memo: { number, uid, toRevision } };
-    return true;
+    return {};
   }
 }
 

@@ -35,8 +35,8 @@ export interface RolloutRuns {
   waitForEnd(key: RolloutKey, runId: string, signal: AbortSignal): Promise<void>;
   /** For a superseded run that fails to close. Does nothing if the run has already closed. */
   terminate(key: RolloutKey, runId: string, reason: string): Promise<void>;
-  /** Returns false if a run is already open. */
-  start(request: StartRolloutRequest): Promise<boolean>;
+  /** Returns null if a run is already open. */
+  start(request: StartRolloutRequest): Promise<Pick<StartedRollout, 'first'> | null>;
 }
 
 /** A superseded run normally closes within seconds. One with a broken worker or hook must not block the workload. */
@@ -68,7 +68,8 @@ export async function startRollout(
     if (choice.act === 'keep') return { number: choice.number, restarted: false, isOver: choice.isOver, isNew: false };
     if (choice.act === 'start') {
       const { number, restarted } = choice;
-      if (await runs.start({ ...request, number })) return { number, restarted, isOver: false, isNew: true };
+      const started = await runs.start({ ...request, number });
+      if (started !== null) return { number, restarted, isOver: false, isNew: true, ...started };
     } else {
       await runs.supersede(key, choice.runId, { number: choice.number, revision, rolledBack });
       await waitOrTerminate(runs, key, choice.runId, signal);

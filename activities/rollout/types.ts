@@ -1,4 +1,5 @@
 import type { Permit } from '../../core/deployment/rollout-record.ts';
+import type { FirstAllowance } from '../../core/rollout/initial-state.ts';
 import type { ResumePoint, RolloutResult } from '../../core/rollout/types.ts';
 import type { RolloutSpec, WorkloadKey } from '../workload/types.ts';
 
@@ -70,6 +71,8 @@ export interface StartRolloutRequest {
   spec: Pick<RolloutSpec, 'steps' | 'stepsHash' | 'pausedByUser' | 'resumeToken' | 'progressDeadlineSeconds'>;
   /** The step and pause state from which to continue a terminated workflow run. */
   resumeAt?: ResumePoint;
+  /** The caller takes the first allowance of a new run from the result, if possible, and not from a signal. */
+  takesFirstAllowance?: true;
 }
 
 /** The current rollout run. */
@@ -81,4 +84,6 @@ export interface StartedRollout {
   isOver: boolean;
   /** This call started the run, so the run has the spec from the request. */
   isNew?: boolean;
+  /** See `takesFirstAllowance`. */
+  first?: FirstAllowance;
 }

@@ -34,13 +34,11 @@ describe('observeLocal', () => {
     expect(await runLocal(withStartingPod())).toBeUndefined();
   });
 
-  it('delays moves to batch them, but not indefinitely if signals keep interrupting', async () => {
+  it('returns moves without waiting for pods that are starting', async () => {
     const fixture = withStartingPod();
     fixture.adopt(aPod('r2', 'lobby-extra').build());
     fixture.adopt(aPod('r2', 'lobby-more').build());
-    const nowMs = fixture.ports.nowMs();
-    expect(await runLocal(fixture, { cutShortSinceMs: nowMs })).toBeUndefined();
-    const observation = await runLocal(fixture, { cutShortSinceMs: nowMs - 60_000 });
+    const observation = await runLocal(fixture);
     expect(observation?.moves.map(({ act }) => act)).toContain('delete');
   });
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Plan } from '../../core/workload/plan/types.ts';
-import { computeStatusKey, shouldReturn, usualTimeToReadyMs } from '../../core/workload/plan/wave.ts';
+import { computeStatusKey, shouldReturn } from '../../core/workload/plan/wave.ts';
 import { progressScore } from '../../core/workload/progress.ts';
 import { type Attempt, OBSERVE_HEARTBEAT_MS, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
@@ -10,7 +10,11 @@ import { type ObservedState, planWithBlockers, readObservedState } from './plan-
 import { buildStatusKeyInput } from './status-key.ts';
 import type { Observation, ObserveRequest, WorkloadKey } from './types.ts';
 
-const MIN_PLAN_INTERVAL_MS = 250;
+/** The pause before planning again after a change. It collects the events of pods that change together. */
+const MIN_PLAN_DELAY_MS = 20;
+/** The pause grows with the cost of a plan, so that a large workload with busy pods leaves CPU time for the others. */
+const PLAN_DELAY_PER_COST = 10;
+const MAX_PLAN_DELAY_MS = 250;
 /** Keeps a constantly changing pod from holding an observation past the activity's timeout. */
 const MAX_LONG_POLL_MS = 300_000;
 
@@ -22,7 +26,7 @@ const MAX_LONG_POLL_MS = 300_000;
 export async function observe(ports: Ports, request: ObserveRequest, attempt: Attempt): Promise<Observation> {
   const poll = async () => {
     try {
-      return await longPoll(ports, request, attempt.signal);
+      return await waitForObservation(ports, request, attempt.signal);
     } catch (error) {
       attempt.signal.throwIfAborted();
       throw error;
@@ -71,19 +75,22 @@ async function observeIfReady(
   const { observed } = result;
   const plan = makePlan(ports, request.key, observed);
   const { asOfMs } = observed;
-  const movesSinceMs = plan.moves.length === 0 ? undefined : (request.cutShortSinceMs ?? asOfMs);
-  const decision = decideWait(request, observed, plan, { movesSinceMs, changedAtMs: asOfMs, startedAtMs: asOfMs });
+  const decision = decideWait(request, observed, plan, { changedAtMs: asOfMs, startedAtMs: asOfMs });
   return typeof decision === 'number' ? undefined : buildObservation(request, observed, plan, decision.isQuiet);
 }
 
 const hasNothingToDo = ({ moves, inTransition }: Plan): boolean => moves.length === 0 && !inTransition;
 
-async function longPoll(ports: Ports, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
+/** `observe` without the heartbeats. */
+export async function waitForObservation(
+  ports: Ports,
+  request: ObserveRequest,
+  signal: AbortSignal,
+): Promise<Observation> {
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
   const minGeneration = request.handled.generation;
   let changes: ChangeNotifier | undefined;
-  let movesSinceMs: number | undefined;
   try {
     for (;;) {
       const result = await readObservedState(ports, { ...request, fence, quorum, minGeneration }, signal);
@@ -93,18 +100,21 @@ async function longPoll(ports: Ports, request: ObserveRequest, signal: AbortSign
       quorum = false;
       const plannedAt = ports.monotonicMs();
       const plan = makePlan(ports, request.key, observed);
-      movesSinceMs = plan.moves.length === 0 ? undefined : (movesSinceMs ?? request.cutShortSinceMs ?? observed.asOfMs);
-      changes ??= new ChangeNotifier(ports.stores, observed.workload, ports.nowMs);
-      const times = { movesSinceMs, changedAtMs: changes.changedAtMs, startedAtMs };
+      const costMs = ports.monotonicMs() - plannedAt;
+      const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };
       const untilMs = decideWait(request, observed, plan, times);
       if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);
+      changes ??= new ChangeNotifier(ports.stores, observed.workload, ports.nowMs);
       await changes.next(untilMs - ports.nowMs(), signal);
-      await delay(Math.max(0, plannedAt + MIN_PLAN_INTERVAL_MS - ports.monotonicMs()), undefined, { signal });
+      await delay(planDelayMs(costMs), undefined, { signal });
     }
   } finally {
     changes?.close();
   }
 }
+
+const planDelayMs = (costMs: number): number =>
+  Math.min(MAX_PLAN_DELAY_MS, Math.max(MIN_PLAN_DELAY_MS, costMs * PLAN_DELAY_PER_COST));
 
 function makePlan(ports: Ports, key: WorkloadKey, observed: ObservedState): Plan {
   const startedAt = ports.monotonicMs();
@@ -119,7 +129,6 @@ function makePlan(ports: Ports, key: WorkloadKey, observed: ObservedState): Plan
 }
 
 interface WaitTimes {
-  movesSinceMs: number | undefined;
   changedAtMs: number;
   startedAtMs: number;
 }
@@ -131,7 +140,7 @@ function decideWait(
   plan: Plan,
   times: WaitTimes,
 ): number | { isQuiet: boolean } {
-  const { workload, input, asOfMs } = observed;
+  const { workload, asOfMs } = observed;
   const { handled } = request;
   const { generation = 0 } = workload.metadata;
   const decision = shouldReturn({
@@ -146,9 +155,7 @@ function decideWait(
       request.shown === undefined || request.shown.key === computeStatusKey(buildStatusKeyInput(observed, plan)),
     nextStatusAtMs: request.shown?.againAtMs ?? 0,
     progressFromMs: progressScore(plan.counts) > (request.progress?.stages ?? 0) ? request.progress?.fromMs : undefined,
-    movesSinceMs: times.movesSinceMs,
     changedAtMs: times.changedAtMs,
-    usualTimeToReadyMs: usualTimeToReadyMs(input.pods, input.updateRevision),
     nowMs: asOfMs,
   });
   const isTimedOut = asOfMs >= times.startedAtMs + MAX_LONG_POLL_MS;

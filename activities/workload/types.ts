@@ -16,7 +16,9 @@ import type {
   UnresolvedWrite,
 } from '../../core/workload/plan/types.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
+import type { WriteState } from '../../core/workload/state.ts';
 import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
+import type { MovedPods } from '../../core/workload/wave-events.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
 
 export interface WorkloadKey {
@@ -65,11 +67,6 @@ export interface ObserveRequest {
   quorum: boolean;
   /** The generation and annotation digest that the workflow has handled. A difference returns immediately. */
   handled: { generation: number; triggers: string };
-  /**
-   * Signals have interrupted every observation since this time, in epoch milliseconds. The delay for batching moves
-   * counts from here.
-   */
-  cutShortSinceMs?: number;
   /**
    * The pod progress last sent to the rollout, and the earliest time to send more. Absent without a progress deadline.
    */
@@ -190,6 +187,38 @@ export interface ReportResult {
   shown: string;
 }
 
+/** The fields of a status write that only the workflow knows. */
+export type StatusContext = Omit<ReportRequest, 'key' | 'uid' | 'context' | 'fence' | 'moving' | 'events'>;
+
+export interface ApplyWavesRequest extends ObserveRequest {
+  status: StatusContext;
+  /** The time between status writes that follow `shown.againAtMs`. The last entry repeats. */
+  statusIntervalsMs: number[];
+  /** Events that the workflow has not emitted yet. */
+  events: EventNote[];
+  noProgressCount: number;
+  /** The reason of the blocker that the rollout shows. Absent if it shows none. */
+  rolloutBlocker?: string;
+  /** `progress` is absent or belongs to an earlier allowance. */
+  lacksPeak?: true;
+}
+
+/** The heartbeat details of `applyWaves`. The workflow continues from them if the activity times out. */
+export interface WavesCheckpoint {
+  state: WriteState;
+  /** The audit trail: the pods that the activity has changed. */
+  moved: MovedPods;
+}
+
+export interface ApplyWavesResult extends WavesCheckpoint {
+  /** What the workflow must act on. Its moves have not been applied. Absent after an interruption or an error. */
+  observation?: Observation;
+  /** How often the activity wrote the status, and the key and time of the last write. */
+  reported?: { count: number; key: string; atMs: number };
+  /** The message of the error that ended the activity. */
+  error?: string;
+}
+
 export interface WritePausedRequest {
   key: WorkloadKey;
   uid: string;
@@ -218,6 +247,8 @@ export interface WorkloadActivities {
   observe(request: ObserveRequest): Promise<Observation>;
   /** Observes without waiting, as a local activity (docs/adr/0018). Returns undefined if `observe` would wait. */
   lookNow(request: ObserveRequest): Promise<Observation | undefined>;
+  /** Observes, plans and applies waves until the workflow has something to do (docs/adr/0006). */
+  applyWaves(request: ApplyWavesRequest): Promise<ApplyWavesResult>;
   /** Returns undefined if the workload is gone, or has a template that the workflow has not seen yet. */
   report(request: ReportRequest): Promise<ReportResult | undefined>;
   /** Sets or clears `spec.updateStrategy.paused`. No other activity writes a workload's spec. */

@@ -18,8 +18,35 @@ export function createRolloutState(start: RolloutStart, nowMs: number): RolloutS
   state.allowance = allowanceOf(state);
   if (start.resumeAt) restorePosition(state, start.resumeAt, nowMs);
   advance(state, nowMs);
+  if (hasFirstAllowance(start, state, nowMs)) Object.assign(state, { sequence: 1, sentSequence: 1 });
   state.allowanceSequence = state.sequence;
   return state;
+}
+
+/** A run that starts this late may be the result of a workflow reset, so its workload may have a later allowance. */
+const HAND_OVER_TIMEOUT_MS = 5_000;
+
+/** A pause is always signaled, because its start time identifies it. */
+const hasFirstAllowance = (
+  { handedOverAtMs, resumeAt }: RolloutStart,
+  { view }: RolloutState,
+  nowMs: number,
+): boolean =>
+  handedOverAtMs !== undefined &&
+  nowMs < handedOverAtMs + HAND_OVER_TIMEOUT_MS &&
+  resumeAt === undefined &&
+  view.pause === undefined;
+
+export type FirstAllowance = Pick<RolloutState, 'sequence' | 'allowance' | 'view'>;
+
+/**
+ * Returns the allowance that a run with this input does not signal, because its workload computes it. That saves a round
+ * trip before the first pod is updated.
+ */
+export function firstAllowanceOf(start: RolloutStart): FirstAllowance | undefined {
+  if (start.handedOverAtMs === undefined) return undefined;
+  const { sequence, sentSequence, allowance, view } = createRolloutState(start, start.handedOverAtMs);
+  return sequence === sentSequence ? { sequence, allowance, view } : undefined;
 }
 
 function emptyState(start: RolloutStart, nowMs: number): RolloutState {
@@ -37,7 +64,7 @@ function emptyState(start: RolloutStart, nowMs: number): RolloutState {
     stepIndex,
     ...nonDefaultNamespace(start.temporalNamespace),
     startedAtMs: nowMs,
-    ...(start.resumeAt ? {} : { movesSinceMs: nowMs }),
+    ...(start.resumeAt ? {} : { movesSinceMs: start.handedOverAtMs ?? nowMs }),
     part: 'partition',
     partSinceMs: nowMs,
     allowance: { revision: '', partition: '100%', paused: true },

@@ -46,6 +46,8 @@ interface ProgressClock {
 }
 
 export interface RolloutStart {
+  /** When the workload's own `startRollout` computed the first allowance. Absent if the workload waits for the signal. */
+  handedOverAtMs?: number;
   rulesVersion: number;
   /** Workflow id of the workload. */
   workload: string;

@@ -2,7 +2,7 @@
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import { progressSignalIntervalMs } from '../rollout/progress-deadline.ts';
 import type { Counts } from './plan/types.ts';
-import { type PlanBasis, reachedKey } from './rollout-notifications.ts';
+import { currentBasis, type PlanBasis, reachedKey } from './rollout-notifications.ts';
 import type { WorkloadState } from './state.ts';
 
 const STAGES = 3;
@@ -25,6 +25,12 @@ export interface Progress {
   goodForMs: number;
   isReopened?: true;
 }
+
+const peakKey = ({ number, allowance }: PlanBasis): string => `${number} ${allowance}`;
+
+/** True until `recordProgress` has seen the pods under the open rollout's allowance, and always without a deadline. */
+export const lacksPeak = (state: WorkloadState): boolean =>
+  state.rollout?.isOpen === true && state.sent.progress?.of !== peakKey(currentBasis(state));
 
 /** Returns the signal to send, if any. */
 export function recordProgress(
@@ -52,7 +58,7 @@ function recordPeak({ sent }: WorkloadState, basis: PlanBasis, observation: Prog
     delete sent.progress;
     return undefined;
   }
-  const of = `${basis.number} ${basis.allowance}`;
+  const of = peakKey(basis);
   const stages = progressScore(observation.counts);
   const before = sent.progress?.of === of ? sent.progress : { stages, saidUntilMs: 0 };
   const peak = Math.min(

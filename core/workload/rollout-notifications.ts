@@ -117,9 +117,7 @@ export function collectRolloutSignals(
   const isNewlyReached = observation.reached && (!isReachedSent(state, basis) || sent.partition !== partition);
   if (observation.reached) Object.assign(sent, { reached: keyOf(basis), partition, written });
   if (rollout === null || !rollout.isOpen || basis.sequence === 0) return {};
-  const isStalled = observation.moves.length === 0 && !observation.reached;
-  // A blocker that needs the user is sent even while other pods move, because the rollout rejects `skip` without it.
-  const first = observation.blockers.find(isActionableBlocker) ?? (isStalled ? observation.blockers[0] : undefined);
+  const first = findRolloutBlocker(observation);
   const isBrief =
     first !== undefined &&
     TRANSIENT_REASONS.has(first.reason) &&
@@ -131,6 +129,16 @@ export function collectRolloutSignals(
     ...(isNewlyReached && !basis.isPaused ? { reached: reachedSignal(observation, heldBy) } : {}),
     ...(isBlockerChanged ? { blocked: { reason, message } } : {}),
   };
+}
+
+/** A blocker that needs the user counts even while other pods move, because the rollout rejects `skip` without it. */
+export function findRolloutBlocker({
+  blockers,
+  moves,
+  reached,
+}: Pick<PlanObservation, 'blockers' | 'moves' | 'reached'>): Blocker | undefined {
+  const isStalled = moves.length === 0 && !reached;
+  return blockers.find(isActionableBlocker) ?? (isStalled ? blockers[0] : undefined);
 }
 
 const reachedSignal = ({ partition, counts }: PlanObservation, heldBy: IntOrString | undefined): Reached => ({

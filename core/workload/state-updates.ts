@@ -4,8 +4,8 @@ import type { RolloutView } from '../rollout/types.ts';
 import { pruneHookCommands } from './hook-commands.ts';
 import { isPodGoneSinceRejection, isRejectedCreate } from './plan/create-limits.ts';
 import type { Allowance, BackOff, Blocker, Counts, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
-import { toIssuedPod } from './plan/unresolved-writes.ts';
-import type { RolloutLink, WorkloadState } from './state.ts';
+import { toIssuedPod, toUnresolvedWrite } from './plan/unresolved-writes.ts';
+import type { RolloutLink, WorkloadState, WriteState } from './state.ts';
 
 const INITIAL_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 600_000;
@@ -64,7 +64,7 @@ function isFrom({ number, fromRevision, toRevision }: RolloutLink, message: Allo
 }
 
 /** A name counts as a pod from the time its create is sent, so that a stale cache cannot cause a second create. */
-export function recordIssuedNames(state: WorkloadState, moves: Move[]): void {
+export function recordIssuedNames(state: WriteState, moves: Move[]): void {
   const known = new Set(state.issued.map(({ pod }) => pod));
   for (const move of moves) {
     if (move.act === 'create' && !known.has(move.pod)) state.issued.push(toIssuedPod(move));
@@ -74,7 +74,7 @@ export function recordIssuedNames(state: WorkloadState, moves: Move[]): void {
 const maxVersion = (a: string | undefined, b: string): string => (a === undefined || BigInt(a) < BigInt(b) ? b : a);
 
 /** Raises the minimum resourceVersions that later observations must have seen. */
-export function raiseFence(state: WorkloadState, written: Record<string, string>): void {
+export function raiseFence(state: WriteState, written: Record<string, string>): void {
   for (const [resource, version] of Object.entries(written)) {
     state.fence.written[resource] = maxVersion(state.fence.written[resource], version);
   }
@@ -94,7 +94,7 @@ interface ObservedWrites {
  * The next observation may run in another process. Raising the fence keeps it from using an older cache, in which a
  * resolved write would not appear and the disruption budget would be used twice.
  */
-export function recordObservation(state: WorkloadState, observation: ObservedWrites): void {
+export function recordObservedWrites(state: WriteState, observation: ObservedWrites): void {
   const { fence, unresolved, issued } = observation;
   if (fence.isReset === true) state.fence.written = {};
   raiseFence(state, fence.written);
@@ -102,6 +102,10 @@ export function recordObservation(state: WorkloadState, observation: ObservedWri
   Object.assign(state, { unresolved, issued });
   if (observation.createdInFull === true) state.createdInFull = true;
   if (observation.counts.ready > 0) delete state.hasNeverServed;
+}
+
+export function recordObservation(state: WorkloadState, observation: ObservedWrites): void {
+  recordObservedWrites(state, observation);
   pruneHookCommands(state, observation);
 }
 
@@ -131,7 +135,7 @@ function withBackOff(item: UnresolvedWrite, before: ReadonlyMap<string, Unresolv
 }
 
 /** The wave's results replace the unresolved writes that it retried. Others stay. */
-export function recordWaveResults(state: WorkloadState, moves: Move[], outcomes: Outcome[]): void {
+export function recordWaveResults(state: WriteState, moves: Move[], outcomes: Outcome[]): void {
   const tried = new Set(moves.map((move) => keyOf({ ...move, outcome: 'unknown' })));
   const untouched = state.unresolved.filter((item) => !tried.has(keyOf(item)));
   const before = new Map(state.unresolved.map((item) => [keyOf(item), item]));
@@ -152,7 +156,7 @@ interface BatchResult {
  * GameDeployment pods are interchangeable and share one backoff. Each GameStatefulSet ordinal has its own.
  */
 export function increaseBackoffs(
-  state: WorkloadState,
+  state: WriteState,
   results: BatchResult[],
   replacesFailed: number,
   nowMs: number,
@@ -176,7 +180,7 @@ interface ObservedWave {
  * Restarts the create backoff if the wave created a pod or followed the disappearance of one, and records the pod count
  * that the next plan compares with. Call it after `increaseBackoffs`.
  */
-export function restartCreateBackoff(state: WorkloadState, wave: ObservedWave, results: BatchResult[]): void {
+export function restartCreateBackoff(state: WriteState, wave: ObservedWave, results: BatchResult[]): void {
   const { moves, podCount, asOfMs } = wave;
   const creates = moves.filter(({ act }) => act === 'create');
   if (creates.length === 0 || podCount === undefined) return;
@@ -192,6 +196,36 @@ export function restartCreateBackoff(state: WorkloadState, wave: ObservedWave, r
     state.unresolved = state.unresolved.map((item) => (rejected.has(keyOf(item)) ? { ...item, backOff } : item));
   }
   state.backOff = state.unresolved.some(isStillRejected) ? { ...backOff, podCount: podCount + created } : backOff;
+}
+
+/** Records everything that follows from the results of a wave. */
+export function recordWave(
+  state: WriteState,
+  wave: ObservedWave & { replacesFailed: number },
+  results: (Outcome & BatchResult)[],
+): void {
+  recordWaveResults(state, wave.moves, results);
+  const isAnyDone = results.some(({ done }) => done > 0);
+  increaseBackoffs(state, results, isAnyDone ? wave.replacesFailed : 0, wave.asOfMs);
+  restartCreateBackoff(state, wave, results);
+}
+
+/** The result to assume for moves that may or may not have been sent. */
+export const unknownOutcome = (moves: Move[]): Outcome & BatchResult & { moved: number } => ({
+  done: 0,
+  moved: 0,
+  written: {},
+  gone: [],
+  quorum: true,
+  unresolved: moves.map((move) => toUnresolvedWrite(move, 'unknown')),
+});
+
+/** Returns the state to continue from if the process dies while it sends `moves`. */
+export function withMovesInFlight(state: WriteState, moves: Move[]): WriteState {
+  const copy = { ...state, issued: [...state.issued], fence: { ...state.fence } };
+  recordIssuedNames(copy, moves);
+  recordWaveResults(copy, moves, [unknownOutcome(moves)]);
+  return copy;
 }
 
 function nextBackoff(before: BackOff | undefined, nowMs: number): BackOff {
@@ -226,7 +260,7 @@ const isReplacing = ({ counts, moves, inTransition }: ObservedPods): boolean =>
  * Resets the backoffs once all replicas are available. During a surge-only update they always are, so a backoff is kept
  * while its cause persists.
  */
-export function resetBackoffs(state: WorkloadState, observation: ObservedPods): void {
+export function resetBackoffs(state: WriteState, observation: ObservedPods): void {
   if (observation.counts.unavailable > 0) return;
   if (state.backOff.count > 0 && !state.unresolved.some(isStillRejected)) state.backOff = { count: 0, untilMs: 0 };
   if (state.failures.count > 0 && !isReplacing(observation)) state.failures = { count: 0, untilMs: 0 };

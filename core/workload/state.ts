@@ -124,6 +124,21 @@ export interface WorkloadState {
   notices: string[];
 }
 
+/** The part of the state that observations and waves update. It is all that an activity needs to apply waves. */
+export type WriteState = Pick<
+  WorkloadState,
+  | 'unresolved'
+  | 'issued'
+  | 'backOff'
+  | 'failures'
+  | 'noProgressCount'
+  | 'hasNeverServed'
+  | 'createdInFull'
+  | 'fence'
+  | 'needsConsistentRead'
+  | 'events'
+>;
+
 /** A completed rollout's last allowance applies until another revision becomes stable without a rollout. */
 export const allowanceInForce = ({
   rollout,

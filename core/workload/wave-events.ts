@@ -1,17 +1,24 @@
-/** Builds the Kubernetes events for a wave. Event reasons match those of the BCS operators. */
+/** Summarizes waves for the audit trail and as Kubernetes events. Event reasons match those of the BCS operators. */
 import type { Move, MoveAction, UnresolvedWrite } from './plan/types.ts';
+import { writeKey } from './plan/unresolved-writes.ts';
 import type { EventNote } from './state.ts';
 
 const MAX_NAMES_PER_EVENT = 5;
 
+/** Pod names by what was done to them: the name of an event rule, or else the action of the move. */
+export type MovedPods = Record<string, string[]>;
+
 interface WaveResult {
   done: number;
+  skipped?: string[];
   unresolved: UnresolvedWrite[];
   /** The message of the first rejected write. */
   refusal?: string;
 }
 
 interface EventRule {
+  /** The key in `MovedPods`. */
+  name: string;
   matches: (move: Move) => boolean;
   reason: string;
   /** Text before and after the pod names. */
@@ -30,19 +37,22 @@ const startsPostUpdateHook = (move: Move): boolean => move.act === 'mark' && mov
 
 const EVENT_RULES: readonly EventRule[] = [
   {
+    name: 'create-claims',
     matches: (move) => move.act === 'create' && move.claims !== undefined,
     reason: 'SuccessfulCreate',
     prefix: 'Created the missing claims of',
   },
-  { matches: isAct('create'), reason: 'SuccessfulCreate', prefix: 'Created' },
-  { matches: (move) => isDelete(move), reason: 'SuccessfulDelete', prefix: 'Deleted' },
+  { name: 'create', matches: isAct('create'), reason: 'SuccessfulCreate', prefix: 'Created' },
+  { name: 'delete', matches: (move) => isDelete(move), reason: 'SuccessfulDelete', prefix: 'Deleted' },
   {
+    name: 'delete-for-update',
     matches: (move) => isDelete(move, 'update'),
     reason: 'SuccessfulUpdatePodReCreate',
     prefix: 'Deleted',
     suffix: ' for the update',
   },
   {
+    name: 'delete-failed',
     matches: (move) => isDelete(move, 'failed'),
     reason: 'RecreatingFailedPod',
     prefix: 'Deleted',
@@ -50,42 +60,76 @@ const EVENT_RULES: readonly EventRule[] = [
   },
   // BCS spells this reason with a space.
   {
+    name: 'force-delete',
     matches: (move) => move.act === 'delete' && move.force === true,
     reason: 'SuccessfulForce Delete',
     prefix: 'Force-deleted',
   },
-  { matches: isAct('adopt'), reason: 'SuccessfulAdopt', prefix: 'Adopted' },
-  { matches: isAct('release'), reason: 'SuccessfulRelease', prefix: 'Released' },
-  { matches: isAct('close-gate'), reason: 'UpdatingPodInPlace', prefix: 'Started the in-place update of' },
-  { matches: isHot, reason: 'SuccessfulUpdatePodHotPatch', prefix: 'Hot-patched the images of' },
+  { name: 'adopt', matches: isAct('adopt'), reason: 'SuccessfulAdopt', prefix: 'Adopted' },
+  { name: 'release', matches: isAct('release'), reason: 'SuccessfulRelease', prefix: 'Released' },
   {
+    name: 'start-in-place-update',
+    matches: isAct('close-gate'),
+    reason: 'UpdatingPodInPlace',
+    prefix: 'Started the in-place update of',
+  },
+  { name: 'hot-patch', matches: isHot, reason: 'SuccessfulUpdatePodHotPatch', prefix: 'Hot-patched the images of' },
+  {
+    name: 'patch-metadata',
     matches: isAct('patch-metadata'),
     reason: 'SuccessfulUpdatePodInPlace',
     prefix: 'Changed labels and annotations of',
   },
-  { matches: isAct('resize'), reason: 'ResizingPod', prefix: 'Requested a resize of' },
-  { matches: isAct('open-gate'), reason: 'SuccessfulUpdatePodInPlace', prefix: 'Opened the readiness gate of' },
+  { name: 'resize', matches: isAct('resize'), reason: 'ResizingPod', prefix: 'Requested a resize of' },
   {
+    name: 'open-readiness-gate',
+    matches: isAct('open-gate'),
+    reason: 'SuccessfulUpdatePodInPlace',
+    prefix: 'Opened the readiness gate of',
+  },
+  {
+    name: 'start-hook',
     matches: (move) => isAct('mark')(move) && !startsPostUpdateHook(move),
     reason: 'HookAsked',
     prefix: 'Started the lifecycle hook of',
   },
-  { matches: startsPostUpdateHook, reason: 'SuccessfulCreatePostHookRun', prefix: 'Started the post-update hook of' },
+  {
+    name: 'start-post-update-hook',
+    matches: startsPostUpdateHook,
+    reason: 'SuccessfulCreatePostHookRun',
+    prefix: 'Started the post-update hook of',
+  },
 ];
 
-/** Returns one event per type of move, listing the first few pods, and at most one warning for rejected writes. */
-export function waveEvents(moves: Move[], results: WaveResult[]): EventNote[] {
-  const warnings = results.flatMap((result) => rejectionEvent(moves, result)).slice(0, 1);
-  if (!results.some(({ done }) => done > 0)) return warnings;
-  const unresolvedKeys = new Set(results.flatMap(({ unresolved }) => unresolved.map(keyOf)));
-  const settled = moves.filter((move) => !unresolvedKeys.has(keyOf(move)));
-  return [...EVENT_RULES.flatMap((rule) => successEvent(rule, settled)), ...warnings];
+/** Adds the moves that took effect to `moved`. */
+export function addMovedPods(moved: MovedPods, moves: Move[], results: WaveResult[]): void {
+  if (!results.some(({ done }) => done > 0)) return;
+  const failed = new Set(results.flatMap(({ unresolved, skipped = [] }) => [...unresolved.map(writeKey), ...skipped]));
+  for (const move of moves.filter((each) => !failed.has(writeKey(each)))) {
+    const names = EVENT_RULES.filter(({ matches }) => matches(move)).map(({ name }) => name);
+    for (const name of names.length === 0 ? [move.act] : names) {
+      moved[name] ??= [];
+      moved[name].push(move.pod);
+    }
+  }
 }
 
-const keyOf = ({ act, pod }: Pick<UnresolvedWrite, 'act' | 'pod'>): string => `${act}/${pod}`;
+/** Returns one event per type of move, listing the first few pods. */
+export const successEvents = (moved: MovedPods): EventNote[] =>
+  EVENT_RULES.flatMap((rule) => successEvent(rule, moved[rule.name] ?? []));
 
-function successEvent({ matches, reason, prefix, suffix = '' }: EventRule, moves: Move[]): EventNote[] {
-  const names = moves.filter(matches).map(({ pod }) => pod);
+/** Returns at most one warning. */
+export const rejectionEvents = (moves: Move[], results: WaveResult[]): EventNote[] =>
+  results.flatMap((result) => rejectionEvent(moves, result)).slice(0, 1);
+
+/** The events of a single wave. */
+export function waveEvents(moves: Move[], results: WaveResult[]): EventNote[] {
+  const moved: MovedPods = {};
+  addMovedPods(moved, moves, results);
+  return [...successEvents(moved), ...rejectionEvents(moves, results)];
+}
+
+function successEvent({ reason, prefix, suffix = '' }: EventRule, names: string[]): EventNote[] {
   if (names.length === 0) return [];
   const rest = names.length > MAX_NAMES_PER_EVENT ? ` and ${names.length - MAX_NAMES_PER_EVENT} more` : '';
   const pods = names.length === 1 ? 'pod' : `${names.length} pods:`;
@@ -96,7 +140,7 @@ function successEvent({ matches, reason, prefix, suffix = '' }: EventRule, moves
 function rejectionEvent(moves: Move[], { unresolved, refusal }: WaveResult): EventNote[] {
   if (refusal === undefined) return [];
   const item = unresolved.find(({ outcome }) => outcome === 'refused');
-  const move = moves.find((each) => item !== undefined && keyOf(each) === keyOf(item));
+  const move = moves.find((each) => item !== undefined && writeKey(each) === writeKey(item));
   return [{ type: 'Warning', reason: move === undefined ? 'MoveRefused' : failureReason(move), message: refusal }];
 }
 

@@ -2,6 +2,7 @@
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/common';
 import type { RolloutMemo, RolloutRun, RolloutRuns } from '../../activities/rollout/start.ts';
+import { firstAllowanceOf } from '../../core/rollout/initial-state.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { supersede } from '../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
@@ -25,11 +26,14 @@ export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>): Rollo
       await ignoreNotFound(workflow.getHandle(rolloutId(key), runId).terminate(reason));
     },
     async start(request) {
+      const args = rolloutArgs(request);
+      if (request.takesFirstAllowance) args.start.handedOverAtMs = Date.now();
       try {
-        await workflow.start('rollout', buildStartOptions(rolloutArgs(request)));
-        return true;
+        await workflow.start('rollout', buildStartOptions(args));
+        const first = firstAllowanceOf({ ...args.start, temporalNamespace: workflow.options.namespace });
+        return first === undefined ? {} : { first };
       } catch (error) {
-        if (error instanceof WorkflowExecutionAlreadyStartedError) return false;
+        if (error instanceof WorkflowExecutionAlreadyStartedError) return null;
         throw error;
       }
     },

@@ -1,13 +1,16 @@
 /** The Temporal workers of this process. Each task queue has one, with its own slots and shutdown grace time. */
-import { type NativeConnection, Worker, type WorkerOptions } from '@temporalio/worker';
+import { AsyncCompletionClient } from '@temporalio/client';
+import { type InjectedSinks, type NativeConnection, Worker, type WorkerOptions } from '@temporalio/worker';
+import { CheckpointedActivities } from '../../activities/checkpointed.ts';
 import { createHookActivities } from '../../activities/hooks/activities.ts';
 import type { HookPorts } from '../../activities/hooks/measure-run.ts';
 import { createPodActivities } from '../../activities/pods/activities.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
 import { createSignalActivities, type WorkflowSignaler } from '../../activities/signal-workflow.ts';
-import { createBookkeepingActivities } from '../../activities/workload/activities.ts';
+import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
 import { HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
+import type { WaveSinks } from '../../workflows/workload/waves.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature } from '../feature.ts';
 import { createSignalSinks } from './signal-sinks.ts';
@@ -35,7 +38,10 @@ const SHUTDOWN_FORCE_TIME = '15 seconds';
 
 /** @throws if a worker cannot be created. */
 export async function startTaskWorkers(options: TaskWorkersOptions): Promise<TaskWorkers> {
-  const workers = await Promise.all(buildWorkerOptions(options).map((each) => Worker.create(each)));
+  const { connection, namespace, config, ports } = options;
+  const completion = new AsyncCompletionClient({ connection, namespace, identity: config.identity });
+  const checkpointed = new CheckpointedActivities(completion, ports.log);
+  const workers = await Promise.all(buildWorkerOptions(options, checkpointed).map((each) => Worker.create(each)));
   const runs = workers.map((worker) => worker.run());
   const failed = new Promise<Error>((resolve) => {
     for (const run of runs)
@@ -46,19 +52,15 @@ export async function startTaskWorkers(options: TaskWorkersOptions): Promise<Tas
     areRunning: () => workers.every((worker) => worker.getState() === 'RUNNING'),
     async stop() {
       for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
-      await Promise.allSettled(runs);
+      await Promise.allSettled([...runs, checkpointed.stop()]);
     },
   };
 }
 
-function buildWorkerOptions({
-  connection,
-  namespace,
-  bundlePath,
-  config,
-  ports,
-  features,
-}: TaskWorkersOptions): WorkerOptions[] {
+function buildWorkerOptions(
+  { connection, namespace, bundlePath, config, ports, features }: TaskWorkersOptions,
+  checkpointed: CheckpointedActivities,
+): WorkerOptions[] {
   const { identity, slots, cachedWorkflows } = config;
   // Cancellation is delivered in heartbeat responses, so the throttle must be well below the 10 s heartbeat timeout.
   const shared = {
@@ -81,8 +83,8 @@ function buildWorkerOptions({
       taskQueue: WORKFLOW_QUEUE,
       workflowBundle: { codePath: bundlePath },
       // Local activities must be registered on the workflow worker (docs/adr/0018).
-      activities: { startRollout, ...localActivities },
-      sinks: createSignalSinks(ports),
+      activities: { startRollout, ...createWaveActivities(ports, checkpointed), ...localActivities },
+      sinks: { ...createSignalSinks(ports), ...createWaveSinks(checkpointed) },
       maxCachedWorkflows: cachedWorkflows,
       // Short enough for a quick failover after a crash, but longer than the queueing delay when hundreds of workloads
       // update at once. A task that times out of the sticky queue costs a replay.
@@ -113,3 +115,7 @@ function buildWorkerOptions({
     ...features.map(({ worker }) => ({ ...shared, ...worker })),
   ];
 }
+
+const createWaveSinks = (checkpointed: CheckpointedActivities): InjectedSinks<WaveSinks> => ({
+  waves: { interrupt: { fn: ({ runId }) => checkpointed.interrupt(runId) } },
+});

@@ -36,10 +36,12 @@ export interface EventHandlerOptions {
   queue: WorkQueue;
   /** Called after every event, because it may have enqueued a request. */
   onEvent: () => void;
+  /** Whether a workload has nothing to do and an accurate status. It then needs no request for deferred events. */
+  isSettled?: (workload: GameWorkload) => boolean;
 }
 
 /** Seeds the queue with the workloads that are already reconciling. Returns a function that removes the handlers. */
-export function addEventHandlers({ stores, queue, onEvent }: EventHandlerOptions): () => void {
+export function addEventHandlers({ stores, queue, onEvent, isSettled = () => false }: EventHandlerOptions): () => void {
   for (const workload of listCachedWorkloads(stores))
     queue.setReconciling(workloadKey(workload), isReconciling(workload));
   const withNotify =
@@ -50,7 +52,7 @@ export function addEventHandlers({ stores, queue, onEvent }: EventHandlerOptions
     };
   const stops = [
     ...WORKLOAD_KINDS.map((kind) =>
-      workloadStoreOf(stores, kind).onChange(withNotify((change) => onWorkloadChange(queue, change))),
+      workloadStoreOf(stores, kind).onChange(withNotify((change) => onWorkloadChange(queue, change, isSettled))),
     ),
     stores.pods.onChange(withNotify((change) => onPodChange(queue, stores, change))),
     stores.controllerRevisions.onChange(withNotify((change) => onRevisionChange(queue, stores, change))),
@@ -65,7 +67,11 @@ export function addEventHandlers({ stores, queue, onEvent }: EventHandlerOptions
   };
 }
 
-function onWorkloadChange(queue: WorkQueue, change: StoreChange<GameWorkload>): void {
+function onWorkloadChange(
+  queue: WorkQueue,
+  change: StoreChange<GameWorkload>,
+  isSettled: (workload: GameWorkload) => boolean,
+): void {
   const { object } = change;
   const key = workloadKey(object);
   if (hasChanged(change, workloadProjection) || hasChanged(change, isOptedIn))
@@ -75,7 +81,7 @@ function onWorkloadChange(queue: WorkQueue, change: StoreChange<GameWorkload>): 
     return;
   }
   if (hasChanged(change, progressProjection)) queue.recordProgress(key);
-  queue.setReconciling(key, isReconciling(object));
+  queue.setReconciling(key, isReconciling(object), () => isSettled(object));
 }
 
 /**

@@ -7,7 +7,7 @@ import type { GameDeployment, GameDeploymentStatus } from '../../crds/game-deplo
 import { KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
-import { findStaleKeys } from './staleness.ts';
+import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 
@@ -50,6 +50,14 @@ class SettledFixture extends PodActivityFixture {
 
 test('a settled workload is not stale', async () => {
   expect(await new SettledFixture().stale()).toEqual([]);
+});
+
+test('a workload that waits for a pod is not settled, even with an accurate status', () => {
+  const fixture = new SettledFixture();
+  expect(isSettledWorkload(fixture.ports, fixture.lobby)).toBe(true);
+  fixture.cluster.touch('lobby-a', (pod) => Object.assign(pod, { status: aPod('r2').notReady(1_000).build().status }));
+  fixture.report({});
+  expect(isSettledWorkload(fixture.ports, fixture.lobby)).toBe(false);
 });
 
 test('a blocked workload whose status includes the start time is not stale', async () => {

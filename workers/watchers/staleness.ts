@@ -49,10 +49,14 @@ const findOverdueHookRuns = ({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>)
     .filter((run) => isHookRunUnattended(run, nowMs()))
     .map(({ metadata }) => hookRunKey(metadata));
 
+/** Stricter than the resync: a workflow that waits for a pod or a deadline may have to set its timer again. */
+export const isSettledWorkload = (ports: Ports, workload: GameWorkload): boolean =>
+  !mayBeStale(ports, workload, (plan) => plan.inTransition || plan.lookAgainAtMs !== undefined);
+
 /** An error marks this workload as stale and does not stop the scan. */
-function mayBeStale(ports: Ports, workload: GameWorkload): boolean {
+function mayBeStale(ports: Ports, workload: GameWorkload, isWaiting: (plan: Plan) => boolean = () => false): boolean {
   try {
-    return isStale(ports, workload);
+    return isStale(ports, workload, isWaiting);
   } catch (err) {
     const { namespace, name } = workload.metadata;
     ports.log.warn({ err, namespace, name }, 'failed to check whether a workload is stale');
@@ -61,7 +65,7 @@ function mayBeStale(ports: Ports, workload: GameWorkload): boolean {
 }
 
 /** A workload is stale unless it is settled, has nothing to write or clean up, and has an accurate status. */
-function isStale(ports: Ports, workload: GameWorkload): boolean {
+function isStale(ports: Ports, workload: GameWorkload, isWaiting: (plan: Plan) => boolean): boolean {
   const { status } = workload;
   if (
     hasUnobservedGeneration(workload) ||
@@ -75,6 +79,7 @@ function isStale(ports: Ports, workload: GameWorkload): boolean {
   const hasUnusedHookRuns = () => findUnusedHookRuns(snapshot.input).length > 0;
   return (
     plan.moves.length > 0 ||
+    isWaiting(plan) ||
     hasPodsAtOtherRevisions(workload, plan) ||
     hasUnusedHookRuns() ||
     countExcessRevisions(snapshot.input) > 0 ||

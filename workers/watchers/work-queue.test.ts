@@ -96,6 +96,14 @@ describe('while the workload is reconciling', () => {
     expect(queue.nextDueAt()).toBeUndefined();
   });
 
+  test('enqueues nothing on settling if the workload has handled the deferred events', () => {
+    const queue = new WorkQueue();
+    queue.setReconciling(KEY, true);
+    queue.enqueue(KEY, 'pods', 'pods');
+    queue.setReconciling(KEY, false, () => true);
+    expect(queue.nextDueAt()).toBeUndefined();
+  });
+
   test('enqueues nothing on settling if no event was deferred', () => {
     const queue = new WorkQueue();
     queue.setReconciling(KEY, true);

@@ -59,13 +59,13 @@ export class WorkQueue {
     this.#advanceNextDueAt(entry);
   }
 
-  /** When the workload stops reconciling, enqueues one request for all deferred events. */
-  setReconciling(key: string, isReconciling: boolean): void {
+  /** When the workload stops reconciling, enqueues one request for all deferred events, unless it has handled them. */
+  setReconciling(key: string, isReconciling: boolean, hasHandledEvents: () => boolean = () => false): void {
     const entry = this.#getOrCreateEntry(key);
     entry.isReconciling = isReconciling;
     if (isReconciling || !entry.isDirty) return;
     entry.isDirty = false;
-    this.enqueue(key, 'settled', 'pods');
+    if (!hasHandledEvents()) this.enqueue(key, 'settled', 'pods');
   }
 
   /** Resets the no-progress backoff. */

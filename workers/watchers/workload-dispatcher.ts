@@ -2,12 +2,13 @@
 import type { Client } from '@temporalio/client';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Metrics } from '../metrics/registry.ts';
 import { type Dispatcher, startDispatcher } from './dispatcher.ts';
 import { addEventHandlers } from './event-handlers.ts';
 import { buildLongNameEvent } from './long-names.ts';
 import { createReconcileSender } from './reconcile-sender.ts';
-import { findStaleKeys } from './staleness.ts';
+import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
 import { createTerminatedWorkflowScanner } from './terminated-workflows.ts';
 import { findUnmatchedWorkflows } from './unmatched-workflows.ts';
@@ -17,7 +18,8 @@ export function startWorkloadDispatcher(ports: RecorderPorts & { metrics: Metric
   return startDispatcher({
     log,
     listen(queue, onEvent) {
-      const stops = [addEventHandlers({ stores, queue, onEvent }), ...warnAboutLongNames(ports)];
+      const isSettled = (workload: GameWorkload): boolean => isSettledWorkload(ports, workload);
+      const stops = [addEventHandlers({ stores, queue, onEvent, isSettled }), ...warnAboutLongNames(ports)];
       return () => {
         for (const stop of stops) stop();
       };

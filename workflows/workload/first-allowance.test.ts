@@ -1,7 +1,7 @@
 /**
  * Pods that are missing when a rollout starts are created according to its first allowance, not at the old revision.
  */
-import { describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { Observation } from '../../activities/workload/types.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import {
@@ -13,6 +13,7 @@ import {
   fixture,
   moveSucceeded,
   runWorkload,
+  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r1', reason: '1 pod is missing' };
@@ -40,7 +41,9 @@ describe('a template change before any pod has been ready', () => {
   });
 });
 
-describe('pod creation when a rollout starts', () => {
+describe('pod creation when a rollout starts in version 5', () => {
+  beforeEach(useVersion5);
+
   it('waits for the first allowance and is planned again', async () => {
     const view = { phase: 'Progressing', message: '' };
     const signal = { uid: 'u', number: 2, sequence: 1, allowance: allowance({ partition: 0 }), view };

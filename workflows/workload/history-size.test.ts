@@ -16,6 +16,7 @@ import {
   requestReconcile,
   runWorkload,
   TemporalFailure,
+  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 import { VERSION_MEMO_KEY, WORKLOAD_VERSION } from './version.ts';
 
@@ -25,6 +26,7 @@ describe('a template without a revision', () => {
   const unrecorded = buildObservation({ updateRevision: null, generation: 2 });
 
   it('is recorded, and the observation returned by recordRevision is used', async () => {
+    useVersion5();
     fixture.activities.recordRevision = () => ({
       ...{ updateRevision: 'r2', written: {} },
       seen: buildObservation({ generation: 2, moves: [closeGateMove] }),
@@ -68,6 +70,7 @@ describe('a rollout that has just been started', () => {
   });
 
   it('may send its first allowance before startRollout returns', async () => {
+    useVersion5();
     fixture.activities.startRollout = () => {
       allow(1)();
       return { number: 1, restarted: false, isOver: false, isNew: true };
@@ -144,7 +147,7 @@ describe('a status that is about to be superseded', () => {
   });
 });
 
-describe('the status of a wave', () => {
+describe('the status of a wave in version 5', () => {
   const broken = { reason: 'ImagePullBackOff', message: 'lobby-a cannot pull its image' } as unknown as Blocker;
   /** Applies `changes` to a second wave, because the status of the first is debounced. */
   const runWaves = async (changes: Partial<Observation>) => {
@@ -160,6 +163,7 @@ describe('the status of a wave', () => {
   const writeOrder = () => callNames().filter((name) => /^(moves applied|report|local report)$/.test(name));
 
   beforeEach(() => {
+    useVersion5();
     const note = (name: string) => fixture.calls.push([name, undefined]);
     fixture.activities.updatePodsInPlace = async () => {
       for (let turn = 0; turn < 50; turn += 1) await Promise.resolve();

@@ -16,6 +16,7 @@ import {
   requestReconcile,
   runWorkload,
   TemporalFailure,
+  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 /** Makes the `lookNow` local activity return these responses in order. Returns the list that collects its requests. */
@@ -45,7 +46,8 @@ async function countLongPolls(observations: Observation[] = [], state = buildSta
 }
 
 describe('a workload', () => {
-  it('applies the moves of a local observation without a long poll', async () => {
+  it('applies the moves of a local observation without a long poll in version 5', async () => {
+    useVersion5();
     fakeLocalObservations(buildObservation({ moves: [closeGateMove] }));
     expect(await countLongPolls()).toBe(1);
     expect(callNames()).toContain('updatePodsInPlace');
@@ -73,7 +75,8 @@ describe('a workload', () => {
     expect(requests).toHaveLength(2);
   });
 
-  it('observes locally again after an allowance stops a wave', async () => {
+  it('observes locally again after an allowance stops a wave in version 5', async () => {
+    useVersion5();
     fixture.activities.updatePodsInPlace = () => {
       allow(6, { paused: true })();
       return moveSucceeded;

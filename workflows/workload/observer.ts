@@ -1,6 +1,6 @@
 /**
  * Gets the next observation and its plan. A local activity runs first, because it costs one history event instead of
- * six. If there is nothing to do yet, a regular activity waits for changes (docs/adr/0018).
+ * six. If there is nothing to do yet, the caller's regular activity waits for changes (docs/adr/0018).
  */
 import {
   ActivityCancellationType,
@@ -24,46 +24,46 @@ const { observe } = proxyActivities<WorkloadActivities>({
 });
 const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'lookNow'>>(LOCAL_ACTIVITY_OPTIONS);
 
+/** Returns undefined if a message interrupted it. */
+export type Observe = (request: ObserveRequest) => Promise<Observation | undefined>;
+
 export class Observer {
   readonly #context: WorkloadContext;
+  readonly #wait: Observe;
   /** Pods are in transition, so the next observation skips the local activity and waits. */
   isWaiting = false;
-  /** Every observation since this time was interrupted. */
-  #interruptedSinceMs: number | undefined;
 
-  constructor(context: WorkloadContext) {
+  constructor(context: WorkloadContext, wait: Observe) {
     this.#context = context;
+    this.#wait = wait;
   }
 
   /** Returns undefined if a message interrupted the observation. */
   async observe(request: ObserveRequest): Promise<Observation | undefined> {
-    const interrupted = this.#interruptedSinceMs === undefined ? {} : { cutShortSinceMs: this.#interruptedSinceMs };
-    const observation = await this.#observeOnce({ ...request, ...interrupted });
-    this.#interruptedSinceMs = observation === undefined ? (this.#interruptedSinceMs ?? Date.now()) : undefined;
-    return observation;
-  }
-
-  async #observeOnce(request: ObserveRequest): Promise<Observation | undefined> {
     if (!this.isWaiting) {
       const observation = await observeLocally(request);
       // A message that arrived in the meantime must be handled before waiting.
       if (observation !== undefined || this.#context.state.needsReconcile) return observation;
     }
-    return await this.#waitForChanges(request);
+    return await this.#wait(request);
   }
+}
 
-  async #waitForChanges(request: ObserveRequest): Promise<Observation | undefined> {
-    const scope = new CancellationScope();
-    this.#context.interrupt = () => scope.cancel();
-    try {
-      return await scope.run(() => observe.executeWithOptions({ summary: 'wait for changes' }, [request]));
-    } catch (error) {
-      if (isCancellation(error) && scope.consideredCancelled && !CancellationScope.current().consideredCancelled)
-        return undefined;
-      throw error;
-    } finally {
-      this.#context.interrupt = undefined;
-    }
+/** Only reads, so it is retried without limit and adds no history while the API server is unavailable. */
+export async function waitForChanges(
+  context: WorkloadContext,
+  request: ObserveRequest,
+): Promise<Observation | undefined> {
+  const scope = new CancellationScope();
+  context.interrupt = () => scope.cancel();
+  try {
+    return await scope.run(() => observe.executeWithOptions({ summary: 'wait for changes' }, [request]));
+  } catch (error) {
+    if (isCancellation(error) && scope.consideredCancelled && !CancellationScope.current().consideredCancelled)
+      return undefined;
+    throw error;
+  } finally {
+    context.interrupt = undefined;
   }
 }
 

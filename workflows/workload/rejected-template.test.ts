@@ -11,6 +11,7 @@ import {
   fixture,
   requestReconcile,
   runWorkload,
+  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 const create: Move = { act: 'create', pod: 'lobby-new', revision: 'r1', reason: '1 pod is missing' };
@@ -37,6 +38,7 @@ describe('a rejected initial template', () => {
   });
 
   it('is validated again after another field is edited, and its pods are created', async () => {
+    useVersion5();
     fixture.activities.recordRevision = () => ({
       ...{ updateRevision: 'r1', written: {} },
       seen: firstCreation({ generation: 2, moves: [create] }),

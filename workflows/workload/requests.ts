@@ -1,5 +1,5 @@
 /** Builds activity requests from the workload state. */
-import type { ObserveRequest, PlanContext, WorkloadKey } from '../../activities/workload/types.ts';
+import type { ObserveRequest, PlanContext, StatusContext, WorkloadKey } from '../../activities/workload/types.ts';
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import { isReachedSent, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
 import { allowanceInForce, type WorkloadState } from '../../core/workload/state.ts';
@@ -44,5 +44,20 @@ export function buildObserveRequest(
     toldBlocked: sent.blockers,
     shown,
     ...(sent.progress && { progress: { stages: sent.progress.stages, fromMs: sent.progress.saidUntilMs } }),
+  };
+}
+
+export function buildStatusContext(state: WorkloadState): StatusContext {
+  const { handled, updateRevision, stableRevision, collisionCount, pauseWriteError, sent, rollout } = state;
+  return {
+    generation: handled.generation,
+    updateRevision,
+    stableRevision,
+    ...(collisionCount === undefined ? {} : { collisionCount }),
+    ...(pauseWriteError === undefined ? {} : { pauseTrouble: pauseWriteError.message }),
+    ...(sent.since === undefined ? {} : { since: sent.since }),
+    view: rollout?.view ?? null,
+    rolledTo: rollout?.toRevision,
+    consumedResume: rollout?.view?.consumedResume ?? [],
   };
 }

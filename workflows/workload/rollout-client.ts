@@ -1,6 +1,6 @@
 /** Starts, signals and ends a workload's rollout workflow. */
 
-import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
+import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities, workflowInfo } from '@temporalio/workflow';
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
 import type { Observation, RolloutSpec, WorkloadKey } from '../../activities/workload/types.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
@@ -15,11 +15,13 @@ import {
   TRANSIENT_BLOCKER_MS,
 } from '../../core/workload/rollout-notifications.ts';
 import { addWorkloadNotice, type RolloutLink, type WorkloadState } from '../../core/workload/state.ts';
+import { recordAllowance } from '../../core/workload/state-updates.ts';
 import { rolloutId } from '../ids.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { blocked, progressed, reached, revise, supersede } from '../messages.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
 import { sendSignal } from '../signal-workflow.ts';
+import { isVersion5 } from './version.ts';
 
 /** The timeout is long because the activity waits for the previous run to close. */
 const { startRollout } = proxyActivities<RolloutActivities>({
@@ -48,13 +50,13 @@ async function signalRollout(
   }
 }
 
-/** Starts the chosen rollout, or attaches to it if it is already running. */
+/** Starts the chosen rollout, or attaches to it if it is already running. Returns true if it has its first allowance. */
 export async function beginRollout(
   key: WorkloadKey,
   state: WorkloadState,
   choice: RolloutChoice,
   observation: Observation,
-): Promise<void> {
+): Promise<boolean> {
   const { recovered } = observation;
   const resumeAt = recovered === undefined || choice.rolledBack ? {} : { resumeAt: recovered };
   const request: StartRolloutRequest = {
@@ -64,17 +66,19 @@ export async function beginRollout(
     ...choice,
     spec: observation.spec,
     ...resumeAt,
+    ...(isVersion5(workflowInfo().memo) ? {} : { takesFirstAllowance: true }),
   };
   const summary = `start the rollout from ${choice.fromRevision} to ${choice.toRevision}`;
   // Link first: the rollout's first allowance can arrive before the activity returns.
   state.rollout = linkTo(choice, request.number);
   delete state.sent.kept;
-  const { number, isNew } = await startOrReplace(state, request, summary);
+  const { number, isNew, first } = await startOrReplace(state, request, summary);
   const isLinked = state.rollout.number === number;
   if (!isLinked) state.rollout = linkTo(choice, number);
   resetSentSignals(state);
   // If the number differs, the first allowance was ignored. The `revise` signal makes the rollout send it again.
   if (isLinked && isNew === true) recordSpecSent(state, observation.spec);
+  return first !== undefined && recordAllowance(state, { uid: state.uid, number, ...first }, Date.now());
 }
 
 /**

@@ -3,13 +3,19 @@
  * core/workload/status decides its content. A failed status write never blocks pod updates.
  */
 import { ActivityFailure, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
-import type { Observation, ReportResult, WorkloadActivities, WorkloadKey } from '../../activities/workload/types.ts';
+import type {
+  ApplyWavesResult,
+  Observation,
+  ReportResult,
+  WorkloadActivities,
+  WorkloadKey,
+} from '../../activities/workload/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import { reportDigest } from '../../core/workload/report-digest.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { MOVE_QUEUE } from '../queues.ts';
-import { buildPlanContext } from './requests.ts';
+import { buildPlanContext, buildStatusContext } from './requests.ts';
 
 /** The minimum interval while pods move. */
 const MIN_INTERVAL_MS = 5_000;
@@ -72,6 +78,21 @@ export class StatusReporter {
       key: isDeadlineChanged ? '' : this.#writer.state().sent.shown,
       againAtMs: Math.max(this.#reportedAtMs + waitMs, this.#debounceUntilMs()),
     };
+  }
+
+  /** The intervals for `applyWaves`, which continues the doubling. */
+  waveIntervalsMs(): number[] {
+    const first = Math.min(this.#waveReports + 1, MAX_DOUBLINGS.waves);
+    return Array.from({ length: MAX_DOUBLINGS.waves - first + 1 }, (_, at) => MIN_INTERVAL_MS * 2 ** (first + at));
+  }
+
+  /** Takes account of the statuses that `applyWaves` wrote. */
+  recordWaveReports({ count, key, atMs }: NonNullable<ApplyWavesResult['reported']>): void {
+    Object.assign(this.#writer.state().sent, { report: '', shown: key });
+    this.#reportedAtMs = atMs;
+    this.#deferredSinceMs = undefined;
+    this.#waitReports = 0;
+    this.#waveReports += count;
   }
 
   /** This comes from the rollout, so an observation would not detect it. */
@@ -149,26 +170,9 @@ export class StatusReporter {
   async #write(moving: boolean, isInWave: boolean): Promise<ReportResult | undefined> {
     const { key } = this.#writer;
     const state = this.#writer.state();
-    const { uid, fence, updateRevision, stableRevision, collisionCount, pauseWriteError } = state;
-    const { generation } = state.handled;
+    const { uid, fence } = state;
     const events = state.events.splice(0);
-    const request = {
-      key,
-      uid,
-      context: buildPlanContext(state),
-      fence,
-      generation,
-      updateRevision,
-      stableRevision,
-      moving,
-      events,
-      ...(collisionCount === undefined ? {} : { collisionCount }),
-      ...(pauseWriteError === undefined ? {} : { pauseTrouble: pauseWriteError.message }),
-      ...(state.sent.since === undefined ? {} : { since: state.sent.since }),
-      view: state.rollout?.view ?? null,
-      rolledTo: state.rollout?.toRevision,
-      consumedResume: state.rollout?.view?.consumedResume ?? [],
-    };
+    const request = { key, uid, context: buildPlanContext(state), fence, moving, events, ...buildStatusContext(state) };
     const summary = 'write the status';
     const remote = () => report.executeWithOptions({ summary }, [request]);
     const local = () => localActivities.report.executeWithOptions({ summary }, [request]);

@@ -16,6 +16,7 @@ import {
   moveSucceeded,
   runWorkload,
   spec,
+  useVersion5,
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 describe('an allowance that arrives between observing and applying', () => {
@@ -26,14 +27,16 @@ describe('an allowance that arrives between observing and applying', () => {
     expect(callsTo('signal reached')).toMatchObject([{ number: 1, sequence: 5, partition: 1 }]);
   });
 
-  it('drops the planned wave if it is paused', async () => {
+  it('drops the planned wave if it is paused in version 5', async () => {
+    useVersion5();
     fixture.activities['signal revise'] = allow(6, { paused: true });
     const edited = { ...spec, stepsHash: 'other' };
     await runWorkload([buildObservation({ moves: [closeGateMove], spec: edited })], buildState());
     expect(callNames()).not.toContain('updatePodsInPlace');
   });
 
-  it('keeps the planned wave if only the view changed', async () => {
+  it('keeps the planned wave if only the view changed in version 5', async () => {
+    useVersion5();
     fixture.activities['signal revise'] = allow(6);
     const edited = { ...spec, stepsHash: 'other' };
     await runWorkload([buildObservation({ moves: [closeGateMove], spec: edited })], buildState());
@@ -41,7 +44,7 @@ describe('an allowance that arrives between observing and applying', () => {
   });
 });
 
-describe('an allowance that arrives during a wave', () => {
+describe('an allowance that arrives during a wave of version 5', () => {
   const requests: ObserveRequest[] = [];
   const capture = (request: ObserveRequest) => {
     requests.push(structuredClone(request));
@@ -54,7 +57,10 @@ describe('an allowance that arrives during a wave', () => {
     };
   };
 
-  beforeEach(() => requests.splice(0));
+  beforeEach(() => {
+    useVersion5();
+    requests.splice(0);
+  });
 
   it('cancels the wave if it is paused, and leaves writes without a result unresolved', async () => {
     duringWave(allow(6, { paused: true }));
@@ -161,13 +167,15 @@ describe('consecutive observations', () => {
     });
   });
 
-  it('back off after waves without progress', async () => {
+  it('back off after waves without progress in version 5', async () => {
+    useVersion5();
     fixture.activities.updatePodsInPlace = () => ({ ...moveSucceeded, done: 0, moved: 1 });
     await runWorkload(Array(4).fill(buildObservation({ moves: [closeGateMove] })), buildState());
     expect(callsTo('wait')).toEqual([500, 1_000, 2_000]);
   });
 
-  it('retry a failed status write without stopping the wave', async () => {
+  it('retry a failed status write without stopping the wave in version 5', async () => {
+    useVersion5();
     fixture.activities.report = () => Promise.reject(new ActivityFailure());
     await runWorkload(
       [buildObservation({ moves: [closeGateMove] }), buildObservation(), buildObservation()],

@@ -1,8 +1,9 @@
 /**
- * The workload workflow, the only writer of a workload's pods. Each pass of its loop observes, plans, applies and
- * reports. core/workload makes the decisions.
+ * The workload workflow, the only writer of a workload's pods. Each pass of its loop handles one observation: it
+ * records the template, keeps the rollout informed and reports the status. Between passes, `applyWaves` changes the pods.
+ * core/workload makes the decisions.
  */
-import { condition, makeContinueAsNewFunc, setCurrentDetails, sleep, workflowInfo } from '@temporalio/workflow';
+import { condition, makeContinueAsNewFunc, setCurrentDetails, workflowInfo } from '@temporalio/workflow';
 import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/workload/types.ts';
 import { recordSpecRetry } from '../../core/workload/hook-commands.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
@@ -31,21 +32,20 @@ import {
 import { type CarriedState, fromCarriedState, toCarriedState } from './carried-state.ts';
 import { renderWorkloadDetails } from './details.ts';
 import { registerHandlers, type WorkloadContext } from './handlers.ts';
-import { Observer } from './observer.ts';
+import { type Observe, Observer, waitForChanges } from './observer.ts';
 import { recordTemplate } from './record-revision.ts';
 import { releaseOrphanedPods } from './release-pods.ts';
 import { buildObserveRequest } from './requests.ts';
 import { beginRollout, endRollout, ensureRolloutRunning, signalProgress, signalSpecChange } from './rollout-client.ts';
 import { syncSpecPause } from './spec-pause.ts';
 import { StatusReporter } from './status-reporter.ts';
-import { assertSupportedVersion, versionMemo } from './version.ts';
-import { applyWave } from './wave.ts';
+import { assertSupportedVersion, isVersion5, versionMemo } from './version.ts';
+import { applyWave } from './version-5/wave.ts';
+import { applyWavesAndObserve, waitOutWrites } from './waves.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;
 const SIGNALS_PER_RUN = 1_000;
-/** Longer than the 4.5 s for which an activity may disrupt pods based on one observation. */
-const FENCING_DELAY_MS = 5_000;
 /** The longest sleep while pods are in transition, in case a reconcile request is lost. */
 const MAX_SLEEP_MS = 300_000;
 /** How long pod creation waits for a new rollout's first allowance. */
@@ -79,6 +79,7 @@ class Reconciler {
   readonly #observer: Observer;
   readonly #status: StatusReporter;
   readonly #hasOrphanedPods: boolean;
+  readonly #isVersion5 = isVersion5(workflowInfo().memo);
   #hasFencedPreviousRun = false;
   /** Keeps a steady stream of reconcile requests from deferring every status write. */
   #wasStatusDeferred = false;
@@ -88,15 +89,18 @@ class Reconciler {
     this.#context = context;
     this.#state = context.state;
     this.#hasOrphanedPods = hasOrphanedPods;
-    this.#observer = new Observer(context);
     this.#status = new StatusReporter({ key, state: () => context.state });
+    const wait: Observe = (request) =>
+      this.#isVersion5 ? waitForChanges(context, request) : applyWavesAndObserve(context, this.#status, request);
+    this.#observer = new Observer(context, wait);
   }
 
   async run(): Promise<void> {
     for (;;) {
       await this.#continueAsNewIfFull();
 
-      // Observe. The activity also runs the planner, so that pods never enter the workflow history.
+      // Observe, after applying waves if pods are moving. The planner runs in the activity, so that pods never enter
+      // the workflow history.
       const basis = currentBasis(this.#state);
       const observation = await this.#observe(basis);
       if (observation === undefined) continue;
@@ -107,8 +111,8 @@ class Reconciler {
       const plan = await this.#plan(basis, observation);
       if (plan === undefined) continue;
 
-      // Apply and report. They run in parallel, so that a long wave does not delay an urgent status.
-      const [, isStatusPending] = await Promise.all([this.#apply(basis, plan), this.#report(basis, plan)]);
+      // Report. Version 5 applies one wave in parallel, so that a long wave does not delay an urgent status.
+      const [, isStatusPending] = await Promise.all([this.#applyAsVersion5(basis, plan), this.#report(basis, plan)]);
       if (isStatusPending) await this.#status.report(plan, { isMoving: true, isUrgent: false, isInWave: false });
 
       await this.#waitForNextPass(plan);
@@ -144,7 +148,13 @@ class Reconciler {
       const isUsable = next?.uid === this.#state.uid && !next.gone && !next.deleting && this.#hasCheckedRevision(next);
       return isUsable ? await this.#plan(basis, next) : undefined;
     }
-    await this.#syncRollout(this.#recordSpec(observation));
+    const hasNewAllowance = await this.#syncRollout(this.#recordSpec(observation));
+    if (hasNewAllowance) {
+      this.#status.defer();
+      // `applyWaves` plans again itself. With a progress deadline it would return at once (needs-workflow.ts).
+      this.#observer.isWaiting = observation.spec.progressDeadlineSeconds === undefined;
+      return undefined;
+    }
     if (!mustDelayCreates(this.#state, observation.moves)) return observation;
     const hasAllowance = await condition(() => !isAwaitingAllowance(this.#state), FIRST_ALLOWANCE_TIMEOUT_MS);
     return hasAllowance ? undefined : observation;
@@ -152,7 +162,7 @@ class Reconciler {
 
   /** The previous run may have been terminated during a wave, and its activities may still be writing. */
   async #fencePreviousRun(): Promise<void> {
-    await sleep(FENCING_DELAY_MS, { summary: 'wait for writes of the previous run' });
+    await waitOutWrites('wait for writes of the previous run');
     this.#hasFencedPreviousRun = true;
     this.#state.needsConsistentRead = true;
   }
@@ -176,26 +186,31 @@ class Reconciler {
     return { ...observation, spec: { ...spec, pausedByUser } };
   }
 
-  /** Starts a rollout if the template needs one, and passes spec changes to the running one. */
-  async #syncRollout(observation: RecordedObservation): Promise<void> {
+  /**
+   * Starts a rollout if the template needs one, and passes spec changes to the running one. Returns true if a new
+   * rollout allows updates right away.
+   */
+  async #syncRollout(observation: RecordedObservation): Promise<boolean> {
     const state = this.#state;
+    let hasNewAllowance = false;
     const skipsRollout = canSkipRollout(state, observation);
     if (skipsRollout) markRevisionStable(state, observation);
     // Leftover pods of other revisions still need a rollout without steps, unless a scale to zero deletes them.
     if (!skipsRollout || observation.asked?.replicas !== 0) {
       const choice = chooseRollout(state, observation);
-      if (choice !== null) await beginRollout(this.#key, state, choice, observation);
+      if (choice !== null) hasNewAllowance = await beginRollout(this.#key, state, choice, observation);
       else if (state.isResync) await ensureRolloutRunning(this.#key, state, observation.spec);
       this.#status.isRepairDue ||= state.isResync;
       state.isResync = false;
     }
     await signalSpecChange(this.#key, state, observation);
     state.pausedByUser = observation.spec.pausedByUser;
+    return hasNewAllowance;
   }
 
   /** Drops the moves if the allowance has changed since they were planned. */
-  async #apply(basis: PlanBasis, observation: Observation): Promise<void> {
-    if (observation.moves.length === 0 || !isStillAllowed(this.#state, basis)) return;
+  async #applyAsVersion5(basis: PlanBasis, observation: Observation): Promise<void> {
+    if (!this.#isVersion5 || observation.moves.length === 0 || !isStillAllowed(this.#state, basis)) return;
     await applyWave({ key: this.#key, context: this.#context, basis, observation });
   }
 
@@ -208,7 +223,7 @@ class Reconciler {
     setCurrentDetails(renderWorkloadDetails(this.#key, this.#state, observation));
     // Another reconcile would overwrite this status immediately.
     if (!isUrgent && this.#isReconcilePending(expectsAllowance, observation) && this.#status.defer()) return false;
-    const isInWave = observation.moves.length > 0;
+    const isInWave = this.#isVersion5 && observation.moves.length > 0;
     if (isInWave && !isUrgent) return true;
     await this.#status.report(observation, { isMoving: !this.#isIdle(observation), isUrgent, isInWave });
     return false;
@@ -227,7 +242,9 @@ class Reconciler {
   /** Sleeps if the workload is idle, and backs off after waves that made no progress. */
   async #waitForNextPass(observation: Observation): Promise<void> {
     if (this.#isIdle(observation)) return await this.#sleep(this.#idleTimeoutMs(observation));
-    this.#observer.isWaiting = !this.#state.needsReconcile;
+    // A stream of reconcile requests must not keep `applyWaves` from starting.
+    const hasPendingMoves = !this.#isVersion5 && observation.moves.length > 0;
+    this.#observer.isWaiting = hasPendingMoves || !this.#state.needsReconcile;
     if (observation.moves.length === 0) this.#state.noProgressCount = 0;
     else if (noProgressDelayMs(this.#state) > 0) await this.#sleep(noProgressDelayMs(this.#state));
   }

@@ -34,11 +34,10 @@ import { planScaleIn, planTerminalDeletes } from './scale-in.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { getUpdateFailureBlockers } from './update-failures.ts';
-import { planUpdates, type UpdatePlan } from './updates.ts';
+import { planUpdates } from './updates.ts';
 
 /** The combined result of the planning stages. */
 interface Decision extends PartialPlan {
-  update: UpdatePlan;
   extras: Extras;
   /** Issued pod names that are no longer needed. */
   retired: string[];
@@ -49,7 +48,6 @@ interface Decision extends PartialPlan {
 const EMPTY_DECISION: Decision = {
   moves: [],
   blockers: [],
-  update: { moves: [], blockers: [], chosen: new Set(), idle: new Set() },
   extras: NO_EXTRAS,
   retired: [],
   replacesFailed: 0,
@@ -92,8 +90,6 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
     ]),
     inTransition:
       unavailable.length > 0 || hasPendingHooks || decision.extras.isWaiting || snapshot.resizing.length > 0,
-    freeBudget: Math.max(0, snapshot.budget.free),
-    remaining: decision.update.chosen.size,
     replacesFailed: decision.replacesFailed,
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       ...decision.extras.deadlinesMs,
@@ -111,9 +107,7 @@ function decide<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanne
   if (snapshot.isFrozen) return decideFrozen(snapshot);
   const adoptions = planAdoptions(snapshot.input);
   if (adoptions.length === 0) return planMoves(kind, snapshot);
-  // Counting the adoptions as all the remaining work makes them a full wave, which is applied without delay.
-  const update = { ...EMPTY_DECISION.update, chosen: uidsOf(adoptions) };
-  return { ...EMPTY_DECISION, moves: adoptions, blockers: getRejectedWriteBlockers(snapshot), update };
+  return { ...EMPTY_DECISION, moves: adoptions, blockers: getRejectedWriteBlockers(snapshot) };
 }
 
 /** A suspended workload only returns drained pods to service. One that is being deleted does nothing. */
@@ -168,7 +162,6 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   return {
     moves: [...existingPodMoves, ...fences, ...creates.moves],
     blockers: [...blockers, ...getRejectedWriteBlockers(snapshot), ...getAbandonedUpdateBlockers(snapshot, busyUids)],
-    update,
     extras,
     retired: kind.getRetiredNames(snapshot, scaleIn.moves),
     replacesFailed: terminalDeletes.length,

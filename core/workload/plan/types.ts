@@ -291,10 +291,6 @@ export interface Plan {
   blockers: Blocker[];
   /** Pods are starting, restarting or terminating, or hooks are running. */
   inTransition: boolean;
-  /** Free slots of the update budget after these moves. */
-  freeBudget: number;
-  /** Pods that may still move under this allowance, including those of this plan. */
-  remaining: number;
   /** The number of terminal pods that this plan deletes. Deleting any increases the `failures` backoff. */
   replacesFailed: number;
   /**

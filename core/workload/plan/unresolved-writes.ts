@@ -16,6 +16,9 @@ export function toUnresolvedWrite(move: Move, outcome: UnresolvedWrite['outcome'
   return { act: move.act, pod: move.pod, uid: move.uid, resourceVersion: move.resourceVersion, outcome };
 }
 
+/** Identifies a move within its wave. */
+export const writeKey = ({ act, pod }: Pick<UnresolvedWrite, 'act' | 'pod'>): string => `${act}/${pod}`;
+
 /**
  * Keeps the writes that could still be applied. A write is conditional on a resourceVersion, so it is resolved once the
  * pod changes or is gone. A create is resolved once its pod is observed or its name is retired.

@@ -16,10 +16,10 @@ describe('GameDeployment scaling', () => {
     expect(plan({ spec: { replicas: 1 }, pods: pods(1, 'r2') }).moves).toEqual([]);
   });
 
-  it('has two pods left to update with three old pods and partition 1', () => {
+  it('updates no pod while paused with three old pods and partition 1', () => {
     const given = [...pods(3, 'r1'), ...pods(2, 'r2')];
     const result = plan({ spec: { replicas: 5 }, allowance: at(1, true), pods: given });
-    expect([result.remaining, result.moves]).toEqual([2, []]);
+    expect([result.reached, result.moves]).toEqual([false, []]);
   });
 
   it('scales in one old pod with seven pods, five replicas and maxSurge 1', () => {

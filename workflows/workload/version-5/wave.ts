@@ -1,27 +1,21 @@
 /**
- * Applies the moves of one plan, in parallel activities of at most 200 moves. A stricter allowance (a pause, an abort)
- * cancels the wave: no further writes are sent, and those in flight are awaited.
+ * How runs of workflow version 5 apply the moves of one plan: in parallel activities of at most 200 moves. A stricter
+ * allowance (a pause, an abort) cancels the wave: no further writes are sent, and those in flight are awaited.
  */
 
 import { ActivityCancellationType, ActivityFailure, CancellationScope, proxyActivities } from '@temporalio/workflow';
-import type { MoveRequest, MoveResult, PodActivities } from '../../activities/pods/types.ts';
-import type { Observation, WorkloadKey } from '../../activities/workload/types.ts';
-import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
-import { MOVES_PER_ACTIVITY } from '../../core/workload/plan/payload-size.ts';
-import type { Move, MoveAction } from '../../core/workload/plan/types.ts';
-import { toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
-import { isAllowanceStricter, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
-import type { WorkloadState } from '../../core/workload/state.ts';
-import {
-  increaseBackoffs,
-  recordIssuedNames,
-  recordWaveResults,
-  restartCreateBackoff,
-} from '../../core/workload/state-updates.ts';
-import { waveEvents } from '../../core/workload/wave-events.ts';
-import { MOVE_QUEUE } from '../queues.ts';
-import type { WorkloadContext } from './handlers.ts';
-import { buildPlanContext } from './requests.ts';
+import type { MoveRequest, MoveResult, PodActivities } from '../../../activities/pods/types.ts';
+import type { Observation, WorkloadKey } from '../../../activities/workload/types.ts';
+import { isDisruptiveMove } from '../../../core/workload/plan/disruption.ts';
+import { MOVES_PER_ACTIVITY } from '../../../core/workload/plan/payload-size.ts';
+import type { Move, MoveAction } from '../../../core/workload/plan/types.ts';
+import { toUnresolvedWrite } from '../../../core/workload/plan/unresolved-writes.ts';
+import { isAllowanceStricter, type PlanBasis } from '../../../core/workload/rollout-notifications.ts';
+import { recordIssuedNames, recordWave, unknownOutcome } from '../../../core/workload/state-updates.ts';
+import { waveEvents } from '../../../core/workload/wave-events.ts';
+import { MOVE_QUEUE } from '../../queues.ts';
+import type { WorkloadContext } from '../handlers.ts';
+import { buildPlanContext } from '../requests.ts';
 
 /** Cancellation waits for the activity, because the next plan needs the outcome of every write. */
 const moves = proxyActivities<PodActivities>({
@@ -110,7 +104,8 @@ export async function applyWave({ key, context, basis, observation }: WaveInput)
     sendBatch(batch, { ...request, items: batch.items, ...siblingsOf(batch, batches) }, observation, scope);
   const results = await scope.run(() => Promise.all(batches.map(send)));
   context.interrupt = undefined;
-  recordResults(state, observation, results);
+  recordWave(state, observation, results);
+  state.events.push(...waveEvents(observation.moves, results));
 }
 
 /** The disruptive moves of the other batches, which a batch must count if it plans again. */
@@ -129,24 +124,7 @@ async function sendBatch(
     return await moves[batch.activity].executeWithOptions({ summary: summaryOf(batch, observation) }, [request]);
   } catch (error) {
     if (!(error instanceof ActivityFailure && scope.consideredCancelled)) throw error;
-    return unknownResult(batch);
+    // The activity was canceled without a result. An earlier attempt may have sent any of its writes.
+    return unknownOutcome(batch.items);
   }
-}
-
-/** The activity was canceled without a result. An earlier attempt may have sent any of its writes. */
-const unknownResult = ({ items }: Batch): MoveResult => ({
-  done: 0,
-  moved: 0,
-  written: {},
-  gone: [],
-  quorum: true,
-  unresolved: items.map((item) => toUnresolvedWrite(item, 'unknown')),
-});
-
-function recordResults(state: WorkloadState, observation: Observation, results: MoveResult[]): void {
-  recordWaveResults(state, observation.moves, results);
-  const isAnyDone = results.some(({ done }) => done > 0);
-  increaseBackoffs(state, results, isAnyDone ? observation.replacesFailed : 0, observation.asOfMs);
-  restartCreateBackoff(state, observation, results);
-  state.events.push(...waveEvents(observation.moves, results));
 }

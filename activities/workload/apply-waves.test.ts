@@ -1,0 +1,159 @@
+import { describe, expect, it } from 'vitest';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { EventNote } from '../../kubernetes/event-format.ts';
+import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
+import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
+import { aPod } from '../../test/support/fixtures/pods.ts';
+import { applyWaves, TIME_SLICE_MS } from './apply-waves.ts';
+import { hashTriggerAnnotations } from './observation.ts';
+import type { ApplyWavesRequest, WavesCheckpoint } from './types.ts';
+
+/** A rolling update of four pods, two at a time, in which new pods are ready and deleted pods gone right away. */
+class Rollout extends PodActivityFixture {
+  readonly checkpoints: { checkpoint: WavesCheckpoint; writesBefore: number }[] = [];
+  readonly events: EventNote[] = [];
+  readonly canceled = new AbortController();
+  /** Runs when a checkpoint is saved, with its number. */
+  onSave: (count: number) => void = () => undefined;
+
+  constructor() {
+    super({ replicas: 4, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 2, maxSurge: 0 } });
+    this.cluster.hasKubelet = false;
+    for (const id of 'abcd') this.adopt(aPod('r1', `lobby-${id}`).build());
+    this.cluster.stores.pods.onChange(({ kind, object }) => queueMicrotask(() => this.#actAsKubelet(kind, object)));
+  }
+
+  get podWrites(): string[] {
+    return this.cluster.requests.filter((request) => /^(create|delete) pods/.test(request));
+  }
+
+  run(changes: Partial<ApplyWavesRequest> = {}) {
+    const request: ApplyWavesRequest = {
+      ...this.observeRequest({ toldReached: false }),
+      handled: { generation: 1, triggers: hashTriggerAnnotations(this.workload) },
+      status: { generation: 1, updateRevision: 'r2', stableRevision: 'r1', view: null, consumedResume: [] },
+      ...{ statusIntervalsMs: [10_000], events: [], noProgressCount: 0 },
+      ...changes,
+    };
+    const { signal } = this.canceled;
+    const save = async (checkpoint: WavesCheckpoint) => {
+      this.checkpoints.push({ checkpoint, writesBefore: this.podWrites.length });
+      this.onSave(this.checkpoints.length);
+      return !signal.aborted;
+    };
+    const ports = { ...this.ports, recorder: { record: (event: EventNote) => void this.events.push(event) } };
+    return applyWaves(ports, request, { signal, save, saveLater: () => undefined });
+  }
+
+  #actAsKubelet(kind: string, { metadata: { name, deletionTimestamp } }: Pod): void {
+    const { spec, status } = aPod('r2', name).build();
+    if (kind === 'added') this.cluster.touch(name, (pod) => Object.assign(pod, { spec, status }));
+    else if (deletionTimestamp !== undefined) this.cluster.remove('pods', name);
+  }
+}
+
+describe('applyWaves', () => {
+  it('applies every wave until the allowance is reached, and names the pods', async () => {
+    const rollout = new Rollout();
+    const { observation, moved, state } = await rollout.run();
+    expect(observation).toMatchObject({ reached: true, moves: [], counts: { updatedAvailable: 4 } });
+    expect(moved['delete-for-update']?.sort()).toEqual(['lobby-a', 'lobby-b', 'lobby-c', 'lobby-d']);
+    expect(moved.create?.sort()).toEqual(
+      rollout.cluster
+        .all('pods')
+        .map(({ metadata }) => metadata.name)
+        .sort(),
+    );
+    expect(state.events.map(({ reason }) => reason)).toEqual(['SuccessfulCreate', 'SuccessfulUpdatePodReCreate']);
+  });
+
+  it('saves each write as unresolved, and each new name as issued, before it is sent', async () => {
+    const rollout = new Rollout();
+    await rollout.run();
+    expect(rollout.podWrites).toHaveLength(8);
+    for (const [index, write] of rollout.podWrites.entries()) {
+      const [act, , pod] = write.split(' ');
+      const { state } = rollout.checkpoints.findLast(({ writesBefore }) => writesBefore <= index)!.checkpoint;
+      expect(state.unresolved).toContainEqual(expect.objectContaining({ act, pod, outcome: 'unknown' }));
+      expect(state.issued.some((issued) => issued.pod === pod)).toBe(act === 'create');
+    }
+  });
+
+  it('sends nothing of a wave whose checkpoint shows that the activity is canceled', async () => {
+    const rollout = new Rollout();
+    rollout.onSave = (count) => count === 2 && rollout.canceled.abort();
+    const result = await rollout.run();
+    expect(rollout.podWrites).toHaveLength(2);
+    expect(result).toMatchObject({ state: { unresolved: [], issued: [] } });
+    expect([result.observation, result.error]).toEqual([undefined, undefined]);
+  });
+
+  it('keeps a write without a response unresolved in its result', async () => {
+    const rollout = new Rollout();
+    rollout.cluster.fail({ verb: 'delete', error: apiError('timeout') });
+    rollout.onSave = (count) => count === 2 && rollout.canceled.abort();
+    expect((await rollout.run()).state.unresolved).toMatchObject([{ act: 'delete', outcome: 'unknown' }]);
+  });
+
+  it.each<[string, Partial<ApplyWavesRequest>]>([
+    ['a generation that the workflow has not handled', { handled: { generation: 0, triggers: '' } }],
+    ['the end of the blocker that the rollout shows', { rolloutBlocker: 'PodsNotReady' }],
+    ['a recreated workload', { uid: 'other' }],
+  ])('returns without a write for %s', async (_, changes) => {
+    const rollout = new Rollout();
+    expect((await rollout.run(changes)).observation).toBeDefined();
+    expect(rollout.podWrites).toEqual([]);
+  });
+
+  it('returns when the rollout must hear of progress', async () => {
+    const { observation } = await new Rollout().run({ progress: { stages: 0, fromMs: 0 } });
+    expect(observation).toMatchObject({ reached: false, counts: { updated: 2 } });
+  });
+
+  it.each([
+    { progressDeadlineSeconds: 60, writes: 0 },
+    { progressDeadlineSeconds: undefined, writes: 8 },
+  ])('returns a first observation only for a progress deadline: %j', async ({ progressDeadlineSeconds, writes }) => {
+    const rollout = new Rollout();
+    const { workload } = rollout;
+    rollout.cluster.put('gamedeployments', { ...workload, spec: { ...workload.spec, progressDeadlineSeconds } });
+    await rollout.run({ lacksPeak: true });
+    expect(rollout.podWrites).toHaveLength(writes);
+  });
+
+  it('returns at the end of its time slice', async () => {
+    const rollout = new Rollout();
+    const { delete: remove } = rollout.cluster;
+    rollout.cluster.delete = (...args) =>
+      remove.apply(rollout.cluster, args).finally(() => (rollout.nowMs += TIME_SLICE_MS)) as never;
+    expect((await rollout.run()).observation?.moves).toMatchObject([{ act: 'create' }, { act: 'create' }]);
+  });
+
+  it('returns an error with its state if the workload cannot be read', async () => {
+    const rollout = new Rollout();
+    rollout.cluster.fail({ verb: 'get', error: apiError('unavailable') });
+    const result = await rollout.run({ quorum: true });
+    expect(result).toMatchObject({
+      error: expect.stringContaining('unavailable'),
+      state: { needsConsistentRead: true },
+    });
+  });
+
+  it('writes the status once per interval, with the events that the workflow had queued', async () => {
+    const rollout = new Rollout();
+    const events = [{ type: 'Warning' as const, reason: 'Queued', message: 'earlier' }];
+    const { reported, state } = await rollout.run({ shown: { key: '', againAtMs: 0 }, events });
+    expect(reported?.count).toBe(1);
+    expect(rollout.cluster.all('gamedeployments')).toMatchObject([{ status: { moving: true, updateRevision: 'r2' } }]);
+    expect([rollout.events, state.events].map((each) => each.some(({ reason }) => reason === 'Queued'))).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  it('continues if the status is rejected', async () => {
+    const rollout = new Rollout();
+    rollout.cluster.fail({ verb: 'replaceStatus', error: apiError('forbidden'), times: 9 });
+    expect((await rollout.run({ shown: { key: '', againAtMs: 0 } })).observation?.reached).toBe(true);
+  });
+});

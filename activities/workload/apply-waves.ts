@@ -1,0 +1,174 @@
+/**
+ * Implements `applyWaves`, which observes, plans and applies in a loop until the workflow has something to do. Each wave
+ * is stored as a checkpoint before it is sent, so that its writes count as unresolved after a crash (docs/adr/0006).
+ */
+import { limitMessages } from '../../core/workload/plan/payload-size.ts';
+import type { WriteState } from '../../core/workload/state.ts';
+import {
+  noProgressDelayMs,
+  recordIssuedNames,
+  recordObservedWrites,
+  recordWave,
+  resetBackoffs,
+  unknownOutcome,
+  withMovesInFlight,
+} from '../../core/workload/state-updates.ts';
+import { addMovedPods, type MovedPods, rejectionEvents, successEvents } from '../../core/workload/wave-events.ts';
+import type { Attempt } from '../attempt.ts';
+import type { CheckpointedAttempt } from '../checkpointed.ts';
+import { runMoves } from '../pods/moves.ts';
+import type { MoveResult } from '../pods/types.ts';
+import type { RecorderPorts } from '../ports.ts';
+import { needsWorkflow } from './needs-workflow.ts';
+import { waitForObservation } from './observe.ts';
+import { report } from './report.ts';
+import type { ApplyWavesRequest, ApplyWavesResult, Observation, ObserveRequest, WavesCheckpoint } from './types.ts';
+
+/** The activity returns after this time, or this many moves, which bounds the size of its checkpoints and result. */
+export const TIME_SLICE_MS = 120_000;
+export const MOVES_PER_SLICE = 1_000;
+/** Events are collected for this long, so that a short rollout has one event per type of move. */
+const EVENT_INTERVAL_MS = 15_000;
+
+/** Never throws, because the workflow needs the outcome of every write. */
+export const applyWaves = (
+  ports: RecorderPorts,
+  request: ApplyWavesRequest,
+  attempt: CheckpointedAttempt<WavesCheckpoint>,
+): Promise<ApplyWavesResult> => new WaveLoop(ports, request, attempt).run();
+
+class WaveLoop {
+  readonly #ports: RecorderPorts;
+  readonly #request: ApplyWavesRequest;
+  readonly #checkpoints: CheckpointedAttempt<WavesCheckpoint>;
+  readonly #attempt: Attempt;
+  readonly #state: WriteState;
+  readonly #startedAtMs: number;
+  readonly #moved: MovedPods = {};
+  /** The moves that have no event yet, and when the last events were queued. */
+  #withoutEvent: MovedPods = {};
+  #eventsAtMs: number;
+  #moveCount = 0;
+  #shown: ObserveRequest['shown'];
+  #reported: ApplyWavesResult['reported'];
+  #hasUnreportedWave = false;
+
+  constructor(ports: RecorderPorts, request: ApplyWavesRequest, checkpoints: CheckpointedAttempt<WavesCheckpoint>) {
+    this.#ports = ports;
+    this.#request = request;
+    this.#checkpoints = checkpoints;
+    this.#attempt = { number: 1, signal: checkpoints.signal, heartbeat: () => undefined };
+    this.#state = toWriteState(request);
+    this.#startedAtMs = ports.nowMs();
+    this.#eventsAtMs = this.#startedAtMs;
+    this.#shown = request.shown;
+  }
+
+  async run(): Promise<ApplyWavesResult> {
+    const ending = await this.#loop().then(
+      (observation) => ({ observation }),
+      (error: unknown) => (this.#attempt.signal.aborted ? {} : { error: String(error) }),
+    );
+    return { ...this.#checkpoint(this.#state), ...ending, reported: this.#reported };
+  }
+
+  /** @throws the signal's reason, or ApiError if the workload cannot be read. */
+  async #loop(): Promise<Observation> {
+    const { signal } = this.#attempt;
+    for (;;) {
+      signal.throwIfAborted();
+      const observation = await waitForObservation(this.#ports, this.#observeRequest(), signal);
+      const hasMoves = observation.moves.length > 0;
+      // Without a wave, status changes are left to the workflow, which backs off if a pod keeps flapping.
+      const hasWork = hasMoves || (this.#hasUnreportedWave && !observation.isQuiet);
+      if (!hasWork || needsWorkflow(this.#request, observation) || this.#isSliceOver()) return observation;
+      this.#state.needsConsistentRead = false;
+      recordObservedWrites(this.#state, observation);
+      resetBackoffs(this.#state, observation);
+      if (hasMoves) await this.#applyWave(observation);
+      await this.#reportIfDue();
+    }
+  }
+
+  /** After waves without progress, the workflow backs off with a timer. */
+  #isSliceOver(): boolean {
+    const isStuck = this.#moveCount > 0 && noProgressDelayMs(this.#state) > 0;
+    return isStuck || this.#moveCount >= MOVES_PER_SLICE || this.#ports.nowMs() >= this.#startedAtMs + TIME_SLICE_MS;
+  }
+
+  async #applyWave(observation: Observation): Promise<void> {
+    const { moves } = observation;
+    // Opening a readiness gate late disrupts nothing, so such a wave needs no checkpoint.
+    if (moves.some(({ act }) => act !== 'open-gate')) {
+      await this.#checkpoints.save(this.#checkpoint(withMovesInFlight(this.#state, moves)));
+      this.#attempt.signal.throwIfAborted();
+    }
+    recordIssuedNames(this.#state, moves);
+    const results = [await this.#send(observation)];
+    recordWave(this.#state, observation, results);
+    addMovedPods(this.#moved, moves, results);
+    addMovedPods(this.#withoutEvent, moves, results);
+    this.#state.events.push(...rejectionEvents(moves, results));
+    this.#moveCount += moves.length;
+    this.#hasUnreportedWave = true;
+    this.#checkpoints.saveLater(this.#checkpoint(this.#state));
+  }
+
+  /** If planning again fails in the middle of a wave, the outcomes of its earlier writes are lost. */
+  async #send({ uid, moves: items, asOfMs }: Observation): Promise<MoveResult> {
+    const { key, context, fence } = this.#observeRequest();
+    const { updateRevision, stableRevision } = this.#request.status;
+    const request = { key, uid, context, fence, updateRevision, stableRevision, items, asOfMs };
+    return await runMoves(this.#ports, request, this.#attempt).catch((err: unknown) => {
+      this.#ports.log.warn({ err, workload: key }, 'a wave failed');
+      return unknownOutcome(items);
+    });
+  }
+
+  /** A failed write is only logged, so that it does not block pod updates. The next interval tries again. */
+  async #reportIfDue(): Promise<void> {
+    const { nowMs, log } = this.#ports;
+    if (this.#shown === undefined || nowMs() < this.#shown.againAtMs || this.#attempt.signal.aborted) return;
+    if (nowMs() >= this.#eventsAtMs + EVENT_INTERVAL_MS) this.#queueEvents();
+    const { key, uid = '', context, fence } = this.#observeRequest();
+    const { status, statusIntervalsMs } = this.#request;
+    const request = { key, uid, context, fence, moving: true, events: this.#state.events, ...status };
+    const count = (this.#reported?.count ?? 0) + 1;
+    let shownKey = '';
+    try {
+      shownKey = (await report(this.#ports, request, this.#attempt))?.shown ?? '';
+      this.#state.events = [];
+    } catch (err) {
+      if (!this.#attempt.signal.aborted) log.warn({ err, workload: key }, 'failed to write the status');
+    }
+    const intervalMs = statusIntervalsMs[Math.min(count, statusIntervalsMs.length) - 1] ?? 0;
+    this.#reported = { count, key: shownKey, atMs: nowMs() };
+    this.#shown = { key: shownKey, againAtMs: nowMs() + intervalMs };
+    this.#hasUnreportedWave = false;
+  }
+
+  #queueEvents(): void {
+    this.#state.events.push(...successEvents(this.#withoutEvent));
+    this.#withoutEvent = {};
+    this.#eventsAtMs = this.#ports.nowMs();
+  }
+
+  /** A copy, because a heartbeat may send it later. */
+  #checkpoint(state: WriteState): WavesCheckpoint {
+    const events = [...state.events, ...successEvents(this.#withoutEvent)];
+    return structuredClone({ state: { ...state, events }, moved: this.#moved });
+  }
+
+  #observeRequest(): ObserveRequest {
+    const { unresolved, issued, backOff, failures, createdInFull, hasNeverServed, fence } = this.#state;
+    const writes = { unresolved: limitMessages(unresolved), issued, backOff, failures, createdInFull, hasNeverServed };
+    const context = { ...this.#request.context, ...writes };
+    return { ...this.#request, context, fence, quorum: this.#state.needsConsistentRead, shown: this.#shown };
+  }
+}
+
+function toWriteState({ context, fence, quorum, events, noProgressCount }: ApplyWavesRequest): WriteState {
+  const { unresolved, issued, backOff, failures = { count: 0, untilMs: 0 }, createdInFull, hasNeverServed } = context;
+  const writes = { unresolved, issued, backOff, failures, createdInFull, hasNeverServed };
+  return structuredClone({ ...writes, fence, needsConsistentRead: quorum, events, noProgressCount });
+}
