@@ -168,7 +168,7 @@ export const workloadStatusFields = {
     .optional()
     .describe(
       'The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only ' +
-        'if user action is required.',
+        'if user action is required, and `OutageMode` only while pods are replaced without Temporal.',
     ),
   pauseConditions: z
     .array(pauseConditionSchema)

@@ -1,5 +1,6 @@
 /** Maps each workload kind to its store, API resource type and planner, for activities and watchers. */
 import { controllerOf } from '../../core/util/ownership.ts';
+import { planDuringOutage } from '../../core/workload/outage/plan.ts';
 import { planGameDeployment } from '../../core/workload/plan/game-deployment/planner.ts';
 import { planGameStatefulSet } from '../../core/workload/plan/game-stateful-set/planner.ts';
 import type { Plan, PlanInput } from '../../core/workload/plan/types.ts';
@@ -68,4 +69,7 @@ export function getCachedOwner(stores: WorkloadStores, object: KubernetesObject)
   return key === undefined ? undefined : workloadStoreOf(stores, key.kind).get(key);
 }
 
-export const planByKind = (input: PlanInput<GameWorkload>): Plan => KINDS[input.workload.kind].plan(input);
+export function planByKind(input: PlanInput<GameWorkload>): Plan {
+  const plan = (each: PlanInput<GameWorkload>) => KINDS[each.workload.kind].plan(each);
+  return input.isOutage ? planDuringOutage(input, plan) : plan(input);
+}

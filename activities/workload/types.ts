@@ -55,6 +55,8 @@ export interface PlanContext {
   createdInFull?: true;
   /** No pod has been ready since the first template became the stable revision. */
   hasNeverServed?: true;
+  /** Set by the leader in outage mode, never by a workflow. */
+  isOutage?: true;
 }
 
 export interface ObserveRequest {

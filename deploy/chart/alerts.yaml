@@ -7,7 +7,13 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: No controller reaches Temporal. Rollouts are stopped and lost pods are not replaced.
+          summary: No controller reaches Temporal. Rollouts, scale-in and hooks are stopped.
+      - alert: HoldfastOutageMode
+        expr: max(holdfast_outage_mode) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The leader cannot reach Temporal, and only replaces lost pods and scales out.
       - alert: HoldfastNoLeader
         expr: sum(holdfast_doorbell_elected) < 1 or absent(holdfast_doorbell_elected)
         for: 5m

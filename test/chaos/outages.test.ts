@@ -1,5 +1,7 @@
 /** Temporal outages, API server outages and concurrent commands must not skip or repeat a rollout step. */
 import { expect, test } from 'vitest';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
 import { variants } from '../support/tier.ts';
@@ -86,18 +88,52 @@ test('completes a canary when the API server is killed and restarted during a wa
   await chaos.fixture.exportHistory(workload.workloadId, 'workload-apiserver-restarted');
 }, 600_000);
 
-test('the replacement for an evicted pod becomes ready while Temporal is down', async () => {
-  const workload = await chaos.fixture.startWorkload({}, 'evicted');
+const imagesOf = (pods: Pod[]) => pods.map(({ spec }) => spec.containers[0]?.image ?? '').sort();
+const isInOutageMode = ({ status }: GameWorkload) =>
+  status?.conditions?.some(({ type }) => type === 'OutageMode') === true;
+
+test('replaces and adds pods while Temporal is frozen, and leaves a paused canary where it was', async ({
+  onTestFinished,
+}) => {
+  const [canary, fleet] = await Promise.all([
+    chaos.fixture.startWorkload({}, 'frozen-canary'),
+    chaos.fixture.startWorkload({}, 'frozen-fleet'),
+  ]);
+  await canary.setImage(2);
+  await canary.waitForPause(1);
+  const before = await canary.pods();
   const temporal = chaos.fixture.stack.process('temporal');
-  const isReplacement = (write: WriteRecord) => write.method === 'POST' && belongsTo(write, workload);
-  chaos.operator.proxy.afterCommit(isReplacement, () => temporal.kill());
-  await workload.evict((await workload.pods())[0]!);
-  await eventually('the replacement is ready', () => workload.readyPods(), {
-    ...{ timeoutMs: 120_000, until: (pods) => pods.length === workload.replicas },
-  });
-  expect(temporal.isRunning).toBe(false);
-  await temporal.start();
-  await workload.waitUntilSettled(1);
-  await runCanary(workload);
+  onTestFinished(() => temporal.resume());
+  // The workflow replaces this pod, but never learns the outcome.
+  const isReplacement = (write: WriteRecord) => write.method === 'POST' && belongsTo(write, fleet);
+  const frozen = Promise.withResolvers<void>();
+  chaos.operator.proxy.afterCommit(isReplacement, () => frozen.resolve(temporal.freeze()));
+  await fleet.evict((await fleet.pods())[0]!);
+  await frozen.promise;
+
+  const lost = ['game:1', 'game:2'].map((image) => before.find(({ spec }) => spec.containers[0]?.image === image)!);
+  for (const pod of lost) await canary.evict(pod);
+  await fleet.scale(7);
+  const waitUntilReady = (workload: ChaosWorkload) =>
+    eventually(`${workload.namespace} has all its pods`, () => workload.readyPods(), {
+      timeoutMs: 60_000,
+      intervalMs: 500,
+      until: (pods) => pods.length === workload.replicas,
+    });
+  const during = await Promise.all([waitUntilReady(canary), waitUntilReady(fleet)]);
+  expect(imagesOf(during[0])).toEqual(imagesOf(before));
+  await fleet.waitFor('reports the outage', (each) => isInOutageMode(each) && each.status?.readyReplicas === 7);
+
+  temporal.resume();
+  for (const workload of [canary, fleet])
+    await workload.waitFor(
+      'is back with its workflow',
+      (each) => !isInOutageMode(each) && each.status?.observedGeneration === each.metadata.generation,
+    );
+  expect((await canary.read()).status).toMatchObject({ currentStepIndex: 1, updatedReplicas: 2 });
+  await resumeWhenPaused(canary);
+  const namesOf = (pods: Pod[]) => pods.map(({ metadata }) => metadata.name);
+  expect(namesOf(await canary.waitUntilSettled(2))).toEqual(namesOf(during[0]));
+  expect(namesOf(await fleet.waitUntilSettled(1))).toEqual(namesOf(during[1]));
   await chaos.fixture.assertInvariants();
 }, 600_000);

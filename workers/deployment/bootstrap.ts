@@ -14,7 +14,11 @@ import { isProbe } from './native-controller.ts';
 
 const SCAN_INTERVAL_MS = 1_000;
 
-/** Ends when `signal` aborts. Deployments with canary steps are left alone, because only a workflow runs steps. */
+/** Deployments with canary steps are left out, because only a workflow runs steps. */
+export const isBootstrapped = (deployment: Deployment, namespaces: string[]): boolean =>
+  namespaces.includes(deployment.metadata.namespace ?? '') && !hasCanaryAnnotation(deployment);
+
+/** Ends when `signal` aborts. */
 export async function runBootstrap(
   ports: DeploymentPorts,
   { namespaces, isTemporalDown }: { namespaces: string[]; isTemporalDown: () => boolean },
@@ -22,8 +26,8 @@ export async function runBootstrap(
 ): Promise<void> {
   const running = new Map<string | undefined, AbortController>();
   const needsSync = (deployment: Deployment): boolean =>
-    namespaces.includes(deployment.metadata.namespace ?? '') &&
-    !(running.has(deployment.metadata.uid) || isProbe(deployment) || hasCanaryAnnotation(deployment)) &&
+    isBootstrapped(deployment, namespaces) &&
+    !(running.has(deployment.metadata.uid) || isProbe(deployment)) &&
     planDeployment({ ...readCachedInput(ports, deployment), isBootstrap: true }).action !== undefined;
   const start = ({ metadata: { namespace = '', name, uid } }: Deployment): void => {
     const stopped = new AbortController();

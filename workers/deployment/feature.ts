@@ -19,13 +19,18 @@ import { runBootstrap } from './bootstrap.ts';
 import type { DeploymentConfig } from './config.ts';
 import { startDeploymentDispatcher } from './dispatcher.ts';
 import { NativeControllerDetector } from './native-controller.ts';
+import { runScaleOut } from './scale-out.ts';
 import { UnpausePolicyCheck } from './unpause-policy.ts';
 
 /** Each Deployment in transition holds a slot. */
 const ACTIVITY_SLOTS = 2_000;
 
 type Temporal = FeatureDependencies['temporal'];
-type Dependencies = Omit<FeatureDependencies, 'temporal'> & { stores: Stores; isTemporalDown: () => boolean };
+type Dependencies = Omit<FeatureDependencies, 'temporal'> & {
+  stores: Stores;
+  isTemporalDown: () => boolean;
+  isInOutageMode: () => boolean;
+};
 
 export interface DeploymentController {
   withTemporal(temporal: Temporal): Omit<Feature, 'stop'>;
@@ -37,7 +42,7 @@ export async function startDeployments(
   dependencies: Dependencies,
   config: DeploymentConfig,
 ): Promise<DeploymentController> {
-  const { client, metrics, isTemporalDown } = dependencies;
+  const { client, metrics } = dependencies;
   const { mode, bootstrapNamespaces: namespaces } = config;
   await checkInstalled(client, config);
   const native = new NativeControllerDetector();
@@ -59,10 +64,15 @@ export async function startDeployments(
   const rescans = new EventTarget();
   const rescan = (): void => void rescans.dispatchEvent(new Event('rescan'));
   if (mode === 'opt-in') await policy.check(signal);
+  const withoutTemporal = { ...dependencies, namespaces };
   const loops =
     mode === 'opt-in'
       ? [policy.run(rescan, signal)]
-      : [native.run(ports, rescan, signal), runBootstrap(ports, { namespaces, isTemporalDown }, signal)];
+      : [
+          native.run(ports, rescan, signal),
+          runBootstrap(ports, withoutTemporal, signal),
+          runScaleOut(ports, withoutTemporal, signal),
+        ];
   new Gauge({
     name: 'holdfast_deployments_blocked',
     help: '1 if the native Deployment controller is running in replace mode, or the admission policy is missing in opt-in mode; otherwise 0.',

@@ -15,7 +15,7 @@ interface Dependencies {
   temporalHealth: TemporalHealthCheck;
 }
 
-export const areWorkloadStoresFresh = ({ gameDeployments, gameStatefulSets, pods }: Stores): boolean =>
+const areWorkloadStoresFresh = ({ gameDeployments, gameStatefulSets, pods }: Stores): boolean =>
   [gameDeployments, gameStatefulSets, pods].every((store) => store.isFresh());
 
 /** `client` must not be shared, or renewals would queue behind the writes of a large rollout. */

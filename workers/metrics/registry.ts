@@ -92,6 +92,17 @@ export function exposeTemporal(registry: Registry, isUp: () => boolean): void {
   });
 }
 
+export function exposeOutageMode(registry: Registry, isActive: () => boolean): void {
+  new Gauge({
+    name: 'holdfast_outage_mode',
+    help: '1 if this process is the leader and replaces pods itself because Temporal is unavailable; otherwise 0.',
+    registers: [registry],
+    collect() {
+      this.set(isActive() ? 1 : 0);
+    },
+  });
+}
+
 /** Exports the freshness and size of each store, read at scrape time. */
 function exposeStores(registry: Registry, stores: Record<string, StoreReader<KubernetesObject>>): void {
   const gauge = (name: string, help: string, value: (store: StoreReader<KubernetesObject>) => number) =>

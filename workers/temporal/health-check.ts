@@ -1,6 +1,6 @@
 /**
  * Tracks whether Temporal is reachable. During an outage the process keeps running, because it still maintains its
- * caches and sets readiness gates to True. The error is reported in the log and by /readyz.
+ * caches, sets readiness gates to True and may enter outage mode. The error is reported in the log and by /readyz.
  */
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../errors.ts';

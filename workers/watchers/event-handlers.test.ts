@@ -32,6 +32,13 @@ describe('workload events', () => {
     expect(fixture.takeRequests()).toEqual([]);
   });
 
+  test('requests a resync when outage mode hands the workload back', () => {
+    fixture.put('gameDeployments', lobby({ status: { conditions: [{ type: 'OutageMode', status: 'True' }] } }));
+    expect(fixture.takeRequests()).toEqual([]);
+    fixture.put('gameDeployments', lobby());
+    expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'resync' }]);
+  });
+
   test('enqueues a deleted and an added workload', () => {
     fixture.remove('gameDeployments', lobby());
     expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'deleted' }]);

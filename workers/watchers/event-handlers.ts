@@ -15,6 +15,7 @@ import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
 import { isOptedIn } from '../../core/prewarm/settings.ts';
 import { getReferencedRevisionNames } from '../../core/revisions/revisions.ts';
 import { hasController } from '../../core/util/ownership.ts';
+import { hasOutageCondition } from '../../core/workload/outage/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
@@ -74,6 +75,9 @@ function onWorkloadChange(
 ): void {
   const { object } = change;
   const key = workloadKey(object);
+  // A resync also makes the workflow rewrite the pod counts that outage mode has changed.
+  if (change.kind === 'modified' && hasOutageCondition(change.previous) && !hasOutageCondition(object))
+    queue.enqueue(key, 'resync', 'object');
   if (hasChanged(change, workloadProjection) || hasChanged(change, isOptedIn))
     queue.enqueue(key, change.kind, 'object');
   if (change.kind === 'deleted') {

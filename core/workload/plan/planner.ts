@@ -7,6 +7,8 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { completionDeadlineMs, patchStageOf } from '../../pods/in-place/state.ts';
 import { availableAtMs, BROKEN_AFTER_MS, conditionOf } from '../../pods/predicates.ts';
+import { isGameStatefulSet } from '../kinds.ts';
+import { hasOutageCondition } from '../outage/status.ts';
 import { planAdoptions, planReleases } from './adoption.ts';
 import {
   getOnDeleteBlockers,
@@ -104,10 +106,28 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
 
 /** Suspension overrides everything else. Adoption comes next, because the pod count is uncertain until it is done. */
 function decide<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanner<W, S>, snapshot: S): Decision {
+  if (snapshot.input.isOutage) return decideDuringOutage(kind, snapshot);
   if (snapshot.isFrozen) return decideFrozen(snapshot);
   const adoptions = planAdoptions(snapshot.input);
   if (adoptions.length === 0) return planMoves(kind, snapshot);
   return { ...EMPTY_DECISION, moves: adoptions, blockers: getRejectedWriteBlockers(snapshot) };
+}
+
+/** Leaves every running pod alone. Orphans count as pods, so they need not be adopted first. */
+function decideDuringOutage<W extends GameWorkload, S extends PlanSnapshot>(
+  kind: KindPlanner<W, S>,
+  snapshot: S,
+): Decision {
+  const { isFrozen, input, active, limits } = snapshot;
+  if (isFrozen) return SUSPENDED_DECISION;
+  const needsRoom = isGameStatefulSet(input.workload) || active.length < limits.replicas;
+  const terminal = needsRoom
+    ? kind.chooseTerminalPods(snapshot).filter(({ pod }) => !input.orphans?.includes(pod))
+    : [];
+  const deletes = planTerminalDeletes(snapshot, terminal);
+  const { moves, blockers } = kind.planCreates(snapshot, []);
+  const retired = kind.getRetiredNames(snapshot, []);
+  return { ...EMPTY_DECISION, moves: [...deletes, ...moves], blockers, retired, replacesFailed: deletes.length };
 }
 
 /** A suspended workload only returns drained pods to service. One that is being deleted does nothing. */
@@ -132,7 +152,10 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   // budget that the earlier deletes need.
   const nextContainers = planNextContainers(snapshot, toDelete.now);
   const update = planUpdates(snapshot, (diffOf) => kind.choosePodsToUpdate(snapshot, toDelete.chosen, diffOf));
-  const creates = kind.planCreates(snapshot, scaleIn.moves);
+  // Until the leader removes this condition, it may be creating the same pods.
+  const creates = hasOutageCondition(snapshot.input.workload)
+    ? EMPTY_DECISION
+    : kind.planCreates(snapshot, scaleIn.moves);
   const extras = kind.planExtras(snapshot);
   const terminalDeletes = planTerminalDeletes(snapshot, kind.chooseTerminalPods(snapshot));
 

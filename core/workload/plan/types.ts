@@ -216,6 +216,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   hasNeverServed?: true;
   /** A revision that failed dry-run validation. No pod is created at it or updated to it. */
   invalidRevision?: string;
+  /** The plan is for the leader in outage mode, not for the workflow. See core/workload/outage. */
+  isOutage?: true;
   /** Absent for the `default` namespace. */
   temporalNamespace?: string;
   nowMs: number;

@@ -11,6 +11,7 @@ import { canonicalJson } from '../../util/canonical-json.ts';
 import { formatLabelSelector } from '../../util/label-selector.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { isGameStatefulSet } from '../kinds.ts';
+import { findOutageCondition } from '../outage/status.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessWorkload, isOpenView, type StatusInput } from './assessment.ts';
 import { computeConditions } from './conditions.ts';
@@ -26,6 +27,9 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const previous = workload.status ?? {};
   const generation = workload.metadata.generation ?? 0;
   const conditions = computeConditions(assessWorkload(input), previous.conditions ?? [], generation, nowMs);
+  // Only the leader removes this condition.
+  const outage = findOutageCondition(workload);
+  if (outage !== undefined) conditions.push(outage);
   return omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),

@@ -708,7 +708,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, and `OutageMode` only while pods are replaced without Temporal.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map
@@ -1715,7 +1715,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, and `OutageMode` only while pods are replaced without Temporal.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map

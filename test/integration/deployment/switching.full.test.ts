@@ -60,4 +60,20 @@ describe('replace mode', () => {
     await started;
     await other.isDone();
   });
+
+  test('scales out in every namespace while Temporal is frozen, without starting a rollout', async () => {
+    await setNativeController(cluster, false);
+    const app = observe(cluster.cluster, 'busy');
+    await cluster.apply(aDeployment('busy', 'web:1', { replicas: 2 }));
+    await app.isDone();
+    cluster.stack.process('temporal').freeze();
+    try {
+      await cluster.apply(aDeployment('busy', 'web:2', { replicas: 4 }));
+      await app.hasPods('web:1=4/4');
+      expect(await app.sets()).toHaveLength(1);
+    } finally {
+      cluster.stack.process('temporal').resume();
+    }
+    await app.hasPods('web:2=4/4');
+  });
 });

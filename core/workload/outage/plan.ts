@@ -1,0 +1,86 @@
+/** Runs the planner in outage mode, where the last status stands in for the state of the workflows (docs/adr/0031). */
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { IntOrString } from '../../../crds/kubernetes.ts';
+import { isActive, revisionOf } from '../../pods/predicates.ts';
+import { effectivePartition } from '../../rollout/allowance.ts';
+import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
+import { isPercent } from '../../util/int-or-percent.ts';
+import { isGameStatefulSet } from '../kinds.ts';
+import { getSpecPartition, resolvePartition, resolveReplicas } from '../plan/limits.ts';
+import type { Move, Plan, PlanInput } from '../plan/types.ts';
+
+type Input = PlanInput<GameWorkload>;
+
+/** The partition and pause of the rollout, as far as the status and the spec still show them. */
+interface RolloutLimits {
+  partition: number;
+  /** The number of pods that may be at the update revision. */
+  maxUpdated: number;
+}
+
+/** Ignores the template in the spec, which may have been edited since and has had no dry run. */
+export function planDuringOutage(input: Input, plan: (input: Input) => Plan): Plan {
+  const { status = {} } = input.workload;
+  const stableRevision = status.canary?.revision ?? status.currentRevision ?? '';
+  const { updateRevision = stableRevision } = status;
+  const { partition, maxUpdated } = recoverLimits(input.workload);
+  const result = plan({
+    ...input,
+    workload: withoutSurgeAndPause(input.workload),
+    stableRevision,
+    updateRevision,
+    allowance: { revision: maxUpdated > 0 ? updateRevision : stableRevision, partition, paused: false },
+  });
+  return { ...result, moves: limitUpdatedPods(result.moves, { ...input, stableRevision, updateRevision }, maxUpdated) };
+}
+
+function recoverLimits(workload: GameWorkload): RolloutLimits {
+  const { spec, status = {} } = workload;
+  const reasonOf = (type: string) => status.conditions?.find((condition) => condition.type === type)?.reason ?? '';
+  const pauses = status.pauseConditions ?? [];
+  const hasFailed =
+    ['RolloutAborted', 'InvalidTemplate'].includes(reasonOf('Progressing')) ||
+    pauses.some(({ reason }) => reason === 'PausedByStepBasedHook');
+  if (hasFailed) return { partition: 0, maxUpdated: 0 };
+  // The status has the partition for the replica count of that time, so a scale-out needs the value as it was written.
+  const written = findWrittenPartition(workload);
+  const partition = Math.max(status.updateStrategy?.partition ?? 0, resolvePartition(written, resolveReplicas(spec)));
+  const isPaused = pauses.length > 0 || spec.updateStrategy?.paused === true || reasonOf('Paused') === 'PausedByUser';
+  // As in the workflow, a paused canary grows with a scale-out only if its partition is a percentage.
+  const mayGrow = written !== undefined && (!isPaused || isPercent(written));
+  return { partition, maxUpdated: mayGrow ? Number.POSITIVE_INFINITY : (status.updatedReplicas ?? 0) };
+}
+
+/** Returns undefined if the steps have been edited since the status was written. */
+function findWrittenPartition(workload: GameWorkload): IntOrString | undefined {
+  const { spec, status: { currentStepHash, currentStepIndex = 0 } = {} } = workload;
+  const steps = stepsOf(spec);
+  if (currentStepHash !== (steps.length === 0 ? undefined : hashSteps(steps))) return undefined;
+  return steps.length === 0 ? (getSpecPartition(workload) ?? 0) : effectivePartition(toSteps(spec), currentStepIndex);
+}
+
+/** A pause would make the planner replace a canary pod with a stable one. `maxUpdated` takes its place. */
+function withoutSurgeAndPause(workload: GameWorkload): GameWorkload {
+  const strategy = workload.spec.updateStrategy;
+  const noSurge = isGameStatefulSet(workload)
+    ? { rollingUpdate: { ...workload.spec.updateStrategy?.rollingUpdate, maxSurge: 0 } }
+    : { maxSurge: 0 };
+  const updateStrategy = { ...strategy, ...noSurge, paused: false };
+  return { ...workload, spec: { ...workload.spec, updateStrategy } } as GameWorkload;
+}
+
+/** Gives the stable revision to the creates that would exceed `maxUpdated`. */
+function limitUpdatedPods(moves: Move[], input: Input, maxUpdated: number): Move[] {
+  const { pods, issued, stableRevision, updateRevision } = input;
+  const planned = new Set(moves.map(({ pod }) => pod));
+  const revisions = [
+    ...pods.filter(isActive).map(revisionOf),
+    ...issued.filter(({ pod }) => !planned.has(pod)).map(({ revision }) => revision),
+  ];
+  let room = maxUpdated - revisions.filter((revision) => revision === updateRevision).length;
+  return moves.map((move) => {
+    if (move.act !== 'create' || move.revision !== updateRevision) return move;
+    room -= 1;
+    return room >= 0 ? move : { ...move, revision: stableRevision };
+  });
+}

@@ -1,0 +1,51 @@
+/**
+ * The parts of a workload's status that the leader writes in outage mode. The condition is also a lock: while it is set,
+ * only the leader creates the workload's pods (docs/adr/0031).
+ */
+import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
+import type { Condition } from '../../../crds/kubernetes.ts';
+import { formatRfc3339 } from '../../util/timestamps.ts';
+import { isGameStatefulSet } from '../kinds.ts';
+import type { Counts } from '../plan/types.ts';
+
+const OUTAGE_CONDITION = 'OutageMode';
+export const OUTAGE_FINDING = {
+  reason: 'TemporalUnavailable',
+  message: 'Temporal is unavailable. Lost pods are replaced and scale-out works, but rollouts and scale-in wait',
+} as const;
+
+export const findOutageCondition = ({ status }: GameWorkload): Condition | undefined =>
+  status?.conditions?.find(({ type }) => type === OUTAGE_CONDITION);
+
+export const hasOutageCondition = (workload: GameWorkload): boolean => findOutageCondition(workload) !== undefined;
+
+export function withOutageCondition({ status }: GameWorkload, nowMs: number): GameWorkloadStatus {
+  const condition: Condition = {
+    type: OUTAGE_CONDITION,
+    status: 'True',
+    ...OUTAGE_FINDING,
+    lastTransitionTime: formatRfc3339(nowMs),
+  };
+  return { ...status, conditions: [...(status?.conditions ?? []), condition] };
+}
+
+export const withoutOutageCondition = ({ status }: GameWorkload): GameWorkloadStatus => ({
+  ...status,
+  conditions: status?.conditions?.filter(({ type }) => type !== OUTAGE_CONDITION),
+});
+
+/** `updatedReplicas` of an open rollout is left alone, because it is the only record of the canary's size. */
+export function withPodCounts(workload: GameWorkload, counts: Counts): GameWorkloadStatus {
+  const { status = {} } = workload;
+  const { currentRevision = '', updateRevision } = status;
+  return {
+    ...status,
+    replicas: counts.replicas,
+    readyReplicas: counts.ready,
+    availableReplicas: counts.available,
+    unavailableReplicas: counts.unavailable,
+    updatedReadyReplicas: counts.updatedReady,
+    ...(updateRevision === currentRevision ? { updatedReplicas: counts.updated } : {}),
+    ...(isGameStatefulSet(workload) ? { currentReplicas: counts.perRevision[currentRevision] ?? 0 } : {}),
+  };
+}

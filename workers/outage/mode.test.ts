@@ -1,0 +1,131 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { runMoves } from '../../activities/pods/moves.ts';
+import { observeOnce } from '../../activities/workload/observe.ts';
+import { revisionOf } from '../../core/pods/predicates.ts';
+import { hasOutageCondition, withOutageCondition } from '../../core/workload/outage/status.ts';
+import { toIssuedPod } from '../../core/workload/plan/unresolved-writes.ts';
+import type { GameDeployment } from '../../crds/game-deployment.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
+import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
+import { aPod, NOW } from '../../test/support/fixtures/pods.ts';
+import { OutageMode } from './mode.ts';
+
+let fixture: PodActivityFixture;
+let mode: OutageMode;
+let events: string[];
+let downSinceMs: number | undefined;
+let endTerm: () => void;
+
+const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1_000);
+const workload = () => fixture.cluster.all<GameDeployment>('gamedeployments')[0]!;
+const edit = (changes: Partial<GameDeployment>) =>
+  fixture.cluster.put('gamedeployments', { ...workload(), ...changes });
+const revisions = () => fixture.cluster.all<Pod>('pods').map(revisionOf);
+const creates = () => fixture.cluster.requests.filter((request) => request.startsWith('create pods'));
+
+/** Three replicas at r1, of which one is lost. The template has been edited to r2, and Temporal has just gone down. */
+beforeEach(() => {
+  vi.useFakeTimers();
+  fixture = new PodActivityFixture({ replicas: 3 });
+  fixture.runClock();
+  const counts = { replicas: 3, readyReplicas: 3, availableReplicas: 3, updatedReplicas: 3, updatedReadyReplicas: 3 };
+  edit({ status: { ...counts, unavailableReplicas: 0, currentRevision: 'r1', updateRevision: 'r1' } });
+  for (const name of ['a', 'b']) fixture.adopt(aPod('r1', name).build());
+  events = [];
+  downSinceMs = performance.now();
+  mode = new OutageMode(
+    { ...fixture.ports, recorder: { record: ({ reason }) => void events.push(reason) } },
+    {
+      get unavailableForMs() {
+        return downSinceMs === undefined ? 0 : performance.now() - downSinceMs;
+      },
+      wasReachableAfter: () => downSinceMs === undefined,
+    },
+  );
+  endTerm = mode.lead();
+});
+afterEach(() => {
+  endTerm();
+  vi.useRealTimers();
+});
+
+test('sets the condition after 30 s, creates the pod 5 s later, and waits as long before it hands back', async () => {
+  await pass(29);
+  expect([mode.isActive, fixture.cluster.requests]).toEqual([false, []]);
+  await pass(5);
+  expect([mode.isActive, hasOutageCondition(workload()), creates()]).toEqual([true, true, []]);
+  await pass(2);
+  expect(revisions()).toEqual(['r1', 'r1', 'r1']);
+  downSinceMs = undefined;
+  await pass(3);
+  expect([mode.isActive, hasOutageCondition(workload())]).toEqual([false, true]);
+  await pass(3);
+  expect(hasOutageCondition(workload())).toBe(false);
+  expect(events).toEqual(['TemporalUnavailable', 'SuccessfulCreate', 'TemporalAvailable']);
+});
+
+test('follows a scale-out and further losses, and counts the pods in the status', async () => {
+  await pass(40);
+  edit({ spec: { ...workload().spec, replicas: 5 } });
+  await pass(2);
+  fixture.cluster.remove('pods', 'a');
+  await pass(3);
+  expect([revisions().length, workload().status?.replicas]).toEqual([5, 5]);
+});
+
+test.each<[string, () => unknown]>([
+  ['has all its pods', () => fixture.adopt(aPod('r1').build())],
+  ['has no status yet', () => edit({ status: { observedGeneration: -1 } })],
+  [
+    'is suspended',
+    () => edit({ metadata: { ...workload().metadata, annotations: { 'holdfast.dev/suspend': 'true' } } }),
+  ],
+])('sends no request for a workload that %s', async (_, prepare) => {
+  prepare();
+  await pass(60);
+  expect(fixture.cluster.requests).toEqual([]);
+});
+
+test('backs off while creates are rejected', async () => {
+  fixture.cluster.fail({ verb: 'create', error: apiError('forbidden', 'exceeded quota'), times: 100 });
+  await pass(120);
+  expect(creates().length).toBeGreaterThan(1);
+  expect(creates().length).toBeLessThan(6);
+  expect(events).toContain('FailedCreate');
+});
+
+test('creates nothing after its term has ended', async () => {
+  await pass(33);
+  endTerm();
+  await pass(30);
+  expect([mode.isActive, creates()]).toEqual([false, []]);
+});
+
+test("removes another leader's condition only with Temporal, and after that leader must have stopped", async () => {
+  edit({ status: withOutageCondition(workload(), NOW) });
+  await pass(25);
+  expect(hasOutageCondition(workload())).toBe(true);
+  endTerm();
+  downSinceMs = undefined;
+  endTerm = mode.lead();
+  await pass(12);
+  expect(hasOutageCondition(workload())).toBe(true);
+  await pass(6);
+  expect(hasOutageCondition(workload())).toBe(false);
+});
+
+test.each([
+  ['during the hand-over', 0],
+  ['after the hand-over', 10],
+])('a create activity from before the outage adds no pod if it runs %s', async (_, seconds) => {
+  const context = fixture.context({ allowance: null });
+  const { moves, asOfMs } = await observeOnce(fixture.ports, fixture.observeRequest({ context }), anAttempt().signal);
+  const issued = moves.flatMap((move) => (move.act === 'create' ? [toIssuedPod(move)] : []));
+  expect(issued).toHaveLength(1);
+  await pass(36);
+  downSinceMs = undefined;
+  await pass(seconds);
+  await runMoves(fixture.ports, fixture.moveRequest(moves, { context: { ...context, issued }, asOfMs }), anAttempt(2));
+  expect(creates()).toHaveLength(1);
+});
