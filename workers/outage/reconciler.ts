@@ -17,14 +17,12 @@ import type { Plan } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { type EventNote, newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
 import {
-  increaseBackoffs,
   noProgressDelayMs,
   raiseFence,
   recordIssuedNames,
   recordObservation,
-  recordWaveResults,
+  recordWave,
   resetBackoffs,
-  restartCreateBackoff,
 } from '../../core/workload/state-updates.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { equalStatus } from '../../core/workload/status/status.ts';
@@ -129,9 +127,7 @@ export class OutageReconciler {
       this.#lastWaveAtMs = this.#ports.monotonicMs();
     });
     state.needsConsistentRead = false;
-    recordWaveResults(state, moves, [result]);
-    increaseBackoffs(state, [result], result.done > 0 ? plan.replacesFailed : 0, asOfMs);
-    restartCreateBackoff(state, { moves, podCount: plan.podCount, asOfMs }, [result]);
+    recordWave(state, { ...plan, moves, asOfMs }, [result]);
     this.#notBeforeMs = this.#lastWaveAtMs + noProgressDelayMs(state);
     this.#record(workload, waveEvents(moves, [result]));
   }
