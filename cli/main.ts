@@ -15,4 +15,9 @@ if (major < MINIMUM[0]! || (major === MINIMUM[0] && minor < MINIMUM[1]!)) {
 // set before the pool is first used.
 if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '64';
 
-void import('./command.ts').then(({ runCommand }) => runCommand(process.argv));
+async function main(): Promise<void> {
+  if (process.argv[2] === 'controller') (await import('./memory-settings.ts')).restartWithMemorySettings();
+  await (await import('./command.ts')).runCommand(process.argv);
+}
+
+void main();

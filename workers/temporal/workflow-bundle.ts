@@ -34,9 +34,17 @@ export async function prepareWorkflowBundle(env: NodeJS.ProcessEnv, logger: Logg
   return path;
 }
 
-/** Modules are preloaded once instead of per run. This is safe because none keeps state (docs/adr/0021). */
+/**
+ * Modules are preloaded once instead of per run. This is safe because none keeps state (docs/adr/0021). The source map
+ * omits the source text: stack traces do not need it, and the SDK keeps several copies of the map.
+ */
 export const bundleWorkflows = (workflowsPath: string, logger: Logger): Promise<WorkflowBundleWithSourceMap> =>
-  bundleWorkflowCode({ workflowsPath, preloadModules: [workflowsPath], logger });
+  bundleWorkflowCode({
+    workflowsPath,
+    preloadModules: [workflowsPath],
+    logger,
+    webpackConfigHook: (config) => ({ ...config, devtool: 'inline-nosources-source-map' }),
+  });
 
 function hashSources(): string {
   const hash = createHash('sha256').update(process.versions.node);
