@@ -35,19 +35,21 @@ it('confirms a checkpoint only when Temporal has stored it', async () => {
   expect([heartbeats[0]?.details, onSaved.mock.calls]).toEqual(['wave 1', []]);
   heartbeats[0]?.resolve();
   await vi.advanceTimersByTimeAsync(0);
-  expect(onSaved).toHaveBeenCalledWith(true);
+  expect(onSaved).toHaveBeenCalled();
 });
 
 it('repeats the latest checkpoint, and never sends two heartbeats at once', async () => {
   const { attempt, heartbeats } = start();
-  attempt.saveLater('after wave 1');
+  void attempt.save('wave 1');
+  await vi.advanceTimersByTimeAsync(0);
+  heartbeats[0]?.resolve();
   await vi.advanceTimersByTimeAsync(3_000);
   void attempt.save('wave 2');
   await vi.advanceTimersByTimeAsync(100);
-  expect(heartbeats.map(({ details }) => details)).toEqual(['after wave 1']);
-  heartbeats[0]?.resolve();
+  expect(heartbeats.map(({ details }) => details)).toEqual(['wave 1', 'wave 1']);
+  heartbeats[1]?.resolve();
   await vi.advanceTimersByTimeAsync(0);
-  expect(heartbeats.map(({ details }) => details)).toEqual(['after wave 1', 'wave 2']);
+  expect(heartbeats.map(({ details }) => details)).toEqual(['wave 1', 'wave 1', 'wave 2']);
 });
 
 it('ends the activity if a heartbeat fails, sends its result and stops heartbeating', async () => {
@@ -55,7 +57,7 @@ it('ends the activity if a heartbeat fails, sends its result and stops heartbeat
   const saved = attempt.save('wave 1');
   await vi.advanceTimersByTimeAsync(0);
   heartbeats[0]?.reject(new Error('canceled'));
-  expect(await saved).toBe(false);
+  await expect(saved).rejects.toThrow('aborted');
   await vi.advanceTimersByTimeAsync(60_000);
   expect([heartbeats.length, results]).toEqual([1, ['result']]);
 });

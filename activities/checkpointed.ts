@@ -16,10 +16,11 @@ export interface CompletionClient {
 export interface CheckpointedAttempt<Checkpoint> {
   /** Aborted when the activity is canceled, a heartbeat fails or the process shuts down. It must then return soon. */
   signal: AbortSignal;
-  /** Resolves to true once Temporal has stored the checkpoint and confirmed that the activity may continue. */
-  save(checkpoint: Checkpoint): Promise<boolean>;
-  /** Leaves the checkpoint for the next heartbeat to store. The previous one must still be safe to continue from. */
-  saveLater(checkpoint: Checkpoint): void;
+  /**
+   * Resolves once Temporal has stored the checkpoint and confirmed that the activity may continue. Later heartbeats repeat
+   * it. @throws the signal's reason.
+   */
+  save(checkpoint: Checkpoint): Promise<void>;
 }
 
 /** The longest time between two heartbeats, and so the delay of a cancellation from another process. */
@@ -97,15 +98,11 @@ class Heartbeats<Checkpoint> implements CheckpointedAttempt<Checkpoint> {
     this.#send = send;
   }
 
-  async save(checkpoint: Checkpoint): Promise<boolean> {
-    if (this.signal.aborted) return false;
-    this.saveLater(checkpoint);
-    await this.#heartbeat();
-    return !this.signal.aborted;
-  }
-
-  saveLater(checkpoint: Checkpoint): void {
+  async save(checkpoint: Checkpoint): Promise<void> {
+    this.signal.throwIfAborted();
     this.#checkpoint = checkpoint;
+    await this.#heartbeat();
+    this.signal.throwIfAborted();
   }
 
   abort(): void {

@@ -1,5 +1,5 @@
 /** Wires up the operator process: runs the startup checks, starts the components in order and stops them in reverse. */
-import { randomBytes } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import { startGateOpener } from '../activities/pods/readiness-gate-opener.ts';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
@@ -153,7 +153,7 @@ function createBasePorts(
     busyboxImage,
     nowMs: Date.now,
     monotonicMs: () => performance.now(),
-    newSeed: () => randomBytes(8).toString('hex'),
+    newSeed: randomUUID,
     limiter: new WriteLimiter(),
     claimedGates: new Set(),
   };

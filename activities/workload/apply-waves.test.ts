@@ -37,12 +37,12 @@ class Rollout extends PodActivityFixture {
     };
     const { signal } = this.canceled;
     const save = async (checkpoint: WavesCheckpoint) => {
-      this.checkpoints.push({ checkpoint, writesBefore: this.podWrites.length });
+      this.checkpoints.push({ checkpoint: structuredClone(checkpoint), writesBefore: this.podWrites.length });
       this.onSave(this.checkpoints.length);
-      return !signal.aborted;
+      signal.throwIfAborted();
     };
     const ports = { ...this.ports, recorder: { record: (event: EventNote) => void this.events.push(event) } };
-    return applyWaves(ports, request, { signal, save, saveLater: () => undefined });
+    return applyWaves(ports, request, { signal, save });
   }
 
   #actAsKubelet(kind: string, { metadata: { name, deletionTimestamp } }: Pod): void {

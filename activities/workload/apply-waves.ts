@@ -99,10 +99,8 @@ class WaveLoop {
   async #applyWave(observation: Observation): Promise<void> {
     const { moves } = observation;
     // Opening a readiness gate late disrupts nothing, so such a wave needs no checkpoint.
-    if (moves.some(({ act }) => act !== 'open-gate')) {
+    if (moves.some(({ act }) => act !== 'open-gate'))
       await this.#checkpoints.save(this.#checkpoint(withMovesInFlight(this.#state, moves)));
-      this.#attempt.signal.throwIfAborted();
-    }
     recordIssuedNames(this.#state, moves);
     const results = [await this.#send(observation)];
     recordWave(this.#state, observation, results);
@@ -111,7 +109,6 @@ class WaveLoop {
     this.#state.events.push(...rejectionEvents(moves, results));
     this.#moveCount += moves.length;
     this.#hasUnreportedWave = true;
-    this.#checkpoints.saveLater(this.#checkpoint(this.#state));
   }
 
   /** If planning again fails in the middle of a wave, the outcomes of its earlier writes are lost. */
@@ -153,10 +150,9 @@ class WaveLoop {
     this.#eventsAtMs = this.#ports.nowMs();
   }
 
-  /** A copy, because a heartbeat may send it later. */
   #checkpoint(state: WriteState): WavesCheckpoint {
     const events = [...state.events, ...successEvents(this.#withoutEvent)];
-    return structuredClone({ state: { ...state, events }, moved: this.#moved });
+    return { state: { ...state, events }, moved: this.#moved };
   }
 
   #observeRequest(): ObserveRequest {
@@ -170,5 +166,5 @@ class WaveLoop {
 function toWriteState({ context, fence, quorum, events, noProgressCount }: ApplyWavesRequest): WriteState {
   const { unresolved, issued, backOff, failures = { count: 0, untilMs: 0 }, createdInFull, hasNeverServed } = context;
   const writes = { unresolved, issued, backOff, failures, createdInFull, hasNeverServed };
-  return structuredClone({ ...writes, fence, needsConsistentRead: quorum, events, noProgressCount });
+  return { ...writes, fence, needsConsistentRead: quorum, events, noProgressCount };
 }

@@ -4,7 +4,7 @@ import { isAdoptable, type KnownRevisions, shouldReleasePod } from '../../core/p
 import { ordinalOf } from '../../core/pods/ordinals.ts';
 import { isNodeReady } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
-import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL, ZONE_LABEL } from '../../core/well-known-keys.ts';
+import { NODE_DELETION_COST_ANNOTATION, ZONE_LABEL } from '../../core/well-known-keys.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { ClaimSummary, NodeSummary } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -12,7 +12,8 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
-import { persistentVolumeClaims, pods as podType } from '../../kubernetes/resource-types.ts';
+import { persistentVolumeClaims } from '../../kubernetes/resource-types.ts';
+import { listPods } from '../pods/list.ts';
 import { CONTROLLER_INDEX, hookRunType, NAMESPACE_INDEX, ORPHAN_INDEX, type Ports, type Stores } from '../ports.ts';
 import { listRevisions } from '../revisions/list.ts';
 import { workloadTypeOf } from './kinds.ts';
@@ -88,8 +89,8 @@ function classifyPods(
 }
 
 /**
- * Consistent read of all related objects. Like the stores, it filters by controller and not by the selector. Claims are
- * not filtered, because claims created by users lack the workload's labels.
+ * Consistent read of all related objects. Claims are not filtered,
+ * because claims created by users lack the workload's labels.
  */
 export async function listRelatedObjects(
   ports: Ports,
@@ -99,7 +100,7 @@ export async function listRelatedObjects(
   const { client, stores } = ports;
   const { namespace, uid } = workload.metadata;
   const [pods, revisions, runs, claims] = await Promise.all([
-    client.list(podType, { namespace, labelSelector: REVISION_LABEL, signal }),
+    listPods(ports, workload, signal),
     listRevisions(ports, workload, signal),
     client.list(hookRunType, { namespace, signal }),
     mountsClaims(workload) ? client.list(persistentVolumeClaims, { namespace, signal }) : { items: [] },
@@ -107,7 +108,7 @@ export async function listRelatedObjects(
   const isOwn = (object: KubernetesObject) => isControlledBy(object, uid);
   const ownRevisions = revisions.filter(isOwn);
   const isUncontrolled = (pod: Pod) => !hasController(pod);
-  const found = { controlled: pods.items.filter(isOwn), uncontrolled: pods.items.filter(isUncontrolled) };
+  const found = { controlled: pods.filter(isOwn), uncontrolled: pods.filter(isUncontrolled) };
   return {
     ...classifyPods(workload, knownRevisions(stores, workload, ownRevisions, revisions), found),
     controllerRevisions: ownRevisions,

@@ -40,8 +40,15 @@ export function normalizeTemplate(template: PodTemplateSpec): Fields {
 export const equalTemplates = (left: PodTemplateSpec, right: PodTemplateSpec): boolean =>
   comparableTemplate(left) === comparableTemplate(right);
 
+/** Every plan compares the template with each revision. Objects from the API server are never modified. */
+const comparableCache = new WeakMap<PodTemplateSpec, string>();
+
 /** Equal templates produce the same string. Never store it: it may change between releases. */
-export const comparableTemplate = (template: PodTemplateSpec): string => canonicalJson(normalizeTemplate(template));
+export function comparableTemplate(template: PodTemplateSpec): string {
+  const text = comparableCache.get(template) ?? canonicalJson(normalizeTemplate(template));
+  comparableCache.set(template, text);
+  return text;
+}
 
 /** Removes values that are equivalent to an absent field and canonicalizes quantities. Applies no defaults. */
 export function withoutUnset(fields: Fields): Fields {

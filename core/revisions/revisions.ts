@@ -33,11 +33,20 @@ export interface Templated extends KubernetesObject {
   spec: { template: PodTemplateSpec };
 }
 
+/** Returning the same object for the same revision lets comparisons of templates be cached too. */
+const templateCache = new WeakMap<ControllerRevision, PodTemplateSpec | null>();
+
 /**
  * Reads a ControllerRevision's template, without the `$patch` directive. Accepts Holdfast and BCS data, as an object or
  * as a JSON string. Returns null if there is no readable template.
  */
 export function templateOf(revision: ControllerRevision): PodTemplateSpec | null {
+  const template = templateCache.get(revision) ?? readTemplate(revision);
+  templateCache.set(revision, template);
+  return template;
+}
+
+function readTemplate(revision: ControllerRevision): PodTemplateSpec | null {
   const template = fieldsOf(fieldsOf(parseData(revision.data)).spec).template;
   if (!isFields(template) || !isFields(template.spec) || !Array.isArray(template.spec.containers)) return null;
   const { $patch: _directive, ...rest } = template;

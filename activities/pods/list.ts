@@ -1,0 +1,37 @@
+/** Consistent reads of a workload's pods. */
+import { formatLabelSelector } from '../../core/util/label-selector.ts';
+import { REVISION_LABEL } from '../../core/well-known-keys.ts';
+import { validateSelector } from '../../core/workload/selector-validation.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
+import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
+
+/** With more pods to read by name, one list of the namespace is cheaper. */
+const MAX_READS_BY_NAME = 20;
+
+/**
+ * Returns at least the pods that the workload controls or may adopt. It lists by selector, because the cost would
+ * otherwise grow with the square of the workloads in a namespace. Owned pods that have stopped matching are found in the
+ * store and read by name.
+ */
+export async function listPods(
+  { client, stores }: Pick<Ports, 'client' | 'stores'>,
+  workload: GameWorkload,
+  signal: AbortSignal,
+): Promise<Pod[]> {
+  const { namespace, uid = '' } = workload.metadata;
+  const list = async (...terms: string[]): Promise<Pod[]> => {
+    const labelSelector = [REVISION_LABEL, ...terms].filter((term) => term !== '').join(',');
+    return (await client.list(pods, { namespace, labelSelector, signal })).items;
+  };
+  // With an invalid selector, pods that do not match are not released and still count.
+  if (validateSelector(workload) !== undefined || !stores.pods.isFresh()) return await list();
+  const selected = await list(formatLabelSelector(workload.spec.selector));
+  const names = new Set(selected.map(({ metadata }) => metadata.name));
+  const missing = stores.pods.byIndex(CONTROLLER_INDEX, uid).filter(({ metadata }) => !names.has(metadata.name));
+  if (missing.length > MAX_READS_BY_NAME) return await list();
+  const read = await Promise.all(missing.map(({ metadata }) => findObject(client, pods, metadata, { signal })));
+  return [...selected, ...read.flatMap((pod) => (pod?.metadata.labels?.[REVISION_LABEL] === undefined ? [] : [pod]))];
+}
