@@ -3,6 +3,7 @@
  * is stored as a checkpoint before it is sent, so that its writes count as unresolved after a crash (docs/adr/0006).
  */
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
+import type { Move } from '../../core/workload/plan/types.ts';
 import type { WriteState } from '../../core/workload/state.ts';
 import {
   noProgressDelayMs,
@@ -29,6 +30,9 @@ export const TIME_SLICE_MS = 120_000;
 export const MOVES_PER_SLICE = 1_000;
 /** Events are collected for this long, so that a short rollout has one event per type of move. */
 const EVENT_INTERVAL_MS = 15_000;
+/** Slow checkpoints mean that Temporal or this process is busy. Collecting changes for longer then gives fewer waves. */
+const COLLECT_PER_CHECKPOINT = 4;
+const MAX_COLLECT_MS = 500;
 
 /** Never throws, because the workflow needs the outcome of every write. */
 export const applyWaves = (
@@ -52,6 +56,7 @@ class WaveLoop {
   #shown: ObserveRequest['shown'];
   #reported: ApplyWavesResult['reported'];
   #hasUnreportedWave = false;
+  #collectMs = 0;
 
   constructor(ports: RecorderPorts, request: ApplyWavesRequest, checkpoints: CheckpointedAttempt<WavesCheckpoint>) {
     this.#ports = ports;
@@ -77,7 +82,7 @@ class WaveLoop {
     const { signal } = this.#attempt;
     for (;;) {
       signal.throwIfAborted();
-      const observation = await waitForObservation(this.#ports, this.#observeRequest(), signal);
+      const observation = await waitForObservation(this.#ports, this.#observeRequest(), signal, this.#collectMs);
       const hasMoves = observation.moves.length > 0;
       // Without a wave, status changes are left to the workflow, which backs off if a pod keeps flapping.
       const hasWork = hasMoves || (this.#hasUnreportedWave && !observation.isQuiet);
@@ -99,8 +104,7 @@ class WaveLoop {
   async #applyWave(observation: Observation): Promise<void> {
     const { moves } = observation;
     // Opening a readiness gate late disrupts nothing, so such a wave needs no checkpoint.
-    if (moves.some(({ act }) => act !== 'open-gate'))
-      await this.#checkpoints.save(this.#checkpoint(withMovesInFlight(this.#state, moves)));
+    if (moves.some(({ act }) => act !== 'open-gate')) await this.#saveCheckpoint(moves);
     recordIssuedNames(this.#state, moves);
     const results = [await this.#send(observation)];
     recordWave(this.#state, observation, results);
@@ -109,6 +113,12 @@ class WaveLoop {
     this.#state.events.push(...rejectionEvents(moves, results));
     this.#moveCount += moves.length;
     this.#hasUnreportedWave = true;
+  }
+
+  async #saveCheckpoint(moves: Move[]): Promise<void> {
+    const startedAt = this.#ports.monotonicMs();
+    await this.#checkpoints.save(this.#checkpoint(withMovesInFlight(this.#state, moves)));
+    this.#collectMs = Math.min(MAX_COLLECT_MS, (this.#ports.monotonicMs() - startedAt) * COLLECT_PER_CHECKPOINT);
   }
 
   /** If planning again fails in the middle of a wave, the outcomes of its earlier writes are lost. */

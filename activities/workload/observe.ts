@@ -81,11 +81,12 @@ async function observeIfReady(
 
 const hasNothingToDo = ({ moves, inTransition }: Plan): boolean => moves.length === 0 && !inTransition;
 
-/** `observe` without the heartbeats. */
+/** `observe` without the heartbeats. After a change it collects further ones for at least `collectMs`. */
 export async function waitForObservation(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
+  collectMs = 0,
 ): Promise<Observation> {
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
@@ -106,7 +107,7 @@ export async function waitForObservation(
       if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);
       changes ??= new ChangeNotifier(ports.stores, observed.workload, ports.nowMs);
       await changes.next(untilMs - ports.nowMs(), signal);
-      await delay(planDelayMs(costMs), undefined, { signal });
+      await delay(Math.max(collectMs, planDelayMs(costMs)), undefined, { signal });
     }
   } finally {
     changes?.close();

@@ -33,8 +33,8 @@ import type { StatusReporter } from './status-reporter.ts';
 const FENCING_DELAY_MS = 5_000;
 
 /**
- * There is one attempt, because canceling an activity between two attempts would discard its checkpoint. On the
- * workflow's task queue, the server can hand the activity to the same process without polling.
+ * There is one attempt, because canceling an activity between two attempts would discard its checkpoint. The activity
+ * holds no slot while it runs, so it needs no task queue of its own.
  */
 const { applyWaves } = proxyActivities<WorkloadActivities>({
   taskQueue: WORKFLOW_QUEUE,
