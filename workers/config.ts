@@ -93,14 +93,14 @@ const OBSERVE_SLOTS = setting(
   'n',
   '1000',
   integerBetween(1, 100_000),
-  'maximum number of concurrent observe activities; a workload uses one while it waits for its pods to change',
+  'maximum number of concurrent observe activities; a workload uses one after a failed read, or until its workflow is upgraded',
 );
 const MOVE_SLOTS = setting(
   '--move-slots',
   'n',
   '100',
   integerBetween(1, 10_000),
-  'maximum number of concurrent write activities, such as batches of pod writes',
+  'maximum number of concurrent write activities, such as status writes and step hooks',
 );
 const HOOK_SLOTS = setting(
   '--hook-slots',

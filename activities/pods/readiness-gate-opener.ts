@@ -31,7 +31,7 @@ export interface GateOpenerOptions {
 
 /**
  * How long a pod must stay unchanged before it is patched. This and `MAX_WAIT_MS` exceed the 1.5 s and 5 s in
- * new-pod-gates.ts, so that `createPods` gets to a new pod first.
+ * new-pod-gates.ts, so that the wave that created a pod gets to it first.
  */
 const QUIET_PERIOD_MS = 2_000;
 const MAX_WAIT_MS = 6_000;

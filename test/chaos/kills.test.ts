@@ -1,5 +1,8 @@
-/** Updates without canary steps, and scale-in, while the controller is killed repeatedly at seeded random writes. */
+/** Updates without canary steps, and scale-in, while the controller is killed repeatedly during its writes. */
 import { beforeEach, expect, test } from 'vitest';
+import { FENCE_ANNOTATION } from '../../core/well-known-keys.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { eventually } from '../support/eventually.ts';
 import { IS_FULL } from '../support/tier.ts';
 import { belongsTo, setUpChaos } from './fixture.ts';
 import { seededChance } from './seeded.ts';
@@ -39,6 +42,20 @@ test('completes a rolling update with surge', async () => {
   expect((await chaos.fixture.assertInvariants()).creates).toBeGreaterThanOrEqual(10);
   await chaos.fixture.exportHistory(workload.workloadId, 'workload-rolling-killed');
 }, 600_000);
+
+test('a delete that is in flight during a crash is fenced once it is no longer wanted', async () => {
+  const workload = await chaos.fixture.startWorkload({ replicas: 3 }, 'fenced');
+  const held = chaos.operator.proxy.holdWrite((write) => write.method === 'DELETE' && belongsTo(write, workload));
+  await workload.scale(2);
+  const { name } = await eventually('the delete is in flight', () => held.write);
+  await Promise.all([chaos.operator.controller.current.kill(), workload.scale(3)]);
+  const isFenced = ({ metadata }: Pod) => metadata.name === name && FENCE_ANNOTATION in (metadata.annotations ?? {});
+  await eventually('the pod is fenced', async () => (await workload.pods()).some(isFenced), { timeoutMs: 120_000 });
+  held.release();
+  expect(await eventually('the delete gets a response', () => held.write?.status)).toBe(409);
+  await workload.waitUntilSettled(1);
+  await chaos.fixture.assertInvariants();
+}, 300_000);
 
 if (IS_FULL) {
   test('scale-in deletes no pod before its pre-delete hook has succeeded', async () => {

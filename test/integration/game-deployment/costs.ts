@@ -5,11 +5,10 @@ import type { GameNamespace } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
 import { createPausedCanary } from './pauses.ts';
 
-/**
- * Covers the creation and a canary of three pods: about ten waves with their observations at 12 events each, plus the
- * reconcile requests in between.
- */
-const MAX_WORKLOAD_EVENTS = 320;
+/** Covers the creation and a canary of three pods: one activity for each step, plus the signals in between. */
+const MAX_WORKLOAD_EVENTS = 140;
+/** Both workflows together. Leaves room for extra signals on a busy machine, but not for an activity per wave. */
+const MAX_EVENTS_PER_ROLLOUT = 90;
 const MAX_ROLLOUT_EVENTS = 100;
 const TOUCHES = 8;
 const IDLE_MS = 4_000;
@@ -42,6 +41,20 @@ export const costs: WorkloadScenarios = {
     await ns.kubectl('scale', 'gamedeployment/settled', '--replicas=2');
     await ns.until('the other workload is scaled', 'settled', ({ status }) => status?.readyReplicas === 2);
     expect(await length()).toBe(before);
+  },
+
+  'the history of a rollout does not grow with its waves': async (fixture) => {
+    const ns = await fixture.namespace('waves');
+    const updateStrategy = { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } as const;
+    await ns.apply(gameDeployment('lobby', { replicas: 6, updateStrategy }));
+    await ns.untilReady('lobby');
+    const length = () => ns.historyLength(ns.workloadId('lobby'));
+    const before = await length();
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilPods({ 'game:2': 6 });
+    await ns.untilReady('lobby');
+    const events = (await length()) - before + (await ns.historyLength(ns.rolloutId('lobby')));
+    expect(events).toBeLessThan(MAX_EVENTS_PER_ROLLOUT);
   },
 
   'a canary adds a bounded number of history events': async (fixture) => {
