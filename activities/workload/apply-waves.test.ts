@@ -121,6 +121,18 @@ describe('applyWaves', () => {
     expect(rollout.podWrites).toHaveLength(writes);
   });
 
+  it('returns when pods start to wait for a hook, which stops the progress deadline', async () => {
+    const rollout = new Rollout();
+    const { workload, cluster } = rollout;
+    const metrics = [{ name: 'players', provider: { web: { url: 'http://hook.test' } } }];
+    cluster.put('hooktemplates', { metadata: { name: 'drain', namespace: 'default' }, spec: { metrics } } as never);
+    const preDeleteUpdateStrategy = { hook: { templateName: 'drain' } };
+    cluster.put('gamedeployments', { ...workload, spec: { ...workload.spec, preDeleteUpdateStrategy } });
+    const { observation, moved } = await rollout.run({ rolloutBlocker: '', progress: { stages: 0, fromMs: 0 } });
+    expect(moved['start-hook']).toHaveLength(2);
+    expect(observation?.blockers[0]?.reason).toBe('GateWaiting');
+  });
+
   it('returns at the end of its time slice', async () => {
     const rollout = new Rollout();
     const { delete: remove } = rollout.cluster;

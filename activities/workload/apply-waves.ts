@@ -4,6 +4,7 @@
  */
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
+import { hasUnsignaledBlocker } from '../../core/workload/rollout-notifications.ts';
 import type { WriteState } from '../../core/workload/state.ts';
 import {
   noProgressDelayMs,
@@ -84,8 +85,7 @@ class WaveLoop {
       signal.throwIfAborted();
       const observation = await waitForObservation(this.#ports, this.#observeRequest(), signal, this.#collectMs);
       const hasMoves = observation.moves.length > 0;
-      // Without a wave, status changes are left to the workflow, which backs off if a pod keeps flapping.
-      const hasWork = hasMoves || (this.#hasUnreportedWave && !observation.isQuiet);
+      const hasWork = hasMoves || this.#needsOnlyStatus(observation);
       if (!hasWork || needsWorkflow(this.#request, observation) || this.#isSliceOver()) return observation;
       this.#state.needsConsistentRead = false;
       recordObservedWrites(this.#state, observation);
@@ -93,6 +93,16 @@ class WaveLoop {
       if (hasMoves) await this.#applyWave(observation);
       await this.#reportIfDue();
     }
+  }
+
+  /** Without a wave, status changes are left to the workflow, which backs off if a pod keeps flapping. */
+  #needsOnlyStatus(observation: Observation): boolean {
+    const isForRollout = hasUnsignaledBlocker(observation, this.#request.rolloutBlocker);
+    return this.#hasUnreportedWave && this.#isStatusDue() && !observation.isQuiet && !isForRollout;
+  }
+
+  #isStatusDue(): boolean {
+    return this.#shown !== undefined && this.#ports.nowMs() >= this.#shown.againAtMs;
   }
 
   /** After waves without progress, the workflow backs off with a timer. */
@@ -135,7 +145,7 @@ class WaveLoop {
   /** A failed write is only logged, so that it does not block pod updates. The next interval tries again. */
   async #reportIfDue(): Promise<void> {
     const { nowMs, log } = this.#ports;
-    if (this.#shown === undefined || nowMs() < this.#shown.againAtMs || this.#attempt.signal.aborted) return;
+    if (!this.#isStatusDue() || this.#attempt.signal.aborted) return;
     if (nowMs() >= this.#eventsAtMs + EVENT_INTERVAL_MS) this.#queueEvents();
     const { key, uid = '', context, fence } = this.#observeRequest();
     const { status, statusIntervalsMs } = this.#request;

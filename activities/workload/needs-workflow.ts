@@ -19,7 +19,7 @@ const isSpecNew = ({ handled, status }: ApplyWavesRequest, observation: Observat
   observation.triggers !== handled.triggers;
 
 const isRolloutBlockerOver = ({ rolloutBlocker }: ApplyWavesRequest, observation: Observation): boolean =>
-  rolloutBlocker !== undefined && rolloutBlocker !== findRolloutBlocker(observation)?.reason;
+  Boolean(rolloutBlocker) && rolloutBlocker !== findRolloutBlocker(observation)?.reason;
 
 /** With a progress deadline, the workflow also needs a first observation to compare later ones with. */
 function isProgressDue({ progress, lacksPeak }: ApplyWavesRequest, { spec, counts, asOfMs }: Observation): boolean {

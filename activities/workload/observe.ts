@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey, shouldReturn } from '../../core/workload/plan/wave.ts';
 import { progressScore } from '../../core/workload/progress.ts';
+import { hasUnsignaledBlocker } from '../../core/workload/rollout-notifications.ts';
 import { type Attempt, OBSERVE_HEARTBEAT_MS, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import { ChangeNotifier } from './change-notifier.ts';
@@ -129,6 +130,10 @@ function makePlan(ports: Ports, key: WorkloadKey, observed: ObservedState): Plan
   }
 }
 
+/** Progress restarts the deadline, and waiting for a hook stops it. */
+const affectsProgressDeadline = ({ progress, rolloutBlocker }: ObserveRequest, plan: Plan): boolean =>
+  progressScore(plan.counts) > (progress?.stages ?? 0) || hasUnsignaledBlocker(plan, rolloutBlocker);
+
 interface WaitTimes {
   changedAtMs: number;
   startedAtMs: number;
@@ -155,7 +160,7 @@ function decideWait(
     isStatusCurrent:
       request.shown === undefined || request.shown.key === computeStatusKey(buildStatusKeyInput(observed, plan)),
     nextStatusAtMs: request.shown?.againAtMs ?? 0,
-    progressFromMs: progressScore(plan.counts) > (request.progress?.stages ?? 0) ? request.progress?.fromMs : undefined,
+    progressFromMs: affectsProgressDeadline(request, plan) ? request.progress?.fromMs : undefined,
     changedAtMs: times.changedAtMs,
     nowMs: asOfMs,
   });

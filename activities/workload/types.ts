@@ -73,6 +73,8 @@ export interface ObserveRequest {
    * The pod progress last sent to the rollout, and the earliest time to send more. Absent without a progress deadline.
    */
   progress?: { stages: number; fromMs: number };
+  /** The reason of the blocker that the open rollout shows, or empty for none. Only `applyWaves` gets it. */
+  rolloutBlocker?: string;
   /** The rollout was already notified of `reached`, so that does not end the wait again. */
   toldReached: boolean;
   /** The blocker reasons that the rollout was already notified of. */
@@ -199,9 +201,7 @@ export interface ApplyWavesRequest extends ObserveRequest {
   /** Events that the workflow has not emitted yet. */
   events: EventNote[];
   noProgressCount: number;
-  /** The reason of the blocker that the rollout shows. Absent if it shows none. */
-  rolloutBlocker?: string;
-  /** `progress` is absent or belongs to an earlier allowance. */
+  /** The workflow has not recorded the progress under this allowance yet. */
   lacksPeak?: true;
 }
 

@@ -141,6 +141,16 @@ export function findRolloutBlocker({
   return blockers.find(isActionableBlocker) ?? (isStalled ? blockers[0] : undefined);
 }
 
+/** Whether the rollout has not heard of a blocker that is signaled without delay, such as a hook that pods wait for. */
+export function hasUnsignaledBlocker(
+  observation: Pick<PlanObservation, 'blockers' | 'moves' | 'reached'>,
+  signaledReason: string | undefined,
+): boolean {
+  const { reason } = findRolloutBlocker(observation) ?? {};
+  if (signaledReason === undefined || reason === undefined) return false;
+  return reason !== signaledReason && !TRANSIENT_REASONS.has(reason);
+}
+
 const reachedSignal = ({ partition, counts }: PlanObservation, heldBy: IntOrString | undefined): Reached => ({
   partition,
   ...(heldBy === undefined ? {} : { heldBy }),

@@ -19,6 +19,7 @@ import { recordAllowance } from '../../core/workload/state-updates.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
 import { allow, commandSignal, commandUpdate, wake } from '../messages.ts';
+import { isVersion5 } from './version.ts';
 
 export interface WorkloadContext {
   state: WorkloadState;
@@ -102,6 +103,8 @@ function onWake(context: WorkloadContext, message: unknown): void {
   if (!isWake(message) || message.reason !== 'resync') return;
   context.state.isResync = true;
   context.state.dryRun.isOutdated = true;
+  // The rollout may have been terminated, and `applyWaves` would keep updating pods under its last allowance.
+  if (!isVersion5(workflowInfo().memo)) context.interrupt?.();
 }
 
 /** A new allowance interrupts the observation or wave, which used the old one. */

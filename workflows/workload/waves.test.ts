@@ -80,6 +80,30 @@ describe('applyWaves', () => {
     expect(requests).toMatchObject([{ quorum: false }, { quorum: true, context: { unresolved } }]);
   });
 
+  it('is followed by a status write after a timeout, even if the pods are as they were', async () => {
+    const settled = () => wavesResult({ observation: buildObservation({ lookAgainAtMs: 1 }) });
+    await runWaves([settled, settled, () => Promise.reject(failure(new TimeoutFailure())), settled]);
+    expect(callsTo('report')).toHaveLength(2);
+  });
+
+  it.each([
+    { reason: 'resync', interrupts: 1 },
+    { reason: 'pods', interrupts: 0 },
+  ])('is interrupted $interrupts times by a reconcile request for $reason', async ({ reason, interrupts }) => {
+    const wake = () => {
+      requestReconcile(reason)();
+      return wavesResult();
+    };
+    await runWaves([wake]);
+    expect(callsTo('interrupt')).toHaveLength(interrupts);
+  });
+
+  it('does not get the progress of an earlier allowance', async () => {
+    const sent = { ...buildState().sent, progress: { of: 'earlier', stages: 3, saidUntilMs: 0 } };
+    const [request] = await runWaves([], buildState({ sent }));
+    expect([request?.lacksPeak, request?.progress]).toEqual([true, undefined]);
+  });
+
   it('waits out the writes of an activity that failed without a checkpoint', async () => {
     const requests = await runWaves([() => Promise.reject(failure())], buildState({ needsConsistentRead: false }));
     expect([callsTo('sleep'), requests[1]?.quorum]).toEqual([[5_000], true]);

@@ -66,6 +66,8 @@ export async function applyWavesAndObserve(
   };
   const result = await run(buildRequest(state, status, request), state, scope);
   context.interrupt = undefined;
+  // The activity may have written a status that the workflow has not heard of.
+  status.isRepairDue ||= result === undefined;
   if (result === undefined) return undefined;
   restore(state, result.state);
   if (result.reported !== undefined) status.recordWaveReports(result.reported);
@@ -77,15 +79,15 @@ export async function applyWavesAndObserve(
 
 function buildRequest(state: WorkloadState, status: StatusReporter, request: ObserveRequest): ApplyWavesRequest {
   const { rollout, sent, events, noProgressCount } = state;
-  const showsBlocker = rollout?.isOpen === true && rollout.sequence > 0 && sent.blocked !== '';
+  const takesBlockers = rollout?.isOpen === true && rollout.sequence > 0;
   return {
     ...request,
     status: buildStatusContext(state),
     statusIntervalsMs: status.waveIntervalsMs(),
     events,
     noProgressCount,
-    ...(lacksPeak(state) ? { lacksPeak: true } : {}),
-    ...(showsBlocker ? { rolloutBlocker: sent.blocked } : {}),
+    ...(lacksPeak(state) ? { lacksPeak: true, progress: undefined } : {}),
+    ...(takesBlockers ? { rolloutBlocker: sent.blocked } : {}),
   };
 }
 

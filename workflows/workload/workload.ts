@@ -243,7 +243,7 @@ class Reconciler {
   async #waitForNextPass(observation: Observation): Promise<void> {
     if (this.#isIdle(observation)) return await this.#sleep(this.#idleTimeoutMs(observation));
     // A stream of reconcile requests must not keep `applyWaves` from starting.
-    const hasPendingMoves = !this.#isVersion5 && observation.moves.length > 0;
+    const hasPendingMoves = !this.#isVersion5 && observation.moves.length > 0 && !this.#state.isResync;
     this.#observer.isWaiting = hasPendingMoves || !this.#state.needsReconcile;
     if (observation.moves.length === 0) this.#state.noProgressCount = 0;
     else if (noProgressDelayMs(this.#state) > 0) await this.#sleep(noProgressDelayMs(this.#state));
