@@ -6,7 +6,7 @@ describe('bench arguments', () => {
     expect(readBenchArguments([])).toMatchObject({
       ...{ parts: ['speed'], kind: 'gamedeployment', pods: 1000, workloads: 100, podsEach: 10 },
       ...{ contenders: ['native', 'rolling', 'in-place'], rows: ['create', 'roll', 'many', 'edit'] },
-      ...{ growthContenders: ['rolling'], largePods: [1000, 3000, 10_000], herdWorkloads: [100, 300, 1000] },
+      ...{ growthContenders: ['rolling'], largePods: [1000, 3000, 10_000], workloadCounts: [100, 300, 1000] },
     });
   });
 
@@ -32,7 +32,7 @@ describe('bench arguments', () => {
     ['--slow-seconds', '0'],
     ['--downtime-rounds', '0'],
     ['--workloads', '-1'],
-    ['--herd-workloads', '10,,30'],
+    ['--workload-counts', '10,,30'],
   ])('rejects %s %s and names the flag', (flag, value) => {
     expect(() => readBenchArguments([`${flag}=${value}`])).toThrow(`${flag} must be a whole number`);
   });

@@ -36,7 +36,7 @@ export interface BenchArguments extends SpeedOptions {
   /** Pod counts of the `large` part. */
   largePods: number[];
   /** Workload counts of the `herd` part. */
-  herdWorkloads: number[];
+  workloadCounts: number[];
   /** How long the `herd` part measures idle workloads. */
   idleSeconds: number;
   /** Deployment count of the `deployments` part, which rolls each `deploymentRounds` times. */
@@ -84,7 +84,7 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
   --hooks N          hooks: number of HookRuns (default 500)
   --hook-seconds N   hooks: measurement time (default 120)
   --large-pods N,N   large: numbers of pods (default 1000,3000,10000)
-  --herd-workloads N,N
+  --workload-counts N,N
                      herd: numbers of workloads (default 100,300,1000)
   --idle-seconds N   herd (first size), deployments: idle measurement time (default 60)
   --deployments N    deployments: number of Deployments (default 50)
@@ -112,7 +112,7 @@ const OPTIONS = {
   hooks: { type: 'string', default: '500' },
   'hook-seconds': { type: 'string', default: '120' },
   'large-pods': { type: 'string', default: '1000,3000,10000' },
-  'herd-workloads': { type: 'string', default: '100,300,1000' },
+  'workload-counts': { type: 'string', default: '100,300,1000' },
   workloads: { type: 'string', default: '100' },
   'pods-each': { type: 'string', default: '10' },
   'idle-seconds': { type: 'string', default: '60' },
@@ -142,7 +142,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     hooks: readCount('--hooks', values.hooks, 1),
     hookSeconds: readCount('--hook-seconds', values['hook-seconds'], 1),
     largePods: readCounts('--large-pods', values['large-pods']),
-    herdWorkloads: readCounts('--herd-workloads', values['herd-workloads']),
+    workloadCounts: readCounts('--workload-counts', values['workload-counts']),
     workloads: readCount('--workloads', values.workloads, 1),
     podsEach: readCount('--pods-each', values['pods-each'], 1),
     idleSeconds: readCount('--idle-seconds', values['idle-seconds'], 1),

@@ -27,10 +27,10 @@ import { formatVmReport } from './vm/report.ts';
 const log = (line: string) => console.error(`bench: ${new Date().toISOString().slice(11, 19)} ${line}`);
 
 function listGrowthSizes(options: BenchArguments): GrowthSize[] {
-  const { parts, growthContenders, largePods, herdWorkloads, podsEach } = options;
+  const { parts, growthContenders, largePods, workloadCounts, podsEach } = options;
   return growthContenders.flatMap((contender) => {
     const large = largePods.map((pods): GrowthSize => ({ contender, unit: 'pod', workloads: 1, podsEach: pods }));
-    const herd = herdWorkloads.map((workloads, index): GrowthSize => {
+    const herd = workloadCounts.map((workloads, index): GrowthSize => {
       const idleSeconds = index === 0 ? options.idleSeconds : undefined;
       return { contender, unit: 'workload', workloads, podsEach, idleSeconds };
     });

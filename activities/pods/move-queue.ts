@@ -4,7 +4,7 @@
  */
 import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
 import type { Move, UnresolvedWrite } from '../../core/workload/plan/types.ts';
-import { toIssuedPod, toUnresolvedWrite } from '../../core/workload/plan/unresolved-writes.ts';
+import { toIssuedPod, toUnresolvedWrite, writeKey } from '../../core/workload/plan/unresolved-writes.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
@@ -113,8 +113,8 @@ function withoutPods(unresolved: UnresolvedWrite[], items: Move[]): UnresolvedWr
 /** Returns a predicate for moves that an earlier attempt or wave may have sent without getting a response. */
 export function possiblySent({ context }: MoveRequest, attempt: Attempt): (item: Move) => boolean {
   if (attempt.number > 1) return () => true;
-  const unresolvedKeys = new Set(context.unresolved.map(({ act, pod }) => `${act}/${pod}`));
-  return ({ act, pod }) => unresolvedKeys.has(`${act}/${pod}`);
+  const unresolvedKeys = new Set(context.unresolved.map(writeKey));
+  return (item) => unresolvedKeys.has(writeKey(item));
 }
 
 /** Matches moves across plans. Omits the resourceVersion, which may be newer in the new plan. */

@@ -117,7 +117,7 @@ describe('applyWaves', () => {
     const rollout = new Rollout();
     const { workload } = rollout;
     rollout.cluster.put('gamedeployments', { ...workload, spec: { ...workload.spec, progressDeadlineSeconds } });
-    await rollout.run({ lacksPeak: true });
+    await rollout.run({ needsProgressBaseline: true });
     expect(rollout.podWrites).toHaveLength(writes);
   });
 

@@ -28,7 +28,7 @@ import type { ApplyWavesRequest, ApplyWavesResult, Observation, ObserveRequest, 
 
 /** The activity returns after this time, or this many moves, which bounds the size of its checkpoints and result. */
 export const TIME_SLICE_MS = 120_000;
-export const MOVES_PER_SLICE = 1_000;
+const MOVES_PER_SLICE = 1_000;
 /** Events are collected for this long, so that a short rollout has one event per type of move. */
 const EVENT_INTERVAL_MS = 15_000;
 /** Slow checkpoints mean that Temporal or this process is busy. Collecting changes for longer then gives fewer waves. */

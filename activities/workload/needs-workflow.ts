@@ -22,7 +22,10 @@ const isRolloutBlockerOver = ({ rolloutBlocker }: ApplyWavesRequest, observation
   Boolean(rolloutBlocker) && rolloutBlocker !== findRolloutBlocker(observation)?.reason;
 
 /** With a progress deadline, the workflow also needs a first observation to compare later ones with. */
-function isProgressDue({ progress, lacksPeak }: ApplyWavesRequest, { spec, counts, asOfMs }: Observation): boolean {
-  if (lacksPeak === true) return spec.progressDeadlineSeconds !== undefined;
+function isProgressDue(
+  { progress, needsProgressBaseline }: ApplyWavesRequest,
+  { spec, counts, asOfMs }: Observation,
+): boolean {
+  if (needsProgressBaseline === true) return spec.progressDeadlineSeconds !== undefined;
   return progress !== undefined && progressScore(counts) > progress.stages && asOfMs >= progress.fromMs;
 }

@@ -140,8 +140,13 @@ async function writeDraft(
   return [...(isNewSpec ? getSpecWarnings(workload) : []), ...computeStatusEvents(previous, status, rolledTo)];
 }
 
-function recordEvents({ recorder }: RecorderPorts, workload: GameWorkload, notes: EventNote[]): void {
+export function recordEvents(
+  { recorder }: RecorderPorts,
+  workload: GameWorkload,
+  notes: EventNote[],
+  action = EVENT_ACTION,
+): void {
   const regarding = referenceTo(workload);
   for (const { type, reason, message } of notes)
-    recorder.record({ regarding, type, reason, action: EVENT_ACTION, note: formatStatusMessage(message) });
+    recorder.record({ regarding, type, reason, action, note: formatStatusMessage(message) });
 }

@@ -88,10 +88,7 @@ function classifyPods(
   return { pods: [...own, ...orphans], orphans, unselected };
 }
 
-/**
- * Consistent read of all related objects. Claims are not filtered,
- * because claims created by users lack the workload's labels.
- */
+/** Consistent read of all related objects. Claims are not filtered, because those that users create lack the labels. */
 export async function listRelatedObjects(
   ports: Ports,
   workload: GameWorkload,

@@ -202,7 +202,7 @@ export interface ApplyWavesRequest extends ObserveRequest {
   events: EventNote[];
   noProgressCount: number;
   /** The workflow has not recorded the progress under this allowance yet. */
-  lacksPeak?: true;
+  needsProgressBaseline?: true;
 }
 
 /** The heartbeat details of `applyWaves`. The workflow continues from them if the activity times out. */

@@ -29,7 +29,7 @@ export interface Progress {
 const peakKey = ({ number, allowance }: PlanBasis): string => `${number} ${allowance}`;
 
 /** True until `recordProgress` has seen the pods under the open rollout's allowance, and always without a deadline. */
-export const lacksPeak = (state: WorkloadState): boolean =>
+export const needsProgressBaseline = (state: WorkloadState): boolean =>
   state.rollout?.isOpen === true && state.sent.progress?.of !== peakKey(currentBasis(state));
 
 /** Returns the signal to send, if any. */

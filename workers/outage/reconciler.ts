@@ -3,6 +3,7 @@ import { runMoves } from '../../activities/pods/moves.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { planByKind, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { type ObservedState, readObservedState } from '../../activities/workload/plan-input.ts';
+import { recordEvents } from '../../activities/workload/report.ts';
 import { readWorkload } from '../../activities/workload/sources.ts';
 import type { PlanContext, WorkloadKey } from '../../activities/workload/types.ts';
 import {
@@ -24,12 +25,10 @@ import {
   recordWave,
   resetBackoffs,
 } from '../../core/workload/state-updates.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { equalStatus } from '../../core/workload/status/status.ts';
 import { isSuspended } from '../../core/workload/suspension.ts';
 import { waveEvents } from '../../core/workload/wave-events.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
 
 /** Longer than the 4.5 s for which the previous owner of the pods may create them based on one observation. */
 export const HAND_OVER_MS = 5_000;
@@ -141,14 +140,6 @@ export class OutageReconciler {
   }
 
   #record(workload: GameWorkload, notes: EventNote[]): void {
-    const regarding = referenceTo(workload);
-    for (const { type, reason, message } of notes)
-      this.#ports.recorder.record({
-        regarding,
-        type,
-        reason,
-        action: 'OutageMode',
-        note: formatStatusMessage(message),
-      });
+    recordEvents(this.#ports, workload, notes, 'OutageMode');
   }
 }

@@ -101,7 +101,7 @@ describe('applyWaves', () => {
   it('does not get the progress of an earlier allowance', async () => {
     const sent = { ...buildState().sent, progress: { of: 'earlier', stages: 3, saidUntilMs: 0 } };
     const [request] = await runWaves([], buildState({ sent }));
-    expect([request?.lacksPeak, request?.progress]).toEqual([true, undefined]);
+    expect([request?.needsProgressBaseline, request?.progress]).toEqual([true, undefined]);
   });
 
   it('waits out the writes of an activity that failed without a checkpoint', async () => {

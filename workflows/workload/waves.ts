@@ -21,7 +21,7 @@ import type {
   WavesCheckpoint,
   WorkloadActivities,
 } from '../../activities/workload/types.ts';
-import { lacksPeak } from '../../core/workload/progress.ts';
+import { needsProgressBaseline } from '../../core/workload/progress.ts';
 import type { WorkloadState, WriteState } from '../../core/workload/state.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
 import type { WorkloadContext } from './handlers.ts';
@@ -86,7 +86,7 @@ function buildRequest(state: WorkloadState, status: StatusReporter, request: Obs
     statusIntervalsMs: status.waveIntervalsMs(),
     events,
     noProgressCount,
-    ...(lacksPeak(state) ? { lacksPeak: true, progress: undefined } : {}),
+    ...(needsProgressBaseline(state) ? { needsProgressBaseline: true, progress: undefined } : {}),
     ...(takesBlockers ? { rolloutBlocker: sent.blocked } : {}),
   };
 }

@@ -1,7 +1,7 @@
 /**
- * The workload workflow, the only writer of a workload's pods. Each pass of its loop handles one observation: it
- * records the template, keeps the rollout informed and reports the status. Between passes, `applyWaves` changes the pods.
- * core/workload makes the decisions.
+ * The workload workflow, the only writer of a workload's pods outside outage mode. Each pass of its loop handles one
+ * observation: it records the template, keeps the rollout informed and reports the status. Between passes, `applyWaves`
+ * changes the pods. core/workload makes the decisions.
  */
 import { condition, makeContinueAsNewFunc, setCurrentDetails, workflowInfo } from '@temporalio/workflow';
 import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/workload/types.ts';
