@@ -4,7 +4,7 @@
  */
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
-import { computeStatusEvents } from '../../core/workload/status/events.ts';
+import { computeStatusEvents, mergeEvents } from '../../core/workload/status/events.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { getSpecWarnings } from '../../core/workload/status/spec-warnings.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
@@ -37,9 +37,8 @@ interface StatusDraft {
 }
 
 /**
- * Writes the status at the observed resourceVersion, unless it is unchanged, and records events for its transitions.
- * Then truncates the revision history, records the workflow's events and
- * deletes unused HookRuns.
+ * Writes the status at the observed resourceVersion, unless it is unchanged, and records the workflow's events and
+ * those of the status transitions. Then truncates the revision history and deletes unused HookRuns.
  * @throws ApiError if the API server is unreachable or the write keeps conflicting.
  */
 export async function report(
@@ -52,9 +51,9 @@ export async function report(
     if (draft === null) return undefined;
     try {
       // Record transitions right away. Once the status is written, a retry would find none.
-      recordEvents(ports, draft.workload, await writeDraft(ports, draft, request, attempt.signal));
+      const transitions = await writeDraft(ports, draft, request, attempt.signal);
+      recordEvents(ports, draft.workload, mergeEvents(transitions, request.events));
       await pruneRevisions(ports, draft, request, attempt.signal);
-      recordEvents(ports, draft.workload, request.events);
       await deleteUnusedHookRuns(ports, draft.input, attempt.signal);
       return draft.status === null ? undefined : { shown: draft.statusKey };
     } catch (error) {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { GameDeploymentStatus } from '../../../crds/game-deployment.ts';
 import { makeInput, makeView, NOW_MS } from '../../../test/support/fixtures/status.ts';
 import type { StatusInput } from './assessment.ts';
-import { computeStatusEvents } from './events.ts';
+import { computeStatusEvents, mergeEvents } from './events.ts';
 import { computeStatus } from './status.ts';
 
 const steps = { updateStrategy: { canary: { steps: [{ partition: 3 }, { pause: {} }] } } };
@@ -104,5 +104,29 @@ describe('computeStatusEvents', () => {
     it('does not repeat the events', () => {
       expect(eventsBetween(after, after, updateRevision)).toEqual([]);
     });
+  });
+});
+
+describe('mergeEvents', () => {
+  it.each([
+    [[], ['Pods']],
+    [['RolloutCompleted'], ['Pods', 'RolloutCompleted']],
+    [['RolloutStarted'], ['RolloutStarted', 'Pods']],
+    [
+      ['RolloutStarted', 'PartitionReached'],
+      ['RolloutStarted', 'Pods', 'PartitionReached'],
+    ],
+    [
+      ['SetStepIndex', 'PausedByCanaryPauseStep'],
+      ['SetStepIndex', 'Pods', 'PausedByCanaryPauseStep'],
+    ],
+    [
+      ['RolloutResumed', 'RolloutCompleted'],
+      ['RolloutResumed', 'Pods', 'RolloutCompleted'],
+    ],
+    [['PodCreateFailed'], ['Pods', 'PodCreateFailed']],
+  ])('orders the events of pods among %j', (transitions, expected) => {
+    const toEvent = (reason: string) => ({ type: 'Normal' as const, reason, message: '' });
+    expect(mergeEvents(transitions.map(toEvent), [toEvent('Pods')]).map(({ reason }) => reason)).toEqual(expected);
   });
 });

@@ -33,6 +33,17 @@ export function computeStatusEvents(
   return all.filter(({ message }, index) => all.findIndex((other) => other.message === message) === index);
 }
 
+const CLOSING_REASONS = new Set([...FAILED_PROGRESS, 'RolloutCompleted', 'PartitionReached']);
+
+/**
+ * Events about pods are recorded with the next status write. They follow the transitions that let pods move, and precede
+ * the first one that reports a pause or an outcome.
+ */
+export function mergeEvents(statusEvents: StatusEvent[], podEvents: StatusEvent[]): StatusEvent[] {
+  const index = statusEvents.findIndex(({ reason }) => reason.startsWith('Paused') || CLOSING_REASONS.has(reason));
+  return statusEvents.toSpliced(index === -1 ? statusEvents.length : index, 0, ...podEvents);
+}
+
 const byType = (conditions: Condition[] = []): Record<string, Condition | undefined> =>
   Object.fromEntries(conditions.map((condition) => [condition.type, condition]));
 

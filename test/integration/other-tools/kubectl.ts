@@ -77,9 +77,13 @@ export const kubectlScenarios: Record<string, KindScenario> = {
     ];
     const actualReasons = await ns.eventually('all events are written', async () => {
       const reasons = parseEventReasons(await ns.kubectl('describe', kind.resource, 'lobby'));
-      return expectedReasons.every((reason) => reasons.includes(reason)) && reasons;
+      return reasons.includes('RolloutResumed') && reasons.at(-1) === 'RolloutCompleted' && reasons;
     });
-    expect([...new Set(actualReasons)].filter((reason) => expectedReasons.includes(reason))).toEqual(expectedReasons);
+    const relevant = actualReasons.filter((reason) => expectedReasons.includes(reason));
+    expect(relevant[0]).toBe('SuccessfulCreate');
+    // A slow creation also ends with RolloutCompleted.
+    const ofRollout = relevant.slice(relevant.indexOf('RolloutStarted')).filter((each) => each !== 'SuccessfulCreate');
+    expect(ofRollout).toEqual(expectedReasons.slice(1));
     const conditions = (await ns.workload('lobby')).status?.conditions?.map(({ type }) => type);
     expect(conditions).toEqual(['Ready', 'Available', 'Progressing', 'Paused', 'Degraded']);
   },
