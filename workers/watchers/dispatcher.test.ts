@@ -60,6 +60,12 @@ describe('on becoming leader', () => {
   });
 });
 
+test('sends only the requests that are admitted', async () => {
+  start({ findStale: once('gamedeployment/default/waiting', LOBBY), admit: ({ key }) => key === LOBBY });
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(sent).toEqual([{ key: LOBBY, reason: 'resync' }]);
+});
+
 describe('when Temporal is unavailable', () => {
   test('retries a request with backoff until it succeeds', async () => {
     let failures = 4;

@@ -12,6 +12,8 @@ export interface DispatcherOptions {
   listen: (queue: WorkQueue, onEvent: () => void) => () => void;
   /** The minimum time between two requests for one key. Defaults to 1 s. */
   requestIntervalMs?: number;
+  /** A request is dropped if this returns false. The function's owner must enqueue it again. */
+  admit?: (request: ReconcileRequest) => boolean;
   send: ReconcileSender;
   /** Returns the keys of objects that may have missed a reconcile request. */
   findStale?: () => Promise<string[]>;
@@ -138,6 +140,7 @@ class StoreDispatcher implements Dispatcher {
   #sendDue(): void {
     this.#timerAt = Number.POSITIVE_INFINITY;
     for (const request of this.#queue.take(performance.now(), MAX_CONCURRENT_SENDS - this.#inFlight.size)) {
+      if (this.#options.admit?.(request) === false) continue;
       const sending = this.#send(request).finally(() => {
         this.#inFlight.delete(sending);
         this.#schedule();

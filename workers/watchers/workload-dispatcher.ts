@@ -8,6 +8,7 @@ import { type Dispatcher, startDispatcher } from './dispatcher.ts';
 import { addEventHandlers } from './event-handlers.ts';
 import { buildLongNameEvent } from './long-names.ts';
 import { createReconcileSender } from './reconcile-sender.ts';
+import { SpecChangeLimiter } from './spec-change-limiter.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
 import { createTerminatedWorkflowScanner } from './terminated-workflows.ts';
@@ -15,15 +16,25 @@ import { findUnmatchedWorkflows } from './unmatched-workflows.ts';
 
 export function startWorkloadDispatcher(ports: RecorderPorts & { metrics: Metrics }, temporal: Client): Dispatcher {
   const { stores, log, metrics, nowMs } = ports;
+  const limiter = new SpecChangeLimiter(stores);
   return startDispatcher({
     log,
     listen(queue, onEvent) {
       const isSettled = (workload: GameWorkload): boolean => isSettledWorkload(ports, workload);
-      const stops = [addEventHandlers({ stores, queue, onEvent, isSettled }), ...warnAboutLongNames(ports)];
+      const stopLimiter = limiter.start(({ key, reason }) => {
+        queue.enqueue(key, reason, 'object');
+        onEvent();
+      });
+      const stops = [
+        stopLimiter,
+        addEventHandlers({ stores, queue, onEvent, isSettled }),
+        ...warnAboutLongNames(ports),
+      ];
       return () => {
         for (const stop of stops) stop();
       };
     },
+    admit: (request) => limiter.admit(request),
     send: createReconcileSender({ client: temporal, stores }),
     onSendResult: metrics.recordReconcileRequest,
     findStale: () => findStaleKeys(ports),
