@@ -14,7 +14,7 @@ let stop: () => void;
 const newWorkload = (name: string, namespace = 'default') => ({
   ...lobby(),
   metadata: { name, namespace, generation: 1 },
-  status: { observedGeneration: 0 },
+  status: { observedGeneration: -1 },
 });
 
 /** Creates a workload, and returns whether its request is admitted. */
