@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkAuditLog } from '../../support/audit/checker.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { bcsCanary } from './bcs-canary.ts';
+import { bulkEdit } from './bulk-edit.ts';
 import { commands } from './commands.ts';
 import { costs } from './costs.ts';
 import { creation } from './creation.ts';
@@ -64,6 +65,9 @@ if (IS_FULL) it.each(Object.entries(hungWebhook))('%s', (_name, run) => run(fixt
 describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
   it.each(Object.entries(scenarios))('%s', (_name, run) => run(fixture));
 });
+
+// Runs alone, because it would delay the other scenarios.
+it.each(Object.entries(bulkEdit))('%s', (_name, run) => run(fixture));
 
 it('the audit log shows no invariant violations in any scenario', async () => {
   const { violations, checked } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.sentCommands });
