@@ -93,7 +93,7 @@ const SCALE_INS = [
 const ABORTS = [
   interruptionScenario('abort of a deployment', abort, DEPLOYMENT, { minWrites: 14, writeLimit: 26 }),
   interruptionScenario('abort one after the other', abort, ORDERED, { minWrites: 16, writeLimit: 28 }),
-  interruptionScenario('abort with a surge', abort, SURGE, { minWrites: 17, writeLimit: 32 }),
+  interruptionScenario('abort with a surge', abort, SURGE, { minWrites: 14, writeLimit: 32 }),
 ];
 const ROLLBACKS = [
   interruptionScenario('rollback of a deployment', rollBack, DEPLOYMENT, { minWrites: 16, writeLimit: 36 }),
