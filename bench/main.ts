@@ -30,11 +30,11 @@ function listGrowthSizes(options: BenchArguments): GrowthSize[] {
   const { parts, growthContenders, largePods, workloadCounts, podsEach } = options;
   return growthContenders.flatMap((contender) => {
     const large = largePods.map((pods): GrowthSize => ({ contender, unit: 'pod', workloads: 1, podsEach: pods }));
-    const herd = workloadCounts.map((workloads, index): GrowthSize => {
+    const many = workloadCounts.map((workloads, index): GrowthSize => {
       const idleSeconds = index === 0 ? options.idleSeconds : undefined;
       return { contender, unit: 'workload', workloads, podsEach, idleSeconds };
     });
-    return [...(parts.includes('large') ? large : []), ...(parts.includes('herd') ? herd : [])];
+    return [...(parts.includes('large') ? large : []), ...(parts.includes('herd') ? many : [])];
   });
 }
 

@@ -89,7 +89,7 @@ function buildWorkerOptions(
       // Short enough for a quick failover after a crash, but longer than the queueing delay when hundreds of workloads
       // update at once. A task that times out of the sticky queue costs a replay.
       stickyQueueScheduleToStartTimeout: '5 seconds',
-      // A rollout's first task is never sticky. With the default of 0.2, workloads start rollouts faster than those run.
+      // A rollout's first task is never sticky. With the default of 0.2, those tasks pile up in a bulk edit.
       nonStickyToStickyPollRatio: 0.5,
     },
     {

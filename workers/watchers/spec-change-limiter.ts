@@ -1,7 +1,7 @@
 /**
- * Limits how many idle workloads start on a spec change at once. Temporal's task queue is first in, first out. Without
- * a limit, a bulk edit delays the tasks that finish rollouts and replace pods until all its rollouts have started
- * (docs/adr/0032).
+ * Limits how many idle workloads are woken for a spec change at once. Temporal's task queue is first in, first out.
+ * Without a limit, a bulk edit delays the tasks that finish rollouts and replace pods until all its rollouts have
+ * started (docs/adr/0032).
  */
 import { CONTROLLER_INDEX, type Stores } from '../../activities/ports.ts';
 import { WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
@@ -55,7 +55,7 @@ export class SpecChangeLimiter {
       this.#takeSlot(key, namespace);
       return true;
     }
-    // A resync asks more of the workflow than other reasons do.
+    // Keep the reason `resync`: it also makes the workflow check its rollout and rewrite the status.
     if (this.#waiting.get(key)?.reason !== 'resync') this.#waiting.set(key, { namespace, reason });
     return false;
   }
