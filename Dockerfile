@@ -8,7 +8,7 @@ COPY package.json package-lock.json ./
 COPY devstack/node devstack/node
 RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY . .
-RUN node deploy/images/install-package.ts /image
+RUN node devstack/images/install-package.ts /image
 
 FROM ${BASE}
 COPY --from=build /image /

@@ -13,7 +13,7 @@ export default defineConfig({
         test: {
           name: 'unit',
           include: [
-            '{crds,core,workflows,activities,kubernetes,workers,cli,deploy,devstack,bench,vm-agent}/**/*.test.ts',
+            '{crds,core,workflows,activities,kubernetes,workers,client,cli,manifests,deploy,devstack,bench,vm-agent}/**/*.test.ts',
             'test/model/**/*.test.ts',
           ],
           testTimeout: 120_000,

@@ -10,7 +10,7 @@ import type { HookTemplate } from '../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Node, Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import type { EventRecorder } from '../kubernetes/event-recorder.ts';
-import { hookRuns, hookTemplates, type ResourceType } from '../kubernetes/resource-types.ts';
+import { hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
 import type { StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { WriteLimiter } from './pods/write-limiter.ts';
@@ -110,4 +110,3 @@ export interface RecorderPorts extends Ports {
 }
 
 export const hookRunType = hookRuns as ResourceType<HookRun>;
-export const hookTemplateType = hookTemplates as ResourceType<HookTemplate>;

@@ -1,7 +1,7 @@
 /** Creates the Kubernetes client for a command and resolves its default namespace. */
 import type { KubeConfig } from '@kubernetes/client-node';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import type { ClusterFlags } from './options.ts';
 
 export interface NamespaceFlags extends ClusterFlags {

@@ -1,6 +1,6 @@
 /** Assembles the `holdfast` commands and turns their errors into a message and an exit code. */
 import { Command, CommanderError } from 'commander';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { readVersion } from '../workers/version.ts';
 import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './completion/command.ts';
 import { addVmCommand } from './compute-node/command.ts';

@@ -1,7 +1,7 @@
 /** `holdfast controller`: runs the operator and handles process signals and exit codes. */
 import type { Command } from 'commander';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { type Flags, readConfig, SETTINGS } from '../workers/config.ts';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { addClusterOptions, addTemporalOptions } from './options.ts';
 
 export function addControllerCommand(program: Command): void {

@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { RolloutKey } from '../activities/rollout/types.ts';
+import { formatErrorLine } from '../core/errors.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { formatErrorLine } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { readList } from './lists.ts';
 import {

@@ -1,5 +1,6 @@
 /** Reads a workload's revisions with their pod counts and rollout results. Does not need Temporal. */
 import type { RolloutKey } from '../activities/rollout/types.ts';
+import { UserFacingError } from '../core/errors.ts';
 import {
   findEqualRevision,
   getReferencedRevisionNames,
@@ -13,7 +14,6 @@ import type { GameWorkload } from '../crds/game-workload.ts';
 import type { ControllerRevision } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { controllerRevisions } from '../kubernetes/resource-types.ts';
-import { UserFacingError } from '../workers/errors.ts';
 import { isDeployment, readDeployment } from './deployment-data.ts';
 import { countRevisions, readWorkload } from './rollout-data.ts';
 

@@ -1,6 +1,6 @@
 /** `holdfast history`: lists a workload's revisions, or shows the template of one. */
 import type { Command } from 'commander';
-import { UserFacingError } from '../workers/errors.ts';
+import { UserFacingError } from '../core/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { findEntry, readHistory } from './history-data.ts';
 import { renderHistory, renderRevision } from './history-page.ts';

@@ -1,10 +1,10 @@
 /** The options of `holdfast install` for virtual machines. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { UserFacingError } from '../core/errors.ts';
 import { DNS_NAME_PATTERN, LABEL_KEY_PATTERN, LABEL_VALUE_PATTERN } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
-import { type NodeAgentSettings, nodeAgentDaemonSet, nodeAgentDependencies } from '../deploy/node-agent.ts';
-import { vmAccessObjects, vmControllerObjects } from '../deploy/vm-rbac.ts';
-import { UserFacingError } from '../workers/errors.ts';
+import { type NodeAgentSettings, nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-agent.ts';
+import { vmAccessObjects, vmControllerObjects } from '../manifests/vm-rbac.ts';
 
 export interface VmInstallFlags {
   vms?: boolean;
@@ -71,7 +71,7 @@ export function vmObjects(flags: VmInstallFlags): KubernetesObject[] {
 
 function parseImage(text: string): string {
   if (/^[\w[][!-~]*$/.test(text)) return text;
-  throw new InvalidArgumentError('Expected an image such as registry.example.com/vm-agent:0.1.0.');
+  throw new InvalidArgumentError('Expected an image such as registry.example.com/vm-agent:0.3.0.');
 }
 
 function parseLabels(text: string): Record<string, string> {

@@ -4,11 +4,8 @@
  */
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
-import { deleteProtectionObjects } from '../deploy/delete-protection.ts';
-import { deploymentObjects } from '../deploy/deployments.ts';
-import { execHookObjects, hookKindObjects, rbacObjects } from '../deploy/rbac.ts';
-import { writePausedObjects } from '../deploy/write-paused.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import {
@@ -18,8 +15,11 @@ import {
   namespaces,
   type ResourceType,
 } from '../kubernetes/resource-types.ts';
+import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
+import { deploymentObjects } from '../manifests/deployments.ts';
+import { execHookObjects, hookKindObjects, rbacObjects } from '../manifests/rbac.ts';
+import { writePausedObjects } from '../manifests/write-paused.ts';
 import { readConfig } from '../workers/config.ts';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { addVmInstallOptions, type VmInstallFlags, vmObjects } from './install-vms.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
 import { pollUntilTrue } from './poll.ts';

@@ -1,6 +1,7 @@
 /** Lists the objects of one kind as a table. */
 
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
+import { UserFacingError } from '../core/errors.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
 import { COMPUTE_NODE, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
@@ -11,7 +12,6 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { computeNodes, hookRuns, imageLoaders, type ResourceType } from '../kubernetes/resource-types.ts';
-import { UserFacingError } from '../workers/errors.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
 import { listDeployments } from './deployment-data.ts';
 import { renderHookRun } from './hook-page.ts';

@@ -1,7 +1,7 @@
 /** The `-o` option: prints the output of a command as a table, JSON or YAML. */
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
-import { UserFacingError } from '../workers/errors.ts';
+import { UserFacingError } from '../core/errors.ts';
 
 export const FORMATS = ['table', 'json', 'yaml'] as const;
 export type Format = (typeof FORMATS)[number];

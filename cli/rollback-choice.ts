@@ -1,4 +1,6 @@
 /** Chooses the target revision of a rollback and describes the effect on pods. */
+
+import { UserFacingError } from '../core/errors.ts';
 import { findContainer } from '../core/pods/containers.ts';
 import { diffRevisions, resizeOf } from '../core/pods/in-place/diff.ts';
 import { equalTemplates } from '../core/revisions/normalize-template.ts';
@@ -6,7 +8,6 @@ import { stepsOf } from '../core/rollout/steps-hash.ts';
 import { SUSPEND_ANNOTATION } from '../core/well-known-keys.ts';
 import { isSuspended } from '../core/workload/suspension.ts';
 import type { PodTemplateSpec } from '../crds/kubernetes.ts';
-import { UserFacingError } from '../workers/errors.ts';
 import { pausedPathOf } from './deployment-data.ts';
 import { findEntry, formatHistoryEntry, formatWorkloadName, type History, type HistoryEntry } from './history-data.ts';
 

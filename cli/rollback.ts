@@ -5,11 +5,11 @@
 import type { Command } from 'commander';
 import type { RolloutKey } from '../activities/rollout/types.ts';
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import type { Patch } from '../kubernetes/patches.ts';
 import { deployments, type ResourceType } from '../kubernetes/resource-types.ts';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { diffLines } from './diff.ts';
 import {

@@ -4,11 +4,11 @@
  */
 import type { Client } from '@temporalio/client';
 import type { Command } from 'commander';
+import { UserFacingError } from '../core/errors.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../core/rollout/types.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { pods } from '../kubernetes/resource-types.ts';
-import { UserFacingError } from '../workers/errors.ts';
 import { type ObjectKey, prewarmId, rolloutId, workloadId } from '../workflows/ids.ts';
 import { getContextNamespace, type NamespaceFlags, withCluster } from './cluster.ts';
 import { isDeployment, retryDeploymentPulls } from './deployment-data.ts';

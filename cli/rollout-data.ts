@@ -5,6 +5,7 @@
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { RolloutKey } from '../activities/rollout/types.ts';
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { isActive, isReady } from '../core/pods/predicates.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { isControlledBy } from '../core/util/ownership.ts';
@@ -13,7 +14,6 @@ import type { GameWorkload } from '../crds/game-workload.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
 import { controllerRevisions, pods as podType } from '../kubernetes/resource-types.ts';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { rolloutId } from '../workflows/ids.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { isDeployment, readDeployment } from './deployment-data.ts';

@@ -1,6 +1,7 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
+
+import { UserFacingError } from '../core/errors.ts';
 import { COMPUTE_NODE, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
-import { UserFacingError } from '../workers/errors.ts';
 
 type WorkloadKind = typeof GAME_DEPLOYMENT.kind | typeof GAME_STATEFUL_SET.kind | 'Deployment';
 export type TargetKind = WorkloadKind | typeof HOOK_RUN.kind | typeof COMPUTE_NODE.kind | typeof IMAGE_LOADER.kind;

@@ -4,9 +4,9 @@
  */
 import type { Command } from 'commander';
 import { workloadTypeOf } from '../activities/workload/kinds.ts';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import { deployments, type ResourceType } from '../kubernetes/resource-types.ts';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { pausedPathOf } from './deployment-data.ts';
 import { formatWorkloadName } from './history-data.ts';

@@ -1,9 +1,10 @@
 /** Builds the patches of `holdfast set image` and `holdfast restart`. */
+
+import { UserFacingError } from '../core/errors.ts';
 import { RESTARTED_AT } from '../core/pods/in-place/diff.ts';
 import { formatRfc3339, parseTimestampMs } from '../core/util/timestamps.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import { type JsonPatchOperation, mergePatch, type Patch } from '../kubernetes/patches.ts';
-import { UserFacingError } from '../workers/errors.ts';
 
 export interface TemplateEdit {
   /** Absent if the template already has these values. */

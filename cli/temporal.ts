@@ -1,6 +1,6 @@
 /** Connects a command to Temporal. The SDK is imported lazily, because it takes half a second to load. */
 import type { Client } from '@temporalio/client';
-import { formatErrorLine, UserFacingError } from '../workers/errors.ts';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { TemporalFlags } from './options.ts';
 
 const IDENTITY = 'holdfast CLI';

@@ -3,16 +3,16 @@ import { stringify } from 'yaml';
 import { z } from 'zod';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
+import { DEPLOYMENT_RULES, unpausePolicyObjects } from '../manifests/deployments.ts';
+import { nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-agent.ts';
+import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
+import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from '../manifests/vm-rbac.ts';
+import { WRITE_PAUSED_RULES, writePausedObjects } from '../manifests/write-paused.ts';
 import { readVersion } from '../workers/version.ts';
 import { SEARCH_ATTRIBUTES } from '../workflows/search-attributes.ts';
 import { chartValuesSchema } from './chart-values.ts';
-import { deleteProtectionObjects } from './delete-protection.ts';
-import { DEPLOYMENT_RULES, unpausePolicyObjects } from './deployments.ts';
 import { writeOrVerify } from './generated-files.ts';
-import { nodeAgentDaemonSet, nodeAgentDependencies } from './node-agent.ts';
-import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from './rbac.ts';
-import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from './vm-rbac.ts';
-import { WRITE_PAUSED_RULES, writePausedObjects } from './write-paused.ts';
 
 function yamlFile(source: string, objects: readonly object[], comment = ''): string {
   const documents = objects.map((object) => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }));
@@ -63,19 +63,19 @@ const chartRules = {
 };
 
 const FILES: Record<string, string> = {
-  'rbac.yaml': yamlFile('deploy/rbac.ts', rbacObjects()),
+  'rbac.yaml': yamlFile('manifests/rbac.ts', rbacObjects()),
   'delete-protection.yaml': optionalFile('delete-protection', deleteProtectionObjects()),
   'write-paused.yaml': optionalFile('write-paused', writePausedObjects()),
   'chart/Chart.yaml': yamlFile('deploy/generate.ts', [chart]),
   'chart/values.schema.json': `${JSON.stringify(z.toJSONSchema(chartValuesSchema, { target: 'draft-7' }), null, 2)}\n`,
   'chart/generated/crds.yaml': yamlFile('crds/', chartCrds),
-  'chart/generated/rules.yaml': yamlFile('deploy/rbac.ts', [chartRules]),
+  'chart/generated/rules.yaml': yamlFile('manifests/rbac.ts', [chartRules]),
   'chart/generated/search-attributes.yaml': yamlFile('workflows/search-attributes.ts', [SEARCH_ATTRIBUTES]),
-  'chart/generated/delete-protection.yaml': yamlFile('deploy/delete-protection.ts', deleteProtectionObjects()),
-  'chart/generated/unpause-policy.yaml': yamlFile('deploy/deployments.ts', unpausePolicyObjects()),
-  'chart/generated/vm.yaml': yamlFile('deploy/vm-rbac.ts and deploy/node-agent.ts', chartVmObjects),
-  'chart/generated/vm-member.yaml': yamlFile('deploy/vm-rbac.ts', memberAccountObjects()),
-  'chart/generated/node-agent.yaml': yamlFile('deploy/node-agent.ts', [chartDaemonSet]),
+  'chart/generated/delete-protection.yaml': yamlFile('manifests/delete-protection.ts', deleteProtectionObjects()),
+  'chart/generated/unpause-policy.yaml': yamlFile('manifests/deployments.ts', unpausePolicyObjects()),
+  'chart/generated/vm.yaml': yamlFile('manifests/vm-rbac.ts and manifests/node-agent.ts', chartVmObjects),
+  'chart/generated/vm-member.yaml': yamlFile('manifests/vm-rbac.ts', memberAccountObjects()),
+  'chart/generated/node-agent.yaml': yamlFile('manifests/node-agent.ts', [chartDaemonSet]),
 };
 
 writeOrVerify(import.meta.dirname, FILES);

@@ -1,4 +1,6 @@
 /** Read-only checks of the cluster that must pass before the controller starts. */
+
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { API_GROUP, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, HOOK_TEMPLATE } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
@@ -11,7 +13,6 @@ import {
   namespaces,
   type ResourceType,
 } from '../kubernetes/resource-types.ts';
-import { formatErrorLine, UserFacingError } from './errors.ts';
 
 const KINDS = [GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_TEMPLATE, HOOK_RUN];
 const LOCK_NAMESPACE = 'bcs-system';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { UserFacingError } from '../core/errors.ts';
 import { type Flags, readConfig, SETTINGS } from './config.ts';
-import type { UserFacingError } from './errors.ts';
 
 test('listens on all addresses and derives the identity from the process by default', () => {
   const { listen, identity, writes, logLevel } = readConfig({}, {});

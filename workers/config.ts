@@ -5,12 +5,12 @@
 import { hostname } from 'node:os';
 import { z } from 'zod';
 import type { VmConfig } from '../activities/compute-node/ports.ts';
+import { UserFacingError } from '../core/errors.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
 import { isDnsLabel } from '../crds/primitives.ts';
 import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from './admission/config.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { DEPLOYMENT_SETTINGS, type DeploymentConfig, readDeploymentConfig } from './deployment/config.ts';
-import { UserFacingError } from './errors.ts';
 import { HOOK_SETTINGS, type HookConfig, readHookConfig } from './hook-config.ts';
 import { booleanValue, integerBetween, listenAddress, type Setting, setting } from './settings.ts';
 

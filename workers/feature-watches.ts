@@ -1,11 +1,12 @@
 /** The caches that a feature has in addition to the process-wide stores. */
+
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type Reflector, startReflector } from '../kubernetes/reflector.ts';
 import type { ResourceType } from '../kubernetes/resource-types.ts';
 import { ApiServerProber } from '../kubernetes/server-health.ts';
 import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
-import { formatErrorLine, UserFacingError } from './errors.ts';
 import type { FeatureDependencies } from './feature.ts';
 import { whenSynced } from './initial-sync.ts';
 

@@ -1,7 +1,7 @@
 /** The HTTP server for /metrics, /healthz and /readyz. */
 import { createServer, type ServerResponse } from 'node:http';
 import { HOOK_REFUSAL, isHookRequest } from '../activities/hooks/http/hook-header.ts';
-import { formatErrorLine, UserFacingError } from './errors.ts';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 
 export interface HealthSource {
   /** `unhealthy` and `unready` return the reasons why the liveness or readiness probe fails. Empty if it passes. */

@@ -1,7 +1,8 @@
 /** Waits for the first list of each store. A large cluster may take long, so only a lack of progress is an error. */
+
+import { UserFacingError } from '../core/errors.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
-import { UserFacingError } from './errors.ts';
 
 export const MAX_SYNC_STALL_MS = 120_000;
 const POLL_INTERVAL_MS = 1_000;

@@ -1,6 +1,6 @@
 /** Retries startup steps, so that a temporarily unavailable server does not crash the process. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { formatErrorLine } from './errors.ts';
+import { formatErrorLine } from '../core/errors.ts';
 
 const FIRST_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 15_000;

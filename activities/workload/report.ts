@@ -4,6 +4,7 @@
  */
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
+import type { EventNote } from '../../core/workload/state.ts';
 import { computeStatusEvents, mergeEvents } from '../../core/workload/status/events.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { getSpecWarnings } from '../../core/workload/status/spec-warnings.ts';
@@ -20,7 +21,7 @@ import { protectedRevisionNames, truncateHistory } from '../revisions/history.ts
 import { workloadTypeOf } from './kinds.ts';
 import { type ObservedState, planWithBlockers, readObservedState } from './plan-input.ts';
 import { buildStatusKeyInput } from './status-key.ts';
-import type { EventNote, ReportRequest, ReportResult } from './types.ts';
+import type { ReportRequest, ReportResult } from './types.ts';
 
 /** Read-and-write attempts on conflict. After that, Temporal retries the activity. */
 const MAX_ROUNDS = 4;

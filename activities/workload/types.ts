@@ -16,7 +16,7 @@ import type {
   UnresolvedWrite,
 } from '../../core/workload/plan/types.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
-import type { WriteState } from '../../core/workload/state.ts';
+import type { EventNote, WriteState } from '../../core/workload/state.ts';
 import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import type { MovedPods } from '../../core/workload/wave-events.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
@@ -235,13 +235,6 @@ export interface WritePausedResult {
   written: Record<string, string>;
   /** Error message if the API server rejected the write. */
   refused?: string;
-}
-
-/** An event on the workload. It uses the reason of the equivalent BCS operator event, if there is one. */
-export interface EventNote {
-  type: 'Normal' | 'Warning';
-  reason: string;
-  message: string;
 }
 
 /** The keys are the activity names stored in workflow histories. */

@@ -2,12 +2,12 @@
 import type { Command } from 'commander';
 import { INSTANCE_LABEL } from '../../core/compute-node/names.ts';
 import { CONSOLE_EXEC, CONSOLE_LOG_EXEC } from '../../core/compute-node/pod/console.ts';
+import { UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { namespaces, type ObjectRef, pods } from '../../kubernetes/resource-types.ts';
-import { UserFacingError } from '../../workers/errors.ts';
 import { loadKubeConfig, type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption, type ClusterFlags } from '../options.ts';
 import { parseVmName } from '../targets.ts';

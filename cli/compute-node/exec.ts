@@ -2,8 +2,8 @@
 import { PassThrough, type Readable } from 'node:stream';
 import type { KubeConfig, V1Status } from '@kubernetes/client-node';
 import type { ExecTarget } from '../../core/compute-node/pod/console.ts';
+import { UserFacingError } from '../../core/errors.ts';
 import type { ObjectRef } from '../../kubernetes/resource-types.ts';
-import { UserFacingError } from '../../workers/errors.ts';
 import { printable } from './page.ts';
 
 export interface PodExec extends ExecTarget {

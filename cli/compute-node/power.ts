@@ -6,10 +6,10 @@ import {
   type PowerCommandName,
   type PowerCommandResult,
 } from '../../core/compute-node/commands.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { formatErrorLine, UserFacingError } from '../../workers/errors.ts';
 import { computeNodeId } from '../../workflows/ids.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption, addTemporalOptions, type TemporalFlags } from '../options.ts';

@@ -1,8 +1,8 @@
+import { UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes, type ObjectRef } from '../../kubernetes/resource-types.ts';
-import { UserFacingError } from '../../workers/errors.ts';
 
 /** @throws UserFacingError if the ComputeNode does not exist. */
 export async function readVm(client: KubernetesClient, ref: ObjectRef): Promise<ComputeNode> {

@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { RolloutKey } from '../../activities/rollout/types.ts';
+import { UserFacingError } from '../../core/errors.ts';
 import { parseDurationMs } from '../../core/hooks/duration.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { UserFacingError } from '../../workers/errors.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { readDeployment } from '../deployment-data.ts';
 import {

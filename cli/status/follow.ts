@@ -1,8 +1,9 @@
 /** Polls a workload until its rollout has an outcome, or the time is up. */
+
+import { formatErrorLine } from '../../core/errors.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { formatErrorLine } from '../../workers/errors.ts';
 import type { RolloutLookup } from '../rollout-data.ts';
 import { HALTED_ROLLOUT_REASONS } from '../rollout-messages.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';

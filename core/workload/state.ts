@@ -21,6 +21,7 @@ export interface RolloutLink {
   view: RolloutView | null;
 }
 
+/** An event on the workload. It uses the reason of the equivalent BCS operator event, if there is one. */
 export interface EventNote {
   type: 'Normal' | 'Warning';
   reason: string;

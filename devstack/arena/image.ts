@@ -8,8 +8,8 @@
 import { randomBytes } from 'node:crypto';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { log, publishImage } from '../../deploy/images/build.ts';
 import { buildModule } from '../build.ts';
+import { log, publishImage } from '../images/build.ts';
 
 export const GAME_SOURCES: string = join(import.meta.dirname, '..', '..', 'examples', 'arena', 'server');
 export const GAME_REPOSITORY = 'example/arena';

@@ -2,7 +2,7 @@
 import { existsSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { DEFAULT_BUSYBOX_IMAGE } from '../../core/pods/busybox.ts';
-import { type ImageDefinition, publishImage } from '../../deploy/images/build.ts';
+import { type ImageDefinition, publishImage } from '../images/build.ts';
 import { run } from '../run.ts';
 import { BUSYBOX_IMAGE } from './node-config.ts';
 

@@ -1,8 +1,8 @@
 /** What real nodes need. `.ci/run` installs the same Debian packages. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { IMAGE_PREREQUISITES } from '../../deploy/images/build.ts';
 import type { BinaryName } from '../binaries.ts';
+import { IMAGE_PREREQUISITES } from '../images/build.ts';
 import { onPath, type Prerequisite } from '../prerequisites.ts';
 
 export const CNI_PLUGINS = '/usr/lib/cni';

@@ -12,7 +12,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ImageDefinition } from '../../deploy/images/build.ts';
+import type { ImageDefinition } from '../images/build.ts';
 import { onPath, type Prerequisite } from '../prerequisites.ts';
 import { run } from '../run.ts';
 import { cachedBuild, fingerprintSources } from './cached-build.ts';

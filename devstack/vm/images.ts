@@ -1,7 +1,7 @@
 /** Publishes the two VM images and the test guest to a devstack's registry. */
-import { buildImage, type ImageDefinition, pushImage } from '../../deploy/images/build.ts';
-import { vmAgentImage } from '../../deploy/images/vm-agent.ts';
-import { vmRuntimeImage } from '../../deploy/images/vm-runtime.ts';
+import { buildImage, type ImageDefinition, pushImage } from '../images/build.ts';
+import { vmAgentImage } from '../images/vm-agent.ts';
+import { vmRuntimeImage } from '../images/vm-runtime.ts';
 import type { Devstack } from '../stack.ts';
 import { cachedBuild, fingerprintSources } from './cached-build.ts';
 import { guestImage } from './guest.ts';
@@ -15,13 +15,13 @@ export const VM_IMAGES = {
 
 /** A change to one of `sources` rebuilds the image. */
 const BUILDS: readonly { name: keyof typeof VM_IMAGES; image: ImageDefinition; sources: string[] }[] = [
-  { name: 'agent', image: vmAgentImage, sources: ['{vm-agent,core,crds,deploy/images}/**', 'package-lock.json'] },
+  { name: 'agent', image: vmAgentImage, sources: ['{vm-agent,core,crds,devstack/images}/**', 'package-lock.json'] },
   {
     name: 'runtime',
     image: vmRuntimeImage,
-    sources: ['deploy/images/**', 'vm-agent/scripts/*', 'core/compute-node/pod/layout.ts', 'package.json'],
+    sources: ['devstack/images/**', 'vm-agent/scripts/*', 'core/compute-node/pod/layout.ts', 'package.json'],
   },
-  { name: 'guest', image: guestImage, sources: ['devstack/vm/guest{.ts,-disk.ts,/**}', 'deploy/images/build.ts'] },
+  { name: 'guest', image: guestImage, sources: ['devstack/vm/guest{.ts,-disk.ts,/**}', 'devstack/images/build.ts'] },
 ];
 
 export async function publishVmImages({ env }: Devstack, signal?: AbortSignal): Promise<void> {

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { publishImage } from '../../deploy/images/build.ts';
-import { temporalImage } from '../../deploy/images/temporal.ts';
+import { publishImage } from '../../devstack/images/build.ts';
+import { temporalImage } from '../../devstack/images/temporal.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { commandsFor, ROOT } from '../support/commands.ts';
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { publishImage } from '../../deploy/images/build.ts';
+import { publishImage } from '../../devstack/images/build.ts';
 import { onPath } from '../../devstack/prerequisites.ts';
 import { run } from '../../devstack/run.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';

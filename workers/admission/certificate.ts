@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSecureContext, type Server } from 'node:tls';
 import type { Logger } from '../../activities/ports.ts';
-import { formatErrorLine, UserFacingError } from '../errors.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 
 interface KeyPair {
   cert: string;

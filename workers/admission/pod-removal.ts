@@ -8,13 +8,13 @@ import { getCachedOwner } from '../../activities/workload/kinds.ts';
 import { decideRemoval, describeRefusal, type RemovalInput } from '../../core/admission/pod-removal.ts';
 import { getProtectingHook } from '../../core/admission/protection.ts';
 import { removalRunName } from '../../core/admission/removal-run.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { getMoveMark } from '../../core/workload/plan/pod-view.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { hookRuns, namespaces, pods } from '../../kubernetes/resource-types.ts';
-import { formatErrorLine } from '../errors.ts';
 import { type AdmissionRequest, ALLOWED, isEviction, type Verdict } from './plugin.ts';
 
 export interface PodRemovalPorts extends Pick<Ports, 'client' | 'stores' | 'log' | 'nowMs' | 'temporalNamespace'> {

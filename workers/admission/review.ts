@@ -1,7 +1,7 @@
 /** Runs a plugin within its time limit, applies the failure policy, and builds the AdmissionReview response. */
 import { once } from 'node:events';
 import type { Logger } from '../../activities/ports.ts';
-import { formatErrorLine } from '../errors.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import type { AdmissionConfig } from './config.ts';
 import { type AdmissionPlugin, type AdmissionRequest, isEviction, type Verdict } from './plugin.ts';
 

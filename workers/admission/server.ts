@@ -7,7 +7,7 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { HOOK_REFUSAL, isHookRequest } from '../../activities/hooks/http/hook-header.ts';
-import { formatErrorLine, UserFacingError } from '../errors.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { readKeyPair, reloadKeyPair } from './certificate.ts';
 import type { AdmissionConfig } from './config.ts';
 import { type AdmissionPlugin, admissionRequestSchema } from './plugin.ts';

@@ -2,13 +2,13 @@
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import { isNodeReady } from '../../core/pods/predicates.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { Listeners, type Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { ObjectRef } from '../../kubernetes/resource-types.ts';
 import type { StoreChange, StoreReader } from '../../kubernetes/store-reader.ts';
-import { formatErrorLine } from '../errors.ts';
 
 export type VmChange =
   /** The ComputeNode or its pod has changed, or the ComputeNode is gone. */

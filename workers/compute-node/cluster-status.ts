@@ -2,6 +2,7 @@
 import type { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { stampConditions } from '../../core/util/conditions.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
@@ -10,7 +11,6 @@ import { pause } from '../../kubernetes/deadline.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { computeClusters } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
-import { formatErrorLine } from '../errors.ts';
 
 const INTERVAL_MS = 2_000;
 

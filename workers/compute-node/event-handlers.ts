@@ -2,11 +2,11 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { needsSync } from '../../activities/compute-node/sync.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { pause } from '../../kubernetes/deadline.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { ObjectRef } from '../../kubernetes/resource-types.ts';
-import { formatErrorLine } from '../errors.ts';
 import type { VmChanges } from './changes.ts';
 
 export interface VmHandlerOptions {

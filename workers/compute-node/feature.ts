@@ -2,11 +2,11 @@
 import { createVmActivities } from '../../activities/compute-node/activities.ts';
 import { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
 import type { VmConfig, VmPorts } from '../../activities/compute-node/ports.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { computeClusters, computeNodes } from '../../kubernetes/resource-types.ts';
 import { VM_QUEUE } from '../../workflows/queues.ts';
-import { formatErrorLine, UserFacingError } from '../errors.ts';
 import type { Feature, FeatureDependencies } from '../feature.ts';
 import { FeatureWatches } from '../feature-watches.ts';
 import { readVersion } from '../version.ts';

@@ -8,8 +8,8 @@ import { type DeploymentPorts, readCachedInput } from '../../activities/deployme
 import { DeploymentSync } from '../../activities/deployment/sync.ts';
 import { planDeployment } from '../../core/deployment/planner.ts';
 import { hasCanaryAnnotation } from '../../core/deployment/settings.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import type { Deployment } from '../../crds/deployment.ts';
-import { formatErrorLine } from '../errors.ts';
 import { isProbe } from './native-controller.ts';
 
 const SCAN_INTERVAL_MS = 1_000;

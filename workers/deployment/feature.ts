@@ -5,12 +5,12 @@ import { createDeploymentActivities } from '../../activities/deployment/activiti
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import type { RolloutClientPorts } from '../../activities/deployment/rollout-client.ts';
 import { controllerIndex, ownerIndexes, type Stores, workloadIndexes } from '../../activities/ports.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { DEPLOYMENT_QUEUE } from '../../workflows/queues.ts';
-import { formatErrorLine, UserFacingError } from '../errors.ts';
 import type { Feature, FeatureDependencies } from '../feature.ts';
 import { FeatureWatches } from '../feature-watches.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';

@@ -4,13 +4,13 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import { deployments } from '../../kubernetes/resource-types.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
-import { formatErrorLine } from '../errors.ts';
 
 const PROBE_MS = 3_000;
 const PROBE_INTERVAL_MS = 15_000;

@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { areCachesFresh, type DeploymentPorts, readCachedInput } from '../../activities/deployment/ports.ts';
 import { DeploymentWriter } from '../../activities/deployment/writes.ts';
 import { planScaleOut } from '../../core/deployment/scale-out.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import type { Deployment } from '../../crds/deployment.ts';
-import { formatErrorLine } from '../errors.ts';
 import { isBootstrapped } from './bootstrap.ts';
 import { isProbe } from './native-controller.ts';
 

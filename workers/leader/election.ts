@@ -3,8 +3,8 @@
  * seen it unchanged for its duration, so clocks need not agree.
  */
 import type { Logger } from '../../activities/ports.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { formatErrorLine } from '../errors.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 import { LEASE_SECONDS, type LeaseLock, type LeaseRecord } from './lease.ts';
 

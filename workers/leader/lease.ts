@@ -1,10 +1,11 @@
 /** Reads and writes the Lease that elects the leader. election.ts decides when. */
+
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { type Lease, leases } from '../../kubernetes/resource-types.ts';
 import { toApiServerError } from '../cluster-checks.ts';
-import { formatErrorLine, UserFacingError } from '../errors.ts';
 
 export const LEASE_NAME = 'holdfast';
 export const LEASE_SECONDS = 10;

@@ -1,10 +1,10 @@
 /** The leader's loop that enters and leaves outage mode, and decides which workloads to reconcile (docs/adr/0031). */
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import { hasOutageCondition } from '../../core/workload/outage/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { formatErrorLine } from '../errors.ts';
 import { RENEW_DEADLINE_MS } from '../leader/election.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 import { HAND_OVER_MS, OutageReconciler } from './reconciler.ts';

@@ -1,9 +1,9 @@
 /** A Temporal namespace serves one cluster. The memo of the dispatcher workflow records the UID of that cluster. */
 import { type Client, WorkflowNotFoundError } from '@temporalio/client';
+import { UserFacingError } from '../../core/errors.ts';
 import { temporalCommand } from '../../core/rollout/command-text.ts';
 import { DISPATCHER_WORKFLOW_ID } from '../../workflows/dispatcher/start.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
-import { UserFacingError } from '../errors.ts';
 
 type Workflows = Pick<Client, 'workflow'>;
 

@@ -2,7 +2,7 @@
 import { Client, Connection, isGrpcServiceError } from '@temporalio/client';
 import { type ClientConnectConfig, loadClientConnectConfig } from '@temporalio/envconfig';
 import type { NativeConnection } from '@temporalio/worker';
-import { formatErrorLine, UserFacingError } from '../errors.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { diagnoseConnection, type TemporalEndpoint } from './diagnose-connection.ts';
 
 export interface TemporalTarget {

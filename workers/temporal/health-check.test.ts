@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { UserFacingError } from '../errors.ts';
+import { UserFacingError } from '../../core/errors.ts';
 import { TemporalHealthCheck } from './health-check.ts';
 
 const log = { info: () => undefined, warn: () => undefined };

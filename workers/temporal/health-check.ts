@@ -3,7 +3,7 @@
  * caches, sets readiness gates to True and may enter outage mode. The error is reported in the log and by /readyz.
  */
 import type { Logger } from '../../activities/ports.ts';
-import { formatErrorLine, UserFacingError } from '../errors.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { retryTransientErrors } from '../startup-retry.ts';
 import { isTransientTemporalError } from './connection.ts';
 

@@ -5,8 +5,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isGrpcServiceError } from '@temporalio/client';
+import { UserFacingError } from '../../core/errors.ts';
 import { SEARCH_ATTRIBUTES } from '../../workflows/search-attributes.ts';
-import { UserFacingError } from '../errors.ts';
 import type { TemporalConnections } from './connection.ts';
 
 type Target = Pick<TemporalConnections, 'connection' | 'namespace'>;

@@ -2,12 +2,12 @@
 import type { InjectedSinks } from '@temporalio/worker';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { workloadTypeOf } from '../../activities/workload/kinds.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { apiVersionOf, deployments, imageLoaders, type ResourceType } from '../../kubernetes/resource-types.ts';
 import type { SignalSinks } from '../../workflows/ignored-signals.ts';
-import { formatErrorLine } from '../errors.ts';
 
 type SinkPorts = Pick<RecorderPorts, 'client' | 'recorder' | 'log'>;
 

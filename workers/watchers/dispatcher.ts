@@ -3,7 +3,7 @@
  * due. It runs only on the leader.
  */
 import type { Logger } from '../../activities/ports.ts';
-import { formatErrorLine } from '../errors.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import type { ReconcileSender } from './reconcile-sender.ts';
 import { type ReconcileRequest, WorkQueue } from './work-queue.ts';
 

@@ -1,7 +1,7 @@
 /** A Debian guest with systemd, cloud-init, dhclient and sshd, installed from the machine's apt sources. */
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ImageDefinition } from '../../../deploy/images/build.ts';
+import type { ImageDefinition } from '../../../devstack/images/build.ts';
 import { onPath, type Prerequisite } from '../../../devstack/prerequisites.ts';
 import { run } from '../../../devstack/run.ts';
 import { withScratch } from '../../../devstack/scratch.ts';

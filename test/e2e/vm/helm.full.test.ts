@@ -1,8 +1,8 @@
 /** Installs the chart with VMs enabled, so that the controller runs in the cluster. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { publishImage } from '../../../deploy/images/build.ts';
-import { holdfastImage } from '../../../deploy/images/holdfast.ts';
-import { temporalImage } from '../../../deploy/images/temporal.ts';
+import { publishImage } from '../../../devstack/images/build.ts';
+import { holdfastImage } from '../../../devstack/images/holdfast.ts';
+import { temporalImage } from '../../../devstack/images/temporal.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { publishVmImages, VM_IMAGES } from '../../../devstack/vm/images.ts';

@@ -127,6 +127,11 @@ const CASES: readonly Case[] = [
     rejected: 'CLI or test code',
   },
   { name: 'cli imports devstack', file: 'cli/a.ts', code: value('../devstack/stack.ts'), rejected: 'test code' },
+  { name: 'cli imports deploy', file: 'cli/b.ts', code: value('../deploy/generate.ts'), rejected: 'build or test' },
+  { name: 'cli imports manifests', file: 'cli/c.ts', code: value('../manifests/rbac.ts') },
+  { name: 'manifests import cli', file: 'manifests/a.ts', code: type('../cli/install.ts'), rejected: 'only crds' },
+  { name: 'deploy imports devstack', file: 'deploy/a.ts', code: value('../devstack/run.ts'), rejected: 'the devstack' },
+  { name: 'devstack imports deploy', file: 'devstack/a.ts', code: value('../deploy/a.ts'), rejected: 'import deploy' },
   {
     name: 'activities read process.env',
     file: 'activities/d.ts',

@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
+import { UserFacingError } from '../../../core/errors.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { readClusterUid } from '../../../workers/cluster-checks.ts';
-import { UserFacingError } from '../../../workers/errors.ts';
 import { connectTemporal } from '../../../workers/temporal/connection.ts';
 import { makeCertificate } from '../../support/certificates.ts';
 

@@ -1,9 +1,9 @@
 /** Adds single programs from Debian packages to an image. Whole packages would make qemu's several times larger. */
 import { copyFileSync, existsSync, globSync, mkdirSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { unpackDebianPackages } from '../../devstack/debian.ts';
-import { run } from '../../devstack/run.ts';
-import { withScratch } from '../../devstack/scratch.ts';
+import { unpackDebianPackages } from '../debian.ts';
+import { run } from '../run.ts';
+import { withScratch } from '../scratch.ts';
 
 export interface ProgramSelection {
   packages: readonly string[];

@@ -1,7 +1,7 @@
 /** A replacement for temporalio/temporal, the chart's trial Temporal, for clusters that cannot pull from Docker Hub. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildBinaries } from '../../devstack/build.ts';
+import { buildBinaries } from '../build.ts';
 import { type ImageDefinition, log } from './build.ts';
 
 export const temporalImage: ImageDefinition = {

@@ -2,9 +2,9 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AGENT_COMMAND } from '../../core/compute-node/pod/layout.ts';
-import { run } from '../../devstack/run.ts';
 import { NETWORK_PACKAGES, NETWORK_PROGRAMS } from '../../vm-agent/network/packages.ts';
 import { readVersion } from '../../workers/version.ts';
+import { run } from '../run.ts';
 import type { ImageDefinition } from './build.ts';
 import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
 

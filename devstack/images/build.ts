@@ -1,11 +1,11 @@
 /** Builds OCI images with umoci and pushes them with crane. Needs no container engine, no base image and no root. */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { buildBinaries } from '../../devstack/build.ts';
-import { unpackDebianPackages } from '../../devstack/debian.ts';
-import { onPath, type Prerequisite } from '../../devstack/prerequisites.ts';
-import { run } from '../../devstack/run.ts';
-import { withScratch } from '../../devstack/scratch.ts';
+import { buildBinaries } from '../build.ts';
+import { unpackDebianPackages } from '../debian.ts';
+import { onPath, type Prerequisite } from '../prerequisites.ts';
+import { run } from '../run.ts';
+import { withScratch } from '../scratch.ts';
 
 export interface ImageDefinition {
   /** Unpacked with their dependencies. */

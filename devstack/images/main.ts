@@ -1,9 +1,9 @@
 /** npm run image: builds the project's images, and optionally pushes them. */
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { buildBinaries } from '../../devstack/build.ts';
-import { abortOnInterrupt } from '../../devstack/interruption.ts';
 import { readVersion } from '../../workers/version.ts';
+import { buildBinaries } from '../build.ts';
+import { abortOnInterrupt } from '../interruption.ts';
 import { buildImage, IMAGE_PREREQUISITES, type ImageDefinition, log, pushImage } from './build.ts';
 import { holdfastImage } from './holdfast.ts';
 import { temporalImage } from './temporal.ts';

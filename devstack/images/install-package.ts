@@ -3,10 +3,10 @@ import { copyFileSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSyn
 import { machine } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { withLock } from '../../devstack/lock.ts';
-import { run } from '../../devstack/run.ts';
-import { withScratch } from '../../devstack/scratch.ts';
 import { readVersion } from '../../workers/version.ts';
+import { withLock } from '../lock.ts';
+import { run } from '../run.ts';
+import { withScratch } from '../scratch.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
 const PACKAGE_DIR = '/opt/holdfast';
