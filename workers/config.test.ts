@@ -23,6 +23,14 @@ test('enables a boolean setting by flag or by environment variable', () => {
   expect(readConfig({}, {}).registerSearchAttributes).toBe(false);
 });
 
+test('enters outage mode after 30 s by default', () => {
+  expect(readConfig({}, {}).outageAfterMs).toBe(30_000);
+  expect(readConfig({ 'outage-after-seconds': '5' }, {}).outageAfterMs).toBe(5_000);
+  expect(() => readConfig({ 'outage-after-seconds': '4' }, {})).toThrow(
+    '--outage-after-seconds is "4": must be between',
+  );
+});
+
 describe('addresses', () => {
   const cases: [string, { host: string; port: number }][] = [
     ['127.0.0.1:0', { host: '127.0.0.1', port: 0 }],

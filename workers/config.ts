@@ -27,6 +27,8 @@ export interface ControllerConfig {
   identity: string;
   /** The namespace of the leader's Lease. */
   leaderElectionNamespace: string;
+  /** How long Temporal must be unavailable before the leader enters outage mode. */
+  outageAfterMs: number;
   logLevel: LogLevel;
   /** Client-side rate limit for writes to the API server. */
   writes: { qps: number; burst: number };
@@ -66,6 +68,13 @@ const LEADER_ELECTION_NAMESPACE = setting(
   'holdfast-system',
   z.string().refine(isDnsLabel, { error: 'must be a namespace name' }),
   'namespace of the Lease that elects the leader; it must be the same for all controllers of a cluster',
+);
+const OUTAGE_AFTER = setting(
+  '--outage-after-seconds',
+  'n',
+  '30',
+  integerBetween(5, 3_600),
+  'how long Temporal may be unavailable before the leader replaces missing pods without it',
 );
 const LOG_LEVEL = setting(
   '--log-level',
@@ -133,7 +142,7 @@ const REGISTER = setting(
 
 /** The settings that have a flag and a `HOLDFAST_*` variable, in `--help` order. */
 export const SETTINGS: readonly Setting[] = [
-  ...[LISTEN, IDENTITY, LEADER_ELECTION_NAMESPACE, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
+  ...[LISTEN, IDENTITY, LEADER_ELECTION_NAMESPACE, OUTAGE_AFTER, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
   ...HOOK_SETTINGS,
   BUSYBOX_IMAGE,
@@ -157,6 +166,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     listen: read<ControllerConfig['listen']>(LISTEN),
     identity: read<string>(IDENTITY) || env.POD_NAME || `${hostname()}-${process.pid}`,
     leaderElectionNamespace: read<string>(LEADER_ELECTION_NAMESPACE),
+    outageAfterMs: read<number>(OUTAGE_AFTER) * 1_000,
     logLevel: read<LogLevel>(LOG_LEVEL),
     writes: { qps: read<number>(WRITE_QPS), burst: read<number>(WRITE_BURST) },
     slots: { observe: read<number>(OBSERVE_SLOTS), move: read<number>(MOVE_SLOTS), hooks: read<number>(HOOK_SLOTS) },

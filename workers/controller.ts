@@ -82,7 +82,7 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   cleanups.push(() => gateOpener.stop());
   const election = startLeaderElection(openCluster(config, cleanups), config, { ...basePorts, temporalHealth });
   cleanups.push(() => election.stop());
-  const outageMode = new OutageMode(basePorts, temporalHealth);
+  const outageMode = new OutageMode(basePorts, temporalHealth, config.outageAfterMs);
   election.whileLeading(() => outageMode.lead());
   const isInOutageMode = () => outageMode.isActive;
   exposeOutageMode(metrics.registry, isInOutageMode);

@@ -42,6 +42,7 @@ beforeEach(() => {
       },
       wasReachableAfter: () => downSinceMs === undefined,
     },
+    30_000,
   );
   endTerm = mode.lead();
 });

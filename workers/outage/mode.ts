@@ -9,7 +9,6 @@ import { RENEW_DEADLINE_MS } from '../leader/election.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 import { HAND_OVER_MS, OutageReconciler } from './reconciler.ts';
 
-const OUTAGE_AFTER_MS = 30_000;
 /** Temporal counts as available for three health check intervals after a successful check. */
 const AVAILABLE_FOR_MS = 15_000;
 const TICK_MS = 1_000;
@@ -31,15 +30,17 @@ interface Entry {
 export class OutageMode {
   readonly #ports: RecorderPorts;
   readonly #temporal: Temporal;
+  readonly #outageAfterMs: number;
   /** By workload UID. */
   readonly #entries = new Map<string | undefined, Entry>();
   /** Stops the writes of the current outage. Undefined outside outage mode. */
   #outage: AbortController | undefined;
   #busyCount = 0;
 
-  constructor(ports: RecorderPorts, temporal: Temporal) {
+  constructor(ports: RecorderPorts, temporal: Temporal, outageAfterMs: number) {
     this.#ports = ports;
     this.#temporal = temporal;
+    this.#outageAfterMs = outageAfterMs;
   }
 
   get isActive(): boolean {
@@ -69,7 +70,7 @@ export class OutageMode {
   #tick(releasesFromMs: number, term: AbortSignal): void {
     const { stores, monotonicMs } = this.#ports;
     const nowMs = monotonicMs();
-    this.#setActive(this.#temporal.unavailableForMs >= OUTAGE_AFTER_MS);
+    this.#setActive(this.#temporal.unavailableForMs >= this.#outageAfterMs);
     if (!Object.values(stores).every((store) => store.isSynced)) return;
     if (this.#outage !== undefined) this.#reconcileDue(nowMs, this.#outage.signal);
     else if (nowMs >= releasesFromMs && this.#temporal.wasReachableAfter(nowMs - AVAILABLE_FOR_MS))
