@@ -40,7 +40,7 @@ export const MOVE_ANNOTATION = 'holdfast.dev/move';
 export const UPDATED_ANNOTATION = 'holdfast.dev/updated';
 /**
  * Written to advance a pod's resourceVersion, so that a delayed duplicate of an earlier write fails with a conflict.
- * See docs/architecture.md#write-protocol.
+ * See docs/write-protocol.md.
  */
 export const FENCE_ANNOTATION = 'holdfast.dev/fence';
 /** `<updateRevision>/<step>`: resumes the pause of that step, once. */

@@ -1,6 +1,6 @@
 /**
  * Decides whether a move attempt may still send a write. This stops a process that resumes after a freeze before it
- * reaches the API server (docs/architecture.md#write-protocol).
+ * reaches the API server (docs/write-protocol.md).
  */
 import type { Attempt } from '../attempt.ts';
 

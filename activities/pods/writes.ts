@@ -1,6 +1,6 @@
 /**
  * Sends single pod writes as compare-and-swap operations. After a failure, reads the pod back to determine the outcome
- * (docs/architecture.md#write-protocol).
+ * (docs/write-protocol.md).
  */
 
 import { buildReadinessGateOnPatch } from '../../core/pods/in-place/patches.ts';

@@ -1,6 +1,6 @@
 /**
  * Builds the planner's input for one workload. Reads the stores if they have reached the fence, and otherwise the API
- * server (docs/architecture.md#write-protocol). Used by `observe`, by `report` and when moves are replanned.
+ * server (docs/write-protocol.md). Used by `observe`, by `report` and when moves are replanned.
  */
 
 import { shouldReleasePod } from '../../core/pods/adoption.ts';

@@ -1,6 +1,6 @@
 /**
  * Read-your-writes consistency: checks that this process's stores include earlier writes
- * (docs/architecture.md#write-protocol). resourceVersions are only compared within one resource.
+ * (docs/write-protocol.md). resourceVersions are only compared within one resource.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { GAME_STATEFUL_SET } from '../../crds/api.ts';

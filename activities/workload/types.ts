@@ -27,7 +27,7 @@ export interface WorkloadKey {
   name: string;
 }
 
-/** The minimum state that an activity must have observed before it plans (docs/architecture.md#write-protocol). */
+/** The minimum state that an activity must have observed before it plans (docs/write-protocol.md). */
 export interface Fence {
   /** The highest resourceVersion written or observed, as a decimal string, by resource plural. */
   written: Record<string, string>;

@@ -1,5 +1,5 @@
 /**
- * Runs a 5-pod canary with every write as a kill point (see docs/architecture.md#write-protocol). Each workload in a
+ * Runs a 5-pod canary with every write as a kill point (see docs/write-protocol.md). Each workload in a
  * batch is blocked after a different committed write, so one kill covers the batch. Creation and rollout are each swept
  * up to their last write. HOLDFAST_CHAOS=full adds the same canary without lifecycle hooks.
  */

@@ -1,5 +1,5 @@
 /**
- * Checks each controller write against the invariants in docs/architecture.md#write-protocol. The `check*` methods run
+ * Checks each controller write against the invariants in docs/write-protocol.md. The `check*` methods run
  * just before a write commits. `sentMs` is when the worker sent it.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Builds the strategic merge patches of an in-place update: readiness gate off, images, readiness gate on.
- * See docs/architecture.md#write-protocol.
+ * See docs/write-protocol.md.
  */
 import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';

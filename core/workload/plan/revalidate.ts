@@ -1,6 +1,6 @@
 /**
  * Decides whether a non-disruptive move can be retried on a newer version of its pod
- * (docs/architecture.md#write-protocol).
+ * (docs/write-protocol.md).
  */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { canOpenReadinessGate, inPlaceStageOf, patchStageOf } from '../../pods/in-place/state.ts';

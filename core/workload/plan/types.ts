@@ -115,7 +115,7 @@ export type MoveAction = Move['act'];
 
 /**
  * A write that was rejected (`refused`) or whose outcome is unknown. Its pod counts as disrupted until the write is
- * resolved (docs/architecture.md#write-protocol).
+ * resolved (docs/write-protocol.md).
  */
 export interface UnresolvedWrite {
   act: MoveAction;

@@ -1,4 +1,4 @@
-/** Resolves pending writes and issued pod names against the observed pods (docs/architecture.md#write-protocol). */
+/** Resolves pending writes and issued pod names against the observed pods (docs/write-protocol.md). */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { IssuedPod, Move, UnresolvedWrite } from './types.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Tests the client's errors against a real API server, and the server behavior that docs/architecture.md#write-protocol
+ * Tests the client's errors against a real API server, and the server behavior that docs/write-protocol.md
  * relies on.
  */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';

@@ -1,6 +1,6 @@
 /**
  * Replays the API server's audit log in commit order and reports controller writes that violate the invariants in
- * docs/architecture.md#write-protocol. The only controller output it trusts is the rollout progress in the status.
+ * docs/write-protocol.md. The only controller output it trusts is the rollout progress in the status.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';

@@ -1,5 +1,5 @@
 /**
- * The invariants of docs/architecture.md#write-protocol. Each check takes the context of one controller write and
+ * The invariants of docs/write-protocol.md. Each check takes the context of one controller write and
  * returns a violation message, or undefined if the invariant holds.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';

@@ -1,4 +1,4 @@
-/** Checks that the client and the reflector report each proxy fault as docs/architecture.md#write-protocol assumes. */
+/** Checks that the client and the reflector report each proxy fault as docs/write-protocol.md assumes. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';

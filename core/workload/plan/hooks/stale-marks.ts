@@ -1,4 +1,4 @@
-/** Removes marks that are no longer needed, and fences unresolved writes (docs/architecture.md#write-protocol). */
+/** Removes marks that are no longer needed, and fences unresolved writes (docs/write-protocol.md). */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
