@@ -3,11 +3,11 @@ import { type RolloutRecord, readRecord } from '../../core/deployment/rollout-re
 import { buildSnapshot, specKeyOf } from '../../core/deployment/snapshot.ts';
 import type { DeploymentInput, DeploymentRolloutSpec } from '../../core/deployment/types.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
+import type { Finished, Reached, Revise } from '../../core/messages.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { hookRuns } from '../../kubernetes/resource-types.ts';
-import type { Finished, Reached, Revise } from '../../workflows/messages.ts';
 import type { Attempt } from '../attempt.ts';
 import { type RolloutRuns, startRollout } from '../rollout/start.ts';
 import { ROLLOUT_NUMBER_LABEL } from '../rollout/step-hooks.ts';

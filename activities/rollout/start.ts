@@ -2,6 +2,7 @@
  * Implements `startRollout`. A workload has at most one running rollout, and each has a unique number. Every step is
  * safe to repeat, in a retry or from another process. The loser of a race reads the latest run again.
  */
+import type { Supersede } from '../../core/messages.ts';
 import type { Attempt } from '../attempt.ts';
 import type { RolloutKey, StartedRollout, StartRolloutRequest } from './types.ts';
 
@@ -26,11 +27,7 @@ export interface RolloutRuns {
   /** Returns null if there is no run within the retention period. */
   newest(key: RolloutKey): Promise<RolloutRun | null>;
   /** Does nothing if the run has already closed. */
-  supersede(
-    key: RolloutKey,
-    runId: string,
-    message: { number: number; revision: string; rolledBack: boolean },
-  ): Promise<void>;
+  supersede(key: RolloutKey, runId: string, message: Supersede): Promise<void>;
   /** Resolves when the run closes with any status. @throws the signal's reason. */
   waitForEnd(key: RolloutKey, runId: string, signal: AbortSignal): Promise<void>;
   /** For a superseded run that fails to close. Does nothing if the run has already closed. */

@@ -2,7 +2,7 @@
  * Reducers for signals from the workload and hook workflows, and for the results of the rollout's own activities. Each
  * returns a new state. Events for another rollout, allowance or HookRun are ignored.
  */
-import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { Blocked, Finished, Progressed, Reached, Supersede } from '../messages.ts';
 import { advance } from './advance.ts';
 import { dropHook, failHook, recordHookResult } from './hook-step.ts';
 import { resetClock } from './progress-deadline.ts';
@@ -48,10 +48,10 @@ function resendIfSequenceUnknown(
   return true;
 }
 
-/** The workload has completed everything that the allowance permits. See `Reached` in workflows/messages.ts. */
+/** The workload has completed everything that the allowance permits. */
 export function applyReached(
   state: RolloutState,
-  reached: { number: number; sequence: number; partition: number; heldBy?: IntOrString },
+  reached: Pick<Reached, 'number' | 'sequence' | 'partition' | 'heldBy'>,
   nowMs: number,
 ): RolloutState {
   return change(state, nowMs, (draft) => {
@@ -70,7 +70,7 @@ export function applyReached(
  */
 export function applyProgressed(
   state: RolloutState,
-  { number, goodForMs, isReopened }: { number: number; goodForMs: number; isReopened?: true },
+  { number, goodForMs, isReopened }: Progressed,
   nowMs: number,
 ): RolloutState {
   return change(state, nowMs, (draft) => {
@@ -87,7 +87,7 @@ export function applyProgressed(
  */
 export function applyBlocked(
   state: RolloutState,
-  blocked: { number: number; sequence: number; reason: string; message: string },
+  blocked: Omit<Blocked, 'observedGeneration'>,
   nowMs: number,
 ): RolloutState {
   return change(state, nowMs, (draft) => {
@@ -103,11 +103,7 @@ export function applyBlocked(
 }
 
 /** A HookRun finished. If the activity that creates it has not returned its name yet, the result is kept until then. */
-export function applyFinished(
-  state: RolloutState,
-  finished: { hookRun: string; phase: string; message?: string },
-  nowMs: number,
-): RolloutState {
+export function applyFinished(state: RolloutState, finished: Finished, nowMs: number): RolloutState {
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
     const { hookRun, phase, message } = finished;
@@ -118,11 +114,7 @@ export function applyFinished(
 }
 
 /** The template changed again, possibly back to the stable revision. */
-export function applySupersede(
-  state: RolloutState,
-  by: { number: number; revision: string; rolledBack: boolean },
-  nowMs: number,
-): RolloutState {
+export function applySupersede(state: RolloutState, by: Supersede, nowMs: number): RolloutState {
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
     if (by.number <= draft.number) return;

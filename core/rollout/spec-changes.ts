@@ -2,6 +2,8 @@
  * Applies spec changes that do not start a new rollout: steps, `paused`, the resume annotation and the progress
  * deadline.
  */
+
+import type { Revise } from '../messages.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { advance, enterPart } from './advance.ts';
 import { scheduleAllowSignal } from './allowance.ts';
@@ -12,19 +14,6 @@ import { copyState, pausedPath, type RolloutState, resumeToken } from './state.t
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { Step } from './types.ts';
 
-/** Payload of the `revise` signal. If `steps` is absent, they are unchanged. */
-export interface SpecChange {
-  steps?: Step[];
-  stepsHash?: string;
-  pausedByUser: boolean;
-  pauseLifted?: boolean;
-  /** Identifies the pause that Holdfast wrote to the spec and the user then cleared. Only that pause is resumed. */
-  liftedPause?: { step: number; startedAtMs: number };
-  resumeToken?: string;
-  /** Null removes the deadline. If absent, the deadline is unchanged. */
-  progressDeadlineSeconds?: number | null;
-}
-
 const userPauseEntry = (state: RolloutState): string => `pause by ${pausedPath(state)}`;
 const MAX_CONSUMED_TOKENS = 20;
 
@@ -32,7 +21,7 @@ const MAX_CONSUMED_TOKENS = 20;
  * Always sends the allowance again, because a workload that lost its state uses `revise` to request it. Clearing
  * `paused`, or a resume annotation for the current step, acts like the `resume` command.
  */
-export function applyRevise(state: RolloutState, change: SpecChange, nowMs: number): RolloutState {
+export function applyRevise(state: RolloutState, change: Revise, nowMs: number): RolloutState {
   const draft = copyState(state);
   draft.messages += 1;
   if (draft.closed) return draft;
@@ -49,7 +38,7 @@ export function applyRevise(state: RolloutState, change: SpecChange, nowMs: numb
 /**
  * Continues at the current step or at the first changed step, whichever is earlier. An unchanged step keeps its state.
  */
-function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: SpecChange, nowMs: number): void {
+function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: Revise, nowMs: number): void {
   const differs = firstDifference(draft.steps, steps);
   const stepIndex = draft.rolledBack ? steps.length : Math.min(draft.stepIndex, differs);
   const isSameStep = stepIndex === draft.stepIndex && stepIndex < differs;
@@ -87,7 +76,7 @@ function setUserPause(draft: RolloutState, isPaused: boolean, nowMs: number): vo
 }
 
 /** A `pause` command is never written to the spec, so a spec change cannot end it. */
-function isCurrentPause({ stepIndex, pause, hold }: RolloutState, lifted: SpecChange['liftedPause']): boolean {
+function isCurrentPause({ stepIndex, pause, hold }: RolloutState, lifted: Revise['liftedPause']): boolean {
   return hold === undefined && lifted?.step === stepIndex && lifted.startedAtMs === pause?.startedAtMs;
 }
 

@@ -3,7 +3,7 @@
  * allowed.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { SpecChange } from '../rollout/spec-changes.ts';
+import type { Revise } from '../messages.ts';
 import type { Step } from '../rollout/types.ts';
 import type { Allowance, Blocker, Counts, Move } from './plan/types.ts';
 import { getBlockerKey, isActionableBlocker } from './plan/wave.ts';
@@ -214,7 +214,7 @@ export function recordSpecSent(state: WorkloadState, spec: ObservedSpec): void {
 }
 
 /** Returns the `revise` signal to send if the spec has changed, and records it as sent. */
-export function collectSpecChange(state: WorkloadState, spec: ObservedSpec): SpecChange | undefined {
+export function collectSpecChange(state: WorkloadState, spec: ObservedSpec): Revise | undefined {
   const { rollout, sent, pausedByUser } = state;
   const text = specKey(spec);
   const lifted = liftedPause(state);

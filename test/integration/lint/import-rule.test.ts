@@ -112,7 +112,13 @@ const CASES: readonly Case[] = [
     name: 'activities import workflow code',
     file: 'activities/c.ts',
     code: value('../workflows/a.ts'),
-    rejected: 'only types',
+    rejected: 'only core, crds and kubernetes',
+  },
+  {
+    name: 'activities import workflow types',
+    file: 'activities/e/a.ts',
+    code: type('../../workflows/messages.ts'),
+    rejected: 'only core, crds and kubernetes',
   },
   {
     name: 'kubernetes imports core',

@@ -1,0 +1,84 @@
+/** Payloads of the signals in workflows/messages.ts. Their field names must not change. */
+import type { IntOrString } from '../crds/kubernetes.ts';
+import type { RolloutView, Step } from './rollout/types.ts';
+import type { Allowance, Counts } from './workload/plan/types.ts';
+
+/** Dispatcher to workflow: a reconcile request. It carries no object state. */
+export interface Wake {
+  uid: string;
+  generation?: number;
+  reason: string;
+}
+
+/** Rollout to workload. `sequence` increases with each signal, and `reached` and `blocked` echo it. */
+export interface Allow {
+  uid: string;
+  /** The rollout number. Signals from older rollouts are ignored. */
+  number: number;
+  sequence: number;
+  allowance: Allowance;
+  view: RolloutView;
+}
+
+/** Workload to rollout: all that this allowance permits is done. */
+export interface Reached {
+  number: number;
+  sequence: number;
+  observedGeneration: number;
+  /** Resolved against replicas; above 0 a rollout without steps stays open. */
+  partition: number;
+  /** The partition in the spec, if it resolves to 0 but still keeps the rollout open. */
+  heldBy?: IntOrString;
+  counts: Counts;
+}
+
+/** Workload to rollout: why pods cannot be updated. An empty reason clears it. */
+export interface Blocked {
+  number: number;
+  sequence: number;
+  observedGeneration: number;
+  reason: string;
+  message: string;
+}
+
+/** Workload to rollout: more pods are updated or available, so the progress deadline restarts. */
+export interface Progressed {
+  number: number;
+  /** No further `progressed` signal is sent for this long. */
+  goodForMs: number;
+  /** The spec's partition was lowered after it was reached. */
+  isReopened?: true;
+}
+
+/** Workload to rollout: rollout fields of the spec changed, but not the template. */
+export interface Revise {
+  /** Absent if unchanged. */
+  steps?: Step[];
+  stepsHash?: string;
+  /** Value of `spec.updateStrategy.paused`. */
+  pausedByUser: boolean;
+  /** `paused` changed from true to false. */
+  pauseLifted?: boolean;
+  /** The pause that Holdfast wrote to the spec and the user then cleared. Only that pause is resumed. */
+  liftedPause?: { step: number; startedAtMs: number };
+  /** Value of the annotation `holdfast.dev/resume`. */
+  resumeToken?: string;
+  /** Value of `spec.progressDeadlineSeconds`. Null if unset, absent if unchanged. */
+  progressDeadlineSeconds?: number | null;
+}
+
+/** Workload to rollout: the template changed again. */
+export interface Supersede {
+  /** Number of the rollout that follows. */
+  number: number;
+  revision: string;
+  /** The template equals the stable revision again: the outcome is RolledBack. */
+  rolledBack: boolean;
+}
+
+/** HookRun to rollout: the hook of a canary step finished. */
+export interface Finished {
+  hookRun: string;
+  phase: string;
+  message?: string;
+}
