@@ -47,7 +47,8 @@ const pagesBelow = (folder: string): string[] =>
     .filter((name) => name.endsWith('.md'))
     .map((name) => `${folder}/${name}`);
 
-const ALL = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...pagesBelow('docs'), ...pagesBelow('examples')];
+const TOP_LEVEL = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md'];
+const ALL = [...TOP_LEVEL, ...pagesBelow('docs'), ...pagesBelow('examples')];
 
 test.each(ALL)('the links in %s resolve', (path) => {
   const links = [...read(path).matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = '']) => link);
@@ -63,7 +64,7 @@ test.each(ALL)('the links in %s resolve', (path) => {
 
 test.each(ALL)('the source paths in %s exist', (page) => {
   const paths = [...namesIn(read(page))].filter((name) =>
-    /^(core|workflows|activities|workers|cli|crds|test)\/[\w./-]*$/.test(name),
+    /^(core|workflows|activities|workers|client|cli|crds|manifests|test)\/[\w./-]*$/.test(name),
   );
   expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });

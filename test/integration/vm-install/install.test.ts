@@ -154,7 +154,7 @@ describe('a release', () => {
 
   test('for a member cluster yields a working kubeconfig with the commands of the installation guide', async () => {
     expect(await upgrade(CHART, { vm: { member: true, ...IMAGE_VALUES } })).toContain('has no controller');
-    const guide = readFileSync(join(ROOT, 'docs/installing.md'), 'utf8');
+    const guide = readFileSync(join(ROOT, 'docs/installing-vms.md'), 'utf8');
     const commands = /^MEMBER=[^\n]*\n(.*?)```/ms.exec(guide)?.[1];
     await cluster.exec('sh', ['-euc', `MEMBER=devstack CONTROLLER=devstack\n${commands}`]);
 
