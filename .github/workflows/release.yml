@@ -1,0 +1,110 @@
+# Publishes the images, the chart and the npm package of a tag. See "Releasing" in CONTRIBUTING.md.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      version: ${{ steps.check.outputs.version }}
+      registry: ${{ steps.check.outputs.registry }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - name: Check the tag, the changelog and the registry
+        id: check
+        env:
+          REGISTRY_HOST: ${{ vars.REGISTRY_HOST }}
+        run: |
+          fail() { echo "::error::$1"; exit 1; }
+          version=$(jq --raw-output .version package.json)
+          [ "$GITHUB_REF_NAME" = "v$version" ] || fail "the tag is $GITHUB_REF_NAME, but package.json has version $version"
+          grep --quiet "^## $version ([0-9-]*)$" CHANGELOG.md || fail "CHANGELOG.md has no dated section for $version"
+          [ -n "$REGISTRY_HOST" ] || fail "set the repository variable REGISTRY_HOST: see CONTRIBUTING.md"
+          # Image names must be in lower case.
+          registry=$REGISTRY_HOST/$GITHUB_REPOSITORY
+          printf 'version=%s\nregistry=%s\n' "$version" "${registry,,}" >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: check
+    uses: ./.github/workflows/ci.yml
+
+  publish:
+    needs: [check, test]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: read
+      packages: write
+    # The images are made of the builder's own distribution, so it must be the one that CI tests.
+    container: node:24-bookworm
+    env:
+      VERSION: ${{ needs.check.outputs.version }}
+      REGISTRY: ${{ needs.check.outputs.registry }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - name: Install Helm
+        run: |
+          micromamba create --yes --quiet --channel conda-forge --prefix "$RUNNER_TEMP/helm" kubernetes-helm=4.2.0
+          echo "$RUNNER_TEMP/helm/bin" >>"$GITHUB_PATH"
+      - name: Package the chart and the npm package
+        run: |
+          node -- devstack/bootstrap.mjs deploy/release-values.ts "$REGISTRY"
+          mkdir -p out/release
+          helm package deploy/chart --destination out/chart
+          npm pack --pack-destination out/release
+      - name: Push the images, then the chart
+        env:
+          TOKEN: ${{ github.token }}
+        run: |
+          # `npm run image` reads Docker's credentials file, so one login serves both.
+          export HELM_REGISTRY_CONFIG=$HOME/.docker/config.json
+          helm registry login "${REGISTRY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          npm run image -- --push "$REGISTRY" holdfast vm-agent vm-runtime temporal
+          helm push "out/chart/holdfast-$VERSION.tgz" "oci://$REGISTRY/charts"
+      - uses: actions/upload-artifact@v7
+        with:
+          name: release
+          path: out/release
+
+  release:
+    needs: [check, publish]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          name: release
+      - name: Create the GitHub release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          VERSION: ${{ needs.check.outputs.version }}
+          REGISTRY: ${{ needs.check.outputs.registry }}
+        run: |
+          cat >notes.md <<NOTES
+          Before you upgrade, read the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/v$VERSION/CHANGELOG.md).
+
+              helm install holdfast oci://$REGISTRY/charts/holdfast --version $VERSION --namespace holdfast-system --create-namespace
+              npm install --global ./holdfast-$VERSION.tgz    # attached below
+          NOTES
+          gh release create "v$VERSION" "holdfast-$VERSION.tgz" --repo "$GITHUB_REPOSITORY" --verify-tag \
+            --title "Holdfast $VERSION" --notes-file notes.md

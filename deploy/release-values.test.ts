@@ -1,0 +1,24 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { chartValuesSchema } from './chart-values.ts';
+import { VALUES_FILE, withReleaseImages } from './release-values.ts';
+
+const REGISTRY = 'registry.example.com/games';
+const original = readFileSync(VALUES_FILE, 'utf8');
+const released = withReleaseImages(original, REGISTRY, '1.2.3');
+
+test('every image of a released chart is one that the release workflow pushes', () => {
+  const workflow = readFileSync(join(import.meta.dirname, '../.github/workflows/release.yml'), 'utf8');
+  const pushed = /npm run image -- --push "\$REGISTRY" (.+)/.exec(workflow)?.[1]?.split(' ') ?? [];
+  const repositories = [...JSON.stringify(parse(released)).matchAll(/"repository":"([^"]*)"/g)].map(([, name]) => name);
+  expect(repositories.sort()).toEqual(pushed.map((name) => `${REGISTRY}/${name}`).sort());
+  expect(parse(released).trialTemporal.image.tag).toBe('1.2.3');
+});
+
+test('released values match the schema and keep their comments', () => {
+  const commentsOf = (text: string): string[] => text.match(/# .*/g) ?? [];
+  expect(chartValuesSchema.safeParse(parse(released)).error).toBeUndefined();
+  expect(commentsOf(released)).toEqual(commentsOf(original));
+});

@@ -1,0 +1,31 @@
+/** Points the chart's default images at a registry. The release workflow runs this in its own checkout. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseDocument } from 'yaml';
+import { readVersion } from '../workers/version.ts';
+
+export const VALUES_FILE: string = join(import.meta.dirname, 'chart', 'values.yaml');
+
+/** The chart value for each image of `npm run image`. */
+const VALUE_PATHS: Record<string, string[]> = {
+  holdfast: ['image'],
+  'vm-agent': ['vm', 'agentImage'],
+  'vm-runtime': ['vm', 'runtimeImage'],
+  temporal: ['trialTemporal', 'image'],
+};
+
+/** Keeps the comments, because `helm show values` prints them. */
+export function withReleaseImages(values: string, registry: string, version: string): string {
+  const document = parseDocument(values);
+  for (const [name, path] of Object.entries(VALUE_PATHS))
+    document.setIn([...path, 'repository'], `${registry}/${name}`);
+  // The other tags default to the chart's version.
+  document.setIn(['trialTemporal', 'image', 'tag'], version);
+  return document.toString({ lineWidth: 0 });
+}
+
+if (import.meta.main) {
+  const [registry] = process.argv.slice(2);
+  if (!registry) throw new Error('Usage: node release-values.ts REGISTRY');
+  writeFileSync(VALUES_FILE, withReleaseImages(readFileSync(VALUES_FILE, 'utf8'), registry, readVersion()));
+}
