@@ -5,12 +5,13 @@ import { readVersion } from '../workers/version.ts';
 import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './completion/command.ts';
 import { addVmCommand } from './compute-node/command.ts';
 import { addControllerCommand } from './controller.ts';
+import { withFlagHint } from './flag-hints.ts';
 import { addGetCommand } from './get.ts';
 import { addHistoryCommand } from './history.ts';
 import { addInstallCommand } from './install.ts';
 import { addRollbackCommand } from './rollback.ts';
 import { addRolloutCommands } from './rollout-commands.ts';
-import { addStatusCommand } from './status/command.ts';
+import { addStatusCommand } from './status.ts';
 import { addTemplateCommands } from './template-commands.ts';
 
 const HELP_FOOTER = `
@@ -51,7 +52,7 @@ export async function runCommand(argv: readonly string[]): Promise<void> {
     else await program.parseAsync(argv);
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : 2;
-    else reportFailure(error);
+    else reportFailure(withFlagHint(error));
   }
 }
 

@@ -1,7 +1,9 @@
 /** `holdfast get`: describes one rollout or lists objects, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { RolloutKey } from '../activities/rollout/types.ts';
+import { readRolloutOverview } from '../client/rollout/overview.ts';
+import { isWorkloadKind } from '../client/workload/adapters.ts';
+import type { WorkloadKey } from '../client/workload/view.ts';
 import { formatErrorLine } from '../core/errors.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
@@ -14,10 +16,9 @@ import {
   toTargetArgs,
 } from './options.ts';
 import { addOutputOption, type CliOutput, type Format, formatOutput, type OutputFlags, readFormat } from './output.ts';
-import { readRolloutOverview } from './rollout-data.ts';
 import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
-import { isWorkloadKind, parseTarget } from './targets.ts';
+import { parseTarget } from './targets.ts';
 import { withTemporal } from './temporal.ts';
 import { terminalWidth } from './terminal.ts';
 
@@ -71,7 +72,7 @@ async function get(args: string[], flags: GetFlags): Promise<void> {
   });
 }
 
-async function showRollout(client: KubernetesClient, key: RolloutKey, flags: GetFlags, format: Format): Promise<void> {
+async function showRollout(client: KubernetesClient, key: WorkloadKey, flags: GetFlags, format: Format): Promise<void> {
   await withTemporal(flags, async (temporal) => {
     const read = async (): Promise<CliOutput> => {
       const loaded = await readRolloutOverview(client, temporal, key);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { findEntry } from '../client/revisions/history.ts';
 import { aHistory, aMidRolloutHistory } from '../test/support/fixtures/revision-history.ts';
-import { findEntry } from './history-data.ts';
 import { renderHistory, renderRevision } from './history-page.ts';
 
 const NOW = Date.parse('2030-01-01T01:00:00Z');

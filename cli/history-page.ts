@@ -1,13 +1,9 @@
 /** Renders a workload's revision history as text and as structured data. */
+
+import { formatHistoryEntry, getRevisionRoles, type History } from '../client/revisions/history.ts';
+import { formatWorkloadName, type HistoryEntry } from '../client/workload/view.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { diffLines } from './diff.ts';
-import {
-  formatHistoryEntry,
-  formatWorkloadName,
-  getRevisionRoles,
-  type History,
-  type HistoryEntry,
-} from './history-data.ts';
 import { formatRolloutColumn } from './lists.ts';
 import { type CliOutput, toYaml } from './output.ts';
 import { formatTable, formatTimeSince } from './table.ts';

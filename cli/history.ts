@@ -1,8 +1,8 @@
 /** `holdfast history`: lists a workload's revisions, or shows the template of one. */
 import type { Command } from 'commander';
+import { findEntry, readHistory } from '../client/revisions/history.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
-import { findEntry, readHistory } from './history-data.ts';
 import { renderHistory, renderRevision } from './history-page.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadArguments, toTargetArgs } from './options.ts';
 import { addOutputOption, formatOutput, type OutputFlags, readFormat } from './output.ts';

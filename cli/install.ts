@@ -4,6 +4,7 @@
  */
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
+import { pollUntilTrue } from '../client/poll.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
@@ -22,7 +23,6 @@ import { writePausedObjects } from '../manifests/write-paused.ts';
 import { readConfig } from '../workers/config.ts';
 import { addVmInstallOptions, type VmInstallFlags, vmObjects } from './install-vms.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
-import { pollUntilTrue } from './poll.ts';
 
 interface InstallFlags extends ClusterFlags, TemporalFlags, VmInstallFlags {
   deleteProtection?: boolean;

@@ -1,19 +1,17 @@
 /** Lists the objects of one kind as a table. */
-
-import { workloadTypeOf } from '../activities/workload/kinds.ts';
-import { UserFacingError } from '../core/errors.ts';
+import { listVms } from '../client/compute-node/read.ts';
+import { listHookRuns, listImageLoaders, type ObjectQuery } from '../client/objects.ts';
+import { listWorkloads } from '../client/workload/adapters.ts';
+import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
 import { COMPUTE_NODE, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
-import type { GameWorkload } from '../crds/game-workload.ts';
+import type { ComputeNode } from '../crds/compute/compute-node.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { ImageLoader } from '../crds/image-loader.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { isApiError } from '../kubernetes/errors.ts';
-import { computeNodes, hookRuns, imageLoaders, type ResourceType } from '../kubernetes/resource-types.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
-import { listDeployments } from './deployment-data.ts';
 import { renderHookRun } from './hook-page.ts';
 import type { CliOutput } from './output.ts';
 import { type Columns, formatTable, formatTimeSince, formatTimeUntil } from './table.ts';
@@ -26,50 +24,36 @@ const OVERFLOW_COLUMNS = ['MESSAGE', 'VALUE', 'TYPE', 'METRIC', 'ROLLOUT', 'REAS
 /** In a pipe each object stays on one line, for grep and awk. */
 const listWidth = (): number => (process.stdout.isTTY ? terminalWidth() : Number.POSITIVE_INFINITY);
 
-/** Lists all objects of the kind, or only the named one. An undefined `namespace` means all namespaces. */
-export async function readList(client: KubernetesClient, { kind, name }: Target, namespace: string | undefined) {
-  if (kind === COMPUTE_NODE.kind) return await readComputeNodes(client, name, namespace);
-  if (kind === 'Deployment') return renderList(await listDeployments(client, namespace), workloadColumns, namespace);
-  if (kind === IMAGE_LOADER.kind)
-    return renderList(await listObjects(client, imageLoaders, name, namespace), imageLoaderColumns, namespace);
-  return kind === HOOK_RUN.kind
-    ? appendMeasurements(
-        renderList(await listObjects(client, hookRuns, name, namespace), hookRunColumns, namespace),
-        name,
-      )
-    : renderList(await listObjects(client, workloadTypeOf(kind), name, namespace), workloadColumns, namespace);
-}
-
-async function readComputeNodes(
+/**
+ * Lists all objects of the kind, or only the named one. A named workload has its own page instead. An undefined
+ * `namespace` means all namespaces.
+ */
+export async function readList(
   client: KubernetesClient,
-  name: string | undefined,
+  { kind, name }: Target,
   namespace: string | undefined,
 ): Promise<CliOutput> {
-  const vms = await listObjects(client, computeNodes, name, namespace).catch((cause: unknown) => {
-    if (!isApiError(cause, 'notFound')) throw cause;
-    throw new UserFacingError('The ComputeNode CRD is not installed: see `holdfast install --help`', { cause });
-  });
+  const query = { namespace, name };
+  switch (kind) {
+    case COMPUTE_NODE.kind:
+      return renderComputeNodes(await listVms(client, query), query);
+    case IMAGE_LOADER.kind:
+      return renderList(await listImageLoaders(client, query), imageLoaderColumns, namespace);
+    case HOOK_RUN.kind:
+      return appendMeasurements(renderList(await listHookRuns(client, query), hookRunColumns, namespace), name);
+    default:
+      return renderList(await listWorkloads(client, kind, namespace), workloadColumns, namespace);
+  }
+}
+
+function renderComputeNodes(vms: ComputeNode[], { namespace, name }: ObjectQuery): CliOutput {
   if (name === undefined) return renderList(vms, computeNodeColumns, namespace);
   const text = vms.map((vm) => renderComputeNode(vm, Date.now(), listWidth())).join('\n\n');
   // Across namespaces, a name can match several VMs.
   return { text, data: namespace === undefined ? vms : vms[0] };
 }
 
-async function listObjects<T extends KubernetesObject>(
-  client: KubernetesClient,
-  type: ResourceType<T>,
-  name: string | undefined,
-  namespace: string | undefined,
-): Promise<T[]> {
-  const { items } = await client.list(type, { namespace, ...(name && { fieldSelector: `metadata.name=${name}` }) });
-  const scope = namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
-  if (items.length === 0 && name !== undefined) {
-    throw new UserFacingError(`There is no ${type.kind.toLowerCase()}/${name} in ${scope}`);
-  }
-  return items;
-}
-
-const workloadColumns: Columns<GameWorkload> = {
+const workloadColumns: Columns<WorkloadView> = {
   NAME: ({ metadata }) => metadata.name,
   DESIRED: ({ spec }) => String(spec.replicas ?? 1),
   UPDATED: ({ status }) => formatUpdatedReplicas(status),
@@ -80,11 +64,11 @@ const workloadColumns: Columns<GameWorkload> = {
 };
 
 /** Returns `?` if the status omits `updatedReplicas`, which happens when the API server rejected the revision. */
-export const formatUpdatedReplicas = ({ replicas, updatedReplicas }: GameWorkload['status'] = {}): string =>
+export const formatUpdatedReplicas = ({ replicas, updatedReplicas }: WorkloadStatusView = {}): string =>
   replicas !== undefined && updatedReplicas === undefined ? '?' : String(updatedReplicas ?? 0);
 
 /** Summarizes the rollout for the ROLLOUT column. */
-export function formatRolloutColumn({ spec, status }: GameWorkload): string {
+export function formatRolloutColumn({ spec, status }: WorkloadView): string {
   const conditions = status?.conditions ?? [];
   const stalled = conditions.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
   if (stalled) return stalled.reason ?? 'Stalled';

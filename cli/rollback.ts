@@ -1,28 +1,12 @@
-/**
- * `holdfast rollback`: copies the template of an earlier revision into the spec. The write uses the user's credentials,
- * because the controller never writes templates. The controller then rolls it out like any other edit.
- */
+/** `holdfast rollback`: restores the template of an earlier revision. */
 import type { Command } from 'commander';
-import type { RolloutKey } from '../activities/rollout/types.ts';
-import { workloadTypeOf } from '../activities/workload/kinds.ts';
-import { formatErrorLine, UserFacingError } from '../core/errors.ts';
-import type { KubernetesClient } from '../kubernetes/client.ts';
-import { isApiError } from '../kubernetes/errors.ts';
-import type { Patch } from '../kubernetes/patches.ts';
-import { deployments, type ResourceType } from '../kubernetes/resource-types.ts';
+import { formatHistoryEntry } from '../client/revisions/history.ts';
+import { rollBack } from '../client/revisions/rollback.ts';
+import { formatWorkloadName } from '../client/workload/view.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { diffLines } from './diff.ts';
-import {
-  formatHistoryEntry,
-  formatWorkloadName,
-  type History,
-  type HistoryEntry,
-  readHistory,
-} from './history-data.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadArguments, toTargetArgs } from './options.ts';
 import { toYaml } from './output.ts';
-import { chooseRollbackTarget, describeRollback } from './rollback-choice.ts';
-import { readWorkload } from './rollout-data.ts';
 import { parseWorkloadTarget } from './targets.ts';
 
 interface RollbackFlags extends NamespaceFlags {
@@ -51,60 +35,12 @@ export function addRollbackCommand(program: Command): void {
 }
 
 async function rollback(args: string[], { toRevision, dryRun = false, ...flags }: RollbackFlags): Promise<void> {
-  const target = parseWorkloadTarget(args);
+  const workload = parseWorkloadTarget(args);
   await withCluster(flags, async (client, namespace) => {
-    const key = { ...target, namespace };
-    const history = await readHistory(client, key);
-    const entry = chooseRollbackTarget(history, toRevision);
-    const lines = describeRollback(history, entry);
-    const difference = diffLines(toYaml(history.workload.spec.template), toYaml(entry.template));
-    await patchTemplate(client, key, history, entry, dryRun);
+    const { history, target, effects } = await rollBack(client, { ...workload, namespace }, { toRevision, dryRun });
     const action = dryRun ? 'would roll back' : 'rolls back';
-    const head = `${formatWorkloadName(history.workload)} ${action} to revision ${formatHistoryEntry(history, entry)}.`;
-    process.stdout.write([head, ...lines, ...(dryRun ? ['', difference] : []), ''].join('\n'));
+    const head = `${formatWorkloadName(history.workload)} ${action} to revision ${formatHistoryEntry(history, target)}.`;
+    const difference = dryRun ? ['', diffLines(toYaml(history.workload.spec.template), toYaml(target.template))] : [];
+    process.stdout.write([head, ...effects, ...difference, ''].join('\n'));
   });
-}
-
-/** The patch tests the UID and generation that were read, so it cannot overwrite a concurrent edit. */
-async function patchTemplate(
-  client: KubernetesClient,
-  key: RolloutKey,
-  { workload }: History,
-  { template }: HistoryEntry,
-  dryRun: boolean,
-): Promise<void> {
-  const { uid, generation } = workload.metadata;
-  const patch: Patch = {
-    kind: 'json',
-    operations: [
-      { op: 'test', path: '/metadata/uid', value: uid },
-      { op: 'test', path: '/metadata/generation', value: generation },
-      { op: 'replace', path: '/spec/template', value: template },
-    ],
-  };
-  try {
-    const type: ResourceType = key.kind === 'Deployment' ? deployments : workloadTypeOf(key.kind);
-    await client.patch(type, workload.metadata, patch, { dryRun });
-  } catch (cause) {
-    if (isApiError(cause, 'invalid')) await assertUnchanged(client, key, workload.metadata);
-    throw new UserFacingError(`${formatWorkloadName(workload)} was not rolled back: ${formatErrorLine(cause)}`, {
-      cause,
-    });
-  }
-}
-
-/**
- * The API server reports a failed JSON Patch test like any other invalid patch, so this reads the workload again.
- * @throws UserFacingError if the workload was edited or recreated.
- */
-async function assertUnchanged(
-  client: KubernetesClient,
-  key: RolloutKey,
-  expected: { uid?: string; generation?: number },
-): Promise<void> {
-  const current = await readWorkload(client, key);
-  if (current.metadata.uid === expected.uid && current.metadata.generation === expected.generation) return;
-  throw new UserFacingError(
-    `${formatWorkloadName(current)} was modified concurrently (generation ${expected.generation}, now ${current.metadata.generation}): nothing was written; review the change and try again`,
-  );
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import type { RolloutLookup, RolloutOverview } from '../client/rollout/overview.ts';
 import { computeStatus } from '../core/workload/status/status.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import { CONDITION_CASES } from '../test/support/fixtures/condition-cases.ts';
 import { makeInput, NOW_MS, paused, ROLLOUT_DUE } from '../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
-import type { RolloutLookup, RolloutOverview } from './rollout-data.ts';
 import { renderRollout as render } from './rollout-page.ts';
 import { formatAge, formatTable } from './table.ts';
 

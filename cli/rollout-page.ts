@@ -1,13 +1,14 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 
+import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
+import { withoutHints } from '../client/workload/status-messages.ts';
+import type { RevisionCount } from '../client/workload/view.ts';
 import { describePulls } from '../core/prewarm/progress.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { formatUpdatedReplicas } from './lists.ts';
 import { renderConditions } from './rollout-conditions.ts';
-import { getRolloutTarget, type RevisionCount, type RolloutOverview } from './rollout-data.ts';
-import { withoutHints } from './rollout-messages.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatAge, formatTable, formatTimeSince } from './table.ts';
 import { formatProgressBar, wrapText } from './terminal.ts';

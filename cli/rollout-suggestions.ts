@@ -1,9 +1,10 @@
 /** Suggests ready-to-paste commands for a paused or aborted rollout, one for each thing that the user can do. */
+
+import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
+import { pausedPathOf } from '../client/workload/adapters.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
 import { resumeToken } from '../core/workload/status/resume-hint.ts';
-import { pausedPathOf } from './deployment-data.ts';
-import { getRolloutTarget, type RolloutOverview } from './rollout-data.ts';
 import { wrapCommand, wrapText } from './terminal.ts';
 
 type RolloutState = Omit<RolloutOverview, 'revisions'>;

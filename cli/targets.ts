@@ -1,18 +1,18 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
 
+import type { ObjectKind } from '../client/objects.ts';
+import { isWorkloadKind } from '../client/workload/adapters.ts';
+import type { WorkloadKind } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { COMPUTE_NODE, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
 
-type WorkloadKind = typeof GAME_DEPLOYMENT.kind | typeof GAME_STATEFUL_SET.kind | 'Deployment';
-export type TargetKind = WorkloadKind | typeof HOOK_RUN.kind | typeof COMPUTE_NODE.kind | typeof IMAGE_LOADER.kind;
-
 /** A target without a name means all objects of the kind. */
 export interface Target {
-  kind: TargetKind;
+  kind: ObjectKind;
   name?: string;
 }
 
-export const KIND_ALIASES: readonly { kind: TargetKind; aliases: readonly string[] }[] = [
+export const KIND_ALIASES: readonly { kind: ObjectKind; aliases: readonly string[] }[] = [
   { kind: GAME_DEPLOYMENT.kind, aliases: [GAME_DEPLOYMENT.singular, GAME_DEPLOYMENT.plural, 'gd'] },
   { kind: GAME_STATEFUL_SET.kind, aliases: [GAME_STATEFUL_SET.singular, GAME_STATEFUL_SET.plural, 'gsts'] },
   { kind: 'Deployment', aliases: ['deployment', 'deployments', 'deploy'] },
@@ -37,10 +37,7 @@ export function parseTarget(args: readonly string[]): Target {
   return name === undefined ? { kind: known.kind } : { kind: known.kind, name };
 }
 
-const withArticle = (kind: TargetKind): string => `${kind === IMAGE_LOADER.kind ? 'An' : 'A'} ${kind}`;
-
-export const isWorkloadKind = (kind: TargetKind): kind is WorkloadKind =>
-  kind === GAME_DEPLOYMENT.kind || kind === GAME_STATEFUL_SET.kind || kind === 'Deployment';
+const withArticle = (kind: ObjectKind): string => `${kind === IMAGE_LOADER.kind ? 'An' : 'A'} ${kind}`;
 
 /** Parses `<name>`, or `<kind>/<name>` as `holdfast get` takes it. @throws UserFacingError with exit code 2 otherwise. */
 export function parseVmName(arg: string): string {

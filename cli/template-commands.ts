@@ -1,19 +1,14 @@
 /**
  * `holdfast set image` and `holdfast restart`. kubectl's own commands refuse custom kinds, and its restart refuses an
- * opted-in Deployment. Both edit the template with the user's credentials, which starts an ordinary rollout.
+ * opted-in Deployment.
  */
 import type { Command } from 'commander';
-import { workloadTypeOf } from '../activities/workload/kinds.ts';
-import { formatErrorLine, UserFacingError } from '../core/errors.ts';
-import type { GameWorkload } from '../crds/game-workload.ts';
-import { deployments, type ResourceType } from '../kubernetes/resource-types.ts';
+import { editTemplate, requestRestart, setImages, type TemplateEdit } from '../client/workload/template-edits.ts';
+import { formatWorkloadName, type WorkloadView } from '../client/workload/view.ts';
+import { UserFacingError } from '../core/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
-import { pausedPathOf } from './deployment-data.ts';
-import { formatWorkloadName } from './history-data.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadArguments, toTargetArgs, WORKLOAD_HELP } from './options.ts';
-import { readWorkload } from './rollout-data.ts';
 import { parseWorkloadTarget } from './targets.ts';
-import { parseImages, requestRestart, setImages, type TemplateEdit } from './template-edits.ts';
 
 interface EditFlags extends NamespaceFlags {
   dryRun?: boolean;
@@ -42,13 +37,13 @@ export function addTemplateCommands(program: Command): void {
     const hasName = !first.includes('/') && !rest[0]?.includes('=');
     const images = parseImages(rest.slice(hasName ? 1 : 0));
     const args = toTargetArgs(first, hasName ? rest[0] : undefined);
-    return editTemplate(args, flags, 'image updated', (workload) => setImages(workload, images));
+    return runEdit(args, flags, 'image updated', (workload) => setImages(workload, images));
   });
   const restart = addWorkloadArguments(program.command('restart'))
     .description('Recreates all pods in a rollout, with its canary steps, hooks and maxUnavailable.')
     .addHelpText('after', RESTART_EXAMPLES);
   addEditOptions(restart).action((kind: string, name: string | undefined, flags: EditFlags) =>
-    editTemplate(toTargetArgs(kind, name), flags, 'restarted', (workload) => requestRestart(workload, Date.now())),
+    runEdit(toTargetArgs(kind, name), flags, 'restarted', (workload) => requestRestart(workload, Date.now())),
   );
 }
 
@@ -57,33 +52,31 @@ function addEditOptions(command: Command): Command {
   return addClusterOptions(addNamespaceOption(command));
 }
 
-async function editTemplate(
+/** Maps container names to images. @throws UserFacingError with exit code 2 for a malformed or repeated argument. */
+export function parseImages(args: readonly string[]): Map<string, string> {
+  const invalid = (message: string): Error => new UserFacingError(message, { exitCode: 2 });
+  if (args.length === 0) throw invalid('Missing image: add <container>=<image> after the workload');
+  const images = new Map<string, string>();
+  for (const arg of args) {
+    const [, name, image] = /^([^=\s]+)=([^=\s]+)$/.exec(arg) ?? [];
+    if (name === undefined || image === undefined) throw invalid(`"${arg}" must have the form <container>=<image>`);
+    if (images.has(name)) throw invalid(`Container "${name}" is given twice`);
+    images.set(name, image);
+  }
+  return images;
+}
+
+async function runEdit(
   args: string[],
   { dryRun = false, ...flags }: EditFlags,
   result: string,
-  edit: (workload: GameWorkload) => TemplateEdit,
+  edit: (workload: WorkloadView) => TemplateEdit,
 ): Promise<void> {
   const target = parseWorkloadTarget(args);
   await withCluster(flags, async (client, namespace) => {
-    const workload = await readWorkload(client, { ...target, namespace });
-    const name = formatWorkloadName(workload);
-    const { patch, changes } = edit(workload);
-    if (patch === undefined) {
-      process.stdout.write(`${name} unchanged\n`);
-      return;
-    }
-    const type: ResourceType = target.kind === 'Deployment' ? deployments : workloadTypeOf(target.kind);
-    await client.patch(type, workload.metadata, patch, { dryRun }).catch((cause: unknown) => {
-      throw new UserFacingError(`${name} was not changed: ${formatErrorLine(cause)}`, { cause });
-    });
-    const lines = [`${name} ${result}${dryRun ? ' (dry run)' : ''}`, ...changes.map((change) => `  ${change}`)];
-    process.stdout.write(`${[...lines, ...describeHolds(workload)].join('\n')}\n`);
+    const { workload, changes, holds } = await editTemplate(client, { ...target, namespace }, edit, { dryRun });
+    const summary = changes.length === 0 ? 'unchanged' : `${result}${dryRun ? ' (dry run)' : ''}`;
+    const lines = [`${formatWorkloadName(workload)} ${summary}`, ...changes.map((change) => `  ${change}`), ...holds];
+    process.stdout.write(`${lines.join('\n')}\n`);
   });
-}
-
-/** Explains why an edit that succeeded will not reach the pods yet. */
-function describeHolds(workload: GameWorkload): string[] {
-  const { paused, type } = workload.spec.updateStrategy ?? {};
-  if (paused === true) return [`No pod is updated while ${pausedPathOf(workload)} is true.`];
-  return type === 'OnDelete' ? ['The update type is OnDelete: a pod is updated only when you delete it.'] : [];
 }

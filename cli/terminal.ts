@@ -1,4 +1,5 @@
 /** Fits text to the width of the terminal. */
+import type { PodProgress } from '../client/workload/outcome.ts';
 
 const DEFAULT_WIDTH = 80;
 const MIN_WIDTH = 40;
@@ -37,12 +38,6 @@ function fillLines(words: readonly string[], firstRoom: number, room: number): s
     else lines.push(word);
   }
   return lines;
-}
-
-export interface PodProgress {
-  desired: number;
-  updated: number;
-  updatedReady: number;
 }
 
 /** `[████████▒▒▒▒░░░░░░░░] 2/5 updated and ready`. The middle shade is for updated pods that are not ready. */

@@ -1,13 +1,15 @@
 /** Finds the completions of a command line in the program's own definition, so that a new command or flag needs none. */
 import type { Command, Option } from 'commander';
+import type { ObjectKind } from '../../client/objects.ts';
+import { isWorkloadKind } from '../../client/workload/adapters.ts';
 import type { NamespaceFlags } from '../cluster.ts';
 import { FORMATS } from '../output.ts';
-import { isWorkloadKind, KIND_ALIASES, parseTarget, type Target, type TargetKind } from '../targets.ts';
+import { KIND_ALIASES, parseTarget, type Target } from '../targets.ts';
 
 /** What must be read from the kubeconfig or the cluster. */
 export type NameQuery =
   | { of: 'namespaces' | 'contexts' }
-  | { of: 'objects'; kind: TargetKind }
+  | { of: 'objects'; kind: ObjectKind }
   | { of: 'containers'; workload: string[] };
 
 export type NameLookup = (query: NameQuery, flags: NamespaceFlags) => Promise<string[]>;

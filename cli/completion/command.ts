@@ -1,33 +1,16 @@
 /** `holdfast completion`, and the hidden `holdfast __complete` that its scripts call. */
 import { Argument, type Command } from 'commander';
-import { workloadTypeOf } from '../../activities/workload/kinds.ts';
-import {
-  computeNodes,
-  deployments,
-  hookRuns,
-  imageLoaders,
-  namespaces,
-  type ResourceType,
-} from '../../kubernetes/resource-types.ts';
+import { listNames, listNamespaceNames } from '../../client/objects.ts';
+import { readWorkload } from '../../client/workload/adapters.ts';
+import { listContainers } from '../../client/workload/template-edits.ts';
 import { loadKubeConfig, type NamespaceFlags, withCluster } from '../cluster.ts';
-import { readWorkload } from '../rollout-data.ts';
-import { parseWorkloadTarget, type TargetKind } from '../targets.ts';
-import { listContainers } from '../template-edits.ts';
+import { parseWorkloadTarget } from '../targets.ts';
 import { findCandidates, type NameQuery } from './candidates.ts';
 import { SCRIPTS } from './scripts.ts';
 
 export const COMPLETE_COMMAND = '__complete';
 /** The shell is blocked until the command exits. */
 const TIMEOUT_MS = 5_000;
-
-const TYPES: Record<TargetKind, ResourceType> = {
-  GameDeployment: workloadTypeOf('GameDeployment'),
-  GameStatefulSet: workloadTypeOf('GameStatefulSet'),
-  Deployment: deployments,
-  HookRun: hookRuns,
-  ComputeNode: computeNodes,
-  ImageLoader: imageLoaders,
-};
 
 const EXAMPLES = `
 Examples:
@@ -55,10 +38,9 @@ async function lookUpNames(query: NameQuery, flags: NamespaceFlags): Promise<str
   if (query.of === 'contexts') return (await loadKubeConfig(flags)).getContexts().map(({ name }) => name);
   return await withCluster(flags, async (client, namespace) => {
     if (query.of === 'containers') {
-      const workload = await readWorkload(client, { ...parseWorkloadTarget(query.workload), namespace });
+      const { workload } = await readWorkload(client, { ...parseWorkloadTarget(query.workload), namespace });
       return listContainers(workload).map(({ name }) => name);
     }
-    const list = query.of === 'objects' ? client.list(TYPES[query.kind], { namespace }) : client.list(namespaces, {});
-    return (await list).items.map(({ metadata }) => metadata.name);
+    return query.of === 'objects' ? await listNames(client, query.kind, namespace) : await listNamespaceNames(client);
   });
 }

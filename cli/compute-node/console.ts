@@ -1,19 +1,12 @@
-/** `holdfast vm console`: finds the VM's pod with the user's own credentials, and attaches to the serial port. */
+/** `holdfast vm console`: attaches to the serial port of a VM. */
 import type { Command } from 'commander';
-import { INSTANCE_LABEL } from '../../core/compute-node/names.ts';
+import { findConsolePod } from '../../client/compute-node/console-pod.ts';
+import { readVm } from '../../client/compute-node/read.ts';
 import { CONSOLE_EXEC, CONSOLE_LOG_EXEC } from '../../core/compute-node/pod/console.ts';
-import { UserFacingError } from '../../core/errors.ts';
-import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
-import { findObject } from '../../kubernetes/find-object.ts';
-import { namespaces, type ObjectRef, pods } from '../../kubernetes/resource-types.ts';
 import { loadKubeConfig, type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption, type ClusterFlags } from '../options.ts';
 import { parseVmName } from '../targets.ts';
 import { attach, printOutput } from './exec.ts';
-import { describePhase } from './page.ts';
-import { readVm } from './read-vm.ts';
 
 interface ConsoleFlags extends NamespaceFlags {
   log?: boolean;
@@ -47,7 +40,7 @@ export function addConsoleCommand(parent: Command): void {
 async function openConsole(name: string, flags: ConsoleFlags): Promise<void> {
   const vm = await withCluster(flags, (client, namespace) => readVm(client, { namespace, name }));
   const cluster = vmClusterFlags(flags);
-  const pod = await withCluster(cluster, (client) => findPod(client, vm));
+  const pod = await withCluster(cluster, (client) => findConsolePod(client, vm));
   const config = await loadKubeConfig(cluster);
   if (flags.log) await printOutput({ config, pod, ...CONSOLE_LOG_EXEC });
   else await attach({ config, pod, ...CONSOLE_EXEC }, `Connected to ${name}. Press Ctrl-] to disconnect.`);
@@ -58,24 +51,3 @@ const vmClusterFlags = ({ kubeconfig, context, clusterKubeconfig, clusterContext
   clusterKubeconfig === undefined
     ? { kubeconfig, context: clusterContext ?? context }
     : { kubeconfig: clusterKubeconfig, context: clusterContext };
-
-async function findPod(client: KubernetesClient, { metadata, status = {} }: ComputeNode): Promise<Required<ObjectRef>> {
-  const { namespace = 'default', name } = metadata;
-  const { placement, podName } = status;
-  const noPod = `computenode/${name} has no running pod: it is ${describePhase(status)}`;
-  if (placement === undefined || podName === undefined) throw new UserFacingError(noPod);
-  const hint = `computenode/${name} is in cluster ${placement.cluster}. The console uses your own credentials for that cluster: select them with --cluster-context or --cluster-kubeconfig`;
-  const ref = { namespace, name: podName };
-  const pod = await findObject(client, pods, ref).catch((cause: unknown) => {
-    throw isApiError(cause, 'forbidden') ? new UserFacingError(`${cause.message}\n${hint}`, { cause }) : cause;
-  });
-  if (pod?.metadata.labels?.[INSTANCE_LABEL] === placement.instanceId) {
-    if (pod.status?.phase === 'Running') return ref;
-    throw new UserFacingError(noPod);
-  }
-  // This only chooses the error message, and many users may not read namespaces.
-  const system = await client.get(namespaces, { name: 'kube-system' }).catch(() => undefined);
-  throw new UserFacingError(
-    system?.metadata.uid === placement.clusterUid ? noPod : `Pod ${podName} was not found. ${hint}`,
-  );
-}

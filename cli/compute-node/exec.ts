@@ -1,10 +1,10 @@
 /** Runs a command in a pod through `pods/exec`, connected to the standard streams of this process. */
 import { PassThrough, type Readable } from 'node:stream';
 import type { KubeConfig, V1Status } from '@kubernetes/client-node';
+import { printable } from '../../client/compute-node/status-text.ts';
 import type { ExecTarget } from '../../core/compute-node/pod/console.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { ObjectRef } from '../../kubernetes/resource-types.ts';
-import { printable } from './page.ts';
 
 export interface PodExec extends ExecTarget {
   config: KubeConfig;

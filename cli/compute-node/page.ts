@@ -1,11 +1,10 @@
 /** Renders ComputeNodes for `holdfast get`. */
+
+import { describePhase, printable } from '../../client/compute-node/status-text.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import type { ComputeNodeStatus, Placement } from '../../crds/compute/compute-node-status.ts';
+import type { Placement } from '../../crds/compute/compute-node-status.ts';
 import { type Columns, formatTable, formatTimeSince } from '../table.ts';
 import { wrapText } from '../terminal.ts';
-
-/** Reasons and messages come from the VM's pod, which must not be able to send escape sequences to a terminal. */
-export const printable = (text = ''): string => text.replace(/[\p{Cc}\p{Bidi_Control}]+/gu, ' ').trim();
 
 export const computeNodeColumns: Columns<ComputeNode> = {
   NAME: ({ metadata }) => metadata.name,
@@ -18,11 +17,6 @@ export const computeNodeColumns: Columns<ComputeNode> = {
   NODE: ({ status }) => status?.placement?.node ?? '',
   AGE: ({ metadata }, nowMs) => formatTimeSince(metadata.creationTimestamp, nowMs),
 };
-
-/** `Failed (CrashLoop): qemu exited with code 1` */
-export function describePhase({ phase = 'Pending', reason, message }: ComputeNodeStatus = {}): string {
-  return printable(`${phase}${reason && reason !== phase ? ` (${reason})` : ''}${message ? `: ${message}` : ''}`);
-}
 
 /** The result has no trailing newline. */
 export function renderComputeNode(vm: ComputeNode, nowMs: number, width = Number.POSITIVE_INFINITY): string {

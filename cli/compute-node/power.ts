@@ -1,25 +1,14 @@
-/** `holdfast vm start`, `stop` and `restart`: sends a Temporal update, then follows the ComputeNode's status. */
+/** `holdfast vm start`, `stop` and `restart`. */
 import type { Command } from 'commander';
-import {
-  MAX_GRACE_SECONDS,
-  type PowerCommandInput,
-  type PowerCommandName,
-  type PowerCommandResult,
-} from '../../core/compute-node/commands.ts';
-import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
-import { computeNodeId } from '../../workflows/ids.ts';
+import { sendPowerCommand, waitForPowerOutcome } from '../../client/compute-node/power.ts';
+import { readVm } from '../../client/compute-node/read.ts';
+import { MAX_GRACE_SECONDS, type PowerCommandInput, type PowerCommandName } from '../../core/compute-node/commands.ts';
+import { UserFacingError } from '../../core/errors.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption, addTemporalOptions, type TemporalFlags } from '../options.ts';
-import { pollUntilTrue } from '../poll.ts';
 import { parseVmName } from '../targets.ts';
-import { sendUpdate, withTemporal } from '../temporal.ts';
+import { temporalConnector } from '../temporal.ts';
 import { getLocalUserName } from '../user-name.ts';
-import { describePhase, printable } from './page.ts';
-import { type AcceptedCommand, powerOutcome } from './power-outcome.ts';
-import { readVm } from './read-vm.ts';
 
 interface PowerFlags extends NamespaceFlags, TemporalFlags {
   hard?: boolean;
@@ -72,11 +61,11 @@ async function runPowerCommand(name: PowerCommandName, vmName: string, flags: Po
   const timeoutSeconds = readSeconds('--timeout', flags.timeout, MAX_TIMEOUT_SECONDS);
   await withCluster(flags, async (client, namespace) => {
     const vm = await readVm(client, { namespace, name: vmName });
-    const command = await send(name, vm, input, flags);
+    const command = await sendPowerCommand(temporalConnector(flags), vm, name, input);
     process.stdout.write(`computenode/${vmName} ${name} requested\n`);
     if (!flags.wait) return;
     const graceSeconds = name === 'start' ? 0 : (input.gracePeriodSeconds ?? vm.spec.terminationGracePeriodSeconds);
-    await waitForOutcome(client, vm, command, timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS + graceSeconds);
+    await waitForPowerOutcome(client, vm, command, timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS + graceSeconds);
     process.stdout.write(`computenode/${vmName} ${PAST_TENSE[name]}\n`);
   });
 }
@@ -94,49 +83,4 @@ function readSeconds(flag: string, text: string | undefined, max: number): numbe
   const seconds = Number.parseInt(text, 10);
   if (/^\d+s?$/.test(text) && seconds <= max) return seconds;
   throw new UserFacingError(`${flag} is "${text}": must be a whole number of seconds, at most ${max}`, { exitCode: 2 });
-}
-
-function send(
-  name: PowerCommandName,
-  { metadata }: ComputeNode,
-  input: PowerCommandInput,
-  flags: TemporalFlags,
-): Promise<AcceptedCommand> {
-  return withTemporal(flags, async (client) => {
-    if (typeof client === 'string') throw new UserFacingError(client);
-    const result = await sendUpdate<PowerCommandResult>(client, name, input, computeNodeId(metadata));
-    if (result === undefined) {
-      throw new UserFacingError(
-        `computenode/${metadata.name} has no workflow in Temporal namespace ${client.options.namespace}: check --temporal-namespace, and that a controller runs with --vms (chart value vm.enabled)`,
-      );
-    }
-    if (!result.accepted) throw new UserFacingError(printable(result.message));
-    return { name, uid: metadata.uid, sequence: result.sequence };
-  });
-}
-
-async function waitForOutcome(
-  client: KubernetesClient,
-  { metadata }: ComputeNode,
-  command: AcceptedCommand,
-  timeoutSeconds: number,
-): Promise<void> {
-  const failure = `computenode/${metadata.name} did not ${command.name}`;
-  const startedAt = performance.now();
-  let lastState = '';
-  const isDone = async (): Promise<boolean> => {
-    const vm = await readVm(client, metadata);
-    const outcome = powerOutcome(vm, command, performance.now() - startedAt);
-    if (typeof outcome === 'object') throw new UserFacingError(`${failure}: ${outcome.failure}`);
-    lastState = `It is ${describePhase(vm.status)}`;
-    return outcome === 'done';
-  };
-  // An API server outage does not affect the command, so it does not end the wait.
-  const tolerateOutage = (error: unknown): boolean => {
-    if (!isApiError(error, 'network', 'timeout', 'unavailable', 'tooManyRequests')) throw error;
-    lastState = `Its status cannot be read: ${formatErrorLine(error)}`;
-    return false;
-  };
-  if (await pollUntilTrue(() => isDone().catch(tolerateOutage), timeoutSeconds * 1000)) return;
-  throw new UserFacingError(`${failure} within ${timeoutSeconds} s, but the request stays in effect. ${lastState}`);
 }

@@ -1,8 +1,9 @@
 /** Displays a rollout: a page redrawn in place on a terminal, otherwise one line per change. */
-import { getRolloutTarget, type RolloutOverview, readRolloutOverview } from '../../cli/rollout-data.ts';
+
 import { renderRollout } from '../../cli/rollout-page.ts';
 import { Screen } from '../../cli/screen.ts';
 import { terminalWidth } from '../../cli/terminal.ts';
+import { getRolloutTarget, type RolloutOverview, readRolloutOverview } from '../../client/rollout/overview.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { waitFor } from '../wait.ts';
 import type { DemoEnvironment } from './environment.ts';

@@ -1,7 +1,7 @@
 /** The demo scenario: deploy a lobby, change its image, and let the user (or `--yes`) resume the canary. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { RolloutOverview } from '../../cli/rollout-data.ts';
+import type { RolloutOverview } from '../../client/rollout/overview.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import type { DemoEnvironment } from './environment.ts';
 import { type WatchOptions, watchRollout } from './live-view.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { GameWorkload } from '../crds/game-workload.ts';
-import { parseImages, requestRestart, setImages } from './template-edits.ts';
+import { requestRestart, setImages } from './template-edits.ts';
+import type { WorkloadView } from './view.ts';
 
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 
@@ -19,12 +19,12 @@ const workload = (annotations = {}) =>
         },
       },
     },
-  }) as unknown as GameWorkload;
+  }) as unknown as WorkloadView;
 
-const set = (...args: string[]) => setImages(workload(), parseImages(args));
+const set = (images: Record<string, string>) => setImages(workload(), new Map(Object.entries(images)));
 
 test('patches a container only if the workload and its position are unchanged', () => {
-  expect(set('game=registry:5000/game@sha256:ab', 'log=log:1').patch).toEqual({
+  expect(set({ game: 'registry:5000/game@sha256:ab', log: 'log:1' }).patch).toEqual({
     kind: 'json',
     operations: [
       { op: 'test', path: '/metadata/uid', value: 'u' },
@@ -35,7 +35,7 @@ test('patches a container only if the workload and its position are unchanged', 
 });
 
 test('* stands for the containers and init containers that are not named', () => {
-  expect(set('log=log:2', '*=all:2').changes).toEqual([
+  expect(set({ log: 'log:2', '*': 'all:2' }).changes).toEqual([
     'proxy: proxy:1 → all:2',
     'log: log:1 → log:2',
     'game: game:1 → all:2',
@@ -43,18 +43,11 @@ test('* stands for the containers and init containers that are not named', () =>
 });
 
 test('writes nothing if the images are already set', () => {
-  expect(set('game=game:1')).toEqual({ changes: [] });
+  expect(set({ game: 'game:1' })).toEqual({ changes: [] });
 });
 
-test.each([
-  [[], 'Missing image'],
-  [['game:2'], '"game:2" must have the form <container>=<image>'],
-  [['game='], '"game=" must have the form'],
-  [['game=game:2 '], 'must have the form'],
-  [['game=a', 'game=b'], 'Container "game" is given twice'],
-  [['gaem=game:2'], 'spec.template has no container "gaem": it has proxy, log, game'],
-])('rejects %j', (args, message) => {
-  expect(() => set(...args)).toThrow(message);
+test('rejects an unknown container', () => {
+  expect(() => set({ gaem: 'game:2' })).toThrow('spec.template has no container "gaem": it has proxy, log, game');
 });
 
 test.each([

@@ -11,8 +11,8 @@ import { type RolloutRecord, readRecord } from '../../core/deployment/rollout-re
 import { isPausedByUser } from '../../core/deployment/settings.ts';
 import { resumeToken } from '../../core/workload/status/resume-hint.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
-import { withoutHints } from '../rollout-messages.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
+import { withoutHints } from './status-messages.ts';
 
 /** These keep a rollout from starting, so no record names its ReplicaSet. */
 const START_PROBLEMS: ReadonlySet<string> = new Set([

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { aHistory, aMidRolloutHistory, templateOf } from '../test/support/fixtures/revision-history.ts';
+import { aHistory, aMidRolloutHistory, templateOf } from '../../test/support/fixtures/revision-history.ts';
 import { chooseRollbackTarget, describeRollback } from './rollback-choice.ts';
 
 const chosen = (history = aHistory(), wanted?: string) => chooseRollbackTarget(history, wanted).number;
@@ -37,7 +37,7 @@ describe('rejected rollbacks', () => {
     [
       'rejects a repeated rollback, which would undo the first',
       ...([aMidRolloutHistory({ spec: { template: templateOf('game:1') } }), undefined] as const),
-      'gamedeployment/lobby is already rolling back to revision 1 (lobby-a, stable, update): use --to-revision to choose another revision',
+      'gamedeployment/lobby is already rolling back to revision 1 (lobby-a, stable, update)',
     ],
     [
       'rejects a workload without revisions',

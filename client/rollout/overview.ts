@@ -1,28 +1,15 @@
-/**
- * Reads a workload, its pods and its rollout for `holdfast get`. Falls back to the workload status if Temporal is
- * unavailable.
- */
+/** Reads a workload, its pods and its rollout. Falls back to the workload status if Temporal is unavailable. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
-import type { RolloutKey } from '../activities/rollout/types.ts';
-import { workloadTypeOf } from '../activities/workload/kinds.ts';
-import { formatErrorLine, UserFacingError } from '../core/errors.ts';
-import { isActive, isReady } from '../core/pods/predicates.ts';
-import type { RolloutResult } from '../core/rollout/types.ts';
-import { isControlledBy } from '../core/util/ownership.ts';
-import { REVISION_LABEL, ROLLOUT_SUMMARY_ANNOTATION } from '../core/well-known-keys.ts';
-import type { GameWorkload } from '../crds/game-workload.ts';
-import type { KubernetesClient } from '../kubernetes/client.ts';
-import { isApiError } from '../kubernetes/errors.ts';
-import { controllerRevisions, pods as podType } from '../kubernetes/resource-types.ts';
-import { rolloutId } from '../workflows/ids.ts';
-import type { RolloutReport } from '../workflows/rollout/query.ts';
-import { isDeployment, readDeployment } from './deployment-data.ts';
-
-export interface RevisionCount {
-  name: string;
-  pods: number;
-  ready: number;
-}
+import { formatErrorLine } from '../../core/errors.ts';
+import type { RolloutResult } from '../../core/rollout/types.ts';
+import { ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { controllerRevisions } from '../../kubernetes/resource-types.ts';
+import { rolloutId } from '../../workflows/ids.ts';
+import type { RolloutReport } from '../../workflows/rollout/query.ts';
+import type { TemporalOrError } from '../connections.ts';
+import { readWorkload } from '../workload/adapters.ts';
+import type { RevisionCount, WorkloadKey, WorkloadView } from '../workload/view.ts';
 
 /** The rollout state, tagged with its source. Printed as is by `holdfast get -o json`, so the names must not change. */
 export type RolloutLookup =
@@ -33,7 +20,7 @@ export type RolloutLookup =
   | { from: 'nothing' };
 
 export interface RolloutOverview {
-  workload: GameWorkload;
+  workload: WorkloadView;
   revisions: RevisionCount[];
   rollout: RolloutLookup;
   /** Absent if the namespace is `default` or unknown. */
@@ -46,15 +33,15 @@ export const getRolloutTarget = ({ workload, rollout }: Pick<RolloutOverview, 'w
 
 const QUERY_TIMEOUT_MS = 5_000;
 
-/** `temporal` is an error message if the connection failed. @throws UserFacingError if the workload does not exist. */
+/** @throws UserFacingError if the workload does not exist. */
 export async function readRolloutOverview(
   client: KubernetesClient,
-  temporal: Client | string,
-  key: RolloutKey,
+  temporal: TemporalOrError,
+  key: WorkloadKey,
 ): Promise<RolloutOverview> {
-  const workload = await readWorkload(client, key);
+  const { workload, countPods } = await readWorkload(client, key);
   const [revisions, rollout] = await Promise.all([
-    countRevisions(client, workload),
+    countPods(),
     typeof temporal === 'string'
       ? readWithoutTemporal(client, workload, temporal)
       : readRollout(temporal, client, workload),
@@ -63,47 +50,11 @@ export async function readRolloutOverview(
   return { workload, revisions, rollout, temporalNamespace };
 }
 
-/** @throws UserFacingError if the workload does not exist. */
-export async function readWorkload(client: KubernetesClient, key: RolloutKey): Promise<GameWorkload> {
-  const read =
-    key.kind === 'Deployment'
-      ? readDeployment(client, key).then(({ workload }) => workload)
-      : client.get(workloadTypeOf(key.kind), key);
-  return await read.catch(explainNotFound(key));
-}
-
-/** Returns a rejection handler that names the missing workload, and rethrows other errors. */
-export const explainNotFound =
-  ({ kind, namespace, name }: RolloutKey) =>
-  (cause: unknown): never => {
-    if (!isApiError(cause, 'notFound')) throw cause;
-    throw new UserFacingError(`There is no ${kind.toLowerCase()}/${name} in namespace ${namespace}`, { cause });
-  };
-
-/** Counts the active pods of each revision. The result is sorted by revision name. */
-export async function countRevisions(client: KubernetesClient, workload: GameWorkload): Promise<RevisionCount[]> {
-  const { metadata } = workload;
-  if (isDeployment(workload)) {
-    const { revisions } = await readDeployment(client, metadata);
-    return revisions.filter(({ pods }) => pods > 0).map(({ name, pods, ready }) => ({ name, pods, ready }));
-  }
-  const { namespace, uid } = metadata;
-  const { items } = await client.list(podType, { namespace, labelSelector: REVISION_LABEL });
-  const counts = new Map<string, RevisionCount>();
-  for (const pod of items.filter((each) => isControlledBy(each, uid) && isActive(each))) {
-    const name = pod.metadata.labels?.[REVISION_LABEL] ?? '';
-    const count = counts.get(name) ?? { name, pods: 0, ready: 0 };
-    const ready = isReady(pod) ? count.ready + 1 : count.ready;
-    counts.set(name, { name, pods: count.pods + 1, ready });
-  }
-  return [...counts.values()].sort((left, right) => left.name.localeCompare(right.name));
-}
-
 /** Reads the latest run of the rollout workflow: its state if it is running, its result if it has completed. */
 export async function readRollout(
   temporal: Client,
   client: KubernetesClient,
-  workload: GameWorkload,
+  workload: WorkloadView,
 ): Promise<RolloutLookup> {
   const { kind, metadata } = workload;
   const handle = temporal.workflow.getHandle(
@@ -125,8 +76,8 @@ export async function readRollout(
 }
 
 /**
- * Returns undefined if no worker responds in time. The deadline cancels the call, which would otherwise keep the CLI
- * running.
+ * Returns undefined if no worker responds in time. The deadline cancels the call, which would otherwise keep the
+ * process running.
  */
 async function queryRun({ connection }: Client, handle: WorkflowHandle): Promise<RolloutReport | undefined> {
   const { ServiceError } = await import('@temporalio/client');
@@ -140,7 +91,7 @@ async function queryRun({ connection }: Client, handle: WorkflowHandle): Promise
 
 async function readWithoutTemporal(
   client: KubernetesClient,
-  workload: GameWorkload,
+  workload: WorkloadView,
   why: string,
 ): Promise<RolloutLookup> {
   const { updateRevision, currentRevision } = workload.status ?? {};
@@ -150,7 +101,7 @@ async function readWithoutTemporal(
 }
 
 /** Reads the rollout summary from the update revision. The annotation outlives Temporal's retention period. */
-async function readLastSummary(client: KubernetesClient, { metadata, status }: GameWorkload): Promise<RolloutLookup> {
+async function readLastSummary(client: KubernetesClient, { metadata, status }: WorkloadView): Promise<RolloutLookup> {
   try {
     const ref = { namespace: metadata.namespace, name: status?.updateRevision || 'none' };
     const revision = await client.get(controllerRevisions, ref);

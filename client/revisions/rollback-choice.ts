@@ -1,15 +1,17 @@
 /** Chooses the target revision of a rollback and describes the effect on pods. */
 
-import { UserFacingError } from '../core/errors.ts';
-import { findContainer } from '../core/pods/containers.ts';
-import { diffRevisions, resizeOf } from '../core/pods/in-place/diff.ts';
-import { equalTemplates } from '../core/revisions/normalize-template.ts';
-import { stepsOf } from '../core/rollout/steps-hash.ts';
-import { SUSPEND_ANNOTATION } from '../core/well-known-keys.ts';
-import { isSuspended } from '../core/workload/suspension.ts';
-import type { PodTemplateSpec } from '../crds/kubernetes.ts';
-import { pausedPathOf } from './deployment-data.ts';
-import { findEntry, formatHistoryEntry, formatWorkloadName, type History, type HistoryEntry } from './history-data.ts';
+import { UserFacingError } from '../../core/errors.ts';
+import { findContainer } from '../../core/pods/containers.ts';
+import { diffRevisions, resizeOf } from '../../core/pods/in-place/diff.ts';
+import { equalTemplates } from '../../core/revisions/normalize-template.ts';
+import { stepsOf } from '../../core/rollout/steps-hash.ts';
+import { SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
+import { isSuspended } from '../../core/workload/suspension.ts';
+import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { OperationError } from '../errors.ts';
+import { pausedPathOf } from '../workload/adapters.ts';
+import { formatWorkloadName, type HistoryEntry } from '../workload/view.ts';
+import { findEntry, formatHistoryEntry, type History } from './history.ts';
 
 /**
  * Returns the requested revision. The default is the stable revision if the spec differs from it, and otherwise the
@@ -34,8 +36,9 @@ function getDefaultTarget(history: History): HistoryEntry {
   const name = formatWorkloadName(history.workload);
   // During a rollback, the previous revision is the one being abandoned. Choosing it would undo the rollback.
   if (stable !== undefined && isInProgress(history)) {
-    throw new UserFacingError(
-      `${name} is already rolling back to revision ${formatHistoryEntry(history, stable)}: use --to-revision to choose another revision`,
+    throw new OperationError(
+      'AlreadyRollingBack',
+      `${name} is already rolling back to revision ${formatHistoryEntry(history, stable)}`,
     );
   }
   const before = entries.findLast((entry) => entry.terminating === undefined && !matchesSpec(history, entry));

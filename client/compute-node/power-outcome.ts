@@ -2,7 +2,7 @@
 import type { PowerCommandName } from '../../core/compute-node/commands.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Restart } from '../../crds/compute/compute-node-status.ts';
-import { describePhase } from './page.ts';
+import { describePhase } from './status-text.ts';
 
 export interface AcceptedCommand {
   name: PowerCommandName;

@@ -1,21 +1,23 @@
 /** Polls a workload until its rollout has an outcome, or the time is up. */
-
+import { setTimeout as delay } from 'node:timers/promises';
 import { formatErrorLine } from '../../core/errors.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
-import type { GameWorkload } from '../../crds/game-workload.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
-import type { RolloutLookup } from '../rollout-data.ts';
-import { HALTED_ROLLOUT_REASONS } from '../rollout-messages.ts';
-import { NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiServerOutage, type WithTemporal } from '../connections.ts';
+import { readWorkload } from '../workload/adapters.ts';
+import { NOT_OBSERVED, type RolloutOutcome } from '../workload/outcome.ts';
+import { HALTED_ROLLOUT_REASONS } from '../workload/status-messages.ts';
+import type { WorkloadKey, WorkloadView } from '../workload/view.ts';
+import { type RolloutLookup, readRollout } from './overview.ts';
 
 export interface Observation {
-  workload: GameWorkload;
+  workload: WorkloadView;
   outcome: RolloutOutcome;
 }
 
 export interface FollowPorts {
   observe(): Promise<Observation>;
-  readRollout(workload: GameWorkload): Promise<RolloutLookup>;
+  readRollout(workload: WorkloadView): Promise<RolloutLookup>;
   onProgress(outcome: RolloutOutcome): void;
   sleep(ms: number): Promise<void>;
   monotonicMs(): number;
@@ -30,6 +32,31 @@ export interface FollowResult extends Observation {
 const POLL_INTERVAL_MS = 500;
 /** Longer than the 5 s that the controller may leave between two status writes after a command. */
 const SETTLE_MS = 6_000;
+
+/** Runs `followRollout` on a cluster. Temporal is needed only to confirm a pause or a failure. */
+export function waitForRollout(
+  client: KubernetesClient,
+  withTemporal: WithTemporal,
+  key: WorkloadKey,
+  { timeoutMs, onProgress }: { timeoutMs: number; onProgress: FollowPorts['onProgress'] },
+): Promise<FollowResult> {
+  const ports: FollowPorts = {
+    async observe() {
+      const { workload, judgeRollout } = await readWorkload(client, key);
+      return { workload, outcome: judgeRollout() };
+    },
+    readRollout: (workload) =>
+      withTemporal(async (temporal) =>
+        typeof temporal === 'string'
+          ? { from: 'status', why: temporal }
+          : await readRollout(temporal, client, workload),
+      ),
+    onProgress,
+    sleep: (ms) => delay(ms),
+    monotonicMs: () => performance.now(),
+  };
+  return followRollout(ports, timeoutMs);
+}
 
 /**
  * A command such as `resume` or `retry` does not change the generation, so the status may still show the pause or
@@ -71,12 +98,11 @@ const SUPERSEDED: RolloutOutcome = {
 };
 const OUTDATED: RolloutOutcome = { ...NOT_OBSERVED, message: 'Waiting for the status to catch up with the rollout' };
 
-/** An API server outage does not stop the rollout, so it does not end the wait. */
 async function observeAgain(ports: FollowPorts, { workload }: Observation): Promise<Observation> {
   try {
     return await ports.observe();
   } catch (error) {
-    if (!isApiError(error, 'network', 'timeout', 'unavailable', 'tooManyRequests')) throw error;
+    if (!isApiServerOutage(error)) throw error;
     return { workload, outcome: { ...NOT_OBSERVED, message: `The status cannot be read: ${formatErrorLine(error)}` } };
   }
 }

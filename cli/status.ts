@@ -1,12 +1,11 @@
 /** `holdfast status`: follows a rollout, and reports its outcome as an exit code. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { RolloutKey } from '../../activities/rollout/types.ts';
-import { UserFacingError } from '../../core/errors.ts';
-import { parseDurationMs } from '../../core/hooks/duration.ts';
-import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { type NamespaceFlags, withCluster } from '../cluster.ts';
-import { readDeployment } from '../deployment-data.ts';
+import { type FollowResult, waitForRollout } from '../client/rollout/follow.ts';
+import type { RolloutOutcome } from '../client/workload/outcome.ts';
+import { formatWorkloadName } from '../client/workload/view.ts';
+import { UserFacingError } from '../core/errors.ts';
+import { parseDurationMs } from '../core/hooks/duration.ts';
+import { type NamespaceFlags, withCluster } from './cluster.ts';
 import {
   addClusterOptions,
   addNamespaceOption,
@@ -14,15 +13,11 @@ import {
   addWorkloadArguments,
   type TemporalFlags,
   toTargetArgs,
-} from '../options.ts';
-import { explainNotFound, readRollout, readWorkload } from '../rollout-data.ts';
-import { renderSuggestions } from '../rollout-suggestions.ts';
-import { parseWorkloadTarget } from '../targets.ts';
-import { withTemporal } from '../temporal.ts';
-import { formatProgressBar, terminalWidth, wrapText } from '../terminal.ts';
-import { judgeDeployment } from './deployment-outcome.ts';
-import { type FollowPorts, type FollowResult, followRollout, type Observation } from './follow.ts';
-import { judgeGameWorkload, type RolloutOutcome } from './outcome.ts';
+} from './options.ts';
+import { renderSuggestions } from './rollout-suggestions.ts';
+import { parseWorkloadTarget } from './targets.ts';
+import { temporalConnector } from './temporal.ts';
+import { formatProgressBar, terminalWidth, wrapText } from './terminal.ts';
 
 interface StatusFlags extends NamespaceFlags, TemporalFlags {
   timeout: string;
@@ -63,8 +58,9 @@ async function status(args: string[], flags: StatusFlags): Promise<void> {
   const timeoutMs = readTimeoutMs(flags.timeout);
   // A closed pipe ends the command early, which must not look like a completed rollout.
   process.exitCode = 1;
+  const options = { timeoutMs, onProgress: createProgressPrinter() };
   const result = await withCluster(flags, (client, namespace) =>
-    followRollout(createPorts(client, { ...target, namespace }, flags), timeoutMs),
+    waitForRollout(client, temporalConnector(flags), { ...target, namespace }, options),
   );
   process.exitCode = ENDINGS[result.outcome.state].exitCode;
   process.stdout.write(`${renderResult(result, flags.temporalNamespace, terminalWidth())}\n`);
@@ -77,40 +73,21 @@ function readTimeoutMs(text: string): number {
   throw new UserFacingError(`--timeout is "${text}": must be a duration such as 90s or 10m`, { exitCode: 2 });
 }
 
-function createPorts(client: KubernetesClient, key: RolloutKey, flags: StatusFlags): FollowPorts {
+/** Prints the progress only when it has changed. */
+function createProgressPrinter(): (outcome: RolloutOutcome) => void {
   let printed = '';
-  return {
-    observe: () => observe(client, key),
-    readRollout: (workload) =>
-      withTemporal(flags, async (temporal) =>
-        typeof temporal === 'string'
-          ? { from: 'status', why: temporal }
-          : await readRollout(temporal, client, workload),
-      ),
-    onProgress({ pods, message }) {
-      const lines = [...(pods ? [formatProgressBar(pods)] : []), wrapText(message, terminalWidth(), pods ? '  ' : '')];
-      const text = lines.join('\n');
-      if (text !== printed) process.stdout.write(`${text}\n`);
-      printed = text;
-    },
-    sleep: (ms) => delay(ms),
-    monotonicMs: () => performance.now(),
+  return ({ pods, message }) => {
+    const lines = [...(pods ? [formatProgressBar(pods)] : []), wrapText(message, terminalWidth(), pods ? '  ' : '')];
+    const text = lines.join('\n');
+    if (text !== printed) process.stdout.write(`${text}\n`);
+    printed = text;
   };
-}
-
-async function observe(client: KubernetesClient, key: RolloutKey): Promise<Observation> {
-  if (key.kind !== 'Deployment') {
-    const workload = await readWorkload(client, key);
-    return { workload, outcome: judgeGameWorkload(workload) };
-  }
-  const { workload, deployment, sets } = await readDeployment(client, key).catch(explainNotFound(key));
-  return { workload, outcome: judgeDeployment(deployment, sets) };
 }
 
 function renderResult(result: FollowResult, temporalNamespace: string | undefined, width: number): string {
   const { workload, outcome, rollout } = result;
   const { state, reason, message, pods } = outcome;
-  const subject = `The rollout of ${workload.kind.toLowerCase()}/${workload.metadata.name} ${ENDINGS[state].verb}`;
+  const subject = `The rollout of ${formatWorkloadName(workload)} ${ENDINGS[state].verb}`;
   if (state === 'progressing') return wrapText(`${subject}. It continues.`, width);
   const summary = state === 'completed' ? `${subject}.` : `${subject} (${reason}): ${message}.`;
   const namespace = temporalNamespace ?? process.env.TEMPORAL_NAMESPACE;

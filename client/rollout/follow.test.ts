@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import type { RolloutView } from '../../core/rollout/types.ts';
-import type { GameWorkload } from '../../crds/game-workload.ts';
 import { ApiError } from '../../kubernetes/errors.ts';
 import { makeView, paused } from '../../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
-import type { RolloutLookup } from '../rollout-data.ts';
+import type { RolloutOutcome } from '../workload/outcome.ts';
+import type { WorkloadView } from '../workload/view.ts';
 import { followRollout, type Observation } from './follow.ts';
-import type { RolloutOutcome } from './outcome.ts';
+import type { RolloutLookup } from './overview.ts';
 
 const seen = (state: RolloutOutcome['state'], reason: string, template = 'a'): Observation => ({
-  workload: { spec: { template }, status: { updateRevision: 'r2', currentStepIndex: 1 } } as unknown as GameWorkload,
+  workload: { spec: { template }, status: { updateRevision: 'r2', currentStepIndex: 1 } } as unknown as WorkloadView,
   outcome: { state, reason, message: '' },
 });
 const MOVING = seen('progressing', 'RolloutInProgress');

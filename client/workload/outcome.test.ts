@@ -5,7 +5,8 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import { OPTED_IN, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { makeInput, makeView, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
 import { judgeDeployment } from './deployment-outcome.ts';
-import { judgeGameWorkload, type RolloutOutcome } from './outcome.ts';
+import { judgeGameWorkload } from './game-workload-outcome.ts';
+import type { RolloutOutcome } from './outcome.ts';
 
 const summarize = ({ state, reason }: RolloutOutcome) => `${state} ${reason}`;
 

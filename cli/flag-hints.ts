@@ -1,0 +1,23 @@
+/** Completes the errors of `client/`, which knows no flags, with the flag that helps. */
+import { OperationError } from '../client/errors.ts';
+import { UserFacingError } from '../core/errors.ts';
+
+/** Returns other errors unchanged. */
+export function withFlagHint(error: unknown): unknown {
+  if (!(error instanceof OperationError)) return error;
+  const { reason, message } = error;
+  const reword = (text: string, exitCode?: number): Error => new UserFacingError(text, { cause: error, exitCode });
+  switch (reason) {
+    case 'AlreadyRollingBack':
+      return reword(`${message}: use --to-revision to choose another revision`);
+    case 'NoPodHooks':
+      // The message starts with the name of the input field, which is also that of the flag.
+      return reword(`--${message}`, 2);
+    case 'NoVmWorkflow':
+      return reword(
+        `${message}: check --temporal-namespace, and that a controller runs with --vms (chart value vm.enabled)`,
+      );
+    case 'VmInOtherCluster':
+      return reword(`${message}: select them with --cluster-context or --cluster-kubeconfig`);
+  }
+}

@@ -1,0 +1,29 @@
+/**
+ * The caller owns the connections: a command opens one for each use, and a server can keep them open. An operation that
+ * may not need a connection takes a function that lends it.
+ */
+import type { Client } from '@temporalio/client';
+import { UserFacingError } from '../core/errors.ts';
+import type { KubernetesClient } from '../kubernetes/client.ts';
+import { isApiError } from '../kubernetes/errors.ts';
+
+/** A client, or the message of the failed connection. Reads then fall back to what Kubernetes knows. */
+export type TemporalOrError = Client | string;
+
+export type WithTemporal = <T>(use: (temporal: TemporalOrError) => Promise<T>) => Promise<T>;
+export type WithCluster = <T>(use: (client: KubernetesClient) => Promise<T>) => Promise<T>;
+
+export interface Connections {
+  withCluster: WithCluster;
+  withTemporal: WithTemporal;
+}
+
+/** @throws UserFacingError if the connection failed. */
+export function requireTemporal(temporal: TemporalOrError): Client {
+  if (typeof temporal === 'string') throw new UserFacingError(temporal);
+  return temporal;
+}
+
+/** An outage stops neither a rollout nor a VM, so it does not end a wait for either. */
+export const isApiServerOutage = (error: unknown): boolean =>
+  isApiError(error, 'network', 'timeout', 'unavailable', 'tooManyRequests');

@@ -1,0 +1,49 @@
+/** Lists objects of any kind that Holdfast manages. */
+import { UserFacingError } from '../core/errors.ts';
+import type { HookRun } from '../crds/hook-run.ts';
+import type { ImageLoader } from '../crds/image-loader.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import type { KubernetesClient } from '../kubernetes/client.ts';
+import { computeNodes, hookRuns, imageLoaders, namespaces, type ResourceType } from '../kubernetes/resource-types.ts';
+import { adapterOf, isWorkloadKind } from './workload/adapters.ts';
+import type { WorkloadKind } from './workload/view.ts';
+
+const OTHER_TYPES = { HookRun: hookRuns, ComputeNode: computeNodes, ImageLoader: imageLoaders };
+
+export type ObjectKind = WorkloadKind | keyof typeof OTHER_TYPES;
+
+/** Without `namespace`, selects all namespaces. Without `name`, selects all objects. */
+export interface ObjectQuery {
+  namespace?: string;
+  name?: string;
+}
+
+/** @throws UserFacingError if a name is given and no object has it. */
+export async function listObjects<T extends KubernetesObject>(
+  client: KubernetesClient,
+  type: ResourceType<T>,
+  { namespace, name }: ObjectQuery,
+): Promise<T[]> {
+  const { items } = await client.list(type, { namespace, ...(name && { fieldSelector: `metadata.name=${name}` }) });
+  const scope = namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
+  if (items.length === 0 && name !== undefined) {
+    throw new UserFacingError(`There is no ${type.kind.toLowerCase()}/${name} in ${scope}`);
+  }
+  return items;
+}
+
+export const listHookRuns = (client: KubernetesClient, query: ObjectQuery): Promise<HookRun[]> =>
+  listObjects(client, hookRuns, query);
+
+export const listImageLoaders = (client: KubernetesClient, query: ObjectQuery): Promise<ImageLoader[]> =>
+  listObjects(client, imageLoaders, query);
+
+export async function listNames(client: KubernetesClient, kind: ObjectKind, namespace: string): Promise<string[]> {
+  const type: ResourceType = isWorkloadKind(kind) ? adapterOf(kind).type : OTHER_TYPES[kind];
+  return namesOf(await listObjects(client, type, { namespace }));
+}
+
+export const listNamespaceNames = async (client: KubernetesClient): Promise<string[]> =>
+  namesOf(await listObjects(client, namespaces, {}));
+
+const namesOf = (objects: KubernetesObject[]): string[] => objects.map(({ metadata }) => metadata.name);

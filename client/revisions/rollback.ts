@@ -1,0 +1,82 @@
+/**
+ * Copies the template of an earlier revision into the spec. The write uses the user's credentials, because the controller
+ * never writes templates. The controller then rolls it out like any other edit.
+ */
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import type { Patch } from '../../kubernetes/patches.ts';
+import { adapterOf, readWorkload } from '../workload/adapters.ts';
+import { formatWorkloadName, type HistoryEntry, type WorkloadKey } from '../workload/view.ts';
+import { type History, readHistory } from './history.ts';
+import { chooseRollbackTarget, describeRollback } from './rollback-choice.ts';
+
+export interface RollbackOptions {
+  /** A revision number or name. See `chooseRollbackTarget` for the default. */
+  toRevision?: string;
+  dryRun: boolean;
+}
+
+export interface RollbackResult {
+  /** As it was before the rollback. */
+  history: History;
+  target: HistoryEntry;
+  /** What happens to the pods, one effect per line. */
+  effects: string[];
+}
+
+/** @throws UserFacingError if there is no revision to roll back to, or the write fails. */
+export async function rollBack(
+  client: KubernetesClient,
+  key: WorkloadKey,
+  { toRevision, dryRun }: RollbackOptions,
+): Promise<RollbackResult> {
+  const history = await readHistory(client, key);
+  const target = chooseRollbackTarget(history, toRevision);
+  const effects = describeRollback(history, target);
+  await patchTemplate(client, key, history, target, dryRun);
+  return { history, target, effects };
+}
+
+/** The patch tests the UID and generation that were read, so it cannot overwrite a concurrent edit. */
+async function patchTemplate(
+  client: KubernetesClient,
+  key: WorkloadKey,
+  { workload }: History,
+  { template }: HistoryEntry,
+  dryRun: boolean,
+): Promise<void> {
+  const { uid, generation } = workload.metadata;
+  const patch: Patch = {
+    kind: 'json',
+    operations: [
+      { op: 'test', path: '/metadata/uid', value: uid },
+      { op: 'test', path: '/metadata/generation', value: generation },
+      { op: 'replace', path: '/spec/template', value: template },
+    ],
+  };
+  try {
+    await client.patch(adapterOf(key.kind).type, workload.metadata, patch, { dryRun });
+  } catch (cause) {
+    if (isApiError(cause, 'invalid')) await assertUnchanged(client, key, workload.metadata);
+    throw new UserFacingError(`${formatWorkloadName(workload)} was not rolled back: ${formatErrorLine(cause)}`, {
+      cause,
+    });
+  }
+}
+
+/**
+ * The API server reports a failed JSON Patch test like any other invalid patch, so this reads the workload again.
+ * @throws UserFacingError if the workload was edited or recreated.
+ */
+async function assertUnchanged(
+  client: KubernetesClient,
+  key: WorkloadKey,
+  expected: { uid?: string; generation?: number },
+): Promise<void> {
+  const { workload: current } = await readWorkload(client, key);
+  if (current.metadata.uid === expected.uid && current.metadata.generation === expected.generation) return;
+  throw new UserFacingError(
+    `${formatWorkloadName(current)} was modified concurrently (generation ${expected.generation}, now ${current.metadata.generation}): nothing was written; review the change and try again`,
+  );
+}

@@ -1,0 +1,39 @@
+/** The adapter of each workload kind, and the reads that go through it. */
+import { UserFacingError } from '../../core/errors.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { gameDeployments, gameStatefulSets } from '../../kubernetes/resource-types.ts';
+import type { LoadedWorkload, WorkloadAdapter } from './adapter.ts';
+import { deploymentAdapter } from './deployment.ts';
+import { createGameWorkloadAdapter } from './game-workload.ts';
+import type { WorkloadKey, WorkloadKind, WorkloadView } from './view.ts';
+
+const ADAPTERS: Readonly<Record<WorkloadKind, WorkloadAdapter>> = {
+  GameDeployment: createGameWorkloadAdapter(gameDeployments),
+  GameStatefulSet: createGameWorkloadAdapter(gameStatefulSets),
+  Deployment: deploymentAdapter,
+};
+
+export const adapterOf = (kind: WorkloadKind): WorkloadAdapter => ADAPTERS[kind];
+
+export const isWorkloadKind = (kind: string): kind is WorkloadKind => Object.hasOwn(ADAPTERS, kind);
+
+export const pausedPathOf = ({ kind }: WorkloadView): string => adapterOf(kind).pausedPath;
+
+/** An undefined `namespace` means all namespaces. */
+export const listWorkloads = (
+  client: KubernetesClient,
+  kind: WorkloadKind,
+  namespace: string | undefined,
+): Promise<WorkloadView[]> => adapterOf(kind).list(client, namespace);
+
+/** @throws UserFacingError if the workload does not exist. */
+export async function readWorkload(client: KubernetesClient, key: WorkloadKey): Promise<LoadedWorkload> {
+  const { kind, namespace, name } = key;
+  try {
+    return await adapterOf(kind).read(client, key);
+  } catch (cause) {
+    if (!isApiError(cause, 'notFound')) throw cause;
+    throw new UserFacingError(`There is no ${kind.toLowerCase()}/${name} in namespace ${namespace}`, { cause });
+  }
+}

@@ -1,0 +1,104 @@
+/** The adapter of apps/v1 Deployments. Their revisions are ReplicaSets. */
+import {
+  findNewReplicaSet,
+  isActive,
+  lowestRevisionFirst,
+  revisionOf,
+  withoutHash,
+} from '../../core/deployment/replica-sets.ts';
+import { RECORD_CONDITION, readRecord } from '../../core/deployment/rollout-record.ts';
+import { isPausedByUser } from '../../core/deployment/settings.ts';
+import { formatLabelSelector } from '../../core/util/label-selector.ts';
+import { isControlledBy } from '../../core/util/ownership.ts';
+import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { deployments, imageLoaders, type ObjectRef, replicaSets } from '../../kubernetes/resource-types.ts';
+import type { LoadedWorkload, WorkloadAdapter } from './adapter.ts';
+import { judgeDeployment } from './deployment-outcome.ts';
+import type { HistoryEntry, WorkloadView } from './view.ts';
+
+export const deploymentAdapter: WorkloadAdapter = {
+  type: deployments,
+  pausedPath: 'spec.paused',
+  hasPodHooks: false,
+  list: listDeployments,
+  read: readDeployment,
+  retryPulls: ({ withCluster }, key) => withCluster((client) => retryPulls(client, key)),
+};
+
+async function readDeployment(client: KubernetesClient, ref: ObjectRef): Promise<LoadedWorkload> {
+  const deployment = await client.get(deployments, ref);
+  const labelSelector = formatLabelSelector(deployment.spec.selector);
+  const { items } = await client.list(replicaSets, { namespace: ref.namespace, labelSelector });
+  const sets = ownedSets(deployment, items);
+  const revisions = sets.map(toRevision);
+  return {
+    workload: await toView(deployment, sets),
+    judgeRollout: () => judgeDeployment(deployment, sets),
+    countPods: async () =>
+      revisions.filter(({ pods }) => pods > 0).map(({ name, pods, ready }) => ({ name, pods, ready })),
+    listRevisions: async () => revisions,
+  };
+}
+
+async function listDeployments(client: KubernetesClient, namespace: string | undefined): Promise<WorkloadView[]> {
+  const [{ items }, sets] = await Promise.all([
+    client.list(deployments, { namespace }),
+    client.list(replicaSets, { namespace }),
+  ]);
+  return await Promise.all(items.map((deployment) => toView(deployment, ownedSets(deployment, sets.items))));
+}
+
+const ownedSets = ({ metadata }: Deployment, sets: ReplicaSet[]): ReplicaSet[] =>
+  sets.filter((set) => isControlledBy(set, metadata.uid)).sort(lowestRevisionFirst);
+
+const toRevision = (set: ReplicaSet): HistoryEntry => ({
+  name: set.metadata.name,
+  number: Number(revisionOf(set)),
+  createdAt: set.metadata.creationTimestamp ?? '',
+  template: withoutHash(set.spec.template),
+  pods: set.status?.replicas ?? 0,
+  ready: set.status?.readyReplicas ?? 0,
+});
+
+async function toView(deployment: Deployment, sets: ReplicaSet[]): Promise<WorkloadView> {
+  // Imported lazily, because building the schema would slow down every other command.
+  const { readCanarySettings } = await import('../../crds/canary-annotation.ts');
+  const { apiVersion, kind, metadata, spec, status = {} } = deployment;
+  const settings = readCanarySettings(deployment);
+  const record = readRecord(deployment);
+  const { stepIndex, pause } = record?.last?.view ?? {};
+  const updateRevision = findNewReplicaSet(deployment, sets)?.metadata.name ?? record?.to;
+  const updateStrategy = {
+    paused: isPausedByUser(deployment),
+    canary: { steps: typeof settings === 'object' ? settings.steps : [] },
+  };
+  return {
+    apiVersion,
+    kind,
+    metadata,
+    spec: { replicas: spec.replicas, selector: spec.selector, template: spec.template, updateStrategy },
+    status: {
+      ...status,
+      updatedReplicas: status.updatedReplicas ?? 0,
+      conditions: status.conditions?.filter(({ type }) => type !== RECORD_CONDITION),
+      currentRevision: record?.from ?? sets.find(isActive)?.metadata.name ?? updateRevision,
+      updateRevision,
+      currentStepIndex: stepIndex,
+      pauseConditions: pause && [{ reason: pause.reason }],
+    },
+  };
+}
+
+/** Deletes the ImageLoader of a failed prewarm, which the controller then creates again. Returns its failed nodes. */
+async function retryPulls(client: KubernetesClient, ref: ObjectRef): Promise<number> {
+  const deployment = await findObject(client, deployments, ref);
+  const name = deployment && readRecord(deployment)?.to;
+  const isFailed = deployment?.status?.conditions?.some(({ reason }) => reason === 'PrewarmFailed');
+  const loader =
+    name && isFailed ? await findObject(client, imageLoaders, { namespace: ref.namespace, name }) : undefined;
+  if (loader === undefined) return 0;
+  await client.delete(imageLoaders, loader.metadata, { uid: loader.metadata.uid });
+  return loader.status?.failedNodes?.length ?? 0;
+}

@@ -1,0 +1,74 @@
+/** The adapter of GameDeployments and GameStatefulSets. Their revisions are ControllerRevisions. */
+import { isActive, isReady } from '../../core/pods/predicates.ts';
+import { toRevisions } from '../../core/revisions/revisions.ts';
+import type { RolloutResult } from '../../core/rollout/types.ts';
+import { isControlledBy } from '../../core/util/ownership.ts';
+import { REVISION_LABEL, ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { ControllerRevision } from '../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { controllerRevisions, pods as podType, type ResourceType } from '../../kubernetes/resource-types.ts';
+import { prewarmId } from '../../workflows/ids.ts';
+import { sendUpdate } from '../send-update.ts';
+import type { WorkloadAdapter } from './adapter.ts';
+import { judgeGameWorkload } from './game-workload-outcome.ts';
+import type { HistoryEntry, RevisionCount } from './view.ts';
+
+export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {
+  return {
+    type,
+    pausedPath: 'spec.updateStrategy.paused',
+    hasPodHooks: true,
+    list: async (client, namespace) => (await client.list(type, { namespace })).items,
+    async read(client, key) {
+      const workload = await client.get(type, key);
+      return {
+        workload,
+        judgeRollout: () => judgeGameWorkload(workload),
+        countPods: () => countPods(client, workload),
+        listRevisions: () => listRevisions(client, workload),
+      };
+    },
+    retryPulls: async ({ temporal }, key, input) =>
+      (await sendUpdate<number>(temporal, 'retry', input, prewarmId(key))) ?? 0,
+  };
+}
+
+/** Counts the active pods of each revision. The result is sorted by revision name. */
+async function countPods(client: KubernetesClient, { metadata }: GameWorkload): Promise<RevisionCount[]> {
+  const { namespace, uid } = metadata;
+  const { items } = await client.list(podType, { namespace, labelSelector: REVISION_LABEL });
+  const counts = new Map<string, RevisionCount>();
+  for (const pod of items.filter((each) => isControlledBy(each, uid) && isActive(each))) {
+    const name = pod.metadata.labels?.[REVISION_LABEL] ?? '';
+    const count = counts.get(name) ?? { name, pods: 0, ready: 0 };
+    const ready = isReady(pod) ? count.ready + 1 : count.ready;
+    counts.set(name, { name, pods: count.pods + 1, ready });
+  }
+  return [...counts.values()].sort((left, right) => left.name.localeCompare(right.name));
+}
+
+async function listRevisions(client: KubernetesClient, workload: GameWorkload): Promise<HistoryEntry[]> {
+  const { namespace, uid } = workload.metadata;
+  // Filter by owner, because the labels of older revisions may not match the current selector.
+  const { items } = await client.list(controllerRevisions, { namespace });
+  const owned = items.filter((revision) => isControlledBy(revision, uid));
+  return toHistoryEntries(owned, await countPods(client, workload));
+}
+
+export function toHistoryEntries(revisions: ControllerRevision[], counts: RevisionCount[]): HistoryEntry[] {
+  const summaries = new Map(revisions.map((revision) => [revision.metadata.name, parseRolloutResult(revision)]));
+  return toRevisions(revisions).map((revision): HistoryEntry => {
+    const { pods, ready } = counts.find(({ name }) => name === revision.name) ?? { pods: 0, ready: 0 };
+    const result = summaries.get(revision.name);
+    return { ...revision, pods, ready, ...(result === undefined ? {} : { result }) };
+  });
+}
+
+function parseRolloutResult({ metadata }: ControllerRevision): RolloutResult | undefined {
+  try {
+    return JSON.parse(metadata.annotations?.[ROLLOUT_SUMMARY_ANNOTATION] ?? 'null') ?? undefined;
+  } catch {
+    return undefined;
+  }
+}

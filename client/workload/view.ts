@@ -1,0 +1,55 @@
+/** What operations and pages read of a workload, whatever its kind. */
+import type { RecordedRevision } from '../../core/revisions/revisions.ts';
+import type { RolloutResult } from '../../core/rollout/types.ts';
+import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
+import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
+
+export type WorkloadKind = GameWorkload['kind'] | 'Deployment';
+
+export interface WorkloadKey {
+  kind: WorkloadKind;
+  namespace: string;
+  name: string;
+}
+
+/**
+ * A game workload is its own view, and the view of a Deployment is derived from its ReplicaSets and rollout record.
+ * `holdfast get -o json` prints views as they are, including the fields that this type omits.
+ */
+export interface WorkloadView extends KubernetesObject {
+  kind: WorkloadKind;
+  spec: Pick<GameWorkload['spec'], 'replicas' | 'selector' | 'template' | 'updateStrategy'>;
+  status?: WorkloadStatusView;
+}
+
+type StatusField =
+  | 'observedGeneration'
+  | 'replicas'
+  | 'readyReplicas'
+  | 'updatedReplicas'
+  | 'currentRevision'
+  | 'updateRevision'
+  | 'currentStepIndex'
+  | 'pauseConditions'
+  | 'canary'
+  | 'prewarm'
+  | 'moving';
+
+export interface WorkloadStatusView extends Pick<GameWorkloadStatus, StatusField> {
+  conditions?: Condition[];
+}
+
+export interface RevisionCount {
+  name: string;
+  pods: number;
+  ready: number;
+}
+
+export interface HistoryEntry extends RecordedRevision, RevisionCount {
+  /** Result of the last rollout to this revision. Absent if none has finished. */
+  result?: RolloutResult;
+}
+
+/** Formats a workload as kubectl does: `gamedeployment/lobby`. */
+export const formatWorkloadName = ({ kind, metadata: { name } }: WorkloadView): string =>
+  `${kind.toLowerCase()}/${name}`;
