@@ -17,7 +17,9 @@ import { run } from './run.ts';
 import { type Devstack, type DevstackOptions, startDevstack } from './stack.ts';
 import { startWatchdog } from './watchdog.ts';
 
-const ENTRY = join(dirname(import.meta.dirname), 'cli', 'main.ts');
+const ROOT = dirname(import.meta.dirname);
+
+export const entryOf = (checkout: string): string => join(checkout, 'cli', 'main.ts');
 
 export interface Operator {
   stack: Devstack;
@@ -39,6 +41,8 @@ export interface OperatorOptions
     DevstackOptions,
     'components' | 'nodes' | 'realNodes' | 'kubernetes' | 'audit' | 'withoutDeploymentController'
   > {
+  /** The sources that both commands run from. Defaults to this checkout. */
+  checkout?: string;
   /** Runs before `holdfast install`. */
   prepare?: (stack: Devstack) => Promise<OperatorFlags>;
   /** Runs the controller with the permissions that `holdfast install` grants, instead of as admin. */
@@ -90,7 +94,7 @@ const getTemporalOptions = ({ env }: Devstack) => ({
 
 async function startController(
   stack: Devstack,
-  { prepare, useServiceAccount, useClusterNetwork }: OperatorOptions,
+  { checkout = ROOT, prepare, useServiceAccount, useClusterNetwork }: OperatorOptions,
   cleanups: Cleanup[],
   onCrash: CrashListener,
 ): Promise<ServerProcess> {
@@ -99,7 +103,7 @@ async function startController(
   const flags = await prepare?.(stack);
   const install = ['install', '--kubeconfig', stack.kubeconfig, ...temporal, ...(flags?.install ?? [])];
   const env = childEnvironment(stack.env);
-  await promisify(execFile)(process.execPath, ['--', ENTRY, ...install], { env });
+  await promisify(execFile)(process.execPath, ['--', entryOf(checkout), ...install], { env });
   const kubeconfig = useServiceAccount ? await writeControllerKubeconfig(stack) : stack.kubeconfig;
   const connection = ['--kubeconfig', kubeconfig, ...temporal];
   const { metrics } = await findPorts(['metrics']);
@@ -111,7 +115,7 @@ async function startController(
     args: [
       ...(flags?.node ?? []),
       '--',
-      ENTRY,
+      entryOf(checkout),
       'controller',
       ...connection,
       '--listen',

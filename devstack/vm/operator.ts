@@ -45,7 +45,7 @@ export async function withVmOperator<T>(
   });
 }
 
-async function waitForNodeAgent({ api }: Devstack): Promise<void> {
+export async function waitForNodeAgent({ api }: Devstack): Promise<void> {
   const isReady = async (): Promise<boolean> => {
     const { body } = await api('GET', `/api/v1/namespaces/${SYSTEM_NAMESPACE}/pods?labelSelector=${NODE_AGENT_LABEL}`);
     const status = (body as { items: Pod[] }).items[0]?.status;
