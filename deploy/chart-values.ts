@@ -6,8 +6,8 @@ import { LABEL_KEY_PATTERN } from '../crds/api.ts';
 import { DIALECTS } from '../crds/metric.ts';
 import { FAILURE_POLICIES, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';
 import { LOG_LEVELS } from '../workers/config.ts';
-import { SERVICE_ACCOUNT_RULE } from '../workers/hook-config.ts';
-import { HOOK_KIND } from '../workers/hook-kinds.ts';
+import { SERVICE_ACCOUNT_RULE } from '../workers/hooks/config.ts';
+import { HOOK_KIND } from '../workers/hooks/kinds.ts';
 
 const text = z.string();
 const name = z.string().min(1);

@@ -11,7 +11,7 @@ import { isDnsLabel } from '../crds/primitives.ts';
 import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from './admission/config.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { DEPLOYMENT_SETTINGS, type DeploymentConfig, readDeploymentConfig } from './deployment/config.ts';
-import { HOOK_SETTINGS, type HookConfig, readHookConfig } from './hook-config.ts';
+import { HOOK_SETTINGS, type HookConfig, readHookConfig } from './hooks/config.ts';
 import { booleanValue, integerBetween, listenAddress, type Setting, setting } from './settings.ts';
 
 export interface ControllerConfig {

@@ -2,8 +2,8 @@
 import type { Client } from '@temporalio/client';
 import type { WorkerOptions } from '@temporalio/worker';
 import type { RecorderPorts } from '../activities/ports.ts';
+import type { Dispatcher } from './dispatch/dispatcher.ts';
 import type { Metrics } from './metrics/registry.ts';
-import type { Dispatcher } from './watchers/dispatcher.ts';
 
 export interface FeatureDependencies extends Pick<RecorderPorts, 'client' | 'recorder' | 'log' | 'nowMs'> {
   temporal: Client;

@@ -17,7 +17,7 @@ import { createRolloutRuns } from './temporal/rollout-runs.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './temporal/search-attributes.ts';
 import { createSignalSender } from './temporal/signal-sender.ts';
 import { startTaskWorkers, type TaskWorkers } from './temporal/task-workers.ts';
-import { startWorkloadDispatcher } from './watchers/workload-dispatcher.ts';
+import { startWorkloadDispatcher } from './workload/controller.ts';
 
 interface Temporal extends TemporalConnections {
   native: NativeConnection;

@@ -1,4 +1,4 @@
-/** Maps each workload kind to its store, API resource type and planner, for activities and watchers. */
+/** Maps each workload kind to its store, API resource type and planner, for activities and controllers. */
 import { controllerOf } from '../../core/util/ownership.ts';
 import { planDuringOutage } from '../../core/workload/outage/plan.ts';
 import { planGameDeployment } from '../../core/workload/plan/game-deployment/planner.ts';

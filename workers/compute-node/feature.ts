@@ -11,7 +11,7 @@ import type { Feature, FeatureDependencies } from '../feature.ts';
 import { FeatureWatches } from '../feature-watches.ts';
 import { readVersion } from '../version.ts';
 import { VmChanges } from './changes.ts';
-import { startVmDispatcher } from './dispatcher.ts';
+import { startVmDispatcher } from './controller.ts';
 import { exposeVmMetrics } from './metrics.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };

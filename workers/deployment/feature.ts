@@ -17,7 +17,7 @@ import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { trimReplicaSet } from '../trim.ts';
 import { runBootstrap } from './bootstrap.ts';
 import type { DeploymentConfig } from './config.ts';
-import { startDeploymentDispatcher } from './dispatcher.ts';
+import { startDeploymentDispatcher } from './controller.ts';
 import { NativeControllerDetector } from './native-controller.ts';
 import { runScaleOut } from './scale-out.ts';
 import { UnpausePolicyCheck } from './unpause-policy.ts';

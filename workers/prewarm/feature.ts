@@ -10,7 +10,7 @@ import { imageLoaders, pods } from '../../kubernetes/resource-types.ts';
 import { PREWARM_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureDependencies } from '../feature.ts';
 import { FeatureWatches } from '../feature-watches.ts';
-import { parsePrewarmId, startPrewarmDispatcher } from './dispatcher.ts';
+import { parsePrewarmId, startPrewarmDispatcher } from './controller.ts';
 
 const INSTALL_CHECK_INTERVAL_MS = 15_000;
 /** Each prewarm holds a slot while it waits for its pods. */

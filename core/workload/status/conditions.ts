@@ -1,7 +1,7 @@
 /**
  * Computes the conditions of a game workload, with one function per type. See docs/reference/conditions.md.
  *
- * workers/watchers/staleness.ts compares the stored status with a recomputed one, so rewording a message reconciles
+ * workers/workload/staleness.ts compares the stored status with a recomputed one, so rewording a message reconciles
  * every workload that shows it once after the upgrade.
  */
 

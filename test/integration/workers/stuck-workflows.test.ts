@@ -8,7 +8,7 @@ import { createKubernetesClient, type KubernetesClient } from '../../../kubernet
 import { createEventRecorder } from '../../../kubernetes/event-recorder.ts';
 import { gameDeployments } from '../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
-import { reportStuckWorkflows } from '../../../workers/watchers/stuck-workflows.ts';
+import { reportStuckWorkflows } from '../../../workers/workload/stuck-workflows.ts';
 import { eventually } from '../../support/eventually.ts';
 import { gameDeployment, Installation } from './installation.ts';
 

@@ -2,7 +2,7 @@ import { WorkflowNotFoundError } from '@temporalio/common';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Stores } from '../../activities/ports.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { hookRunKey } from './queue-keys.ts';
+import { hookRunKey } from '../workload/queue-keys.ts';
 import { createReconcileSender, type ReconcileSender } from './reconcile-sender.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';

@@ -7,7 +7,7 @@ import type { Client } from '@temporalio/client';
 import type { Stores } from '../../activities/ports.ts';
 import { listCachedWorkloads, type WorkloadStores } from '../../activities/workload/kinds.ts';
 import { HOOK_RUN_WORKFLOW } from '../../workflows/hooks/start.ts';
-import { hookRunKey, isQueueKey, workloadKey } from './queue-keys.ts';
+import { hookRunKey, isQueueKey, workloadKey } from '../workload/queue-keys.ts';
 
 const QUERY = `WorkflowType IN ('workload', '${HOOK_RUN_WORKFLOW}') AND ExecutionStatus = 'Running'`;
 

@@ -18,9 +18,9 @@ import { type Wake, wake } from '../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { workloadAttribute } from '../../workflows/search-attributes.ts';
 import { versionMemo } from '../../workflows/workload/version.ts';
-import { hasUnreleasedPods } from './orphaned-pods.ts';
-import { parseQueueKey } from './queue-keys.ts';
-import { findAwaitingWorkload, getStepOwner, listAwaitedRuns } from './step-hook-runs.ts';
+import { findAwaitingWorkload, getStepOwner, listAwaitedRuns } from '../hooks/step-runs.ts';
+import { hasUnreleasedPods } from '../workload/orphaned-pods.ts';
+import { parseQueueKey } from '../workload/queue-keys.ts';
 import type { ReconcileRequest } from './work-queue.ts';
 
 export interface ReconcileSenderOptions {

@@ -1,12 +1,12 @@
 /** The controller's settings for what hooks may do. See docs/security.md. */
 import { z } from 'zod';
-import { type AddressRules, DENIED_BY_DEFAULT, isNetwork } from '../activities/hooks/http/addresses.ts';
-import { type EndpointRule, parseEndpointRule, TEMPORAL_KEYWORD } from '../activities/hooks/http/endpoints.ts';
-import { type ProviderPolicy, SELECTABLE_PROVIDERS } from '../core/hooks/provider-policy.ts';
-import { DIALECTS, type Dialect } from '../crds/metric.ts';
-import type { ResourceType } from '../kubernetes/resource-types.ts';
-import { parseHookKind } from './hook-kinds.ts';
-import { booleanValue, listOf, type Setting, setting } from './settings.ts';
+import { type AddressRules, DENIED_BY_DEFAULT, isNetwork } from '../../activities/hooks/http/addresses.ts';
+import { type EndpointRule, parseEndpointRule, TEMPORAL_KEYWORD } from '../../activities/hooks/http/endpoints.ts';
+import { type ProviderPolicy, SELECTABLE_PROVIDERS } from '../../core/hooks/provider-policy.ts';
+import { DIALECTS, type Dialect } from '../../crds/metric.ts';
+import type { ResourceType } from '../../kubernetes/resource-types.ts';
+import { booleanValue, listOf, type Setting, setting } from '../settings.ts';
+import { parseHookKind } from './kinds.ts';
 
 export interface HookConfig {
   addresses: AddressRules;

@@ -3,16 +3,16 @@ import type { Client } from '@temporalio/client';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { type Dispatcher, startDispatcher } from '../dispatch/dispatcher.ts';
+import { createReconcileSender } from '../dispatch/reconcile-sender.ts';
+import { createTerminatedWorkflowScanner } from '../dispatch/terminated-workflows.ts';
+import { findUnmatchedWorkflows } from '../dispatch/unmatched-workflows.ts';
 import type { Metrics } from '../metrics/registry.ts';
-import { type Dispatcher, startDispatcher } from './dispatcher.ts';
 import { addEventHandlers } from './event-handlers.ts';
 import { buildLongNameEvent } from './long-names.ts';
-import { createReconcileSender } from './reconcile-sender.ts';
 import { SpecChangeLimiter } from './spec-change-limiter.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
-import { createTerminatedWorkflowScanner } from './terminated-workflows.ts';
-import { findUnmatchedWorkflows } from './unmatched-workflows.ts';
 
 export function startWorkloadDispatcher(ports: RecorderPorts & { metrics: Metrics }, temporal: Client): Dispatcher {
   const { stores, log, metrics, nowMs } = ports;

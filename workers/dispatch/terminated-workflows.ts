@@ -5,7 +5,7 @@
  */
 import type { Client } from '@temporalio/client';
 import { HOOK_RUN_WORKFLOW } from '../../workflows/hooks/start.ts';
-import { isQueueKey } from './queue-keys.ts';
+import { isQueueKey } from '../workload/queue-keys.ts';
 
 /** Allows for visibility lag and clock skew. Older runs are covered by an earlier scan or by the resync. */
 const LOOK_BACK_MS = 120_000;

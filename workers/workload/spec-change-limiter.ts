@@ -9,9 +9,9 @@ import { isActive } from '../../core/pods/predicates.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
 import { HOOK_RUN } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { ReconcileRequest } from '../dispatch/work-queue.ts';
 import { hasUnobservedGeneration } from './projections.ts';
 import { ownerKey, parseQueueKey, workloadKey } from './queue-keys.ts';
-import type { ReconcileRequest } from './work-queue.ts';
 
 export const MAX_STARTING_WORKLOADS = 32;
 /** A workload that writes no status must not keep its slot. */

@@ -17,11 +17,11 @@ import { prewarmId, workloadId } from '../../workflows/ids.ts';
 import { wake } from '../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { workloadAttribute } from '../../workflows/search-attributes.ts';
+import { type Dispatcher, startDispatcher } from '../dispatch/dispatcher.ts';
+import { signalDeleted } from '../dispatch/reconcile-sender.ts';
+import { createTerminatedWorkflowScanner } from '../dispatch/terminated-workflows.ts';
+import type { ReconcileRequest } from '../dispatch/work-queue.ts';
 import type { FeatureDependencies } from '../feature.ts';
-import { type Dispatcher, startDispatcher } from '../watchers/dispatcher.ts';
-import { signalDeleted } from '../watchers/reconcile-sender.ts';
-import { createTerminatedWorkflowScanner } from '../watchers/terminated-workflows.ts';
-import type { ReconcileRequest } from '../watchers/work-queue.ts';
 
 const WORKFLOW_TYPE = 'prewarm';
 const PAUSED = 'paused';

@@ -13,10 +13,10 @@ import type { Plan } from '../../core/workload/plan/types.ts';
 import { parseFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { findUnreportedStepRuns } from '../hooks/step-runs.ts';
 import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
 import { hasUnobservedGeneration } from './projections.ts';
 import { hookRunKey, workloadKey } from './queue-keys.ts';
-import { findUnreportedStepRuns } from './step-hook-runs.ts';
 
 /** Checking a thousand workloads takes a second. Yield this often, so that heartbeats and watches are not blocked. */
 const SLICE_MS = 20;

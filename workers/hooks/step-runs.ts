@@ -10,7 +10,7 @@ import { isTerminal } from '../../core/hooks/phases.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
-import { hookRunKey } from './queue-keys.ts';
+import { hookRunKey } from '../workload/queue-keys.ts';
 
 interface StepOwner {
   kind: string;

@@ -21,6 +21,7 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
+import type { WorkQueue } from '../dispatch/work-queue.ts';
 import {
   hasUnobservedGeneration,
   hookRunProjection,
@@ -30,7 +31,6 @@ import {
   workloadProjection,
 } from './projections.ts';
 import { hookRunKey, ownerKey, workloadKey } from './queue-keys.ts';
-import type { WorkQueue } from './work-queue.ts';
 
 export interface EventHandlerOptions {
   stores: Stores;

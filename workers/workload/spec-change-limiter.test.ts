@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Stores } from '../../activities/ports.ts';
-import { EventHandlerFixture, lobby, pod } from '../../test/support/fixtures/watchers.ts';
+import { EventHandlerFixture, lobby, pod } from '../../test/support/fixtures/event-handlers.ts';
+import type { ReconcileRequest } from '../dispatch/work-queue.ts';
 import { MAX_STARTING_WORKLOADS, SLOT_TIMEOUT_MS, SpecChangeLimiter } from './spec-change-limiter.ts';
-import type { ReconcileRequest } from './work-queue.ts';
 
 const LOBBY = { key: 'gamedeployment/default/lobby', reason: 'modified' };
 

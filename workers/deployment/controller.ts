@@ -11,10 +11,10 @@ import { deploymentId } from '../../workflows/ids.ts';
 import { wake } from '../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { workloadAttribute } from '../../workflows/search-attributes.ts';
+import { type Dispatcher, startDispatcher } from '../dispatch/dispatcher.ts';
+import { createTerminatedWorkflowScanner } from '../dispatch/terminated-workflows.ts';
+import type { ReconcileRequest } from '../dispatch/work-queue.ts';
 import type { FeatureDependencies } from '../feature.ts';
-import { type Dispatcher, startDispatcher } from '../watchers/dispatcher.ts';
-import { createTerminatedWorkflowScanner } from '../watchers/terminated-workflows.ts';
-import type { ReconcileRequest } from '../watchers/work-queue.ts';
 import { addDeploymentEventHandlers, hasWork } from './event-handlers.ts';
 
 const WORKFLOW_TYPE = 'deployment';

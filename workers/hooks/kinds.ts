@@ -1,5 +1,5 @@
 /** Parses the items of `--hook-kinds`, such as `deployments.v1.apps=Deployment` and `configmaps.v1=ConfigMap`. */
-import type { ResourceType } from '../kubernetes/resource-types.ts';
+import type { ResourceType } from '../../kubernetes/resource-types.ts';
 
 export const HOOK_KIND = /^([a-z][a-z0-9-]*)\.(v\d[a-z0-9]*)(?:\.([a-z0-9][a-z0-9.-]*))?=([A-Z][A-Za-z0-9]*)$/;
 

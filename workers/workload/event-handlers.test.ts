@@ -2,8 +2,8 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { MOVE_ANNOTATION, RESUME_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import { EventHandlerFixture, hookRun, lobby, node, pod } from '../../test/support/fixtures/event-handlers.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
-import { EventHandlerFixture, hookRun, lobby, node, pod } from '../../test/support/fixtures/watchers.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 const OBSERVED_STATUS = { observedGeneration: 1 } as GameStatefulSet['status'];
