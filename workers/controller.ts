@@ -1,29 +1,27 @@
-/** Wires up the operator process: runs the startup checks, starts the components in order and stops them in reverse. */
+/** The operator process: the start-up checks, what all features share, and the manager that runs them. */
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
-import { startGateOpener } from '../activities/pods/readiness-gate-opener.ts';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
-import type { RecorderPorts } from '../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
 import { startAdmission } from './admission/start.ts';
+import { Caches, watchSharedStores } from './caches.ts';
 import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
 import type { ControllerConfig } from './config.ts';
-import { startDeployments } from './deployment/feature.ts';
+import type { FeaturePorts } from './feature.ts';
+import { FEATURES } from './features.ts';
 import { createHealthSource, type HealthState } from './health.ts';
 import { startHealthServer } from './health-server.ts';
 import { checkLeaseAccess } from './leader/lease.ts';
 import { startLeaderElection } from './leader/start.ts';
-import { temporalLogger } from './log.ts';
-import { createMetrics, exposeOutageMode, exposeTemporal, type Metrics } from './metrics/registry.ts';
+import { Manager } from './manager.ts';
+import { createMetrics, exposeOutageMode, exposeTemporal } from './metrics/registry.ts';
 import { withWriteTimer } from './metrics/write-timer.ts';
-import { OutageMode } from './outage/mode.ts';
-import { checkTemporal, openTemporal, startWorkers } from './start-workers.ts';
+import { Shutdown } from './shutdown.ts';
 import { retryTransientErrors } from './startup-retry.ts';
-import { startWatching, type WatchedStores } from './stores.ts';
 import { TemporalHealthCheck } from './temporal/health-check.ts';
-import { prepareWorkflowBundle } from './temporal/workflow-bundle.ts';
+import { openSession } from './temporal/session.ts';
 import { readVersion } from './version.ts';
 
 export interface RunningController {
@@ -33,7 +31,7 @@ export interface RunningController {
   failed: Promise<Error>;
 }
 
-export interface Controller {
+export interface ControllerProcess {
   /**
    * Stays pending while Temporal is unavailable. Rejects with a UserFacingError on a permanent error, after closing
    * everything that was started.
@@ -43,79 +41,47 @@ export interface Controller {
   stop(): Promise<void>;
 }
 
-/** A shutdown step. Steps run in reverse order of registration. */
-type Cleanup = () => Promise<unknown> | unknown;
-
-export function startController(config: ControllerConfig, log: Logger): Controller {
-  const cleanups: Cleanup[] = [];
-  const stop = async () => {
-    for (const step of cleanups.splice(0).reverse()) await step();
-  };
-  const running = start(config, log, cleanups).catch(async (error: unknown) => {
-    await stop();
+export function startController(config: ControllerConfig, log: Logger): ControllerProcess {
+  const shutdown = new Shutdown();
+  const running = start(config, log, shutdown).catch(async (error: unknown) => {
+    await shutdown.run();
     throw error;
   });
-  return { running, stop };
+  return { running, stop: () => shutdown.run() };
 }
 
-async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[]): Promise<RunningController> {
+async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown): Promise<RunningController> {
   const metrics = createMetrics();
   const temporalHealth = new TemporalHealthCheck(log);
-  cleanups.push(() => temporalHealth.stop());
+  shutdown.add(() => temporalHealth.stop());
+  const isTemporalDown = (): boolean => temporalHealth.problem !== undefined;
   const state: HealthState = { temporalHealth };
   const server = await startHealthServer(config.listen, createHealthSource(state, metrics));
-  cleanups.push(() => server.stop());
+  shutdown.add(() => server.stop());
   log.info({ url: server.url, version: readVersion() }, 'holdfast controller is starting');
-  const client = withWriteTimer(openCluster(config, cleanups), metrics.writeListeners);
-  const shutdown = new AbortController();
-  cleanups.push(() => shutdown.abort());
+
+  const client = withWriteTimer(openCluster(config, shutdown), metrics.writeListeners);
   const clusterUid = await waitForCluster(() => checkCluster(client, config), state, log, shutdown.signal);
-  const watching = watchCluster(client, log, metrics);
-  cleanups.push(() => watching.stop());
-  state.watching = watching;
-  metrics.watchStores(watching.stores);
-  exposeTemporal(metrics.registry, () => state.workers !== undefined && temporalHealth.problem === undefined);
-  const isTemporalDown = () => temporalHealth.problem !== undefined;
-  const { stores } = watching;
-  const basePorts = createBasePorts(config, { client, log, metrics, stores }, cleanups);
-  const gateOpener = startGateOpener({ ...basePorts, isTemporalUnavailable: isTemporalDown });
-  cleanups.push(() => gateOpener.stop());
-  const election = startLeaderElection(openCluster(config, cleanups), config, { ...basePorts, temporalHealth });
-  cleanups.push(() => election.stop());
-  const outageMode = new OutageMode(basePorts, temporalHealth, config.outageAfterMs);
-  election.whileLeading(() => outageMode.lead());
-  const isInOutageMode = () => outageMode.isActive;
-  exposeOutageMode(metrics.registry, isInOutageMode);
-  const deployments =
-    config.deployments &&
-    (await startDeployments({ ...basePorts, isTemporalDown, isInOutageMode }, config.deployments));
-  cleanups.push(() => deployments?.stop());
-  const [temporal, bundlePath] = await Promise.all([
-    temporalHealth.connect(() => openTemporal(config, clusterUid)),
-    prepareWorkflowBundle(process.env, temporalLogger(log, 'warn')),
-    watching.whenSynced(shutdown.signal),
-  ]);
-  cleanups.push(() => temporal.close());
-  temporalHealth.monitor(() => checkTemporal(temporal, clusterUid, log));
-  const workers = await startWorkers({
-    config,
-    temporal,
-    basePorts,
-    bundlePath,
-    deployments,
-    election,
-    undo: cleanups,
-  });
+  const sharedCaches = new Caches({ client, log, metrics }, shutdown.signal);
+  shutdown.add(() => sharedCaches.stop());
+  const stores = watchSharedStores(sharedCaches);
+  state.stores = stores;
+  metrics.watchStores(stores);
+  const ports = createPorts(config, { client, log, metrics, stores }, shutdown);
+  const election = startLeaderElection(openCluster(config, shutdown), config, { ...ports, temporalHealth });
+  shutdown.add(() => election.stop());
+
+  const connect = () => openSession({ config, clusterUid, ports, temporalHealth, shutdown });
+  const manager = new Manager({ config, ports, temporalHealth, sharedCaches, election, connect, shutdown });
+  exposeTemporal(metrics.registry, () => state.workers !== undefined && !isTemporalDown());
+  exposeOutageMode(metrics.registry, () => manager.isInOutageMode());
+  const { temporal, workers } = await manager.start(FEATURES);
+
   if (config.admission !== undefined) {
     // A separate client, so that reviews do not time out behind the writes of a large rollout.
-    const ports = {
-      ...basePorts,
-      client: openCluster(config, cleanups),
-      isTemporalDown,
-      temporalNamespace: temporal.namespace,
-    };
-    const admission = await startAdmission(config.admission, ports, metrics.registry);
-    cleanups.push(() => admission.stop());
+    const own = { client: openCluster(config, shutdown), isTemporalDown, temporalNamespace: temporal.namespace };
+    const admission = await startAdmission(config.admission, { ...ports, ...own }, metrics.registry);
+    shutdown.add(() => admission.stop());
   }
   state.workers = workers;
   log.info(
@@ -125,28 +91,17 @@ async function start(config: ControllerConfig, log: Logger, cleanups: Cleanup[])
   return { url: server.url, failed: workers.failed };
 }
 
-function watchCluster(client: KubernetesClient, log: Logger, metrics: Metrics): WatchedStores {
-  return startWatching({
-    client,
-    onError: (error) => log.error({ err: error }, 'store event handler failed'),
-    onProblem: (resource, problem) => {
-      metrics.watchFailed(resource);
-      log.warn({ resource, problem: formatErrorLine(problem) }, 'watch failed; retrying');
-    },
-  });
-}
-
 /** The ports that need no Temporal connection. */
-function createBasePorts(
+function createPorts(
   { identity, busyboxImage }: ControllerConfig,
-  parts: Pick<RecorderPorts, 'client' | 'stores' | 'log'> & { metrics: Metrics },
-  cleanups: Cleanup[],
-): RecorderPorts & { metrics: Metrics } {
+  parts: Pick<FeaturePorts, 'client' | 'stores' | 'log' | 'metrics'>,
+  shutdown: Shutdown,
+): FeaturePorts {
   const { client, log } = parts;
   const onWriteError = (error: unknown): void =>
     log.warn({ problem: formatErrorLine(error) }, 'failed to write an event');
   const recorder = createEventRecorder({ client, controller: 'holdfast', instance: identity, onWriteError });
-  cleanups.push(() => recorder.flush());
+  shutdown.add(() => recorder.flush());
   return {
     ...parts,
     recorder,
@@ -159,7 +114,7 @@ function createBasePorts(
   };
 }
 
-function openCluster(config: ControllerConfig, cleanups: Cleanup[]): KubernetesClient {
+function openCluster(config: ControllerConfig, shutdown: Shutdown): KubernetesClient {
   const { kubeconfigPath, context, writes } = config;
   const client = createKubernetesClient({
     kubeconfigPath,
@@ -168,7 +123,7 @@ function openCluster(config: ControllerConfig, cleanups: Cleanup[]): KubernetesC
     writes,
     userAgent: `holdfast/${readVersion()}`,
   });
-  cleanups.push(() => client.close());
+  shutdown.add(() => client.close());
   return client;
 }
 

@@ -1,18 +1,68 @@
-/** An optional part of the controller, with its own caches, task queue and dispatcher. */
+/** What a feature gets from the manager, and what it registers. docs/architecture.md shows how to add one. */
 import type { Client } from '@temporalio/client';
 import type { WorkerOptions } from '@temporalio/worker';
+import type { Logger } from 'pino';
+import type { CheckpointedActivities } from '../activities/checkpointed.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
-import type { Dispatcher } from './dispatch/dispatcher.ts';
+import type { Caches } from './caches.ts';
+import type { ControllerConfig } from './config.ts';
+import type { Controller } from './dispatch/controller.ts';
+import type { LeaderTask } from './leader/election.ts';
 import type { Metrics } from './metrics/registry.ts';
+import type { TemporalHealthCheck } from './temporal/health-check.ts';
 
-export interface FeatureDependencies extends Pick<RecorderPorts, 'client' | 'recorder' | 'log' | 'nowMs'> {
-  temporal: Client;
+/**
+ * Runs once on every replica, before Temporal is reachable. Returns undefined if the feature is turned off. An error
+ * ends the process.
+ */
+export type FeatureSetup = (context: FeatureContext) => Promise<Feature | undefined> | Feature | undefined;
+
+/** The API client, the shared stores, the event recorder, the log and the metrics. */
+export interface FeaturePorts extends RecorderPorts {
+  log: Logger;
   metrics: Metrics;
 }
 
-export interface Feature {
-  worker: Pick<WorkerOptions, 'taskQueue' | 'activities' | 'shutdownGraceTime'>;
-  /** Called each time this process becomes the leader. */
-  startDispatcher(): Dispatcher;
-  stop(): Promise<void>;
+export interface FeatureContext {
+  config: ControllerConfig;
+  ports: FeaturePorts;
+  /** For the feature's own caches. The manager stops them. */
+  caches: Caches;
+  temporalHealth: Pick<TemporalHealthCheck, 'problem' | 'unavailableForMs' | 'wasReachableAfter'>;
+  /** True while any feature is in outage mode. */
+  isInOutageMode(): boolean;
+  /** Aborts when the process starts to stop. */
+  signal: AbortSignal;
+  /** Registers a step that runs after the workers have drained, or after a failed start. */
+  onStop(step: () => unknown): void;
 }
+
+/** The parts are listed in the order in which they start. */
+export interface Feature {
+  /** Run on every replica, with or without Temporal. Each must end when its signal aborts. */
+  loops?: ((signal: AbortSignal) => Promise<void>)[];
+  /** Run on the leader, with or without Temporal. */
+  leaderTasks?: LeaderTask[];
+  /** Called once, when Temporal is reachable. */
+  workers(temporal: Temporal & { checkpointed: CheckpointedActivities }): TaskQueueOptions[];
+  /** Called each time this process becomes the leader, once the workers run. A controller's state lasts one term. */
+  controllers(temporal: Temporal): Controller[];
+  isInOutageMode?(): boolean;
+}
+
+export interface Temporal {
+  client: Client;
+  namespace: string;
+  address: string;
+}
+
+/** Entries for the same task queue share one worker, which gets the activities and sinks of all of them. */
+export type TaskQueueOptions = Pick<
+  WorkerOptions,
+  | 'taskQueue'
+  | 'activities'
+  | 'sinks'
+  | 'maxConcurrentActivityTaskExecutions'
+  | 'maxHeartbeatThrottleInterval'
+  | 'shutdownGraceTime'
+>;

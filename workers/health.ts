@@ -1,7 +1,8 @@
 /** Derives the results of the liveness and readiness probes from the controller's state. */
+
+import type { Stores } from '../activities/ports.ts';
 import type { HealthSource } from './health-server.ts';
 import type { Metrics } from './metrics/registry.ts';
-import type { WatchedStores } from './stores.ts';
 import type { TemporalHealthCheck } from './temporal/health-check.ts';
 import type { TaskWorkers } from './temporal/task-workers.ts';
 
@@ -9,14 +10,14 @@ import type { TaskWorkers } from './temporal/task-workers.ts';
 export interface HealthState {
   /** The last error while waiting for the API server. */
   clusterProblem?: string;
-  watching?: WatchedStores;
+  stores?: Stores;
   workers?: TaskWorkers;
   temporalHealth: TemporalHealthCheck;
 }
 
 export function createHealthSource(state: HealthState, { registry }: Metrics): HealthSource {
   const unsynced = () =>
-    Object.entries(state.watching?.stores ?? {})
+    Object.entries(state.stores ?? {})
       .filter(([, store]) => !store.isSynced || !store.isFresh())
       .map(([name]) => `the ${name} cache is not up to date`);
   const isRunning = () => state.workers?.areRunning() === true;

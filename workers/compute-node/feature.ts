@@ -1,27 +1,29 @@
-/** Starts the ComputeNode controller. */
+/** Registers ComputeNodes and ComputeClusters. */
 import { createVmActivities } from '../../activities/compute-node/activities.ts';
 import { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
-import type { VmConfig, VmPorts } from '../../activities/compute-node/ports.ts';
+import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { computeClusters, computeNodes } from '../../kubernetes/resource-types.ts';
 import { VM_QUEUE } from '../../workflows/queues.ts';
-import type { Feature, FeatureDependencies } from '../feature.ts';
-import { FeatureWatches } from '../feature-watches.ts';
+import type { Feature, FeatureContext } from '../feature.ts';
+import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { readVersion } from '../version.ts';
 import { VmChanges } from './changes.ts';
-import { startVmDispatcher } from './controller.ts';
+import { createVmController } from './controller.ts';
 import { exposeVmMetrics } from './metrics.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };
 
 /** @throws UserFacingError if the CRDs or the permissions are missing. */
-export async function startComputeNodes(dependencies: FeatureDependencies, config: VmConfig): Promise<Feature> {
-  const { client, log, recorder, nowMs, metrics } = dependencies;
+export async function setUpComputeNodes(context: FeatureContext): Promise<Feature | undefined> {
+  const { caches, onStop } = context;
+  const config = context.config.vms;
+  if (config === undefined) return undefined;
+  const { client, log, recorder, nowMs, metrics } = withRejectedStatusEvents(context.ports);
   await checkInstalled(client);
-  const watches = new FeatureWatches(dependencies);
-  const [vms, members] = [watches.add(computeNodes), watches.add(computeClusters)];
+  const [vms, members] = [caches.watch(computeNodes), caches.watch(computeClusters)];
   const changes = new VmChanges(vms, members, log);
   const clusters = new ClusterRegistry({
     client,
@@ -37,13 +39,8 @@ export async function startComputeNodes(dependencies: FeatureDependencies, confi
       }),
     onConnection: ({ cache }) => changes.follow(cache),
   });
-  const stop = async (): Promise<void> => {
-    await Promise.all([clusters.stop(), watches.stop()]);
-  };
-  await watches.whenSynced('ComputeNode').catch(async (error: unknown) => {
-    await clusters.stop();
-    throw error;
-  });
+  onStop(() => clusters.stop());
+  await caches.whenSynced('ComputeNode');
   const sources = { computeNodes: vms, clusters };
   const ports: VmPorts = {
     client,
@@ -55,9 +52,8 @@ export async function startComputeNodes(dependencies: FeatureDependencies, confi
     ...exposeVmMetrics(metrics.registry, sources),
   };
   return {
-    worker: { taskQueue: VM_QUEUE, activities: createVmActivities(ports), shutdownGraceTime: '10 seconds' },
-    startDispatcher: () => startVmDispatcher({ ...dependencies, ports, changes, computeClusters: members }),
-    stop,
+    workers: () => [{ taskQueue: VM_QUEUE, activities: createVmActivities(ports), shutdownGraceTime: '10 seconds' }],
+    controllers: () => [createVmController(ports, changes, members)],
   };
 }
 

@@ -1,23 +1,23 @@
-/** Starts the Deployment controller. Its caches start before Temporal is reachable, for the bootstrap. */
+/** Registers apps/v1 Deployments. */
+import type { Client } from '@temporalio/client';
 import { WorkflowNotFoundError } from '@temporalio/common';
-import { Gauge } from 'prom-client';
+import { Gauge, type Registry } from 'prom-client';
 import { createDeploymentActivities } from '../../activities/deployment/activities.ts';
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import type { RolloutClientPorts } from '../../activities/deployment/rollout-client.ts';
-import { controllerIndex, ownerIndexes, type Stores, workloadIndexes } from '../../activities/ports.ts';
+import { controllerIndex, ownerIndexes, workloadIndexes } from '../../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { DEPLOYMENT_QUEUE } from '../../workflows/queues.ts';
-import type { Feature, FeatureDependencies } from '../feature.ts';
-import { FeatureWatches } from '../feature-watches.ts';
+import type { Feature, FeatureContext } from '../feature.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { trimReplicaSet } from '../trim.ts';
 import { runBootstrap } from './bootstrap.ts';
 import type { DeploymentConfig } from './config.ts';
-import { startDeploymentDispatcher } from './controller.ts';
+import { createDeploymentController } from './controller.ts';
 import { NativeControllerDetector } from './native-controller.ts';
 import { runScaleOut } from './scale-out.ts';
 import { UnpausePolicyCheck } from './unpause-policy.ts';
@@ -25,79 +25,62 @@ import { UnpausePolicyCheck } from './unpause-policy.ts';
 /** Each Deployment in transition holds a slot. */
 const ACTIVITY_SLOTS = 2_000;
 
-type Temporal = FeatureDependencies['temporal'];
-type Dependencies = Omit<FeatureDependencies, 'temporal'> & {
-  stores: Stores;
-  isTemporalDown: () => boolean;
-  isInOutageMode: () => boolean;
-};
-
-export interface DeploymentController {
-  withTemporal(temporal: Temporal): Omit<Feature, 'stop'>;
-  stop(): Promise<void>;
-}
-
 /** @throws UserFacingError if the permissions are missing. */
-export async function startDeployments(
-  dependencies: Dependencies,
-  config: DeploymentConfig,
-): Promise<DeploymentController> {
-  const { client, metrics } = dependencies;
-  const { mode, bootstrapNamespaces: namespaces } = config;
-  await checkInstalled(client, config);
+export async function setUpDeployments(context: FeatureContext): Promise<Feature | undefined> {
+  const { config, ports: shared, caches, temporalHealth, isInOutageMode } = context;
+  if (config.deployments === undefined) return undefined;
+  const { mode, bootstrapNamespaces: namespaces } = config.deployments;
+  await checkInstalled(shared.client, config.deployments);
   const native = new NativeControllerDetector();
-  const policy = new UnpausePolicyCheck(client);
-  const watches = new FeatureWatches(dependencies);
+  const policy = new UnpausePolicyCheck(shared.client);
   const ports: DeploymentPorts = {
-    ...dependencies,
+    ...shared,
     mode,
-    deployments: watches.add(deployments, { indexes: workloadIndexes, trim: native.inspect }),
-    replicaSets: watches.add(replicaSets, { indexes: ownerIndexes, trim: trimReplicaSet }),
-    imageLoaders: watches.add(imageLoaders, { indexes: controllerIndex }),
-    hookRuns: dependencies.stores.hookRuns,
+    deployments: caches.watch(deployments, { indexes: workloadIndexes, trim: native.inspect }),
+    replicaSets: caches.watch(replicaSets, { indexes: ownerIndexes, trim: trimReplicaSet }),
+    imageLoaders: caches.watch(imageLoaders, { indexes: controllerIndex }),
+    hookRuns: shared.stores.hookRuns,
     nativeController: () => (mode === 'replace' ? native.state : 'stopped'),
     isUnguarded: () => mode === 'opt-in' && policy.isMissing,
   };
-  await watches.whenSynced('Deployment');
-  const stopped = new AbortController();
-  const { signal } = stopped;
+  await caches.whenSynced('Deployment');
+  if (mode === 'opt-in') await policy.check(context.signal);
+  exposeBlocked(shared.metrics.registry, ports);
   const rescans = new EventTarget();
   const rescan = (): void => void rescans.dispatchEvent(new Event('rescan'));
-  if (mode === 'opt-in') await policy.check(signal);
-  const withoutTemporal = { ...dependencies, namespaces };
-  const loops =
-    mode === 'opt-in'
-      ? [policy.run(rescan, signal)]
-      : [
-          native.run(ports, rescan, signal),
-          runBootstrap(ports, withoutTemporal, signal),
-          runScaleOut(ports, withoutTemporal, signal),
-        ];
+  const isTemporalDown = (): boolean => temporalHealth.problem !== undefined;
+  return {
+    loops:
+      mode === 'opt-in'
+        ? [(signal) => policy.run(rescan, signal)]
+        : [
+            (signal) => native.run(ports, rescan, signal),
+            (signal) => runBootstrap(ports, { namespaces, isTemporalDown }, signal),
+            (signal) => runScaleOut(ports, { namespaces, isInOutageMode }, signal),
+          ],
+    workers: ({ client }) => [
+      {
+        taskQueue: DEPLOYMENT_QUEUE,
+        activities: createDeploymentActivities({ ...ports, ...createRolloutPorts(client) }),
+        maxConcurrentActivityTaskExecutions: ACTIVITY_SLOTS,
+      },
+    ],
+    controllers: () => [createDeploymentController(ports, rescans)],
+  };
+}
+
+function exposeBlocked(registry: Registry, ports: DeploymentPorts): void {
   new Gauge({
     name: 'holdfast_deployments_blocked',
     help: '1 if the native Deployment controller is running in replace mode, or the admission policy is missing in opt-in mode; otherwise 0.',
-    registers: [metrics.registry],
+    registers: [registry],
     collect() {
       this.set(Number(ports.nativeController() === 'running' || ports.isUnguarded()));
     },
   });
-  return {
-    withTemporal: (temporal) => ({
-      worker: {
-        taskQueue: DEPLOYMENT_QUEUE,
-        activities: createDeploymentActivities({ ...ports, ...createRolloutPorts(temporal) }),
-        maxConcurrentActivityTaskExecutions: ACTIVITY_SLOTS,
-      },
-      startDispatcher: () => startDeploymentDispatcher({ ...ports, metrics, temporal }, rescans),
-    }),
-    async stop() {
-      stopped.abort();
-      await Promise.all([...loops, watches.stop()]);
-    },
-  };
 }
 
-const createRolloutPorts = (temporal: Temporal): Pick<RolloutClientPorts, 'runs' | 'signalRollout'> => ({
+const createRolloutPorts = (temporal: Client): Pick<RolloutClientPorts, 'runs' | 'signalRollout'> => ({
   runs: createRolloutRuns(temporal),
   async signalRollout(key, name, message) {
     try {

@@ -1,26 +1,31 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { type Dispatcher, type DispatcherOptions, startDispatcher } from './dispatcher.ts';
+import { aController, FakeTemporal, runsOf } from '../../test/support/fixtures/dispatch.ts';
+import type { Wake } from '../../workflows/messages.ts';
+import type { Controller } from './controller.ts';
+import { Dispatcher } from './dispatcher.ts';
 import type { ReconcileRequest } from './work-queue.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 
 let dispatcher: Dispatcher;
-let sent: ReconcileRequest[];
+let temporal: FakeTemporal;
 
-const succeed: DispatcherOptions['send'] = async () => undefined;
-
-/** Starts a dispatcher. By default no object is stale. */
-function start(options: Partial<DispatcherOptions>): void {
-  const { send = succeed } = options;
-  dispatcher = startDispatcher({
-    ...{ listen: () => () => undefined, findStale: async () => [], onSendResult: () => undefined },
-    log: { info: () => undefined, warn: () => undefined },
-    ...options,
-    send: async (request) => {
-      sent.push(request);
-      await send(request);
-    },
+function start(changes: Partial<Controller> = {}): void {
+  const ignore = (): void => undefined;
+  dispatcher = new Dispatcher(aController('GameDeployment', changes), {
+    temporal: temporal.client,
+    log: { info: ignore, warn: ignore },
+    metrics: { recordReconcileRequest: ignore },
+    nowMs: Date.now,
   });
+}
+
+const sent = (): ReconcileRequest[] =>
+  temporal.calls.map(({ workflowId, signalArgs }) => ({ key: workflowId, reason: (signalArgs[0] as Wake).reason }));
+
+/** Answers the queries of one of the two workflow scans. */
+function listWorkflows(status: 'Running' | 'Terminated', find: () => string[]): void {
+  temporal.list = (query) => (query.includes(`'${status}'`) ? runsOf(...find()) : []);
 }
 
 /** Builds a finder that returns `keys` on the first call only. */
@@ -30,19 +35,19 @@ const once = (...keys: string[]) => {
 };
 
 beforeEach(() => {
-  sent = [];
+  temporal = new FakeTemporal();
   vi.useFakeTimers({ now: 0 });
 });
-afterEach(async () => {
-  await dispatcher.stop();
+afterEach(() => {
+  dispatcher.stop();
   vi.useRealTimers();
 });
 
 describe('on becoming leader', () => {
   test('reconciles stale objects and unmatched workflows', async () => {
-    start({ findStale: once(LOBBY), findUnmatched: async () => ['gamedeployment/default/lost'] });
+    start({ scans: [{ find: once(LOBBY) }], expectedIds: () => ['gamedeployment/default/lost'] });
     await vi.advanceTimersByTimeAsync(0);
-    expect(sent).toEqual([
+    expect(sent()).toEqual([
       { key: LOBBY, reason: 'resync' },
       { key: 'gamedeployment/default/lost', reason: 'resync' },
     ]);
@@ -51,85 +56,129 @@ describe('on becoming leader', () => {
   test('sends all requests, at most 20 at a time', async () => {
     const { promise: blocked, resolve: unblock } = Promise.withResolvers<void>();
     const keys = Array.from({ length: 50 }, (_, index) => `gamedeployment/default/w${index}`);
-    start({ send: () => blocked, findStale: once(...keys) });
+    temporal.respond = () => blocked;
+    start({ scans: [{ find: once(...keys) }] });
     await vi.advanceTimersByTimeAsync(1_000);
-    expect(sent).toHaveLength(20);
+    expect(sent()).toHaveLength(20);
     unblock();
     await vi.advanceTimersByTimeAsync(1_000);
-    expect(new Set(sent.map(({ key }) => key))).toEqual(new Set(keys));
+    expect(new Set(sent().map(({ key }) => key))).toEqual(new Set(keys));
   });
 });
 
+test('sends a request as soon as an event handler enqueues it, and removes the handlers on stop', async () => {
+  const unsubscribe = vi.fn();
+  start({
+    watch(queue) {
+      setTimeout(() => queue.enqueue(LOBBY, 'modified', 'object'), 5_000);
+      return [unsubscribe];
+    },
+  });
+  await vi.advanceTimersByTimeAsync(5_001);
+  expect(sent()).toEqual([{ key: LOBBY, reason: 'modified' }]);
+  dispatcher.stop();
+  expect(unsubscribe).toHaveBeenCalledOnce();
+});
+
+test('drops a key that names no object, instead of retrying it forever', async () => {
+  start({ scans: [{ find: once('gamedeployment/default/not a name', LOBBY) }] });
+  await vi.advanceTimersByTimeAsync(0);
+  expect(sent()).toEqual([{ key: LOBBY, reason: 'resync' }]);
+  // The resync and the scan for terminated workflows.
+  expect(vi.getTimerCount()).toBe(2);
+});
+
+test('repeats a scan at its own interval, without overlap, until stop', async () => {
+  const startedAt: number[] = [];
+  const find = async (): Promise<string[]> => {
+    startedAt.push(Date.now());
+    await new Promise((resolve) => setTimeout(resolve, 3_000));
+    return [];
+  };
+  start({ scans: [{ everyMs: 2_000, find }] });
+  await vi.advanceTimersByTimeAsync(13_000);
+  dispatcher.stop();
+  await vi.advanceTimersByTimeAsync(600_000);
+  expect(startedAt).toEqual([2_000, 7_000, 12_000]);
+});
+
 test('sends only the requests that are admitted', async () => {
-  start({ findStale: once('gamedeployment/default/waiting', LOBBY), admit: ({ key }) => key === LOBBY });
+  start({ scans: [{ find: once('gamedeployment/default/waiting', LOBBY) }], admit: ({ key }) => key === LOBBY });
   await vi.advanceTimersByTimeAsync(60_000);
-  expect(sent).toEqual([{ key: LOBBY, reason: 'resync' }]);
+  expect(sent()).toEqual([{ key: LOBBY, reason: 'resync' }]);
 });
 
 describe('when Temporal is unavailable', () => {
   test('retries a request with backoff until it succeeds', async () => {
     let failures = 4;
-    const send = async () => {
+    temporal.respond = async () => {
       failures -= 1;
       if (failures >= 0) throw new Error('unavailable');
     };
-    start({ send, findStale: once(LOBBY) });
+    start({ scans: [{ find: once(LOBBY) }] });
     await vi.advanceTimersByTimeAsync(60_000);
-    expect(sent).toHaveLength(5);
+    expect(sent()).toHaveLength(5);
   });
 
   test('retries the scan for unmatched workflows before the next resync', async () => {
-    const responses = [Promise.reject(new Error('unavailable')), Promise.resolve([LOBBY])];
-    start({ findUnmatched: async () => responses.shift() ?? [] });
+    let scans = 0;
+    listWorkflows('Running', () => {
+      scans += 1;
+      if (scans === 1) throw new Error('unavailable');
+      return [LOBBY];
+    });
+    start();
     await vi.advanceTimersByTimeAsync(40_000);
-    expect(sent).toEqual([{ key: LOBBY, reason: 'resync' }]);
+    expect(sent()).toEqual([{ key: LOBBY, reason: 'resync' }]);
   });
 
   test('sends nothing after stop', async () => {
-    start({ send: () => Promise.reject(new Error('unavailable')), findStale: once(LOBBY) });
+    temporal.respond = () => Promise.reject(new Error('unavailable'));
+    start({ scans: [{ find: once(LOBBY) }] });
     await vi.advanceTimersByTimeAsync(0);
-    await dispatcher.stop();
+    dispatcher.stop();
     await vi.advanceTimersByTimeAsync(600_000);
-    expect(sent).toHaveLength(1);
+    expect(sent()).toHaveLength(1);
   });
 });
 
 test('reconciles stale objects about every 5 minutes', async () => {
-  start({ findStale: async () => [LOBBY] });
+  start({ scans: [{ find: () => [LOBBY] }] });
   await vi.advanceTimersByTimeAsync(250_000);
-  expect(sent).toHaveLength(1);
+  expect(sent()).toHaveLength(1);
   await vi.advanceTimersByTimeAsync(100_000);
-  expect(sent).toHaveLength(2);
+  expect(sent()).toHaveLength(2);
   await vi.advanceTimersByTimeAsync(3_300_000);
-  expect(sent.length).toBeGreaterThanOrEqual(11);
+  expect(sent().length).toBeGreaterThanOrEqual(11);
 });
 
 test('reconciles the object of a terminated workflow within seconds, before the next resync', async () => {
   const responses = [[], [LOBBY]];
-  start({ findTerminated: async () => responses.shift() ?? [] });
+  listWorkflows('Terminated', () => responses.shift() ?? []);
+  start();
   await vi.advanceTimersByTimeAsync(40_000);
-  expect(sent).toEqual([{ key: LOBBY, reason: 'resync' }]);
+  expect(sent()).toEqual([{ key: LOBBY, reason: 'resync' }]);
 });
 
 test('keeps scanning for terminated workflows after a scan fails', async () => {
   let scans = 0;
-  const findTerminated = async () => {
+  listWorkflows('Terminated', () => {
     scans += 1;
     if (scans === 1) throw new Error('unavailable');
     return scans === 2 ? [LOBBY] : [];
-  };
-  start({ findTerminated });
+  });
+  start();
   await vi.advanceTimersByTimeAsync(40_000);
-  expect(sent).toHaveLength(1);
+  expect(sent()).toHaveLength(1);
 });
 
 test('keeps resyncing after a resync fails', async () => {
   let resyncs = 0;
-  const findStale = async () => {
+  const find = async () => {
     resyncs += 1;
     throw new Error('injected error');
   };
-  start({ findStale });
+  start({ scans: [{ find }] });
   await vi.advanceTimersByTimeAsync(1_200_000);
   expect(resyncs).toBeGreaterThanOrEqual(3);
 });

@@ -1,9 +1,13 @@
-import { WorkflowNotFoundError } from '@temporalio/common';
+import { TypedSearchAttributes, WorkflowNotFoundError } from '@temporalio/common';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Stores } from '../../activities/ports.ts';
+import { createGameControllers, FakeTemporal } from '../../test/support/fixtures/dispatch.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { hookRunKey } from '../workload/queue-keys.ts';
-import { createReconcileSender, type ReconcileSender } from './reconcile-sender.ts';
+import { hookRunId } from '../../workflows/ids.ts';
+import { workloadAttribute } from '../../workflows/search-attributes.ts';
+import { versionMemo } from '../../workflows/workload/version.ts';
+import { sendRequest } from './reconcile-sender.ts';
+import type { ReconcileRequest } from './work-queue.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 const object = (name: string, status: object = {}) => ({
@@ -16,47 +20,48 @@ const storeWith = (found: object | undefined) => ({
   list: () => (found === undefined ? [] : [found]),
 });
 
-let calls: unknown[];
-let respond: () => Promise<void>;
+let temporal: FakeTemporal;
 
 beforeEach(() => {
-  calls = [];
-  respond = async () => undefined;
+  temporal = new FakeTemporal();
 });
 
-function createSender(stores: Partial<Record<keyof Stores, object>>): ReconcileSender {
-  const workflow = {
-    signalWithStart: async (type: string, { workflowId, args, signalArgs }: Record<string, unknown>) => {
-      calls.push({ start: type, workflowId, args, signalArgs });
-      await respond();
-    },
-    getHandle: (workflowId: string) => ({
-      signal: async (_: unknown, ...signalArgs: unknown[]) => {
-        calls.push({ workflowId, signalArgs });
-        await respond();
-      },
-    }),
-  };
-  return createReconcileSender({
-    client: { workflow } as never,
-    stores: {
-      gameDeployments: storeWith(undefined),
-      hookRuns: storeWith(undefined),
-      gameStatefulSets: storeWith(undefined),
-      pods: { byIndex: () => [] },
-      ...stores,
-    } as never,
+/** Sends each request for the controller that its key belongs to. */
+function createSender(stores: Partial<Record<keyof Stores, object>>): (request: ReconcileRequest) => Promise<void> {
+  const { workloads, hookRuns } = createGameControllers({
+    gameDeployments: storeWith(undefined),
+    hookRuns: storeWith(undefined),
+    gameStatefulSets: storeWith(undefined),
+    pods: { byIndex: () => [] },
+    ...stores,
   });
+  return (request) => sendRequest(temporal.client, request.key.startsWith('hookrun/') ? hookRuns : workloads, request);
 }
 
 test('uses signal-with-start for a workload, without sending its spec or status', async () => {
   await createSender({ gameDeployments: storeWith(object('lobby')) })({ key: LOBBY, reason: 'pods' });
-  expect(calls).toEqual([
+  expect(temporal.calls).toEqual([
     {
       ...{ start: 'workload', workflowId: LOBBY },
       args: [{ key: { kind: 'GameDeployment', namespace: 'default', name: 'lobby' } }],
       signalArgs: [{ uid: 'u1', generation: 3, reason: 'pods' }],
     },
+  ]);
+});
+
+test('sets the task queue, summary, memo and search attribute that the controller asks for', async () => {
+  const send = createSender({ gameDeployments: storeWith(object('lobby')), hookRuns: storeWith(object('run')) });
+  await send({ key: LOBBY, reason: 'added' });
+  await send({ key: 'hookrun/default/run', reason: 'added' });
+  const typedSearchAttributes = new TypedSearchAttributes([{ key: workloadAttribute, value: LOBBY }]);
+  expect(temporal.startOptions).toMatchObject([
+    {
+      taskQueue: 'holdfast',
+      staticSummary: 'GameDeployment default/lobby',
+      memo: versionMemo(),
+      typedSearchAttributes,
+    },
+    { taskQueue: 'holdfast', staticSummary: 'HookRun default/run', memo: undefined, typedSearchAttributes: undefined },
   ]);
 });
 
@@ -66,7 +71,7 @@ test('starts a workflow to release the pods of a deleted workload', async () => 
   await createSender({ pods })({ key: LOBBY, reason: 'resync' });
   await createSender({ pods })({ key: 'gamedeployment/default/arena', reason: 'resync' });
   const key = { kind: 'GameDeployment', namespace: 'default', name: 'lobby' };
-  expect(calls).toMatchObject([
+  expect(temporal.calls).toMatchObject([
     { start: 'workload', workflowId: LOBBY, args: [{ key, isLeftBehind: true }], signalArgs: [{ uid: '' }] },
     { workflowId: 'gamedeployment/default/arena', signalArgs: [{ uid: '' }] },
   ]);
@@ -77,7 +82,7 @@ test('starts the workflow of an unfinished HookRun', async () => {
     key: 'hookrun/default/run',
     reason: 'added',
   });
-  expect(calls).toMatchObject([
+  expect(temporal.calls).toMatchObject([
     {
       start: 'hookRun',
       workflowId: 'hookrun/default/run',
@@ -91,14 +96,14 @@ test('skips a finished HookRun', async () => {
     key: 'hookrun/default/run',
     reason: 'resync',
   });
-  expect(calls).toEqual([]);
+  expect(temporal.calls).toEqual([]);
 });
 
 test('starts the workflow of a finished HookRun that has a TTL', async () => {
   const status = { phase: 'Failed', finishedAt: '2026-01-01T00:00:00Z' };
   const run = { ...object('run', status), spec: { ttlSecondsAfterFinished: 60 } };
   await createSender({ hookRuns: storeWith(run) })({ key: 'hookrun/default/run', reason: 'resync' });
-  expect(calls).toMatchObject([{ start: 'hookRun', workflowId: 'hookrun/default/run' }]);
+  expect(temporal.calls).toMatchObject([{ start: 'hookRun', workflowId: 'hookrun/default/run' }]);
 });
 
 describe('a HookRun that a canary step waits for', () => {
@@ -114,35 +119,35 @@ describe('a HookRun that a canary step waits for', () => {
     const run = object('run', { phase: 'Running' });
     Object.assign(run.metadata, { labels: { 'hookrun-type': 'canary-step' }, ownerReferences: [owner] });
     await createSender({ hookRuns: storeWith(run) })({ key, reason: 'added' });
-    expect(calls).toMatchObject([{ start: 'hookRun', args: [{ uid: 'u1', step }] }]);
+    expect(temporal.calls).toMatchObject([{ start: 'hookRun', args: [{ uid: 'u1', step }] }]);
   });
 
   test('gets a workflow even if it was deleted, so that the rollout is notified', async () => {
     await createSender({ gameDeployments: storeWith(waiting) })({ key, reason: 'resync' });
-    expect(calls).toEqual([
+    expect(temporal.calls).toEqual([
       {
         ...{ start: 'hookRun', workflowId: key },
         args: [{ namespace: 'default', name: 'run', uid: '', step }],
         signalArgs: [{ uid: '', reason: 'deleted' }],
       },
     ]);
-    calls = [];
+    temporal = new FakeTemporal();
     const other = { ...waiting, status: { canary: { currentStepHookRun: 'another' } } };
     await createSender({ gameDeployments: storeWith(other) })({ key, reason: 'resync' });
-    expect(calls).toEqual([{ workflowId: key, signalArgs: [{ uid: '', reason: 'deleted' }] }]);
+    expect(temporal.calls).toEqual([{ workflowId: key, signalArgs: [{ uid: '', reason: 'deleted' }] }]);
   });
 
   test('gets a workflow even if it has finished, so that a lost result is sent again', async () => {
     const hookRuns = storeWith(object('run', { phase: 'Failed' }));
     await createSender({ hookRuns, gameDeployments: storeWith(waiting) })({ key, reason: 'resync' });
-    expect(calls).toMatchObject([{ start: 'hookRun', args: [{ uid: 'u1', step }] }]);
+    expect(temporal.calls).toMatchObject([{ start: 'hookRun', args: [{ uid: 'u1', step }] }]);
   });
 });
 
 test('uses a separate workflow for a GameStatefulSet with the same name as a GameDeployment', async () => {
   const both = { gameDeployments: storeWith(object('lobby')), gameStatefulSets: storeWith(object('lobby')) };
   await createSender(both)({ key: 'gamestatefulset/default/lobby', reason: 'added' });
-  expect(calls).toMatchObject([
+  expect(temporal.calls).toMatchObject([
     {
       ...{ start: 'workload', workflowId: 'gamestatefulset/default/lobby' },
       args: [{ key: { kind: 'GameStatefulSet', namespace: 'default', name: 'lobby' } }],
@@ -155,16 +160,16 @@ describe('for a deleted object', () => {
 
   test('signals the workflow without starting one', async () => {
     await createSender({})(request);
-    expect(calls).toEqual([{ workflowId: LOBBY, signalArgs: [{ uid: '', reason: 'deleted' }] }]);
+    expect(temporal.calls).toEqual([{ workflowId: LOBBY, signalArgs: [{ uid: '', reason: 'deleted' }] }]);
   });
 
   test('succeeds if the workflow is not running', async () => {
-    respond = () => Promise.reject(new WorkflowNotFoundError('no such run', LOBBY, undefined));
+    temporal.respond = () => Promise.reject(new WorkflowNotFoundError('no such run', LOBBY, undefined));
     await createSender({})(request);
   });
 
   test('throws any other error, so that the request is retried', async () => {
-    respond = () => Promise.reject(new Error('unavailable'));
+    temporal.respond = () => Promise.reject(new Error('unavailable'));
     await expect(createSender({})(request)).rejects.toThrow('unavailable');
   });
 });
@@ -177,7 +182,7 @@ test('throws on an invalid key', async () => {
 
 describe('a HookRun whose name does not fit in a workflow ID', () => {
   const name = 'n'.repeat(253);
-  const key = hookRunKey({ namespace: 'default', name });
+  const key = hookRunId('default', name);
   const waiting = { kind: 'GameDeployment', ...object('lobby', { canary: { currentStepHookRun: name } }) };
 
   test.each([
@@ -186,6 +191,6 @@ describe('a HookRun whose name does not fit in a workflow ID', () => {
   ])('gets a workflow with its full name if it %s', async (_title, stores) => {
     await createSender(stores)({ key, reason: 'resync' });
     expect(key).toHaveLength(255);
-    expect(calls).toMatchObject([{ start: 'hookRun', workflowId: key, args: [{ name }] }]);
+    expect(temporal.calls).toMatchObject([{ start: 'hookRun', workflowId: key, args: [{ name }] }]);
   });
 });

@@ -8,7 +8,7 @@ const OTHER = 'gamedeployment/default/arena';
 function collectSendTimes(queue: WorkQueue, untilMs: number, intervalMs: number): number[] {
   const times: number[] = [];
   for (let now = 0; now <= untilMs; now += intervalMs) {
-    queue.enqueue(KEY, 'pods', 'pods');
+    queue.enqueue(KEY, 'pods', 'related');
     if (queue.take(now).length > 0) times.push(now);
   }
   return times;
@@ -45,9 +45,9 @@ describe('deduplication and rate limiting', () => {
     const queue = new WorkQueue();
     collectSendTimes(queue, 6_900, 100);
     queue.recordProgress(KEY);
-    queue.enqueue(KEY, 'pods', 'pods');
+    queue.enqueue(KEY, 'pods', 'related');
     expect(queue.take(7_000)).toHaveLength(1);
-    queue.enqueue(KEY, 'pods', 'pods');
+    queue.enqueue(KEY, 'pods', 'related');
     expect(queue.take(7_999)).toHaveLength(0);
     expect(queue.take(8_000)).toHaveLength(1);
   });
@@ -61,9 +61,9 @@ describe('deduplication and rate limiting', () => {
 
   test('merges the requests for a key and prefers the reason of an object event', () => {
     const queue = new WorkQueue();
-    queue.enqueue(KEY, 'pods', 'pods');
+    queue.enqueue(KEY, 'pods', 'related');
     queue.enqueue(KEY, 'modified', 'object');
-    queue.enqueue(KEY, 'pods', 'pods');
+    queue.enqueue(KEY, 'pods', 'related');
     expect(queue.take(0)).toEqual([{ key: KEY, reason: 'modified' }]);
   });
 
@@ -87,8 +87,8 @@ describe('while the workload is reconciling', () => {
   test('defers pod events and enqueues one request when it settles', () => {
     const queue = new WorkQueue();
     queue.setReconciling(KEY, true);
-    queue.enqueue(KEY, 'pods', 'pods');
-    queue.enqueue(KEY, 'pods', 'pods');
+    queue.enqueue(KEY, 'pods', 'related');
+    queue.enqueue(KEY, 'pods', 'related');
     expect(queue.nextDueAt()).toBeUndefined();
     queue.setReconciling(KEY, false);
     expect(queue.take(0)).toEqual([{ key: KEY, reason: 'settled' }]);
@@ -99,7 +99,7 @@ describe('while the workload is reconciling', () => {
   test('enqueues nothing on settling if the workload has handled the deferred events', () => {
     const queue = new WorkQueue();
     queue.setReconciling(KEY, true);
-    queue.enqueue(KEY, 'pods', 'pods');
+    queue.enqueue(KEY, 'pods', 'related');
     queue.setReconciling(KEY, false, () => true);
     expect(queue.nextDueAt()).toBeUndefined();
   });

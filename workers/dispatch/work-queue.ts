@@ -1,20 +1,23 @@
 /**
- * A deduplicating, rate-limited queue of reconcile requests. By default a key gets at most one request per second, backing off
- * to one per ten seconds while there is no progress. Pod events are deferred while the workload is reconciling. The
- * caller supplies the time and sends the requests.
+ * A deduplicating, rate-limited queue of reconcile requests. By default a key gets at most one request per second,
+ * backing off to one per ten seconds while there is no progress. Events of related objects are deferred while the
+ * object is reconciling. The caller supplies the time and sends the requests.
  */
 
-/** `object`: the object itself changed. `pods`: one of its pods or another related object changed. */
-export type EventClass = 'object' | 'pods';
+/** `object`: the object itself changed. `related`: another object changed, such as one of its pods. */
+export type EventClass = 'object' | 'related';
 
 export interface ReconcileRequest {
   key: string;
   reason: string;
 }
 
+/** The part of the queue that event handlers use. */
+export type EventQueue = Pick<WorkQueue, 'enqueue' | 'forget' | 'setReconciling' | 'recordProgress'>;
+
 interface Entry {
   pending: { reason: string; class: EventClass } | undefined;
-  /** True if a pod event was deferred while the workload was reconciling. */
+  /** True if a `related` event was deferred while the object was reconciling. */
   isDirty: boolean;
   isReconciling: boolean;
   /** Monotonic milliseconds, like all times in this file. */
@@ -39,11 +42,14 @@ export class WorkQueue {
   /** Keys with a pending request, oldest first. */
   readonly #waiting = new Set<string>();
   readonly #intervalMs: number;
-  /** Caches `nextDueAt`, which is called after every watch event. Undefined after a change that can postpone it. */
+  readonly #onDueSooner: () => void;
+  /** Caches `nextDueAt`, which is called after every `enqueue`. Undefined after a change that can postpone it. */
   #nextDueAt: number | undefined;
 
-  constructor(intervalMs = FIRST_INTERVAL_MS) {
+  /** `onDueSooner` is called when an event may have moved `nextDueAt` forward. */
+  constructor(intervalMs = FIRST_INTERVAL_MS, onDueSooner: () => void = () => undefined) {
     this.#intervalMs = intervalMs;
+    this.#onDueSooner = onDueSooner;
   }
 
   /** An `object` event is never deferred, and resets the no-progress backoff. */
@@ -54,18 +60,18 @@ export class WorkQueue {
       entry.isDirty = true;
       return;
     }
-    if (entry.pending === undefined || (entry.pending.class === 'pods' && eventClass === 'object'))
+    if (entry.pending === undefined || (entry.pending.class === 'related' && eventClass === 'object'))
       this.#setPending(key, entry, { reason, class: eventClass });
     this.#advanceNextDueAt(entry);
   }
 
-  /** When the workload stops reconciling, enqueues one request for all deferred events, unless it has handled them. */
+  /** When the object stops reconciling, enqueues one request for all deferred events, unless it has handled them. */
   setReconciling(key: string, isReconciling: boolean, hasHandledEvents: () => boolean = () => false): void {
     const entry = this.#getOrCreateEntry(key);
     entry.isReconciling = isReconciling;
     if (isReconciling || !entry.isDirty) return;
     entry.isDirty = false;
-    if (!hasHandledEvents()) this.enqueue(key, 'settled', 'pods');
+    if (!hasHandledEvents()) this.enqueue(key, 'settled', 'related');
   }
 
   /** Resets the no-progress backoff. */
@@ -124,8 +130,9 @@ export class WorkQueue {
   }
 
   #advanceNextDueAt(entry: Entry): void {
-    if (this.#nextDueAt !== undefined && entry.pending !== undefined)
-      this.#nextDueAt = Math.min(this.#nextDueAt, dueAt(entry, this.#intervalMs));
+    if (entry.pending === undefined) return;
+    if (this.#nextDueAt !== undefined) this.#nextDueAt = Math.min(this.#nextDueAt, dueAt(entry, this.#intervalMs));
+    this.#onDueSooner();
   }
 
   #setPending(key: string, entry: Entry, pending: NonNullable<Entry['pending']>): void {

@@ -10,7 +10,7 @@ import { isTerminal } from '../../core/hooks/phases.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
-import { hookRunKey } from '../workload/queue-keys.ts';
+import { hookRunId } from '../../workflows/ids.ts';
 
 interface StepOwner {
   kind: string;
@@ -57,6 +57,6 @@ export function findUnreportedStepRuns(stores: WorkloadStores & Pick<Stores, 'ho
     if (name === undefined || isPaused) return [];
     const ref = { namespace: workload.metadata.namespace ?? '', name };
     const run = stores.hookRuns.get(ref);
-    return run === undefined || isTerminal(run.status?.phase) ? [hookRunKey(ref)] : [];
+    return run === undefined || isTerminal(run.status?.phase) ? [hookRunId(ref.namespace, name)] : [];
   });
 }

@@ -1,6 +1,4 @@
-/** The leader's work for prewarming: it starts a workflow when there is something to pull or to clean up. */
-import type { Client } from '@temporalio/client';
-import { TypedSearchAttributes } from '@temporalio/common';
+/** A workload or an ImageLoader has a prewarm workflow while there is something to pull or to clean up. */
 import { isCachedNodeReady, type PrewarmPorts, WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
 import { needsDeletion } from '../../activities/prewarm/pull-pods.ts';
 import type { PrewarmKey } from '../../activities/prewarm/types.ts';
@@ -14,19 +12,14 @@ import { IMAGE_LOADER } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
 import { prewarmId, workloadId } from '../../workflows/ids.ts';
-import { wake } from '../../workflows/messages.ts';
-import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
-import { workloadAttribute } from '../../workflows/search-attributes.ts';
-import { type Dispatcher, startDispatcher } from '../dispatch/dispatcher.ts';
-import { signalDeleted } from '../dispatch/reconcile-sender.ts';
-import { createTerminatedWorkflowScanner } from '../dispatch/terminated-workflows.ts';
+import type { Controller, StartDecision } from '../dispatch/controller.ts';
 import type { ReconcileRequest } from '../dispatch/work-queue.ts';
-import type { FeatureDependencies } from '../feature.ts';
+import { WorkflowIds } from '../dispatch/workflow-ids.ts';
 
-const WORKFLOW_TYPE = 'prewarm';
+export const PREWARM_IDS = new WorkflowIds([...WORKLOAD_KINDS, IMAGE_LOADER.kind], prewarmId, 'prewarm');
 const PAUSED = 'paused';
-
-type Ports = PrewarmPorts & FeatureDependencies;
+/** This frequent scan covers a run that completed on a lagging cache, and pods that a late create left behind. */
+const SCAN_INTERVAL_MS = 15_000;
 
 /** The result of `describeWork` at the last request, for each workflow that should be running. */
 type SentWork = Map<string, string>;
@@ -34,24 +27,14 @@ type SentWork = Map<string, string>;
 const idOf = ({ kind, metadata: { namespace = '', name } }: GameWorkload | ImageLoader): string =>
   prewarmId({ kind, namespace, name });
 
-export function parsePrewarmId(id: string): PrewarmKey | undefined {
-  const [, prefix, namespace = '', name = ''] = /^(\w+)\/([\w-]{1,63})\/([\w.~-]{1,253})\/prewarm$/.exec(id) ?? [];
-  const kind = [...WORKLOAD_KINDS, IMAGE_LOADER.kind].find((each) => each.toLowerCase() === prefix);
-  return kind && { kind, namespace, name };
-}
+const withFullName = ({ imageLoaders }: PrewarmPorts, key: PrewarmKey): PrewarmKey => ({
+  ...key,
+  name: restoreName(key, imageLoaders),
+});
 
-function findKey({ imageLoaders }: Ports, id: string): PrewarmKey | undefined {
-  const key = parsePrewarmId(id);
-  return key && { ...key, name: restoreName(key, imageLoaders) };
-}
-
-export function startPrewarmDispatcher(ports: Ports): Dispatcher {
+export function createPrewarmController(ports: PrewarmPorts): Controller<PrewarmKey['kind']> {
   const { stores, imageLoaders, pullPods } = ports;
   const sent: SentWork = new Map();
-  const findTerminated = createTerminatedWorkflowScanner(ports, {
-    types: [WORKFLOW_TYPE],
-    isKey: (id) => sent.has(id),
-  });
   const findWork = (): string[] => {
     const objects = [...listCachedWorkloads(stores).filter(mayPrewarm), ...imageLoaders.list()];
     const ids = new Set([...objects.map(idOf), ...sent.keys()]);
@@ -61,35 +44,34 @@ export function startPrewarmDispatcher(ports: Ports): Dispatcher {
     });
     return [...due, ...pullPods.indexKeys(WORKFLOW_INDEX)];
   };
-  return startDispatcher({
-    log: ports.log,
-    listen(queue, onEvent) {
+  return {
+    workflow: {
+      type: 'prewarm',
+      ids: PREWARM_IDS,
+      start: (key, request) => decideStart(ports, sent, withFullName(ports, key), request),
+    },
+    watch(queue) {
       const onChange = ({ object }: { object: GameWorkload | ImageLoader }): void => {
         const id = idOf(object);
         if (describeWork(ports, id) === sent.get(id)) return;
         queue.enqueue(id, 'prewarm', 'object');
         queue.forget(id);
-        onEvent();
       };
       const watched = [...WORKLOAD_KINDS.map((kind) => workloadStoreOf(stores, kind)), imageLoaders];
-      const stops = watched.map((store) => store.onChange(onChange));
-      return () => {
-        for (const stop of stops) stop();
-      };
+      return watched.map((store) => store.onChange(onChange));
     },
-    send: (request) => send(ports, sent, request),
-    onSendResult: ports.metrics.recordReconcileRequest,
-    findStale: () => Promise.resolve(findWork()),
-    findUnmatched: async () => [...sent.keys(), ...(await listRunning(ports.temporal))],
-    // This frequent scan also covers a run that completed on a lagging cache, and pods that a late create left behind.
-    findTerminated: async () => [...findWork(), ...(sent.size === 0 ? [] : await findTerminated())],
-  });
+    expectedIds: () => [...sent.keys()],
+    // Only the resync wakes paused workflows too.
+    scans: [{ find: () => [...findWork(), ...sent.keys()] }, { everyMs: SCAN_INTERVAL_MS, find: findWork }],
+    isIdle: () => sent.size === 0,
+  };
 }
 
 /** Returns a value that changes when the workflow must be woken, or undefined if it has nothing to do. */
-function describeWork(ports: Ports, id: string): string | undefined {
-  const key = findKey(ports, id);
-  if (key === undefined) return undefined;
+function describeWork(ports: PrewarmPorts, id: string): string | undefined {
+  const parsed = PREWARM_IDS.parse(id);
+  if (parsed === undefined) return undefined;
+  const key = withFullName(ports, parsed);
   const loader = key.kind === IMAGE_LOADER.kind ? ports.imageLoaders.get(key) : undefined;
   if (loader !== undefined && !isLoaderFinished(loader)) return `${loader.metadata.uid}/${loader.metadata.generation}`;
   const stored = getWorkloadJob(ports, key);
@@ -102,30 +84,14 @@ function describeWork(ports: Ports, id: string): string | undefined {
   return undefined;
 }
 
-async function send(ports: Ports, sent: SentWork, request: ReconcileRequest): Promise<void> {
+function decideStart(ports: PrewarmPorts, sent: SentWork, key: PrewarmKey, request: ReconcileRequest): StartDecision {
   const { key: id, reason } = request;
-  const key = findKey(ports, id);
-  if (key === undefined) return;
   const work = describeWork(ports, id);
   // Between scans, a running workflow is about to delete its own pods.
   const hasLeftovers = reason === 'resync' && ports.pullPods.byIndex(WORKFLOW_INDEX, id).some(needsDeletion);
   if (work === undefined) sent.delete(id);
   else sent.set(id, work);
-  if (work === undefined && !hasLeftovers) return await signalDeleted(ports.temporal, request);
-  await ports.temporal.workflow.signalWithStart(WORKFLOW_TYPE, {
-    workflowId: id,
-    taskQueue: WORKFLOW_QUEUE,
-    args: [key],
-    signal: wake,
-    signalArgs: [{ uid: '', reason }],
-    typedSearchAttributes: new TypedSearchAttributes([{ key: workloadAttribute, value: workloadId(key) }]),
-    staticSummary: `Image pulls of ${key.kind} ${key.namespace}/${key.name}`,
-  });
-}
-
-async function listRunning({ workflow }: Client): Promise<string[]> {
-  const ids: string[] = [];
-  const query = `WorkflowType = '${WORKFLOW_TYPE}' AND ExecutionStatus = 'Running'`;
-  for await (const { workflowId } of workflow.list({ query })) ids.push(workflowId);
-  return ids;
+  if (work === undefined && !hasLeftovers) return 'deleted';
+  const summary = `Image pulls of ${key.kind} ${key.namespace}/${key.name}`;
+  return { args: [key], wake: { uid: '', reason }, summary, workload: workloadId(key) };
 }

@@ -1,59 +1,53 @@
-/** Starts image prewarming, for workloads and ImageLoaders. */
+/** Registers image prewarming, for workloads and ImageLoaders. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createPrewarmActivities } from '../../activities/prewarm/activities.ts';
-import { type PrewarmPorts, WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
+import { WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
 import { PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { imageLoaders, pods } from '../../kubernetes/resource-types.ts';
 import { PREWARM_QUEUE } from '../../workflows/queues.ts';
-import type { Feature, FeatureDependencies } from '../feature.ts';
-import { FeatureWatches } from '../feature-watches.ts';
-import { parsePrewarmId, startPrewarmDispatcher } from './controller.ts';
+import type { Feature, FeatureContext, FeaturePorts } from '../feature.ts';
+import { withRejectedStatusEvents } from '../rejected-status.ts';
+import { createPrewarmController, PREWARM_IDS } from './controller.ts';
 
 const INSTALL_CHECK_INTERVAL_MS = 15_000;
 /** Each prewarm holds a slot while it waits for its pods. */
 const ACTIVITY_SLOTS = 1_000;
 
-export function startPrewarming(
-  dependencies: FeatureDependencies & Pick<PrewarmPorts, 'stores' | 'busyboxImage'>,
-): Feature {
-  const watches = new FeatureWatches(dependencies);
+export function setUpPrewarming({ ports: shared, caches }: FeatureContext): Feature {
   const ports = {
-    ...dependencies,
-    pullPods: watches.add(pods, { indexes: { [WORKFLOW_INDEX]: workflowIdsOf }, labelSelector: PULL_POD_KEY }),
-    imageLoaders: watches.createStore<ImageLoader>(),
+    ...withRejectedStatusEvents(shared),
+    pullPods: caches.watch(pods, { indexes: { [WORKFLOW_INDEX]: workflowIdsOf }, labelSelector: PULL_POD_KEY }),
+    imageLoaders: caches.createStore<ImageLoader>(),
   };
-  const stopped = new AbortController();
-  const installed = waitForImageLoaders(dependencies, stopped.signal).then(
-    () => watches.fill(imageLoaders, ports.imageLoaders),
-    () => undefined,
-  );
-  const worker = {
-    taskQueue: PREWARM_QUEUE,
-    activities: createPrewarmActivities(ports),
-    maxConcurrentActivityTaskExecutions: ACTIVITY_SLOTS,
-  };
+  const watchImageLoaders = (signal: AbortSignal): Promise<void> =>
+    waitForImageLoaders(ports, signal).then(
+      () => caches.fill(imageLoaders, ports.imageLoaders),
+      () => undefined,
+    );
   return {
-    worker,
-    startDispatcher: () => startPrewarmDispatcher(ports),
-    async stop() {
-      stopped.abort();
-      await installed;
-      await watches.stop();
-    },
+    loops: [watchImageLoaders],
+    workers: () => [
+      {
+        taskQueue: PREWARM_QUEUE,
+        activities: createPrewarmActivities(ports),
+        maxConcurrentActivityTaskExecutions: ACTIVITY_SLOTS,
+      },
+    ],
+    controllers: () => [createPrewarmController(ports)],
   };
 }
 
 /** A pod cannot claim to belong to a workflow of another namespace. */
 function workflowIdsOf({ metadata }: Pod): string[] {
   const id = metadata.annotations?.[PULL_POD_KEY] ?? '';
-  return parsePrewarmId(id)?.namespace === metadata.namespace ? [id] : [];
+  return PREWARM_IDS.parse(id)?.namespace === metadata.namespace ? [id] : [];
 }
 
 /** An installation from an earlier release lacks the CRD and its permissions. @throws only if the signal is aborted. */
-async function waitForImageLoaders({ client, log }: FeatureDependencies, signal: AbortSignal): Promise<void> {
+async function waitForImageLoaders({ client, log }: FeaturePorts, signal: AbortSignal): Promise<void> {
   const isMissing = (): Promise<boolean> =>
     client.latestVersion(imageLoaders, { signal }).then(
       () => false,

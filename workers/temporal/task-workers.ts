@@ -1,27 +1,22 @@
 /** The Temporal workers of this process. Each task queue has one, with its own slots and shutdown grace time. */
 import { AsyncCompletionClient } from '@temporalio/client';
-import { type InjectedSinks, type NativeConnection, Worker, type WorkerOptions } from '@temporalio/worker';
+import { type NativeConnection, Worker, type WorkerOptions } from '@temporalio/worker';
 import { CheckpointedActivities } from '../../activities/checkpointed.ts';
-import { createHookActivities } from '../../activities/hooks/activities.ts';
-import type { HookPorts } from '../../activities/hooks/measure-run.ts';
-import { createPodActivities } from '../../activities/pods/activities.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
-import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
-import { createSignalActivities, type WorkflowSignaler } from '../../activities/signal-workflow.ts';
-import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
-import { HOOK_QUEUE, MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
-import type { WaveSinks } from '../../workflows/workload/waves.ts';
+import { createSignalActivities } from '../../activities/signal-workflow.ts';
+import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
-import type { Feature } from '../feature.ts';
+import type { Feature, Temporal } from '../feature.ts';
+import { createSignalSender } from './signal-sender.ts';
 import { createSignalSinks } from './signal-sinks.ts';
 
 export interface TaskWorkersOptions {
+  temporal: Temporal;
   connection: NativeConnection;
-  namespace: string;
   bundlePath: string;
-  config: Pick<ControllerConfig, 'identity' | 'slots' | 'cachedWorkflows'>;
-  ports: RolloutPorts & RecorderPorts & HookPorts & { messenger: WorkflowSignaler };
-  features: readonly Pick<Feature, 'worker'>[];
+  config: Pick<ControllerConfig, 'identity' | 'cachedWorkflows'>;
+  ports: RecorderPorts;
+  listQueues: Feature['workers'];
 }
 
 export interface TaskWorkers {
@@ -32,13 +27,12 @@ export interface TaskWorkers {
   stop(): Promise<void>;
 }
 
-/** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
-const WRITE_GRACE_TIME = '10 seconds';
 const SHUTDOWN_FORCE_TIME = '15 seconds';
 
 /** @throws if a worker cannot be created. */
 export async function startTaskWorkers(options: TaskWorkersOptions): Promise<TaskWorkers> {
-  const { connection, namespace, config, ports } = options;
+  const { temporal, connection, config, ports } = options;
+  const { namespace } = temporal;
   const completion = new AsyncCompletionClient({ connection, namespace, identity: config.identity });
   const checkpointed = new CheckpointedActivities(completion, ports.log);
   const workers = await Promise.all(buildWorkerOptions(options, checkpointed).map((each) => Worker.create(each)));
@@ -57,67 +51,36 @@ export async function startTaskWorkers(options: TaskWorkersOptions): Promise<Tas
   };
 }
 
-function buildWorkerOptions(
-  { connection, namespace, bundlePath, config, ports, features }: TaskWorkersOptions,
+export function buildWorkerOptions(
+  { temporal, connection, bundlePath, config, ports, listQueues }: TaskWorkersOptions,
   checkpointed: CheckpointedActivities,
 ): WorkerOptions[] {
-  const { identity, slots, cachedWorkflows } = config;
   // Cancellation is delivered in heartbeat responses, so the throttle must be well below the 10 s heartbeat timeout.
   const shared = {
     connection,
-    namespace,
-    identity,
+    namespace: temporal.namespace,
+    identity: config.identity,
     maxHeartbeatThrottleInterval: '2 seconds',
     shutdownForceTime: SHUTDOWN_FORCE_TIME,
   } as const;
-  const { startRollout, ...rollouts } = createRolloutActivities(ports);
-  const { observe, lookNow, ...moves } = createPodActivities(ports);
-  const bookkeeping = createBookkeepingActivities(ports);
-  const { report, recordRevision } = bookkeeping;
-  const { tell } = createSignalActivities(ports);
-  const { closeRollout, storeAllowance } = rollouts;
-  const localActivities = { report, recordRevision, lookNow, tell, closeRollout, storeAllowance };
-  return [
-    {
-      ...shared,
-      taskQueue: WORKFLOW_QUEUE,
-      workflowBundle: { codePath: bundlePath },
-      // Local activities must be registered on the workflow worker (docs/adr/0018).
-      activities: { startRollout, ...createWaveActivities(ports, checkpointed), ...localActivities },
-      sinks: { ...createSignalSinks(ports), ...createWaveSinks(checkpointed) },
-      maxCachedWorkflows: cachedWorkflows,
-      // Short enough for a quick failover after a crash, but longer than the queueing delay when hundreds of workloads
-      // update at once. A task that times out of the sticky queue costs a replay.
-      stickyQueueScheduleToStartTimeout: '5 seconds',
-      // A rollout's first task is never sticky. With the default of 0.2, those tasks pile up in a bulk edit.
-      nonStickyToStickyPollRatio: 0.5,
-    },
-    {
-      ...shared,
-      taskQueue: OBSERVE_QUEUE,
-      activities: { observe },
-      maxConcurrentActivityTaskExecutions: slots.observe,
-    },
-    {
-      ...shared,
-      taskQueue: MOVE_QUEUE,
-      activities: { ...moves, ...rollouts, ...bookkeeping },
-      maxConcurrentActivityTaskExecutions: slots.move,
-      shutdownGraceTime: WRITE_GRACE_TIME,
-    },
-    {
-      ...shared,
-      taskQueue: HOOK_QUEUE,
-      activities: createHookActivities(ports, slots.hooks),
-      maxConcurrentActivityTaskExecutions: slots.hooks,
-      // Hundreds of hooks heartbeat at once, and each heartbeat is a database write in Temporal. Measurements lost in a
-      // crash are repeated.
-      maxHeartbeatThrottleInterval: '5 seconds',
-    },
-    ...features.map(({ worker }) => ({ ...shared, ...worker })),
-  ];
+  const workflows: WorkerOptions = {
+    taskQueue: WORKFLOW_QUEUE,
+    workflowBundle: { codePath: bundlePath },
+    activities: createSignalActivities({ ...ports, messenger: createSignalSender(temporal.client) }),
+    sinks: createSignalSinks(ports),
+    maxCachedWorkflows: config.cachedWorkflows,
+    // Short enough for a quick failover after a crash, but longer than the queueing delay when hundreds of workloads
+    // update at once. A task that times out of the sticky queue costs a replay.
+    stickyQueueScheduleToStartTimeout: '5 seconds',
+    // A rollout's first task is never sticky. With the default of 0.2, those tasks pile up in a bulk edit.
+    nonStickyToStickyPollRatio: 0.5,
+  };
+  const byQueue = new Map<string, WorkerOptions>();
+  for (const queue of [workflows, ...listQueues({ ...temporal, checkpointed })]) {
+    const known = byQueue.get(queue.taskQueue);
+    const activities = { ...known?.activities, ...queue.activities };
+    const sinks = { ...known?.sinks, ...queue.sinks };
+    byQueue.set(queue.taskQueue, { ...shared, ...known, ...queue, activities, sinks });
+  }
+  return [...byQueue.values()];
 }
-
-const createWaveSinks = (checkpointed: CheckpointedActivities): InjectedSinks<WaveSinks> => ({
-  waves: { interrupt: { fn: ({ runId }) => checkpointed.interrupt(runId) } },
-});

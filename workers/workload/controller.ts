@@ -1,55 +1,50 @@
-/** The dispatcher of the game workloads and their HookRuns. */
+/** Every game workload has one workflow, which lives as long as the object. */
 import type { Client } from '@temporalio/client';
 import type { RecorderPorts } from '../../activities/ports.ts';
-import { WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
-import type { GameWorkload } from '../../crds/game-workload.ts';
-import { type Dispatcher, startDispatcher } from '../dispatch/dispatcher.ts';
-import { createReconcileSender } from '../dispatch/reconcile-sender.ts';
-import { createTerminatedWorkflowScanner } from '../dispatch/terminated-workflows.ts';
-import { findUnmatchedWorkflows } from '../dispatch/unmatched-workflows.ts';
-import type { Metrics } from '../metrics/registry.ts';
-import { addEventHandlers } from './event-handlers.ts';
-import { buildLongNameEvent } from './long-names.ts';
+import { listCachedWorkloads, type WorkloadKind, workloadStoreOf } from '../../activities/workload/kinds.ts';
+import { versionMemo } from '../../workflows/workload/version.ts';
+import { buildWake, type Controller } from '../dispatch/controller.ts';
+import { addWorkloadEventHandlers } from './event-handlers.ts';
+import { warnAboutLongNames } from './long-names.ts';
+import { hasUnreleasedPods } from './orphaned-pods.ts';
+import { WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
 import { SpecChangeLimiter } from './spec-change-limiter.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
 
-export function startWorkloadDispatcher(ports: RecorderPorts & { metrics: Metrics }, temporal: Client): Dispatcher {
-  const { stores, log, metrics, nowMs } = ports;
+export function createWorkloadController(ports: RecorderPorts, temporal: Client): Controller<WorkloadKind> {
+  const { stores } = ports;
   const limiter = new SpecChangeLimiter(stores);
-  return startDispatcher({
-    log,
-    listen(queue, onEvent) {
-      const isSettled = (workload: GameWorkload): boolean => isSettledWorkload(ports, workload);
-      const stopLimiter = limiter.start(({ key, reason }) => {
-        queue.enqueue(key, reason, 'object');
-        onEvent();
-      });
-      const stops = [
-        stopLimiter,
-        addEventHandlers({ stores, queue, onEvent, isSettled }),
-        ...warnAboutLongNames(ports),
-      ];
-      return () => {
-        for (const stop of stops) stop();
-      };
+  return {
+    workflow: {
+      type: 'workload',
+      childType: 'rollout',
+      ids: WORKLOAD_IDS,
+      start(key, request) {
+        const object = workloadStoreOf(stores, key.kind).get(key);
+        if (object === undefined && !hasUnreleasedPods(stores, key)) return 'deleted';
+        return {
+          args: [object === undefined ? { key, isLeftBehind: true } : { key }],
+          wake: buildWake(object, request.reason),
+          summary: `${key.kind} ${key.namespace}/${key.name}`,
+          workload: request.key,
+          memo: versionMemo(),
+        };
+      },
     },
+    watch: (queue) => [
+      limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object')),
+      ...addWorkloadEventHandlers(stores, queue, (workload) => isSettledWorkload(ports, workload)),
+      ...warnAboutLongNames(ports),
+    ],
+    expectedIds: () => listCachedWorkloads(stores).map(workloadKey),
+    scans: [
+      { find: () => findStaleKeys(ports) },
+      {
+        find: () => reportStuckWorkflows({ ...ports, temporal }),
+        failureMessage: 'failed to scan for stuck workflows',
+      },
+    ],
     admit: (request) => limiter.admit(request),
-    send: createReconcileSender({ client: temporal, stores }),
-    onSendResult: metrics.recordReconcileRequest,
-    findStale: () => findStaleKeys(ports),
-    reportStuck: () => reportStuckWorkflows({ ...ports, temporal }),
-    findUnmatched: () => findUnmatchedWorkflows({ temporal, stores }),
-    findTerminated: createTerminatedWorkflowScanner({ temporal, nowMs }),
-  });
-}
-
-/** Returns the functions that remove the handlers. */
-function warnAboutLongNames({ stores, recorder }: RecorderPorts): (() => void)[] {
-  return WORKLOAD_KINDS.map((kind) =>
-    workloadStoreOf(stores, kind).onChange((change) => {
-      const event = change.kind === 'added' ? buildLongNameEvent(change.object) : undefined;
-      if (event !== undefined) recorder.record(event);
-    }),
-  );
+  };
 }

@@ -8,7 +8,6 @@ import {
   WORKLOAD_KINDS,
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
-import { isTerminal } from '../../core/hooks/phases.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isClaimOf } from '../../core/pods/volume-claims.ts';
 import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
@@ -20,8 +19,10 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
-import type { WorkQueue } from '../dispatch/work-queue.ts';
+import { hasChanged } from '../dispatch/predicates.ts';
+import type { EventQueue } from '../dispatch/work-queue.ts';
 import {
   hasUnobservedGeneration,
   hookRunProjection,
@@ -30,46 +31,35 @@ import {
   progressProjection,
   workloadProjection,
 } from './projections.ts';
-import { hookRunKey, ownerKey, workloadKey } from './queue-keys.ts';
+import { ownerKey, workloadKey } from './queue-keys.ts';
 
-export interface EventHandlerOptions {
-  stores: Stores;
-  queue: WorkQueue;
-  /** Called after every event, because it may have enqueued a request. */
-  onEvent: () => void;
-  /** Whether a workload has nothing to do and an accurate status. It then needs no request for deferred events. */
-  isSettled?: (workload: GameWorkload) => boolean;
-}
-
-/** Seeds the queue with the workloads that are already reconciling. Returns a function that removes the handlers. */
-export function addEventHandlers({ stores, queue, onEvent, isSettled = () => false }: EventHandlerOptions): () => void {
+/**
+ * Also seeds the queue with the workloads that are already reconciling. `isSettled` tells whether a workload has nothing
+ * to do and an accurate status. It then needs no request for deferred events.
+ */
+export function addWorkloadEventHandlers(
+  stores: Stores,
+  queue: EventQueue,
+  isSettled: (workload: GameWorkload) => boolean,
+): Unsubscribe[] {
   for (const workload of listCachedWorkloads(stores))
     queue.setReconciling(workloadKey(workload), isReconciling(workload));
-  const withNotify =
-    <T>(handle: (change: StoreChange<T>) => void) =>
-    (change: StoreChange<T>) => {
-      handle(change);
-      onEvent();
-    };
-  const stops = [
+  return [
     ...WORKLOAD_KINDS.map((kind) =>
-      workloadStoreOf(stores, kind).onChange(withNotify((change) => onWorkloadChange(queue, change, isSettled))),
+      workloadStoreOf(stores, kind).onChange((change) => onWorkloadChange(queue, change, isSettled)),
     ),
-    stores.pods.onChange(withNotify((change) => onPodChange(queue, stores, change))),
-    stores.controllerRevisions.onChange(withNotify((change) => onRevisionChange(queue, stores, change))),
-    stores.controllerRevisions.onChange(withNotify((change) => onPrewarmProgress(queue, change))),
-    stores.hookRuns.onChange(withNotify((change) => onHookRunChange(queue, change))),
-    stores.hookTemplates.onChange(withNotify((change) => onTemplateChange(queue, stores, change))),
-    stores.persistentVolumeClaims.onChange(withNotify((change) => onClaimChange(queue, stores, change))),
-    stores.nodes.onChange(withNotify((change) => onNodeChange(queue, stores, change))),
+    stores.pods.onChange((change) => onPodChange(queue, stores, change)),
+    stores.controllerRevisions.onChange((change) => onRevisionChange(queue, stores, change)),
+    stores.controllerRevisions.onChange((change) => onPrewarmProgress(queue, change)),
+    stores.hookRuns.onChange((change) => onHookRunChange(queue, change)),
+    stores.hookTemplates.onChange((change) => onTemplateChange(queue, stores, change)),
+    stores.persistentVolumeClaims.onChange((change) => onClaimChange(queue, stores, change)),
+    stores.nodes.onChange((change) => onNodeChange(queue, stores, change)),
   ];
-  return () => {
-    for (const stop of stops) stop();
-  };
 }
 
 function onWorkloadChange(
-  queue: WorkQueue,
+  queue: EventQueue,
   change: StoreChange<GameWorkload>,
   isSettled: (workload: GameWorkload) => boolean,
 ): void {
@@ -96,7 +86,7 @@ const isReconciling = (workload: GameWorkload): boolean =>
   workload.status?.moving === true || hasUnobservedGeneration(workload);
 
 /** A pod without a controller concerns every workload that could adopt it or needs its name. */
-function onPodChange(queue: WorkQueue, stores: Stores, change: StoreChange<Pod>): void {
+function onPodChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>): void {
   if (!hasChanged(change, podProjection)) return;
   const { object } = change;
   const previousOwner = change.kind === 'modified' ? ownerKey(change.previous) : undefined;
@@ -104,11 +94,11 @@ function onPodChange(queue: WorkQueue, stores: Stores, change: StoreChange<Pod>)
     ? []
     : listCachedWorkloadsIn(stores, object.metadata.namespace).filter((each) => isAffectedByOrphan(each, object));
   const owners = new Set([ownerKey(object), previousOwner, ...concerned.map(workloadKey)]);
-  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', 'pods');
+  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', 'related');
 }
 
 /** A deleted revision must be recreated if the workload status refers to it. Other revisions are ignored. */
-function onRevisionChange(queue: WorkQueue, stores: Stores, change: StoreChange<ControllerRevision>): void {
+function onRevisionChange(queue: EventQueue, stores: Stores, change: StoreChange<ControllerRevision>): void {
   const { metadata } = change.object;
   const startedTerminating =
     metadata.deletionTimestamp !== undefined && hasChanged(change, ({ metadata: m }) => `${m.deletionTimestamp}`);
@@ -116,52 +106,43 @@ function onRevisionChange(queue: WorkQueue, stores: Stores, change: StoreChange<
   if (owner === undefined || !(startedTerminating || change.kind === 'deleted')) return;
   const workload = workloadStoreOf(stores, owner.kind).get(owner);
   if (workload !== undefined && getReferencedRevisionNames(workload.status).has(metadata.name))
-    queue.enqueue(workloadKey(workload), 'revision', 'pods');
+    queue.enqueue(workloadKey(workload), 'revision', 'related');
 }
 
 /** Progress backs off like pod events. The end of the pulls does not, because the rollout is waiting for it. */
-function onPrewarmProgress(queue: WorkQueue, change: StoreChange<ControllerRevision>): void {
+function onPrewarmProgress(queue: EventQueue, change: StoreChange<ControllerRevision>): void {
   if (change.kind !== 'modified' || !hasChanged(change, ({ metadata }) => metadata.annotations?.[RECORD_ANNOTATION]))
     return;
   const key = ownerKey(change.object);
   if (key !== undefined)
-    queue.enqueue(key, 'prewarm', readRecord(change.object).active.length === 0 ? 'object' : 'pods');
+    queue.enqueue(key, 'prewarm', readRecord(change.object).active.length === 0 ? 'object' : 'related');
 }
 
-function onHookRunChange(queue: WorkQueue, change: StoreChange<HookRun>): void {
-  const key = hookRunKey(change.object.metadata);
-  const isFinished = isTerminal(change.object.status?.phase);
-  if (hasChanged(change, workloadProjection) && (change.kind === 'deleted' || !isFinished))
-    queue.enqueue(key, change.kind, 'object');
-  if (change.kind === 'deleted') queue.forget(key);
+function onHookRunChange(queue: EventQueue, change: StoreChange<HookRun>): void {
   const owner = ownerKey(change.object);
-  if (owner !== undefined && hasChanged(change, hookRunProjection)) queue.enqueue(owner, 'hook', 'pods');
+  if (owner !== undefined && hasChanged(change, hookRunProjection)) queue.enqueue(owner, 'hook', 'related');
 }
 
 /** A workload may be waiting for a HookTemplate to be created or fixed. */
-function onTemplateChange(queue: WorkQueue, stores: Stores, change: StoreChange<HookTemplate>): void {
+function onTemplateChange(queue: EventQueue, stores: Stores, change: StoreChange<HookTemplate>): void {
   if (!hasChanged(change, workloadProjection)) return;
   const { namespace, name } = change.object.metadata;
   for (const workload of listCachedWorkloadsIn(stores, namespace)) {
     if (JSON.stringify(workload.spec).includes(`"templateName":${JSON.stringify(name)}`))
-      queue.enqueue(workloadKey(workload), 'hook-template', 'pods');
+      queue.enqueue(workloadKey(workload), 'hook-template', 'related');
   }
 }
 
 /** A pod may be waiting for a claim's deletion, or may have lost its claim. Pod events already cover new claims. */
-function onClaimChange(queue: WorkQueue, { gameStatefulSets }: Stores, change: StoreChange<KubernetesObject>): void {
+function onClaimChange(queue: EventQueue, { gameStatefulSets }: Stores, change: StoreChange<KubernetesObject>): void {
   if (change.kind !== 'deleted') return;
   const { namespace = '', name } = change.object.metadata;
   for (const statefulSet of gameStatefulSets.byIndex(NAMESPACE_INDEX, namespace))
-    if (isClaimOf(statefulSet, name)) queue.enqueue(workloadKey(statefulSet), 'claim', 'pods');
+    if (isClaimOf(statefulSet, name)) queue.enqueue(workloadKey(statefulSet), 'claim', 'related');
 }
 
-function onNodeChange(queue: WorkQueue, { pods }: Stores, change: StoreChange<Node>): void {
+function onNodeChange(queue: EventQueue, { pods }: Stores, change: StoreChange<Node>): void {
   if (!hasChanged(change, nodeProjection)) return;
   const owners = new Set(pods.byIndex(NODE_INDEX, change.object.metadata.name).map(ownerKey));
-  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'node', 'pods');
-}
-
-function hasChanged<T>(change: StoreChange<T>, projection: (object: T) => unknown): boolean {
-  return change.kind !== 'modified' || projection(change.previous) !== projection(change.object);
+  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'node', 'related');
 }

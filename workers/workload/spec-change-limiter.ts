@@ -7,17 +7,18 @@ import { CONTROLLER_INDEX, type Stores } from '../../activities/ports.ts';
 import { WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
-import { HOOK_RUN } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ReconcileRequest } from '../dispatch/work-queue.ts';
 import { hasUnobservedGeneration } from './projections.ts';
-import { ownerKey, parseQueueKey, workloadKey } from './queue-keys.ts';
+import { ownerKey, WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
 
 export const MAX_STARTING_WORKLOADS = 32;
 /** A workload that writes no status must not keep its slot. */
 export const SLOT_TIMEOUT_MS = 30_000;
 
 type Requeue = (request: ReconcileRequest) => void;
+
+const namespaceOf = (key: string): string => WORKLOAD_IDS.parse(key)?.namespace ?? '';
 
 export class SpecChangeLimiter {
   readonly #stores: Stores;
@@ -50,7 +51,7 @@ export class SpecChangeLimiter {
   /** Returns false if the request has to wait. */
   admit({ key, reason }: ReconcileRequest): boolean {
     if (this.#admitted.has(key) || !this.#mayWait(key)) return true;
-    const { namespace } = parseQueueKey(key);
+    const namespace = namespaceOf(key);
     if (this.#slots.size < MAX_STARTING_WORKLOADS) {
       this.#takeSlot(key, namespace);
       return true;
@@ -73,8 +74,8 @@ export class SpecChangeLimiter {
   }
 
   #findChanged(key: string): GameWorkload | undefined {
-    const { kind, namespace, name } = parseQueueKey(key);
-    const workload = kind === HOOK_RUN.kind ? undefined : workloadStoreOf(this.#stores, kind).get({ namespace, name });
+    const ref = WORKLOAD_IDS.parse(key);
+    const workload = ref && workloadStoreOf(this.#stores, ref.kind).get(ref);
     return workload !== undefined && hasUnobservedGeneration(workload) ? workload : undefined;
   }
 
@@ -96,7 +97,7 @@ export class SpecChangeLimiter {
     if (!this.#slots.delete(key)) return;
     const next = this.#chooseNext();
     if (next === undefined) return;
-    this.#takeSlot(next, parseQueueKey(next).namespace);
+    this.#takeSlot(next, namespaceOf(next));
     this.#endWait(next);
   }
 

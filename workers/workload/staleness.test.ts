@@ -7,6 +7,7 @@ import type { GameDeployment, GameDeploymentStatus } from '../../crds/game-deplo
 import { KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { createHookRunController } from '../hooks/controller.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
@@ -31,8 +32,10 @@ class SettledFixture extends PodActivityFixture {
     this.cluster.put('gamedeployments', next);
   }
 
-  stale(): Promise<string[]> {
-    return findStaleKeys(this.ports);
+  /** The stale workloads and HookRuns. */
+  async stale(): Promise<string[]> {
+    const { scans = [] } = createHookRunController(this.ports);
+    return (await Promise.all([findStaleKeys(this.ports), ...scans.map((scan) => scan.find())])).flat();
   }
 
   /** Recomputes the status. `since` holds the start time of each blocking reason. */

@@ -1,34 +1,26 @@
 /**
- * Finds objects that may have missed a reconcile request. Runs when a process becomes leader and on every resync
- * (docs/adr/0007). Reads only the stores; unmatched-workflows.ts finds missing workflows.
+ * Finds workloads that may have missed a reconcile request. Runs when a process becomes leader and on every resync
+ * (docs/adr/0007). Reads only the stores; the dispatcher finds missing workflows.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Ports } from '../../activities/ports.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { getCachedState, type ObservedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
-import { isHookRunUnattended } from '../../core/hooks/schedule.ts';
 import { countExcessRevisions } from '../../core/revisions/history-limit.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { parseFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { findUnreportedStepRuns } from '../hooks/step-runs.ts';
 import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
 import { hasUnobservedGeneration } from './projections.ts';
-import { hookRunKey, workloadKey } from './queue-keys.ts';
+import { workloadKey } from './queue-keys.ts';
 
 /** Checking a thousand workloads takes a second. Yield this often, so that heartbeats and watches are not blocked. */
 const SLICE_MS = 20;
 
 export async function findStaleKeys(ports: Ports): Promise<string[]> {
-  const { stores } = ports;
-  return [
-    ...(await findStaleWorkloads(ports)),
-    ...findOverdueHookRuns(ports),
-    ...findUnreportedStepRuns(stores),
-    ...findOwnersOfUnreleasedPods(stores),
-  ];
+  return [...(await findStaleWorkloads(ports)), ...findOwnersOfUnreleasedPods(ports.stores)];
 }
 
 async function findStaleWorkloads(ports: Ports): Promise<string[]> {
@@ -42,12 +34,6 @@ async function findStaleWorkloads(ports: Ports): Promise<string[]> {
   }
   return stale;
 }
-
-const findOverdueHookRuns = ({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): string[] =>
-  stores.hookRuns
-    .list()
-    .filter((run) => isHookRunUnattended(run, nowMs()))
-    .map(({ metadata }) => hookRunKey(metadata));
 
 /** Stricter than the resync: a workflow that waits for a pod or a deadline may have to set its timer again. */
 export const isSettledWorkload = (ports: Ports, workload: GameWorkload): boolean =>

@@ -21,7 +21,7 @@ import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
-import { startWatching, type WatchedStores } from '../../../workers/stores.ts';
+import { Caches, watchSharedStores } from '../../../workers/caches.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
 import { NAMESPACE } from './workloads.ts';
 
@@ -47,11 +47,14 @@ export interface TestController {
 
 export async function startTestController(kubeconfigPath: string): Promise<TestController> {
   const client = createKubernetesClient({ kubeconfigPath });
-  const watching: WatchedStores = startWatching({ client, onProblem: () => undefined, onError: () => undefined });
-  await watching.whenSynced(AbortSignal.timeout(30_000));
+  const ignore = (): void => undefined;
+  const quiet = { log: { warn: ignore, error: ignore }, metrics: { watchFailed: ignore } };
+  const caches = new Caches({ client, ...quiet }, AbortSignal.timeout(30_000));
+  const stores = watchSharedStores(caches);
+  await caches.whenSynced();
   const ports: Ports = {
     client,
-    stores: watching.stores,
+    stores,
     nowMs: Date.now,
     monotonicMs: () => performance.now(),
     limiter: new WriteLimiter(),
@@ -64,7 +67,7 @@ export async function startTestController(kubeconfigPath: string): Promise<TestC
     client,
     ports,
     async stop() {
-      await watching.stop();
+      await caches.stop();
       await client.close();
     },
   };

@@ -1,0 +1,102 @@
+/** Stores and the reflectors that keep them current. Activities and controllers share one watch per resource. */
+import { controllerIndex, namespaceIndex, podIndexes, type Stores, workloadIndexes } from '../activities/ports.ts';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
+import { REVISION_LABEL } from '../core/well-known-keys.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import type { KubernetesClient } from '../kubernetes/client.ts';
+import { type Reflector, startReflector } from '../kubernetes/reflector.ts';
+import {
+  controllerRevisions,
+  gameDeployments,
+  gameStatefulSets,
+  hookRuns,
+  hookTemplates,
+  nodes,
+  persistentVolumeClaims,
+  pods,
+  type ResourceType,
+} from '../kubernetes/resource-types.ts';
+import { ApiServerProber } from '../kubernetes/server-health.ts';
+import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
+import type { StoreReader } from '../kubernetes/store-reader.ts';
+import { whenSynced } from './initial-sync.ts';
+import { trimClaim, trimNode, trimPod, trimRevision } from './trim.ts';
+
+export interface CachePorts {
+  client: KubernetesClient;
+  log: Record<'warn' | 'error', (fields: object, message: string) => void>;
+  metrics: { watchFailed(resource: string): void };
+}
+
+/** A group of caches that sync and stop together. */
+export class Caches {
+  readonly #ports: CachePorts;
+  readonly #signal: AbortSignal;
+  readonly #prober: ApiServerProber;
+  readonly #watches: { store: StoreReader<KubernetesObject>; reflector: Reflector }[] = [];
+  readonly #onError = (err: unknown): void => this.#ports.log.error({ err }, 'store event handler failed');
+
+  /** `signal` ends the wait of `whenSynced`. */
+  constructor(ports: CachePorts, signal: AbortSignal) {
+    this.#ports = ports;
+    this.#signal = signal;
+    this.#prober = new ApiServerProber(ports.client, this.#onError);
+  }
+
+  /** Creates a store and keeps it current. */
+  watch<T extends KubernetesObject>(
+    type: ResourceType<T>,
+    options: StoreOptions<T> & { labelSelector?: string } = {},
+  ): ObjectStore<T> {
+    const store = this.createStore(options);
+    this.fill(type, store, options.labelSelector);
+    return store;
+  }
+
+  /** Creates a store that stays empty until `fill`, for a resource that may be installed later. */
+  createStore<T extends KubernetesObject>(options: StoreOptions<T> = {}): ObjectStore<T> {
+    return new ObjectStore<T>({ ...options, onError: this.#onError });
+  }
+
+  fill<T extends KubernetesObject>(type: ResourceType<T>, store: ObjectStore<T>, labelSelector?: string): void {
+    const { client, log, metrics } = this.#ports;
+    const onWatchError = (problem: Error): void => {
+      metrics.watchFailed(type.plural);
+      log.warn({ resource: type.plural, problem: formatErrorLine(problem) }, 'watch failed; retrying');
+    };
+    const reflector = startReflector({ client, type, store, prober: this.#prober, labelSelector, onWatchError });
+    this.#watches.push({ store, reflector });
+  }
+
+  /** @throws UserFacingError that names `subject` if the sync stalls. @throws the signal's reason. */
+  async whenSynced(subject?: string): Promise<void> {
+    const stores = this.#watches.map(({ store }) => store);
+    try {
+      await whenSynced(stores, this.#signal);
+    } catch (cause) {
+      if (subject === undefined || this.#signal.aborted) throw cause;
+      throw new UserFacingError(`The ${subject} caches did not sync: see the log above`, { cause });
+    }
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#watches.map(({ reflector }) => reflector.stop()));
+  }
+}
+
+/**
+ * The stores that several features read. The readiness probe covers only these. Pods are filtered by the revision label,
+ * because Holdfast cannot manage a pod without it.
+ */
+export function watchSharedStores(caches: Caches): Stores {
+  return {
+    gameDeployments: caches.watch(gameDeployments, { indexes: workloadIndexes }),
+    gameStatefulSets: caches.watch(gameStatefulSets, { indexes: workloadIndexes }),
+    pods: caches.watch(pods, { indexes: podIndexes, trim: trimPod, labelSelector: REVISION_LABEL }),
+    controllerRevisions: caches.watch(controllerRevisions, { indexes: controllerIndex, trim: trimRevision }),
+    hookRuns: caches.watch(hookRuns, { indexes: controllerIndex }),
+    hookTemplates: caches.watch(hookTemplates, { indexes: namespaceIndex }),
+    persistentVolumeClaims: caches.watch(persistentVolumeClaims, { indexes: namespaceIndex, trim: trimClaim }),
+    nodes: caches.watch(nodes, { trim: trimNode }),
+  };
+}

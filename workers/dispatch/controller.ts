@@ -1,0 +1,66 @@
+/**
+ * What a kind declares so that the dispatcher keeps its workflows running. The workflow is the reconciler: a controller
+ * only says when to wake it and how to start it.
+ */
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+import type { ObjectKey } from '../../workflows/ids.ts';
+import type { Wake } from '../../workflows/messages.ts';
+import type { EventQueue, ReconcileRequest } from './work-queue.ts';
+import type { WorkflowIds } from './workflow-ids.ts';
+
+export interface Controller<Kind extends string = string> {
+  workflow: {
+    type: string;
+    /** A workflow's ID is also its key in the work queue. */
+    ids: WorkflowIds<Kind>;
+    /** The type of the workflows that it starts at `<id>/<childType>`. It is woken if one of them is terminated. */
+    childType?: string;
+    /** Called for each request that is due. */
+    start(key: ObjectKey & { kind: Kind }, request: ReconcileRequest): StartDecision;
+  };
+  /** Adds the event handlers. */
+  watch(queue: EventQueue): Unsubscribe[];
+  /** The workflows that should be running. A resync enqueues those that are not, and those that run unexpectedly. */
+  expectedIds(running: ReadonlySet<string>): string[];
+  /** Compares `expectedIds` with the running children instead, for a workflow that completes between requests. */
+  expectsChildren?: boolean;
+  scans?: Scan[];
+  /** The minimum time between two requests for one key. Defaults to 1 s. */
+  requestIntervalMs?: number;
+  /** A request is dropped if this returns false. The controller must enqueue it again. */
+  admit?(request: ReconcileRequest): boolean;
+  /** While this returns true, Temporal is not queried for terminated workflows. */
+  isIdle?(): boolean;
+}
+
+/** `deleted` tells a running workflow that its object is gone, and starts none. `skip` sends nothing. */
+export type StartDecision = WorkflowStart | 'deleted' | 'skip';
+
+/** Wakes the workflow, and starts it if it is not running. */
+export interface WorkflowStart {
+  args: unknown[];
+  wake: Wake;
+  /** Shown in the Temporal UI. */
+  summary: string;
+  /** The value of the `HoldfastWorkload` search attribute. */
+  workload?: string;
+  memo?: Record<string, unknown>;
+}
+
+/** Finds keys to enqueue that no watch event reveals. */
+export interface Scan {
+  /** The pause between two runs. Without it, the scan is part of the resync: on election and every 5 minutes. */
+  everyMs?: number;
+  /** For a part of the resync: how soon a failed run is repeated. Defaults to the next resync. */
+  retryMs?: number;
+  find(): Promise<string[]> | string[];
+  /** Logged if `find` throws. Defaults to `failed to scan for stale objects`. */
+  failureMessage?: string;
+}
+
+/** The signal for an object, or for its deletion. It carries no spec or status. */
+export function buildWake(object: KubernetesObject | undefined, reason: string): Wake {
+  if (object === undefined) return { uid: '', reason: 'deleted' };
+  return { uid: object.metadata.uid ?? '', generation: object.metadata.generation, reason };
+}

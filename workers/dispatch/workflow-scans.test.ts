@@ -1,0 +1,114 @@
+import { describe, expect, test } from 'vitest';
+import {
+  aController,
+  createGameControllers,
+  FakeTemporal,
+  type ListedRun,
+  runsOf,
+} from '../../test/support/fixtures/dispatch.ts';
+import { createTerminatedScan, createUnmatchedScan } from './workflow-scans.ts';
+
+const LOBBY = 'gamedeployment/default/lobby';
+
+const listOf = (kind: string, names: string[]) => ({
+  list: () => names.map((name) => ({ kind, metadata: { namespace: 'default', name } })),
+});
+
+interface Fixture {
+  open: string[];
+  workloads: string[];
+  sets?: string[];
+  hookRuns?: string[];
+}
+
+async function scan({ open, workloads, sets = [], hookRuns = [] }: Fixture): Promise<string[]> {
+  const temporal = new FakeTemporal();
+  temporal.list = () => runsOf(...open);
+  const stores = {
+    gameDeployments: listOf('GameDeployment', workloads),
+    gameStatefulSets: listOf('GameStatefulSet', sets),
+    hookRuns: listOf('HookRun', hookRuns),
+  };
+  const controllers = Object.values(createGameControllers(stores));
+  return (await Promise.all(controllers.map((each) => createUnmatchedScan(temporal.client, each).find()))).flat();
+}
+
+test('finds workflows whose object does not exist', async () => {
+  const open = [
+    'gamedeployment/default/lobby',
+    'gamedeployment/default/gone',
+    'hookrun/default/drain',
+    'hookrun/default/drain-gone',
+    'something-else',
+  ];
+  expect(await scan({ open, workloads: ['lobby'], hookRuns: ['drain'] })).toEqual([
+    'gamedeployment/default/gone',
+    'hookrun/default/drain-gone',
+  ]);
+});
+
+test('finds workloads without a workflow, but not HookRuns, which may have finished', async () => {
+  const open = ['gamedeployment/default/lobby'];
+  expect(await scan({ open, workloads: ['lobby', 'lost'], hookRuns: ['over'] })).toEqual([
+    'gamedeployment/default/lost',
+  ]);
+});
+
+test('does not match a workflow with an object of the same name but another kind', async () => {
+  const open = ['gamedeployment/default/lobby'];
+  expect(await scan({ open, workloads: [], sets: ['lobby'] })).toEqual([
+    'gamedeployment/default/lobby',
+    'gamestatefulset/default/lobby',
+  ]);
+});
+
+test('compares the running children if the controller expects those', async () => {
+  const temporal = new FakeTemporal();
+  temporal.list = () => runsOf('app/default/rollout/rollout', 'app/default/gone/rollout', `${LOBBY}/rollout`);
+  const controller = aController('App', {
+    expectsChildren: true,
+    expectedIds: () => ['app/default/rollout', 'app/default/lost'],
+  });
+  controller.workflow.childType = 'rollout';
+  expect(await createUnmatchedScan(temporal.client, controller).find()).toEqual([
+    'app/default/gone',
+    'app/default/lost',
+  ]);
+  expect(temporal.queries).toEqual(["WorkflowType = 'rollout' AND ExecutionStatus = 'Running'"]);
+});
+
+describe('the scan for terminated workflows', () => {
+  const { workloads, hookRuns } = createGameControllers({});
+
+  function setUp(responses: ListedRun[][], controller = workloads) {
+    const temporal = new FakeTemporal();
+    temporal.list = () => responses.shift() ?? [];
+    const { find } = createTerminatedScan(temporal.client, controller, () => Date.UTC(2026, 0, 1, 12));
+    return { find, queries: temporal.queries };
+  }
+
+  test('maps a rollout to its workload and returns each key once', async () => {
+    const runs = runsOf(`${LOBBY}/rollout`, LOBBY, 'hookrun/default/drain', 'somebody-else');
+    expect(await setUp([runs]).find()).toEqual([LOBBY]);
+    expect(await setUp([runs], hookRuns).find()).toEqual(['hookrun/default/drain']);
+  });
+
+  test('reports each run once, including a later run with the same workflow ID', async () => {
+    const first = { runId: 'a', workflowId: LOBBY };
+    const { find } = setUp([[first], [first], [first, { runId: 'b', workflowId: LOBBY }]]);
+    expect([await find(), await find(), await find()]).toEqual([[LOBBY], [], [LOBBY]]);
+  });
+
+  test('queries only recently closed runs, so the response does not grow with the number of workloads or rollouts', async () => {
+    const { find, queries } = setUp([]);
+    await find();
+    expect(queries).toEqual([expect.stringContaining("CloseTime > '2026-01-01T11:58:00.000Z'")]);
+    expect(queries[0]).toContain("WorkflowType IN ('workload', 'rollout')");
+  });
+
+  test('sends no query for an idle controller', async () => {
+    const { find, queries } = setUp([], aController('App', { isIdle: () => true }));
+    expect(await find()).toEqual([]);
+    expect(queries).toEqual([]);
+  });
+});

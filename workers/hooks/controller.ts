@@ -1,0 +1,63 @@
+/** A HookRun has a workflow until it has a result, or until it expires. */
+import type { Ports, Stores } from '../../activities/ports.ts';
+import { expiresAtMs } from '../../core/hooks/expiry.ts';
+import { isTerminal } from '../../core/hooks/phases.ts';
+import { isHookRunUnattended } from '../../core/hooks/schedule.ts';
+import { restoreName } from '../../core/util/workflow-id.ts';
+import { HOOK_RUN } from '../../crds/api.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { StoreChange } from '../../kubernetes/store-reader.ts';
+import { HOOK_RUN_WORKFLOW, hookRunStart } from '../../workflows/hooks/start.ts';
+import { hookRunId, type ObjectKey } from '../../workflows/ids.ts';
+import { buildWake, type Controller, type StartDecision } from '../dispatch/controller.ts';
+import { hasChanged } from '../dispatch/predicates.ts';
+import type { EventQueue } from '../dispatch/work-queue.ts';
+import { WorkflowIds } from '../dispatch/workflow-ids.ts';
+import { workloadProjection } from '../workload/projections.ts';
+import { findAwaitingWorkload, findUnreportedStepRuns, getStepOwner, listAwaitedRuns } from './step-runs.ts';
+
+const IDS = new WorkflowIds([HOOK_RUN.kind], ({ namespace, name }) => hookRunId(namespace, name));
+
+const idOf = ({ metadata: { namespace = '', name } }: HookRun): string => hookRunId(namespace, name);
+
+export function createHookRunController({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): Controller {
+  const { hookRuns } = stores;
+  const findOverdue = (): HookRun[] => hookRuns.list().filter((run) => isHookRunUnattended(run, nowMs()));
+  return {
+    workflow: { type: HOOK_RUN_WORKFLOW, ids: IDS, start: (key, { reason }) => decideStart(stores, key, reason) },
+    watch: (queue) => [hookRuns.onChange((change) => onHookRunChange(queue, change))],
+    // A HookRun without a workflow may have finished. The scan finds it if it has not.
+    expectedIds: (running) =>
+      hookRuns
+        .list()
+        .map(idOf)
+        .filter((id) => running.has(id)),
+    scans: [{ find: () => [...findOverdue().map(idOf), ...findUnreportedStepRuns(stores)] }],
+  };
+}
+
+function onHookRunChange(queue: EventQueue, change: StoreChange<HookRun>): void {
+  const key = idOf(change.object);
+  const isFinished = isTerminal(change.object.status?.phase);
+  if (hasChanged(change, workloadProjection) && (change.kind === 'deleted' || !isFinished))
+    queue.enqueue(key, change.kind, 'object');
+  if (change.kind === 'deleted') queue.forget(key);
+}
+
+function decideStart(stores: Stores, key: ObjectKey, reason: string): StartDecision {
+  const name = restoreName(key, { list: () => [...stores.hookRuns.list(), ...listAwaitedRuns(stores)] });
+  const ref = { namespace: key.namespace, name };
+  const run = stores.hookRuns.get(ref);
+  const awaiting = findAwaitingWorkload(stores, ref);
+  // Only the HookRun workflow reports a result to a waiting step, so it must start even for a finished or deleted run.
+  if (awaiting === undefined) {
+    if (run === undefined) return 'deleted';
+    if (isFinishedWithoutTtl(run)) return 'skip';
+  }
+  const { uid = '', generation } = run?.metadata ?? {};
+  const { args, staticSummary } = hookRunStart({ ...ref, uid, generation, step: awaiting ?? getStepOwner(run) });
+  return { args, wake: buildWake(run, reason), summary: staticSummary };
+}
+
+/** A finished HookRun with a TTL still needs its workflow, which deletes the HookRun when it expires. */
+const isFinishedWithoutTtl = (run: HookRun): boolean => isTerminal(run.status?.phase) && expiresAtMs(run) === undefined;

@@ -1,0 +1,35 @@
+/** Registers HookRuns. */
+import { createHookActivities } from '../../activities/hooks/activities.ts';
+import { expandEndpointRules } from '../../activities/hooks/http/endpoints.ts';
+import { createHookResources } from '../../activities/hooks/resources.ts';
+import { HOOK_QUEUE } from '../../workflows/queues.ts';
+import type { Feature, FeatureContext } from '../feature.ts';
+import { withRejectedStatusEvents } from '../rejected-status.ts';
+import { createHookRunController } from './controller.ts';
+
+export function setUpHooks({ config: { hooks, slots }, ports, onStop }: FeatureContext): Feature {
+  return {
+    workers({ address }) {
+      const deniedEndpoints = expandEndpointRules(hooks.endpointRules, address);
+      const resources = createHookResources(ports.client, { ...hooks, deniedEndpoints, env: process.env });
+      onStop(() => resources.agents.close());
+      const hookPorts = {
+        ...withRejectedStatusEvents(ports),
+        ...resources,
+        providerPolicy: hooks.providerPolicy,
+        defaultDialect: hooks.defaultDialect,
+      };
+      return [
+        {
+          taskQueue: HOOK_QUEUE,
+          activities: createHookActivities(hookPorts, slots.hooks),
+          maxConcurrentActivityTaskExecutions: slots.hooks,
+          // Hundreds of hooks heartbeat at once, and each heartbeat is a database write in Temporal. Measurements lost
+          // in a crash are repeated.
+          maxHeartbeatThrottleInterval: '5 seconds',
+        },
+      ];
+    },
+    controllers: () => [createHookRunController(ports)],
+  };
+}

@@ -1,0 +1,81 @@
+/**
+ * The controller manager. It starts the parts of all features in this order, and stops them in reverse:
+ * 1. each feature's caches, loops and leader tasks, which need no Temporal;
+ * 2. the Temporal workers, once Temporal is reachable and the shared caches have synced;
+ * 3. a dispatcher for each controller, while this process leads.
+ */
+import { Caches } from './caches.ts';
+import { Dispatcher } from './dispatch/dispatcher.ts';
+import type { Feature, FeatureContext, FeatureSetup, Temporal } from './feature.ts';
+import type { LeaderElection } from './leader/election.ts';
+import type { Shutdown } from './shutdown.ts';
+import type { TemporalSession } from './temporal/session.ts';
+import type { TaskWorkers } from './temporal/task-workers.ts';
+
+export interface ManagerOptions extends Pick<FeatureContext, 'config' | 'ports' | 'temporalHealth'> {
+  /** The caches behind `ports.stores`. */
+  sharedCaches: Pick<Caches, 'whenSynced'>;
+  election: Pick<LeaderElection, 'whileLeading' | 'stop'>;
+  /** Stays pending while Temporal is unavailable. */
+  connect(): Promise<TemporalSession>;
+  /** Gets a step for everything that starts, so that it also undoes a start that fails or is interrupted. */
+  shutdown: Shutdown;
+}
+
+export class Manager {
+  readonly #options: ManagerOptions;
+  readonly #features: Feature[] = [];
+
+  constructor(options: ManagerOptions) {
+    this.#options = options;
+  }
+
+  isInOutageMode(): boolean {
+    return this.#features.some((feature) => feature.isInOutageMode?.());
+  }
+
+  /** @throws the error of the step that failed, or AbortError if the shutdown has begun. */
+  async start(setups: readonly FeatureSetup[]): Promise<{ temporal: Temporal; workers: TaskWorkers }> {
+    const { sharedCaches, election, connect, shutdown } = this.#options;
+    for (const setUp of setups) await this.#add(setUp);
+    const [temporal] = await Promise.all([connect(), sharedCaches.whenSynced()]);
+    shutdown.signal.throwIfAborted();
+    const workers = await temporal.startWorkers((context) => this.#features.flatMap((each) => each.workers(context)));
+    shutdown.add(() => workers.stop());
+    shutdown.signal.throwIfAborted();
+    election.whileLeading(() => this.#startDispatchers(temporal));
+    // Runs before the workers drain, so that another replica leads in the meantime.
+    shutdown.add(() => election.stop());
+    return { temporal, workers };
+  }
+
+  async #add(setUp: FeatureSetup): Promise<void> {
+    const { config, ports, temporalHealth, election, shutdown } = this.#options;
+    const { signal } = shutdown;
+    const caches = new Caches(ports, signal);
+    shutdown.add(() => caches.stop());
+    const onStop = (step: () => unknown): void => shutdown.add(step);
+    const isInOutageMode = (): boolean => this.isInOutageMode();
+    const feature = await setUp({ config, ports, temporalHealth, caches, signal, onStop, isInOutageMode });
+    signal.throwIfAborted();
+    if (feature === undefined) return;
+    this.#features.push(feature);
+    // Not the shutdown's signal: the loops keep running while the workers drain.
+    const stopped = new AbortController();
+    const loops = feature.loops?.map((loop) => loop(stopped.signal)) ?? [];
+    shutdown.add(() => {
+      stopped.abort();
+      return Promise.all(loops);
+    });
+    for (const task of feature.leaderTasks ?? []) election.whileLeading(task);
+  }
+
+  #startDispatchers(temporal: Temporal): () => void {
+    const ports = { ...this.#options.ports, temporal: temporal.client };
+    const controllers = this.#features.flatMap((feature) => feature.controllers(temporal));
+    const dispatchers = controllers.map((controller) => new Dispatcher(controller, ports));
+    return () => {
+      for (const dispatcher of dispatchers) dispatcher.stop();
+    };
+  }
+}

@@ -1,0 +1,74 @@
+/** The process's connection to Temporal, from the start-up checks to the workers. */
+import type { NativeConnection } from '@temporalio/worker';
+import type { Logger } from 'pino';
+import type { ControllerConfig } from '../config.ts';
+import type { Feature, FeaturePorts, Temporal } from '../feature.ts';
+import { temporalLogger } from '../log.ts';
+import type { Shutdown } from '../shutdown.ts';
+import { claimCluster, ensureDispatcherWorkflow } from './cluster-identity.ts';
+import { connectTemporal, connectWorkers, type TemporalConnections } from './connection.ts';
+import type { TemporalHealthCheck } from './health-check.ts';
+import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
+import { startTaskWorkers, type TaskWorkers } from './task-workers.ts';
+import { prepareWorkflowBundle } from './workflow-bundle.ts';
+
+export interface TemporalSession extends Temporal {
+  /** Also starts the periodic health check. @throws if a worker cannot be created. */
+  startWorkers(listQueues: Feature['workers']): Promise<TaskWorkers>;
+}
+
+interface SessionOptions {
+  config: ControllerConfig;
+  clusterUid: string;
+  ports: FeaturePorts;
+  temporalHealth: TemporalHealthCheck;
+  shutdown: Shutdown;
+}
+
+/** Stays pending while Temporal is unavailable. @throws permanent errors, such as a missing namespace. */
+export async function openSession(options: SessionOptions): Promise<TemporalSession> {
+  const { config, clusterUid, ports, temporalHealth, shutdown } = options;
+  const [connections, bundlePath] = await Promise.all([
+    temporalHealth.connect(async () => {
+      const opened = await openConnections(config, clusterUid);
+      shutdown.add(() => opened.close());
+      return opened;
+    }),
+    prepareWorkflowBundle(process.env, temporalLogger(ports.log, 'warn')),
+  ]);
+  const { client, namespace, address, native: connection } = connections;
+  const temporal = { client, namespace, address };
+  return {
+    ...temporal,
+    startWorkers(listQueues) {
+      temporalHealth.monitor(() => checkTemporal(connections, clusterUid, ports.log));
+      return startTaskWorkers({ temporal, connection, bundlePath, config, ports, listQueues });
+    },
+  };
+}
+
+/** Connects to Temporal and runs its startup checks. Closes the connection if any step fails. */
+async function openConnections(
+  config: ControllerConfig,
+  clusterUid: string,
+): Promise<TemporalConnections & { native: NativeConnection }> {
+  const temporal = await connectTemporal(config);
+  try {
+    if (config.registerSearchAttributes) await registerSearchAttributesWithJitter(temporal);
+    else await checkSearchAttributes(temporal);
+    await claimCluster(temporal.client, clusterUid);
+    const native = await connectWorkers(config);
+    const close = () => Promise.all([native.close(), temporal.close()]).then(() => undefined);
+    return { ...temporal, native, close };
+  } catch (error) {
+    await temporal.close();
+    throw error;
+  }
+}
+
+/** Also restarts the dispatcher workflow if needed, because it records the cluster's identity. */
+async function checkTemporal(temporal: TemporalConnections, clusterUid: string, log: Logger): Promise<void> {
+  await temporal.ping();
+  if (await ensureDispatcherWorkflow(temporal.client, clusterUid))
+    log.warn({}, 'restarted the dispatcher workflow, which was not running');
+}

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
+import type { Feature } from '../feature.ts';
+import { buildWorkerOptions, type TaskWorkersOptions } from './task-workers.ts';
+
+test('creates one worker per task queue, with the activities and sinks of every feature that names it', () => {
+  const fn = async (): Promise<void> => undefined;
+  const listQueues: Feature['workers'] = () => [
+    { taskQueue: WORKFLOW_QUEUE, activities: { first: fn }, sinks: { waves: { interrupt: { fn } } } },
+    { taskQueue: 'own', activities: { measure: fn }, maxHeartbeatThrottleInterval: '5 seconds' },
+    { taskQueue: WORKFLOW_QUEUE, activities: { second: fn } },
+  ];
+  const options = { temporal: { client: {} }, bundlePath: 'bundle.js', config: { identity: 'me' }, listQueues };
+  const workers = buildWorkerOptions(options as TaskWorkersOptions, undefined as never);
+  expect(workers.map(({ activities = {}, sinks = {} }) => [Object.keys(activities), Object.keys(sinks)])).toEqual([
+    [
+      ['tell', 'first', 'second'],
+      ['signals', 'waves'],
+    ],
+    [['measure'], []],
+  ]);
+  expect(workers).toMatchObject([
+    { identity: 'me', workflowBundle: { codePath: 'bundle.js' }, maxHeartbeatThrottleInterval: '2 seconds' },
+    { identity: 'me', taskQueue: 'own', maxHeartbeatThrottleInterval: '5 seconds' },
+  ]);
+});

@@ -1,0 +1,73 @@
+/** Registers GameDeployments and GameStatefulSets. Their rollout activities also serve Deployments. */
+import { once } from 'node:events';
+import type { InjectedSinks } from '@temporalio/worker';
+import type { CheckpointedActivities } from '../../activities/checkpointed.ts';
+import { createPodActivities } from '../../activities/pods/activities.ts';
+import { startGateOpener } from '../../activities/pods/readiness-gate-opener.ts';
+import type { RecorderPorts } from '../../activities/ports.ts';
+import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
+import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
+import { MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
+import type { WaveSinks } from '../../workflows/workload/waves.ts';
+import type { ControllerConfig } from '../config.ts';
+import type { Feature, FeatureContext, TaskQueueOptions, Temporal } from '../feature.ts';
+import { OutageMode } from '../outage/mode.ts';
+import { withRejectedStatusEvents } from '../rejected-status.ts';
+import { createRolloutRuns } from '../temporal/rollout-runs.ts';
+import { createWorkloadController } from './controller.ts';
+
+/** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
+const WRITE_GRACE_TIME = '10 seconds';
+
+export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext): Feature {
+  const outageMode = new OutageMode(ports, temporalHealth, config.outageAfterMs);
+  const openGates = async (signal: AbortSignal): Promise<void> => {
+    const opener = startGateOpener({ ...ports, isTemporalUnavailable: () => temporalHealth.problem !== undefined });
+    await once(signal, 'abort');
+    await opener.stop();
+  };
+  // The namespace is part of status messages, so the resync needs it to recompute the same status.
+  const portsFor = ({ client, namespace }: Temporal): RecorderPorts & RolloutPorts => ({
+    ...withRejectedStatusEvents(ports),
+    temporalNamespace: namespace,
+    runs: createRolloutRuns(client),
+  });
+  return {
+    loops: [openGates],
+    leaderTasks: [() => outageMode.lead()],
+    workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),
+    controllers: (temporal) => [createWorkloadController(portsFor(temporal), temporal.client)],
+    isInOutageMode: () => outageMode.isActive,
+  };
+}
+
+function listQueues(
+  ports: RecorderPorts & RolloutPorts,
+  checkpointed: CheckpointedActivities,
+  { slots }: ControllerConfig,
+): TaskQueueOptions[] {
+  const { startRollout, ...rollouts } = createRolloutActivities(ports);
+  const { observe, lookNow, ...moves } = createPodActivities(ports);
+  const bookkeeping = createBookkeepingActivities(ports);
+  const { report, recordRevision } = bookkeeping;
+  const { closeRollout, storeAllowance } = rollouts;
+  const localActivities = { report, recordRevision, lookNow, closeRollout, storeAllowance };
+  const sinks: InjectedSinks<WaveSinks> = {
+    waves: { interrupt: { fn: ({ runId }) => checkpointed.interrupt(runId) } },
+  };
+  return [
+    {
+      taskQueue: WORKFLOW_QUEUE,
+      // Local activities must be registered on the workflow worker (docs/adr/0018).
+      activities: { startRollout, ...createWaveActivities(ports, checkpointed), ...localActivities },
+      sinks,
+    },
+    { taskQueue: OBSERVE_QUEUE, activities: { observe }, maxConcurrentActivityTaskExecutions: slots.observe },
+    {
+      taskQueue: MOVE_QUEUE,
+      activities: { ...moves, ...rollouts, ...bookkeeping },
+      maxConcurrentActivityTaskExecutions: slots.move,
+      shutdownGraceTime: WRITE_GRACE_TIME,
+    },
+  ];
+}
