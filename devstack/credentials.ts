@@ -20,23 +20,35 @@ export interface Credentials {
 }
 
 /** Writes the files to `dir`. Reuses the token and keys of an earlier start. */
-export function writeCredentials(dir: string, port: number, host = '127.0.0.1'): Credentials {
-  const certDir = join(dir, 'certs');
-  const files = {
-    tokenFile: join(dir, 'tokens.csv'),
-    serviceAccountKey: join(dir, 'service-account.key'),
-    serviceAccountPublicKey: join(dir, 'service-account.pub'),
-    kubeconfig: join(dir, 'kubeconfig'),
-  };
-  const caFile = join(certDir, 'apiserver.crt');
-  const server = `https://${host}:${port}`;
+export function writeCredentials(dir: string, port: number, host?: string): Credentials {
+  const files = filesIn(dir);
   if (!existsSync(files.serviceAccountKey)) writeSecrets(files);
-  const token = readFileSync(files.tokenFile, 'utf8').split(',')[0] ?? '';
-  writeFileSync(files.kubeconfig, renderKubeconfig(server, caFile, token), { mode: 0o600 });
-  return { ...files, token, certDir, caFile, server };
+  const credentials = readCredentials(dir, port, host);
+  writeFileSync(files.kubeconfig, renderKubeconfig(credentials.server, files.caFile, credentials.token), {
+    mode: 0o600,
+  });
+  return credentials;
 }
 
-function writeSecrets(files: Record<'tokenFile' | 'serviceAccountKey' | 'serviceAccountPublicKey', string>): void {
+/** The credentials of the stack in `dir`, which another process may have started. */
+export function readCredentials(dir: string, port: number, host = '127.0.0.1'): Credentials {
+  const files = filesIn(dir);
+  const token = readFileSync(files.tokenFile, 'utf8').split(',')[0] ?? '';
+  return { ...files, token, server: `https://${host}:${port}` };
+}
+
+type CredentialFiles = Omit<Credentials, 'token' | 'server'>;
+
+const filesIn = (dir: string): CredentialFiles => ({
+  tokenFile: join(dir, 'tokens.csv'),
+  serviceAccountKey: join(dir, 'service-account.key'),
+  serviceAccountPublicKey: join(dir, 'service-account.pub'),
+  kubeconfig: join(dir, 'kubeconfig'),
+  certDir: join(dir, 'certs'),
+  caFile: join(dir, 'certs', 'apiserver.crt'),
+});
+
+function writeSecrets(files: CredentialFiles): void {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', {
     modulusLength: 2048,
     publicKeyEncoding: { type: 'spki', format: 'pem' },
@@ -48,13 +60,13 @@ function writeSecrets(files: Record<'tokenFile' | 'serviceAccountKey' | 'service
 }
 
 /** A kubeconfig with one cluster, one user and one context, all named devstack. */
-export function renderKubeconfig(server: string, caFile: string, token: string): string {
+export function renderKubeconfig(server: string, caFile: string, token: string, namespace = 'default'): string {
   return stringify({
     apiVersion: 'v1',
     kind: 'Config',
     'current-context': 'devstack',
     clusters: [{ name: 'devstack', cluster: { server, 'certificate-authority': caFile } }],
     users: [{ name: 'devstack', user: { token } }],
-    contexts: [{ name: 'devstack', context: { cluster: 'devstack', user: 'devstack', namespace: 'default' } }],
+    contexts: [{ name: 'devstack', context: { cluster: 'devstack', user: 'devstack', namespace } }],
   });
 }

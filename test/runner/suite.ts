@@ -1,13 +1,14 @@
 /**
  * npm test: builds the servers that tests need, then runs every check and every test and ends with "N passed, N failed".
- * A failed test does not stop the run. Usage: suite.ts [--full] [unit | integration] [vitest arguments]
+ * A failed test does not stop the run.
+ * Usage: suite.ts [--quick | --full] [unit | integration] [vitest arguments, such as a folder or --shard=1/3]
  */
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatElapsed } from '../../devstack/build.ts';
-import { setup as buildServers } from '../../devstack/vitest-setup.ts';
+import { preparePrograms } from './programs.ts';
 import { addTallies, EMPTY, formatTally, type Tally, tallyCheck, tallyReport } from './tally.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -29,13 +30,14 @@ function checkPart({ name, command }: (typeof CHECKS)[number]): Part {
   return async () => tallyCheck(name, (await run(command)) === 0);
 }
 
-/** Runs one vitest project. `args`, such as a file filter, are passed to vitest. */
+/** Runs the vitest projects whose names start with `project`. `args`, such as a file filter, are passed to vitest. */
 function vitestPart(project: string, args: readonly string[]): Part {
   return async () => {
     const folder = mkdtempSync(join(tmpdir(), 'holdfast-report-'));
     const path = join(folder, 'report.json');
-    const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${path}`];
-    const exitCode = await run(['vitest', 'run', '--project', project, ...reporters, ...args]);
+    const reporters = ['default', 'json', join(import.meta.dirname, 'duration-reporter.ts')];
+    const output = [...reporters.map((reporter) => `--reporter=${reporter}`), `--outputFile.json=${path}`];
+    const exitCode = await run(['vitest', 'run', '--project', `${project}*`, ...output, ...args]);
     const report = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
     rmSync(folder, { recursive: true, force: true });
     return tallyReport(project, report, exitCode);
@@ -72,10 +74,12 @@ const noSuchPart = (name: string): Part => {
   return async () => tallyCheck(`unknown part "${name}"`, false);
 };
 
-async function runParts([wanted, ...args]: readonly string[]): Promise<Tally> {
+async function runParts(words: readonly string[]): Promise<Tally> {
+  const wanted = words[0]?.startsWith('-') ? undefined : words[0];
+  const args = wanted === undefined ? words : words.slice(1);
   let total = EMPTY;
   // A missing prerequisite is reported at once, not after minutes of tests.
-  if (wanted === undefined) total = await runPart('servers for the tests', () => buildServers().then(() => EMPTY));
+  if (wanted === undefined) total = await runPart('servers for the tests', () => preparePrograms().then(() => EMPTY));
   if (total.failed > 0) return total;
   for (const [name, part] of Object.entries(selectParts(wanted, args))) {
     total = addTallies(total, await runPart(name, part));
@@ -90,7 +94,8 @@ async function main(args: readonly string[]): Promise<number> {
     process.env.TEST_TIER = 'full';
     process.env.HOLDFAST_CHAOS ??= 'full';
   }
-  const total = await runParts(args.filter((arg) => arg !== '--full'));
+  if (args.includes('--quick')) process.env.TEST_TIER = 'quick';
+  const total = await runParts(args.filter((arg) => arg !== '--full' && arg !== '--quick'));
   for (const name of total.skipped) console.log(`skipped: ${name}`);
   for (const line of total.failures) console.log(`failed: ${line.replace(`${ROOT}/`, '')}`);
   console.log(`\n${formatTally(total)}`);

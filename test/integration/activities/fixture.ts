@@ -1,7 +1,7 @@
-/** A real API server with the CRDs installed, synced stores and activity ports. Events are collected in memory. */
+/** A namespace on a real API server, synced stores and activity ports. Events are collected in memory. */
+
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Attempt } from '../../../activities/attempt.ts';
 import { WriteLimiter } from '../../../activities/pods/write-limiter.ts';
@@ -14,7 +14,6 @@ import {
   workloadIndexes,
 } from '../../../activities/ports.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
-import { startDevstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import type { EventNote } from '../../../kubernetes/event-format.ts';
 import { type Reflector, startReflector } from '../../../kubernetes/reflector.ts';
@@ -32,8 +31,8 @@ import {
 import { ApiServerProber } from '../../../kubernetes/server-health.ts';
 import { ObjectStore, type StoreOptions } from '../../../kubernetes/store.ts';
 import { eventually } from '../../support/eventually.ts';
+import { startTestCluster } from '../../support/test-cluster.ts';
 
-const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 const execute = promisify(execFile);
 
 export interface ActivityFixture {
@@ -62,11 +61,9 @@ export const withMethods = (client: KubernetesClient, methods: Partial<Kubernete
   });
 
 export async function startActivityFixture(): Promise<ActivityFixture> {
-  const stack = await startDevstack({ components: ['kube-apiserver'] });
+  const stack = await startTestCluster();
   const kubectl = async (...args: string[]) =>
     (await execute(stack.binaries.kubectl, ['--kubeconfig', stack.kubeconfig, ...args])).stdout;
-  await kubectl('apply', '-f', GENERATED);
-  await kubectl('wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
   const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig });
   const { stores, stop } = await startStores(client);
   const notes: EventNote[] = [];

@@ -2,10 +2,8 @@
  * Calls the observe and move activities the way the workload workflow does, but without Temporal. They make the same
  * reads and writes as in production, against a real API server with kwok as the kubelet.
  */
-import { execFile } from 'node:child_process';
+
 import { randomBytes } from 'node:crypto';
-import { resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { runMoves } from '../../../activities/pods/moves.ts';
 import type { MoveRequest, MoveResult } from '../../../activities/pods/types.ts';
 import { WriteLimiter } from '../../../activities/pods/write-limiter.ts';
@@ -17,26 +15,18 @@ import type { Allowance, Move } from '../../../core/workload/plan/types.ts';
 import { newWorkloadState } from '../../../core/workload/state.ts';
 import { raiseFence, recordIssuedNames, recordWaveResults } from '../../../core/workload/state-updates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import type { Devstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
 import { Caches, watchSharedStores } from '../../../workers/caches.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
-import { NAMESPACE } from './workloads.ts';
+import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 
-const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 const MAX_WAVES = 100;
-const execute = promisify(execFile);
 
-export async function startClusterWithNodes(): Promise<Devstack> {
-  const components = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok'] as const;
-  const stack = await startDevstack({ components, nodes: 3 });
-  const kubectl = (...args: string[]) => execute(stack.binaries.kubectl, ['--kubeconfig', stack.kubeconfig, ...args]);
-  await kubectl('apply', '-f', GENERATED);
-  await kubectl('wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
-  return stack;
-}
+export const startClusterWithNodes = (): Promise<Devstack> =>
+  startTestCluster(['kube-controller-manager', 'kube-scheduler', 'kwok']);
 
 /** The client, stores and activity ports of one controller process. */
 export interface TestController {

@@ -1,4 +1,5 @@
 /** Creates, updates and deletes the pods of a GameDeployment on a real API server. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startGateOpener } from '../../../activities/pods/readiness-gate-opener.ts';
 import { releasePods } from '../../../activities/pods/release.ts';
@@ -11,8 +12,9 @@ import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { PodDriver, startClusterWithNodes, startTestController, type TestController } from './pod-driver.ts';
-import { createWorkload, NAMESPACE } from './workloads.ts';
+import { createWorkload } from './workloads.ts';
 
 let stack: Devstack;
 let controller: TestController;

@@ -2,6 +2,7 @@
  * Tests `report` against a real API server. It PUTs the whole status at the observed resourceVersion, and only if it
  * changed.
  */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { recordRevision } from '../../../activities/revisions/record.ts';
 import { report } from '../../../activities/workload/report.ts';
@@ -11,8 +12,9 @@ import { UNOBSERVED_STATUS } from '../../../crds/workload-status.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments } from '../../../kubernetes/resource-types.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { type ActivityFixture, makeAttempt, startActivityFixture, withMethods } from './fixture.ts';
-import { createPod, createWorkload, NAMESPACE, setImage } from './workloads.ts';
+import { createPod, createWorkload, setImage } from './workloads.ts';
 
 let server: ActivityFixture;
 let client: KubernetesClient;
@@ -175,7 +177,7 @@ describe('conditions and events', () => {
     const paused = (await read(workload)).status?.conditions?.find(({ type }) => type === 'Paused');
     expect(paused).toMatchObject({ status: 'True', reason: 'PausedByCanaryPauseStep', observedGeneration: 1 });
     expect(paused?.message).toContain(
-      'temporal workflow signal -w gamedeployment/default/paused/rollout --name resume',
+      `temporal workflow signal -w gamedeployment/${NAMESPACE}/paused/rollout --name resume`,
     );
     server.events.length = 0;
     await report(server.ports, { ...request, view }, makeAttempt(2));

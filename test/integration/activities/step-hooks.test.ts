@@ -1,4 +1,5 @@
 /** Tests canary step HookRuns and the rollout summary against a real API server. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { closeRollout } from '../../../activities/rollout/close.ts';
 import { cancelStepHookRun, createStepHookRun } from '../../../activities/rollout/step-hooks.ts';
@@ -12,8 +13,9 @@ import type { HookTemplateSpec } from '../../../crds/hook-template.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { controllerRevisions, gameDeployments, hookRuns, hookTemplates } from '../../../kubernetes/resource-types.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { type ActivityFixture, makeAttempt, startActivityFixture } from './fixture.ts';
-import { createWorkload, NAMESPACE, ownerOf } from './workloads.ts';
+import { createWorkload, ownerOf } from './workloads.ts';
 
 const WEB = { name: 'web', provider: { web: { url: 'http://hook.invalid/', jsonPath: '{$.age}' } } };
 

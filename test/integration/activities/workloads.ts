@@ -1,12 +1,12 @@
 /** Helpers that create GameDeployments and their dependents for the activity tests. */
+
 import { API_VERSION } from '../../../crds/api.ts';
 import type { GameDeployment, GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { ControllerRevision, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { controllerRevisions, gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
-
-export const NAMESPACE = 'default';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 
 export const makeTemplate = (app: string, image: string): PodTemplateSpec => ({
   metadata: { labels: { app } },

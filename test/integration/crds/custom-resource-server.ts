@@ -1,12 +1,11 @@
 /** An API server with the generated CRDs installed by kubectl. */
+
 import { execFile } from 'node:child_process';
-import { resolve } from 'node:path';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import type { ApiCall } from '../../../devstack/api.ts';
-import { startDevstack } from '../../../devstack/stack.ts';
+import type { ComponentName } from '../../../devstack/servers.ts';
+import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import type { Manifest } from './objects.ts';
-
-export const GENERATED_CRD_DIR = resolve(import.meta.dirname, '../../../crds/generated');
 
 export interface KubectlResult {
   code: number;
@@ -29,21 +28,10 @@ export interface CustomResourceServer {
   stop(): Promise<void>;
 }
 
-/** @throws Error with kubectl's error output if a CRD is rejected. */
-export async function startCustomResourceServer(): Promise<CustomResourceServer> {
-  const stack = await startDevstack({ components: ['kube-apiserver'] });
+export async function startCustomResourceServer(components?: ComponentName[]): Promise<CustomResourceServer> {
+  const stack = await startTestCluster(components);
   const kubectl = (args: string[], stdin?: string) =>
     run(stack.binaries.kubectl, ['--kubeconfig', stack.kubeconfig, ...args], stdin);
-  const names = KIND_DEFINITIONS.map(({ plural, group }) => `crd/${plural}.${group}`);
-  for (const args of [
-    ['apply', '-f', GENERATED_CRD_DIR],
-    ['wait', '--for=condition=Established', '--timeout=120s', ...names],
-  ]) {
-    const applied = await kubectl(args);
-    if (applied.code === 0) continue;
-    await stack.stop();
-    throw new Error(`kubectl ${args.join(' ')}: ${applied.stderr}`);
-  }
   return {
     kubectl,
     api: stack.api,
@@ -54,9 +42,9 @@ export async function startCustomResourceServer(): Promise<CustomResourceServer>
   };
 }
 
-export function getCollectionPath({ apiVersion, kind }: Manifest): string {
+export function getCollectionPath({ apiVersion, kind }: Manifest, namespace = NAMESPACE): string {
   const { plural = kind, scope } = KIND_DEFINITIONS.find((definition) => definition.kind === kind) ?? {};
-  return `/apis/${apiVersion}/${scope === 'Cluster' ? '' : 'namespaces/default/'}${plural}`;
+  return `/apis/${apiVersion}/${scope === 'Cluster' ? '' : `namespaces/${namespace}/`}${plural}`;
 }
 
 function run(file: string, args: string[], stdin = ''): Promise<KubectlResult> {

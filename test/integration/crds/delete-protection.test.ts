@@ -1,8 +1,10 @@
 /** Tests the admission policies in deploy/delete-protection.yaml on a real API server. */
+
 import { resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { API_GROUP, COMPUTE_GROUP } from '../../../crds/api.ts';
 import { eventually } from '../../support/eventually.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { type CustomResourceServer, type KubectlResult, startCustomResourceServer } from './custom-resource-server.ts';
 import {
   change,
@@ -20,7 +22,7 @@ const HOOK_RUN_CRD = `hookruns.${API_GROUP}`;
 
 let server: CustomResourceServer;
 beforeAll(async () => {
-  server = await startCustomResourceServer();
+  server = await startCustomResourceServer(['kube-apiserver']);
 });
 afterAll(() => server?.stop());
 
@@ -161,7 +163,7 @@ describe('with the policies', () => {
   });
 
   test('validates each object of a collection delete', async () => {
-    const path = `/apis/${API_GROUP}/v1alpha1/namespaces/default/gamedeployments`;
+    const path = `/apis/${API_GROUP}/v1alpha1/namespaces/${NAMESPACE}/gamedeployments`;
     expectDeleteResult(await kubectl('delete', '--raw', path), `GameDeployment guarded ${setLabel}`);
     expect(await kubectl('get', 'gamedeployment/guarded')).toMatchObject({ code: 0 });
   });

@@ -3,17 +3,19 @@
  * readable, and their status and other fields stay writable. The API server only warns about an unchanged invalid
  * field.
  */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { toCustomResourceDefinition } from '../../../crds/definition.ts';
 import { gameDeploymentDefinition } from '../../../crds/game-deployment.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type CustomResourceServer, GENERATED_CRD_DIR, startCustomResourceServer } from './custom-resource-server.ts';
+import { GENERATED_CRD_DIR } from '../../support/install-crds.ts';
+import { type CustomResourceServer, startCustomResourceServer } from './custom-resource-server.ts';
 import { change, makeGameDeployment } from './objects.ts';
 
 let server: CustomResourceServer;
 beforeAll(async () => {
-  server = await startCustomResourceServer();
+  server = await startCustomResourceServer(['kube-apiserver']);
 });
 afterAll(() => server?.stop());
 

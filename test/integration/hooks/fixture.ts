@@ -1,7 +1,7 @@
 /** A real API server, Temporal server and HTTP hook target, with a hook worker that tests can kill. */
+
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Client, Connection, type WorkflowHandle, type WorkflowHandleWithSignaledRunId } from '@temporalio/client';
@@ -9,7 +9,8 @@ import { DefaultLogger, NativeConnection, Runtime, Worker, type WorkflowBundleWi
 import type { HookRun, HookRunSpec } from '../../../crds/hook-run.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
-import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import type { ComponentName } from '../../../devstack/servers.ts';
+import type { Devstack } from '../../../devstack/stack.ts';
 import { bundleWorkflows } from '../../../workers/temporal/workflow-bundle.ts';
 import type { hookRun } from '../../../workflows/hooks/hook-run.ts';
 import { HOOK_RUN_WORKFLOW, type HookRunInput, hookRunStart } from '../../../workflows/hooks/start.ts';
@@ -19,13 +20,13 @@ import { WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
+import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import { fakeRollout } from './fake-rollout.ts';
 import { HookTarget } from './hook-target.ts';
 
-const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 const ENTRY = fileURLToPath(new URL('./fake-rollout.ts', import.meta.url));
 const WORKER = fileURLToPath(new URL('hook-worker.ts', import.meta.url));
-const HOOK_RUNS = '/apis/tkex.tencent.com/v1alpha1/namespaces/default/hookruns';
+const HOOK_RUNS = `/apis/tkex.tencent.com/v1alpha1/namespaces/${NAMESPACE}/hookruns`;
 const execute = promisify(execFile);
 
 export type HookRunHandle = WorkflowHandle<typeof hookRun>;
@@ -60,11 +61,11 @@ export class HookFixture {
     this.#running = parts.worker.run();
   }
 
-  static async open(): Promise<HookFixture> {
+  static async open(components: ComponentName[] = []): Promise<HookFixture> {
     const logger = new DefaultLogger('ERROR');
     Runtime.install({ logger });
     const [stack, bundle, target] = await Promise.all([
-      startDevstack({ components: ['kube-apiserver', 'temporal'] }),
+      startTestCluster(['temporal', ...components]),
       bundleWorkflows(ENTRY, logger),
       HookTarget.open(),
     ]);
@@ -79,8 +80,6 @@ export class HookFixture {
     });
     const client = new Client({ connection, identity: TEST_IDENTITY });
     const fixture = new HookFixture({ stack, target, client, connections: [connection, native], bundle, worker });
-    await fixture.kubectl('apply', '-f', GENERATED);
-    await fixture.kubectl('wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
     await fixture.startHookWorker();
     return fixture;
   }
@@ -139,7 +138,7 @@ export class HookFixture {
     ];
     const { status, body } = await this.stack.api('POST', HOOK_RUNS, {
       ...{ apiVersion: 'tkex.tencent.com/v1alpha1', kind: 'HookRun' },
-      ...{ metadata: { name, namespace: 'default', labels, ownerReferences }, spec },
+      ...{ metadata: { name, namespace: NAMESPACE, labels, ownerReferences }, spec },
     });
     if (status !== 201) throw new Error(`HookRun ${name} was not created: ${status} ${JSON.stringify(body)}`);
   }
@@ -153,7 +152,7 @@ export class HookFixture {
   ): Promise<SignaledHookRun> {
     const { metadata } = known ?? (await this.read(name));
     const { uid = '', generation } = metadata;
-    const start = hookRunStart({ namespace: 'default', name, uid, generation, ...input });
+    const start = hookRunStart({ namespace: NAMESPACE, name, uid, generation, ...input });
     return this.client.workflow.signalWithStart<typeof hookRun, [Wake]>(HOOK_RUN_WORKFLOW, {
       ...start,
       signal: wake,
@@ -173,7 +172,7 @@ export class HookFixture {
   }
 
   async startRollout(): Promise<WorkflowHandle<typeof fakeRollout>> {
-    const workflowId = rolloutId({ kind: 'GameDeployment', namespace: 'default', name: 'lobby' });
+    const workflowId = rolloutId({ kind: 'GameDeployment', namespace: NAMESPACE, name: 'lobby' });
     return this.client.workflow.start(fakeRollout, { workflowId, taskQueue: WORKFLOW_QUEUE });
   }
 

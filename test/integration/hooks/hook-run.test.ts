@@ -1,15 +1,17 @@
 /**
  * Tests HookRuns end to end with a real API server, Temporal server and HTTP server, including user edits and crashes.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { HookFixture } from './fixture.ts';
 
 let fixture: HookFixture;
 
 beforeAll(async () => {
-  fixture = await HookFixture.open();
+  fixture = await HookFixture.open(['kube-apiserver']);
 });
 
 afterAll(() => fixture.close());
@@ -47,8 +49,8 @@ describe('the result of a HookRun', () => {
     await eventually('the events are recorded', () => fixture.kubectl('get', 'events'), {
       until: (text) => expected.every((part) => text.includes(part)),
     });
-    expect(await fixture.temporal('workflow', 'describe', '-w', 'hookrun/default/succeeds')).toContain(
-      'HookRun default/succeeds',
+    expect(await fixture.temporal('workflow', 'describe', '-w', `hookrun/${NAMESPACE}/succeeds`)).toContain(
+      `HookRun ${NAMESPACE}/succeeds`,
     );
     expect(await fixture.replay(handle)).toBeLessThanOrEqual(20);
   });

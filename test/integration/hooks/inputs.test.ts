@@ -1,9 +1,11 @@
 /** Applies and runs unmodified manifests written for the BCS operators. */
+
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { HookRun } from '../../../crds/hook-run.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { HookFixture } from './fixture.ts';
 
 const fileOf = (name: string) => fileURLToPath(new URL(`inputs/${name}`, import.meta.url));
@@ -29,7 +31,7 @@ test('terminates a HookRun with spec.terminate without measuring, and keeps the 
   expect(await (await fixture.wake(name, 'added')).result()).toMatchObject({ phase: 'Terminated' });
   expect((await fixture.read(name)).status?.metricResults).toMatchObject([{ name: 'webtest', phase: 'Skipped' }]);
   // Restore the status that the BCS operator wrote.
-  const path = `/apis/tkex.tencent.com/v1alpha1/namespaces/default/hookruns/${name}/status`;
+  const path = `/apis/tkex.tencent.com/v1alpha1/namespaces/${NAMESPACE}/hookruns/${name}/status`;
   const status = { finishedAt: null, message: null, metric: null, ...manifest.status };
   const { body } = await fixture.stack.api('PATCH', path, { status });
   expect(await (await fixture.wake(name, 'resync')).result()).toMatchObject({ phase: 'Failed' });

@@ -1,4 +1,5 @@
 /** Tests the `job` provider against a real API server and Job controller. The test acts as the kubelet. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Job } from '../../../activities/hooks/providers/types.ts';
 import { renderJobSpec } from '../../../core/hooks/job-spec.ts';
@@ -6,6 +7,7 @@ import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { JobProvider } from '../../../crds/provider.ts';
 import { jobs, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { LogServer } from './log-server.ts';
 import { type MeasureOptions, ProviderCluster } from './provider-cluster.ts';
 
@@ -41,12 +43,12 @@ const migration = (spec: object = {}, container: object = {}): { job: JobProvide
 });
 
 const jobsOf = async (run: string) =>
-  (await cluster.client.list(JOBS, { namespace: 'default' })).items.filter(({ metadata }) =>
+  (await cluster.client.list(JOBS, { namespace: NAMESPACE })).items.filter(({ metadata }) =>
     metadata.name.startsWith(`${run}-`),
   );
 const podOf = (run: string) =>
   eventually(`run ${run} has a pod`, async () =>
-    (await cluster.client.list(PODS, { namespace: 'default' })).items.find(({ metadata }) =>
+    (await cluster.client.list(PODS, { namespace: NAMESPACE })).items.find(({ metadata }) =>
       metadata.name.startsWith(`${run}-`),
     ),
   );

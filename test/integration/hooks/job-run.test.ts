@@ -1,10 +1,12 @@
 /** Tests HookRuns with a Job metric when a worker crashes, a user terminates the run, or another metric fails. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { HookFixture } from './fixture.ts';
 
-const JOBS = '/apis/batch/v1/namespaces/default/jobs';
+const JOBS = `/apis/batch/v1/namespaces/${NAMESPACE}/jobs`;
 
 interface Job {
   metadata: { name: string; uid: string; annotations?: Record<string, string> };

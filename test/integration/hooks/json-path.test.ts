@@ -1,8 +1,10 @@
 /** Compares the JSONPath implementation with kubectl on the same object. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseJsonPath, readJsonPath } from '../../../core/hooks/json-path.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { type ApiServer, startApiServer } from '../kubernetes/api-server.ts';
 import { runKubectl } from './kubectl.ts';
 
@@ -19,7 +21,7 @@ beforeAll(async () => {
   });
   const annotations = { 'game.example/state': 'drained', plain: "it's" };
   pod = await server.client.create(PODS, {
-    metadata: { name: 'lobby', namespace: 'default', labels: { app: 'lobby' }, annotations },
+    metadata: { name: 'lobby', namespace: NAMESPACE, labels: { app: 'lobby' }, annotations },
     spec: { containers: [container('game', 7777, 'a', 'b'), container('web', 8080, 'c'), container('log', 9000)] },
   } as KubernetesObject);
 });

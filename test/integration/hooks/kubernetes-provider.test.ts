@@ -1,7 +1,9 @@
 /** Tests the `kubernetes` provider against a real API server. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { ProviderCluster } from './provider-cluster.ts';
 
 const CONFIG_MAPS: ResourceType = {
@@ -29,7 +31,7 @@ beforeEach(async () => {
   count += 1;
   const annotations = { 'game.example/drained': 'yes', plain: 'v' };
   pod = await cluster.client.create(pods, {
-    metadata: { name: `p-${count}`, namespace: 'default', labels: { app: 'lobby' }, annotations },
+    metadata: { name: `p-${count}`, namespace: NAMESPACE, labels: { app: 'lobby' }, annotations },
     spec: { containers: [{ name: 'game', image: 'game:1' }] },
   } as Pod);
 });
@@ -40,8 +42,8 @@ const measure = (fn: 'get' | 'patch', fields: Fields, args: Record<string, strin
   cluster.measure(
     { kubernetes: { function: fn, fields: fields.map(([path, value]) => ({ path, value })) } },
     {
-      arguments: { PodName: pod.metadata.name, PodNamespace: 'default', ...args },
-      run: { namespace: 'default', name: 'run', uid: 'u', podUid },
+      arguments: { PodName: pod.metadata.name, PodNamespace: NAMESPACE, ...args },
+      run: { namespace: NAMESPACE, name: 'run', uid: 'u', podUid },
     },
   );
 const readPod = () => cluster.client.get(pods, pod.metadata);
@@ -87,7 +89,7 @@ describe('get', () => {
     const measurement = await measure('get', [['metadata.annotations.plain', 'v']], { PodName: 'nobody' });
     expect(measurement).toMatchObject({
       phase: 'Error',
-      message: 'provider.kubernetes: Pod default/nobody does not exist',
+      message: `provider.kubernetes: Pod ${NAMESPACE}/nobody does not exist`,
     });
   });
 });
@@ -123,14 +125,18 @@ describe('patch', () => {
 
   test('returns Error and writes nothing if the API server rejects the patch', async () => {
     const measurement = await measure('patch', [['metadata.labels.drained', 'not a label value!']]);
-    expect(measurement).toMatchObject({ phase: 'Error', message: expect.stringContaining('Pod default/') });
+    expect(measurement).toMatchObject({ phase: 'Error', message: expect.stringContaining(`Pod ${NAMESPACE}/`) });
     expect((await readPod()).metadata.resourceVersion).toBe(pod.metadata.resourceVersion);
   });
 });
 
 describe('arguments cannot reach other objects', () => {
   const rejected: [title: string, given: Record<string, string>, message: string][] = [
-    ['another namespace', { PodNamespace: 'kube-system' }, 'PodNamespace is not default, the namespace of the HookRun'],
+    [
+      'another namespace',
+      { PodNamespace: 'kube-system' },
+      `PodNamespace is not ${NAMESPACE}, the namespace of the HookRun`,
+    ],
     ['a path', { PodName: '../secrets/hidden' }, 'PodName is "../secrets/hidden", which is not a valid object name'],
     ['the collection', { PodName: '..' }, 'which is not a valid object name'],
     ['a query', { PodName: 'p?dryRun=All' }, 'which is not a valid object name'],
@@ -154,7 +160,7 @@ describe('arguments cannot reach other objects', () => {
     });
     expect(measurement.phase).toBe('Successful');
     expect(
-      (await cluster.client.get(CONFIG_MAPS, { namespace: 'default', name: 'rules' })).metadata.annotations,
+      (await cluster.client.get(CONFIG_MAPS, { namespace: NAMESPACE, name: 'rules' })).metadata.annotations,
     ).toEqual({
       a: 'v',
     });

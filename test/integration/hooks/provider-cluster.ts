@@ -1,6 +1,7 @@
 /** Starts real servers for the providers that need a cluster, and takes single measurements as the activity does. */
+
 import { writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { type MeasurementInput, makeMeasurement } from '../../../activities/hooks/measurement.ts';
 import { deleteActiveJobs } from '../../../activities/hooks/providers/job.ts';
@@ -10,14 +11,13 @@ import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import type { MetricProvider } from '../../../crds/provider.ts';
 import type { ComponentName } from '../../../devstack/servers.ts';
-import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import type { Devstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { hookRuns, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { hookKindObjects, rbacObjects } from '../../../manifests/rbac.ts';
+import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import { copyKubeconfig } from '../kubernetes/api-server.ts';
 import { runKubectl } from './kubectl.ts';
-
-const GENERATED = resolve(import.meta.dirname, '../../../crds/generated');
 
 export type MeasureOptions = Partial<MeasurementInput> &
   Partial<Omit<Metric, 'provider'>> & { arguments?: Record<string, string> };
@@ -38,12 +38,11 @@ export class ProviderCluster {
   }
 
   static async open(components: ComponentName[], kinds: ResourceType[] = []): Promise<ProviderCluster> {
-    const stack = await startDevstack({ components: ['kube-apiserver', ...components] });
+    const stack = await startTestCluster(components);
     const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig });
     const manifests = [...rbacObjects(), ...hookKindObjects(kinds)].map((object) => stringify(object)).join('---\n');
     writeFileSync(join(stack.dir, 'rbac.yaml'), manifests);
-    await runKubectl(stack, 'apply', '-f', GENERATED, '-f', join(stack.dir, 'rbac.yaml'));
-    await runKubectl(stack, 'wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
+    await runKubectl(stack, 'apply', '-f', join(stack.dir, 'rbac.yaml'));
     const token = (await runKubectl(stack, 'create', 'token', 'holdfast', '-n', 'holdfast-system')).trim();
     const kubeconfigPath = copyKubeconfig(stack, 'controller', () => ({ user: { token } }));
     return new ProviderCluster(stack, client, createKubernetesClient({ kubeconfigPath }), kinds);
@@ -66,13 +65,13 @@ export class ProviderCluster {
     const object = {
       apiVersion: 'tkex.tencent.com/v1alpha1',
       kind: 'HookRun',
-      metadata: { name, namespace: 'default' },
+      metadata: { name, namespace: NAMESPACE },
     };
     const created = await this.client.create(
       hookRuns as ResourceType,
       { ...object, spec: { metrics } } as KubernetesObject,
     );
-    return { namespace: 'default', name, uid: created.metadata.uid ?? '', podUid: undefined };
+    return { namespace: NAMESPACE, name, uid: created.metadata.uid ?? '', podUid: undefined };
   }
 
   deleteActiveJobs(run: MeasurementInput['run']): Promise<void> {
@@ -85,7 +84,7 @@ export class ProviderCluster {
   ): Promise<FinishedMeasurement | RunningMeasurement> {
     const { arguments: argumentValues = {}, run, args, number = 1, begunAt, ...metric } = options;
     const input = {
-      run: run ?? { namespace: 'default', name: 'run', uid: 'u', podUid: undefined },
+      run: run ?? { namespace: NAMESPACE, name: 'run', uid: 'u', podUid: undefined },
       args: args ?? new Map(Object.entries(argumentValues)),
       ...{ number, begunAt },
     };

@@ -1,6 +1,11 @@
 /** Installs Holdfast and runs a canary on the oldest and the newest Kubernetes; the full tier adds those in between. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { KUBERNETES_VERSIONS, NEWEST_KUBERNETES, OLDEST_KUBERNETES } from '../../../devstack/binaries.ts';
+import {
+  defaultKubernetesVersion,
+  KUBERNETES_VERSIONS,
+  NEWEST_KUBERNETES,
+  OLDEST_KUBERNETES,
+} from '../../../devstack/binaries.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
@@ -33,7 +38,7 @@ const LAX_CRD = {
   },
 };
 
-for (const kubernetes of IS_FULL ? KUBERNETES_VERSIONS : [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {
+for (const kubernetes of IS_FULL ? KUBERNETES_VERSIONS : [OLDEST_KUBERNETES, defaultKubernetesVersion()]) {
   const minor = Number(kubernetes.split('.')[1]);
 
   describeWith(kubernetes === NEWEST_KUBERNETES ? [] : [MICROMAMBA], `Kubernetes ${kubernetes}`, () => {
@@ -70,7 +75,7 @@ for (const kubernetes of IS_FULL ? KUBERNETES_VERSIONS : [OLDEST_KUBERNETES, NEW
           const manifest = change(object(), set);
           const { status } = await installation.stack.api(
             'POST',
-            `${getCollectionPath(manifest)}?dryRun=All`,
+            `${getCollectionPath(manifest, 'default')}?dryRun=All`,
             manifest,
           );
           expect.soft(status, name).toBe(want);

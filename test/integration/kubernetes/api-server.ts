@@ -1,9 +1,12 @@
-/** A real API server for one test file, and kubeconfigs that use a different address or user. */
+/** A client of a real API server, and kubeconfigs that use a different address or user. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import type { ComponentName } from '../../../devstack/servers.ts';
+import type { Devstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
+import { startTestCluster } from '../../support/test-cluster.ts';
 
 export interface ApiServer {
   stack: Devstack;
@@ -12,8 +15,8 @@ export interface ApiServer {
   stop(): Promise<void>;
 }
 
-export async function startApiServer(): Promise<ApiServer> {
-  const stack = await startDevstack({ components: ['kube-apiserver'] });
+export async function startApiServer(components?: ComponentName[]): Promise<ApiServer> {
+  const stack = await startTestCluster(components);
   const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig });
   const stop = async () => {
     await client.close();

@@ -21,7 +21,7 @@ let server: ApiServer;
 let client: KubernetesClient;
 
 beforeAll(async () => {
-  server = await startApiServer();
+  server = await startApiServer(['kube-apiserver']);
   ({ client } = server);
   await createNamespace(client, 'client');
 });

@@ -22,7 +22,7 @@ let server: ApiServer;
 let client: KubernetesClient;
 
 beforeAll(async () => {
-  server = await startApiServer();
+  server = await startApiServer(['kube-apiserver']);
   ({ client } = server);
   await createNamespace(client, 'many');
   await inParallel(32, PODS, (i) => client.create(pods, gamePod(i)));

@@ -31,7 +31,7 @@ let namespace: string;
 let count = 0;
 
 beforeAll(async () => {
-  server = await startApiServer();
+  server = await startApiServer(['kube-apiserver']);
   ({ stack, client: directClient } = server);
   relay = await startTcpRelay(stack.ports.apiserver);
   relayKubeconfig = copyKubeconfig(stack, 'relay', ({ cluster }) => ({

@@ -33,7 +33,7 @@ let blockedRequest: Promise<unknown>;
 let count = 0;
 
 beforeAll(async () => {
-  server = await startApiServer();
+  server = await startApiServer(['kube-apiserver']);
   admin = server.client;
   const kubeconfigPath = copyKubeconfig(server.stack, 'limited', ({ user }) => ({ user: { ...user, as: 'limited' } }));
   const onThrottle = (event: { waitedMs: number }) => throttled.push(event.waitedMs);

@@ -10,7 +10,7 @@ import {
   POWER_STATUS_ANNOTATION,
 } from '../../../core/compute-node/names.ts';
 import { connectApi } from '../../../devstack/api.ts';
-import { NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
+import { defaultKubernetesVersion, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import type { Credentials } from '../../../devstack/credentials.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -50,7 +50,7 @@ const pod = (metadata: object) => ({
   },
 });
 
-for (const kubernetes of variants([NEWEST_KUBERNETES, '1.30'] as const)) {
+for (const kubernetes of variants([defaultKubernetesVersion(), '1.30'] as const)) {
   describeWith(kubernetes === NEWEST_KUBERNETES ? [] : [MICROMAMBA], `on Kubernetes ${kubernetes}, an agent`, () => {
     let stack: Devstack;
     let cluster: Commands;

@@ -2,7 +2,6 @@ apiVersion: tkex.tencent.com/v1alpha1
 kind: HookRun
 metadata:
   name: test-gamedeployment-67864c6f65-4-test
-  namespace: default
 spec:
   metrics:
     - name: webtest

@@ -1,0 +1,21 @@
+/** Builds the missing programs before the first integration test, so that no test's deadline has to allow for a cold cache. */
+import { join } from 'node:path';
+import { type BinaryName, NEWEST_KUBERNETES } from '../../devstack/binaries.ts';
+import { buildBinaries } from '../../devstack/build.ts';
+import { go, missingPrerequisites, onPath } from '../../devstack/prerequisites.ts';
+import { REAL_NODE_BINARIES, REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
+import { COMPONENT_NAMES } from '../../devstack/servers.ts';
+
+/** Also sets the variables that reach every test and the commands that it starts. */
+export async function preparePrograms(): Promise<void> {
+  // Only the full tier compiles Kubernetes. The others use the devstack's default version.
+  if (process.env.TEST_TIER === 'full') process.env.DEVSTACK_KUBERNETES ||= NEWEST_KUBERNETES;
+  // Tests start `holdfast` hundreds of times, and each start would strip types and compile again.
+  process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'node');
+  // The servers and kubectl are short-lived Go programs. By default, much of their CPU time is garbage collection.
+  process.env.GOGC ??= '400';
+  const hasRealNodes = missingPrerequisites(REAL_NODE_PREREQUISITES).length === 0;
+  const wanted: BinaryName[] = [...COMPONENT_NAMES, 'kubectl', 'helm', ...(hasRealNodes ? REAL_NODE_BINARIES : [])];
+  const prerequisites = [go('the kstatus test'), onPath('git', 'the npm package test')];
+  await buildBinaries(wanted, (line) => console.error(`devstack: ${line}`), { prerequisites });
+}

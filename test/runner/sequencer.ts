@@ -1,0 +1,34 @@
+/** Starts the slowest files first, so that none is left for the end, and gives each shard about the same work. */
+import { relative } from 'node:path';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { readDurations, slowestFirst, splitIntoShards } from './durations.ts';
+
+/** A file without a figure is new or in the full tier, and may be slow. Fast unit test files have no figure either. */
+const UNKNOWN_INTEGRATION_SECONDS = 300;
+const UNKNOWN_UNIT_SECONDS = 0.1;
+
+type SecondsOf = (path: string) => number;
+
+export class DurationSequencer extends BaseSequencer {
+  override async shard(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const { index, count } = this.ctx.config.shard!;
+    return this.#select(files, (paths, secondsOf) => splitIntoShards(paths, secondsOf, count)[index - 1]!);
+  }
+
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    // A worker is reused only between files of one project.
+    return this.#select(files, slowestFirst).sort((left, right) => left.project.name.localeCompare(right.project.name));
+  }
+
+  #select(
+    files: TestSpecification[],
+    choose: (paths: string[], secondsOf: SecondsOf) => string[],
+  ): TestSpecification[] {
+    const durations = readDurations();
+    const byPath = new Map(files.map((file) => [relative(this.ctx.config.root, file.moduleId), file]));
+    const secondsOf: SecondsOf = (path) =>
+      durations[path] ??
+      (byPath.get(path)!.project.name === 'integration' ? UNKNOWN_INTEGRATION_SECONDS : UNKNOWN_UNIT_SECONDS);
+    return choose([...byPath.keys()], secondsOf).map((path) => byPath.get(path)!);
+  }
+}
