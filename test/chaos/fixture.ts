@@ -78,9 +78,9 @@ export class ChaosFixture {
   }
 
   /** Starts a controller behind its own proxy. */
-  async startOperator(checkout = ROOT): Promise<Operator> {
+  async startOperator(checkout = ROOT, env: Record<string, string> = {}): Promise<Operator> {
     const proxy = await startFaultProxy({ target: { kubeconfigPath: this.stack.kubeconfig } });
-    const options = await this.#controllerOptions(proxy, checkout);
+    const options = await this.#controllerOptions(proxy, checkout, env);
     const operator = { proxy, controller: await startWithRetries(options), readyUrl: options.readyUrl };
     this.#operators.add(operator);
     return operator;
@@ -92,14 +92,18 @@ export class ChaosFixture {
     await operator.proxy.close();
   }
 
-  async #controllerOptions(proxy: FaultProxy, checkout: string): Promise<ControllerOptions> {
+  async #controllerOptions(
+    proxy: FaultProxy,
+    checkout: string,
+    env: Record<string, string>,
+  ): Promise<ControllerOptions> {
     const { controller: port } = await findPorts(['controller']);
     const listen = `127.0.0.1:${port}`;
     return {
       command: process.execPath,
       args: [MAIN, 'controller', '--listen', listen, '--log-level', 'warn', '--identity', TEST_IDENTITY],
       cwd: checkout,
-      env: { ...this.stack.env, KUBECONFIG: proxy.kubeconfigPath },
+      env: { ...this.stack.env, ...env, KUBECONFIG: proxy.kubeconfigPath },
       readyUrl: `http://${listen}/readyz`,
       readyTimeoutMs: READY_TIMEOUT_MS,
     };
@@ -164,13 +168,13 @@ export interface ChaosContext {
 }
 
 /** Starts a fixture with one controller before the calling file's tests, and stops it after them. */
-export function setUpChaos(): ChaosContext {
+export function setUpChaos(controllerEnv: Record<string, string> = {}): ChaosContext {
   const context: Partial<ChaosContext> = {};
   beforeAll(
     async () => {
       const fixture = await ChaosFixture.open();
       context.fixture = fixture;
-      context.operator = await fixture.startOperator();
+      context.operator = await fixture.startOperator(ROOT, controllerEnv);
     },
     MAX_START_ATTEMPTS * READY_TIMEOUT_MS + 120_000,
   );

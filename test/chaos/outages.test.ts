@@ -9,7 +9,7 @@ import { assertRestartedOnce, assertUpdatedInPlace, resumeWhenPaused, runCanary,
 import { belongsTo, setUpChaos } from './fixture.ts';
 import type { ChaosWorkload } from './workload.ts';
 
-const chaos = setUpChaos();
+const chaos = setUpChaos({ HOLDFAST_OUTAGE_AFTER_SECONDS: '10' });
 
 /** Two consecutive indefinite pauses. */
 const TWO_PAUSES = {
