@@ -33,7 +33,8 @@ function readManifests(folder: string): LoadedManifest[] {
 
 let server: CustomResourceServer;
 beforeAll(async () => {
-  server = await startCustomResourceServer();
+  // ComputeClusters have no namespace.
+  server = await startCustomResourceServer(['kube-apiserver']);
 });
 afterAll(() => server?.stop());
 

@@ -23,7 +23,8 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
 
 let server: CustomResourceServer;
 beforeAll(async () => {
-  server = await startCustomResourceServer();
+  // ComputeClusters have no namespace.
+  server = await startCustomResourceServer(['kube-apiserver']);
 });
 afterAll(() => server?.stop());
 
