@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { DefaultLogger, Runtime, Worker, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
 import { beforeAll, expect, test } from 'vitest';
 import { bundleWorkflows } from '../../workers/temporal/workflow-bundle.ts';
+import { RELEASES } from './releases.ts';
 
 const HISTORIES = new URL('./histories/', import.meta.url);
 const files = readdirSync(HISTORIES, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.json'));
@@ -20,12 +21,39 @@ beforeAll(async () => {
 const read = (file: string) => readFileSync(new URL(file, HISTORIES), 'utf8');
 const replay = (text: string) => Worker.runReplayHistory({ workflowBundle }, JSON.parse(text) as unknown);
 
+function summarize(file: string): { type: string; isOpen: boolean } {
+  const { events } = JSON.parse(read(file));
+  const isOpen = !/WORKFLOW_EXECUTION_(COMPLETED|FAILED|CANCELED|TERMINATED|CONTINUED)/.test(events.at(-1).eventType);
+  return { type: events[0].workflowExecutionStartedEventAttributes.workflowType.name, isOpen };
+}
+
+const decodePayloads = (text: string) =>
+  text.replaceAll(/(?<="data":")[^"]+/g, (data) => Buffer.from(data, 'base64').toString());
+
 test.each(files)('%s', async (file) => {
   await replay(read(file));
 });
 
-test.each(files)('%s contains no local paths', (file) => {
-  expect(read(file)).not.toMatch(/\/(work|root|home|tmp)\//);
+test.each(files)('%s contains no local paths or default identities', (file) => {
+  const text = decodePayloads(read(file));
+  expect(text).not.toMatch(/\/(work|root|home|tmp)\//);
+  // A default identity has a process ID or `user@host`.
+  expect(text).not.toMatch(/"identity":"[^"]*[\d@]/);
+});
+
+test('each folder belongs to a release', () => {
+  expect(readdirSync(HISTORIES).sort()).toEqual(RELEASES.map(({ commit }) => commit).sort());
+});
+
+test.each(RELEASES)('$version has histories of exactly its workflow types', ({ commit, workflowTypes }) => {
+  const types = files.filter((file) => file.startsWith(commit)).map((file) => summarize(file).type);
+  expect(new Set(types)).toEqual(new Set(workflowTypes));
+});
+
+// No open hookRun was recorded for 0.1.0.
+test.each(RELEASES.slice(1))('$version has an open and a closed run of each type', ({ commit, workflowTypes }) => {
+  const runs = files.filter((file) => file.startsWith(commit)).map(summarize);
+  for (const type of workflowTypes) for (const isOpen of [true, false]) expect(runs).toContainEqual({ type, isOpen });
 });
 
 test('fails for a history that this code could not have produced', async () => {

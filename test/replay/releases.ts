@@ -1,0 +1,24 @@
+/** The releases that this code must be able to take over from. The replay test and the upgrade tests cover each one. */
+
+export interface Release {
+  version: string;
+  /** Also the name of the release's folder in `histories/`. */
+  commit: string;
+  /** The exports of the release's `workflows/index.ts`, without `doorbell`, which never gets past its first command. */
+  workflowTypes: readonly string[];
+}
+
+/** Oldest first. */
+export const RELEASES: readonly Release[] = [
+  { version: '0.1.0', commit: 'f85da0c', workflowTypes: ['hookRun', 'rollout', 'workload'] },
+  {
+    version: '0.2.0',
+    commit: '99cec15',
+    workflowTypes: ['computeNode', 'deployment', 'hookRun', 'prewarm', 'rollout', 'workload'],
+  },
+];
+
+export const LATEST_RELEASE = RELEASES.at(-1)!;
+
+export const releasesWith = (workflowType: string): Release[] =>
+  RELEASES.filter(({ workflowTypes }) => workflowTypes.includes(workflowType));
