@@ -1,8 +1,9 @@
 /**
  * Validates incoming messages. Any Temporal client can send any payload, and a bad one must not fail the workflow task.
  */
+
+import type { Allow, Blocked, Finished, Progressed, Reached, Revise, Supersede, Wake } from '../core/messages.ts';
 import type { CommandInput } from '../core/rollout/types.ts';
-import type { Allow, Blocked, Finished, Progressed, Reached, Revise, Supersede, Wake } from './messages.ts';
 
 const MAX_TEXT_LENGTH = 200;
 const MAX_POD_NAME_LENGTH = 253;

@@ -2,10 +2,11 @@
  * What a kind declares so that the dispatcher keeps its workflows running. The workflow is the reconciler: a controller
  * only says when to wake it and how to start it.
  */
+
+import type { Wake } from '../../core/messages.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { ObjectKey } from '../../workflows/ids.ts';
-import type { Wake } from '../../workflows/messages.ts';
 import type { EventQueue, ReconcileRequest } from './work-queue.ts';
 import type { WorkflowIds } from './workflow-ids.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import type { Wake } from '../../core/messages.ts';
 import { aController, FakeTemporal, runsOf } from '../../test/support/fixtures/dispatch.ts';
-import type { Wake } from '../../workflows/messages.ts';
 import type { Controller } from './controller.ts';
 import { Dispatcher } from './dispatcher.ts';
 import type { ReconcileRequest } from './work-queue.ts';

@@ -22,8 +22,9 @@ import type {
   HookRunProgress,
   ReportedHookProgress,
 } from '../../activities/hooks/types.ts';
+import type { Finished, Wake } from '../../core/messages.ts';
 import { type ObjectKey, rolloutId } from '../ids.ts';
-import { type Finished, finished, type Wake, wake } from '../messages.ts';
+import { finished, wake } from '../messages.ts';
 import { HOOK_QUEUE } from '../queues.ts';
 import { describeGone, describeMeasuring, describeResult } from './details.ts';
 import type { HookRunInput } from './start.ts';

@@ -3,7 +3,8 @@
  * workflow bundle.
  */
 import { condition, setHandler } from '@temporalio/workflow';
-import { type Finished, finished } from '../../../workflows/messages.ts';
+import type { Finished } from '../../../core/messages.ts';
+import { finished } from '../../../workflows/messages.ts';
 
 export { hookRun } from '../../../workflows/hooks/hook-run.ts';
 

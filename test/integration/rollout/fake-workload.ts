@@ -2,8 +2,8 @@
  * A fake workload that immediately reports every allowance as reached. It is bundled with the real rollout workflow.
  */
 import { condition, defineQuery, defineSignal, getExternalWorkflowHandle, setHandler } from '@temporalio/workflow';
+import type { Allow } from '../../../core/messages.ts';
 import type { CommandInput, RolloutCommand } from '../../../core/rollout/types.ts';
-import type { Allow } from '../../../workflows/messages.ts';
 import { allow, commandSignal, reached } from '../../../workflows/messages.ts';
 
 export { rollout } from '../../../workflows/rollout/rollout.ts';
