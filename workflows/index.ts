@@ -1,9 +1,9 @@
 /** Entry point of the workflow bundle. The exported names are the workflow types and must not change. */
 import { withoutPromiseStacks } from './promise-stacks.ts';
 
+export { clusterIdentity as doorbell } from './cluster-identity/cluster-identity.ts';
 export { computeNode } from './compute-node/compute-node.ts';
 export { deployment } from './deployment/deployment.ts';
-export { dispatcher as doorbell } from './dispatcher/dispatcher.ts';
 export { hookRun } from './hooks/hook-run.ts';
 export { prewarm } from './prewarm/prewarm.ts';
 export { rollout } from './rollout/rollout.ts';

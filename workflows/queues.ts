@@ -11,7 +11,7 @@ export const HOOK_QUEUE = 'holdfast-hooks';
 /** Image pulls. */
 export const PREWARM_QUEUE = 'holdfast-prewarm';
 /** Only release 0.1.0 polls it, to elect its leader. */
-export const DISPATCHER_QUEUE = 'holdfast-doorbell';
+export const CLUSTER_IDENTITY_QUEUE = 'holdfast-doorbell';
 /** The steps of ComputeNodes. */
 export const VM_QUEUE = 'holdfast-vm';
 /** Syncs of apps/v1 Deployments. */

@@ -2,7 +2,7 @@
 import { type Client, WorkflowNotFoundError } from '@temporalio/client';
 import { UserFacingError } from '../../core/errors.ts';
 import { temporalCommand } from '../../core/rollout/command-text.ts';
-import { DISPATCHER_WORKFLOW_ID } from '../../workflows/dispatcher/start.ts';
+import { CLUSTER_IDENTITY_WORKFLOW_ID } from '../../workflows/cluster-identity/start.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 
 type Workflows = Pick<Client, 'workflow'>;
@@ -13,7 +13,7 @@ type Workflows = Pick<Client, 'workflow'>;
  */
 export async function claimCluster({ workflow }: Workflows, clusterUid: string): Promise<void> {
   const handle = await workflow.start('doorbell', {
-    workflowId: DISPATCHER_WORKFLOW_ID,
+    workflowId: CLUSTER_IDENTITY_WORKFLOW_ID,
     taskQueue: WORKFLOW_QUEUE,
     args: [],
     memo: { clusterUid },
@@ -23,7 +23,7 @@ export async function claimCluster({ workflow }: Workflows, clusterUid: string):
   const { memo } = await handle.describe();
   const recorded = memo?.clusterUid;
   if (recorded === undefined || recorded === clusterUid) return;
-  const terminateCommand = temporalCommand('terminate', DISPATCHER_WORKFLOW_ID, workflow.options.namespace);
+  const terminateCommand = temporalCommand('terminate', CLUSTER_IDENTITY_WORKFLOW_ID, workflow.options.namespace);
   throw new UserFacingError(
     `This Temporal namespace belongs to another cluster (kube-system ${recorded}, not ${clusterUid}): give each cluster its own. If that cluster no longer exists, \`${terminateCommand}\` frees the namespace`,
   );
@@ -41,7 +41,7 @@ export async function ensureDispatcherWorkflow(client: Workflows, clusterUid: st
 
 async function isRunning({ workflow }: Workflows): Promise<boolean> {
   try {
-    const { status } = await workflow.getHandle(DISPATCHER_WORKFLOW_ID).describe();
+    const { status } = await workflow.getHandle(CLUSTER_IDENTITY_WORKFLOW_ID).describe();
     return status.name === 'RUNNING';
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return false;

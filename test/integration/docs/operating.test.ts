@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { buildProgram } from '../../../cli/command.ts';
 import { READY_REASONS } from '../../../core/workload/status/reasons.ts';
-import { DISPATCHER_WORKFLOW_ID } from '../../../workflows/dispatcher/start.ts';
+import { CLUSTER_IDENTITY_WORKFLOW_ID } from '../../../workflows/cluster-identity/start.ts';
 import { HOOK_RUN_WORKFLOW } from '../../../workflows/hooks/start.ts';
 import { SEARCH_ATTRIBUTES } from '../../../workflows/search-attributes.ts';
 
@@ -48,7 +48,7 @@ test('documented search attributes and workflow names match the code', () => {
     const listed = new RegExp(`\`${name}\`[^()]*\\(${type}\\)`);
     expect(read('docs/installing.md')).toMatch(listed);
   }
-  expect(OPERATING).toContain(`temporal workflow terminate -w ${DISPATCHER_WORKFLOW_ID}`);
+  expect(OPERATING).toContain(`temporal workflow terminate -w ${CLUSTER_IDENTITY_WORKFLOW_ID}`);
   expect(OPERATING).toContain(
     `WorkflowType IN ('workload','rollout','${HOOK_RUN_WORKFLOW}','prewarm','deployment','computeNode')`,
   );

@@ -2,7 +2,7 @@
 import { Client, Connection } from '@temporalio/client';
 import { request } from 'undici';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { DISPATCHER_WORKFLOW_ID } from '../../../workflows/dispatcher/start.ts';
+import { CLUSTER_IDENTITY_WORKFLOW_ID } from '../../../workflows/cluster-identity/start.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { gameDeployment, Installation } from './installation.ts';
@@ -108,10 +108,10 @@ test('a new leader replaces a deleted pod, restarts a terminated workflow and le
 
 test('restarts a terminated dispatcher workflow and continues to reconcile', async () => {
   await start();
-  await temporal.workflow.getHandle(DISPATCHER_WORKFLOW_ID).terminate('by mistake');
+  await temporal.workflow.getHandle(CLUSTER_IDENTITY_WORKFLOW_ID).terminate('by mistake');
   await eventually(
     'the dispatcher workflow is running again',
-    () => temporal.workflow.getHandle(DISPATCHER_WORKFLOW_ID).describe(),
+    () => temporal.workflow.getHandle(CLUSTER_IDENTITY_WORKFLOW_ID).describe(),
     {
       ...WAIT,
       until: ({ status }) => status.name === 'RUNNING',
