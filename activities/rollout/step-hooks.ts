@@ -7,27 +7,22 @@ import { describeInternalError, internalErrorLogFields } from '../../core/hooks/
 import { buildHookRun } from '../../core/hooks/new-hook-run.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { describeProblems, validateHookTemplate } from '../../core/hooks/validation.ts';
-import { hashSteps, stepsOf } from '../../core/rollout/steps-hash.ts';
+import { hashSteps } from '../../core/rollout/steps-hash.ts';
+import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
-import { CANARY_ANNOTATION } from '../../crds/api.ts';
-import { readCanarySettings } from '../../crds/canary-annotation.ts';
-import type { Deployment } from '../../crds/deployment.ts';
-import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
-import type { CanaryStep } from '../../crds/update-strategy.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
-import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
-import { deployments, hookRuns, hookTemplates } from '../../kubernetes/resource-types.ts';
+import { hookRuns, hookTemplates } from '../../kubernetes/resource-types.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
-import { readWorkload } from '../workload/sources.ts';
+import { readSteps, type StepOwner } from './read-steps.ts';
 import type { RolloutKey, StepHookRequest, StepHookResult } from './types.ts';
 
 /** Ties a HookRun to one rollout, so that the result of an earlier rollout is not reused. */
@@ -82,23 +77,7 @@ async function createOnce(ports: StepHookPorts, request: StepHookRequest, attemp
   return await createRun(ports, { workload, template, step, request, signal: attempt.signal });
 }
 
-type StepOwner = GameWorkload | Deployment;
-
-async function readSteps(
-  ports: StepHookPorts,
-  { kind, ...ref }: RolloutKey,
-): Promise<{ workload?: StepOwner; steps: CanaryStep[] }> {
-  if (kind !== 'Deployment') {
-    const workload = await readWorkload(ports, { kind, ...ref });
-    return { workload, steps: stepsOf(workload?.spec ?? {}) };
-  }
-  const workload = await findObject(ports.client, deployments, ref);
-  const settings = workload && readCanarySettings(workload);
-  return { workload, steps: typeof settings === 'object' ? settings.steps : [] };
-}
-
-const stepsPathOf = ({ kind }: RolloutKey): string =>
-  kind === 'Deployment' ? `metadata.annotations["${CANARY_ANNOTATION}"].steps` : 'spec.updateStrategy.canary.steps';
+const stepsPathOf = ({ kind }: RolloutKey): string => ROLLOUT_TARGETS[kind].paths.steps;
 
 const hookPathOf = ({ key, stepIndex }: StepHookRequest): string => `${stepsPathOf(key)}[${stepIndex}].hook`;
 

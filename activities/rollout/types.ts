@@ -1,11 +1,12 @@
 import type { Permit } from '../../core/deployment/rollout-record.ts';
 import type { FirstAllowance } from '../../core/rollout/initial-state.ts';
+import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { ResumePoint, RolloutResult } from '../../core/rollout/types.ts';
 import type { RolloutSpec, WorkloadKey } from '../workload/types.ts';
 
 /** The object that a rollout belongs to. */
 export interface RolloutKey extends Omit<WorkloadKey, 'kind'> {
-  kind: WorkloadKey['kind'] | 'Deployment';
+  kind: RolloutKind;
 }
 
 export interface StoreAllowanceRequest extends Permit {

@@ -6,8 +6,9 @@ import { allowanceOf, isSameAllowance, resetReached, scheduleAllowSignal } from 
 import { abortRollout } from './exit-steps.ts';
 import { requestHookRun } from './hook-step.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
-import { currentStep, isForDeployment, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
+import { currentStep, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
 import { closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
+import { hasSpecPartition } from './target.ts';
 import type { Step } from './types.ts';
 import { viewOf } from './view.ts';
 
@@ -44,7 +45,7 @@ export function leavePart(state: RolloutState, nowMs: number): void {
 function partitionEntry(state: RolloutState): string {
   const step = currentStep(state);
   if (step) return `partition ${step.partition}`;
-  return state.steps.length === 0 && !state.rolledBack && !isForDeployment(state)
+  return state.steps.length === 0 && !state.rolledBack && hasSpecPartition(state)
     ? 'all pods that the spec allows'
     : 'all pods';
 }

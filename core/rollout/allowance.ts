@@ -1,6 +1,7 @@
 /** Computes the allowance for the current step. The planner resolves it to pod counts. */
 import type { Allowance } from '../workload/plan/types.ts';
-import { isForDeployment, isPaused, type RolloutState } from './state.ts';
+import { isPaused, type RolloutState } from './state.ts';
+import { hasSpecPartition } from './target.ts';
 import type { Step } from './types.ts';
 
 /** Keeps every pod at the old revision, whatever `replicas` becomes. */
@@ -20,8 +21,7 @@ export function effectivePartition(steps: Step[], index: number): Allowance['par
 /** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
 export function allowanceOf(state: RolloutState): Allowance {
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
-  // A Deployment's spec has no partition.
-  const isUnlimited = state.rolledBack || (isForDeployment(state) && state.steps.length === 0);
+  const isUnlimited = state.rolledBack || (!hasSpecPartition(state) && state.steps.length === 0);
   const partition = isUnlimited ? 0 : effectivePartition(state.steps, state.stepIndex);
   return { revision: state.toRevision, partition, paused: isPaused(state) };
 }

@@ -1,5 +1,6 @@
 /** Decides whether a user command is valid in the rollout's current state. */
-import { currentStep, isForDeployment, isoSeconds, pausedPath, type RolloutState } from './state.ts';
+import { currentStep, isoSeconds, type RolloutState } from './state.ts';
+import { kindOf, targetOf } from './target.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout, phaseOf } from './view.ts';
 
@@ -19,10 +20,10 @@ export function findRejection(
 }
 
 /** Commands for one pod go to the workload, so the rollout's current step does not matter. */
-function findPodRejection({ workload }: RolloutState, command: RolloutCommand): string | undefined {
-  if (isForDeployment({ workload })) return 'The pods of a Deployment have no lifecycle hooks';
+function findPodRejection(state: RolloutState, command: RolloutCommand): string | undefined {
+  if (!targetOf(state).hasPodHooks) return `The pods of a ${kindOf(state)} have no lifecycle hooks`;
   if (command === 'retry' || command === 'skip') return undefined;
-  const hint = command === 'abort' ? `; to abort the hook of a pod, send abort to ${workload}` : '';
+  const hint = command === 'abort' ? `; to abort the hook of a pod, send abort to ${state.workload}` : '';
   return `Only retry and skip take a pod${hint}`;
 }
 
@@ -44,7 +45,8 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
     if (sinceMs === 0 || (step === undefined && sinceMs < CONCURRENT_RESUME_MS))
       return 'A concurrent resume was already applied';
     if (state.hold || state.pause) return undefined;
-    if (state.userPausedSinceMs !== undefined) return `The pause is in the spec: set ${pausedPath(state)} to false`;
+    if (state.userPausedSinceMs !== undefined)
+      return `The pause is in the spec: set ${targetOf(state).paths.paused} to false`;
     return `Nothing to resume. ${describeRollout(state)}`;
   },
   skip: (state) => {
@@ -53,7 +55,7 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
   },
   retry: (state) => {
     if (state.aborted || state.hook?.status === 'failed') return undefined;
-    if ((state.part === 'partition' && !isForDeployment(state)) || hasFailedLifecycleHook(state)) return undefined;
+    if ((state.part === 'partition' && targetOf(state).hasPodHooks) || hasFailedLifecycleHook(state)) return undefined;
     return `Nothing to retry: only a failed hook or an aborted rollout can be retried. ${describeRollout(state)}`;
   },
   abort: () => undefined,

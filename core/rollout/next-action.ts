@@ -2,7 +2,8 @@
 import type { Allowance } from '../workload/plan/types.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
-import { currentStep, partitionPath, type RolloutState } from './state.ts';
+import { currentStep, type RolloutState } from './state.ts';
+import { targetOf } from './target.ts';
 import type { CommandInput, RolloutResult, RolloutView } from './types.ts';
 
 export type RolloutAction =
@@ -107,6 +108,6 @@ const secondsOf = (state: RolloutState) => currentStep(state)?.pause?.durationSe
 
 function describePartition(state: RolloutState): string {
   const { partition } = state.allowance;
-  if (partition === 'spec') return `as far as ${partitionPath(state)} allows`;
+  if (partition === 'spec') return `as far as ${targetOf(state).paths.partition} allows`;
   return partition === 0 ? 'all pods' : `partition ${partition}`;
 }

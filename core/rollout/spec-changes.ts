@@ -10,11 +10,12 @@ import { scheduleAllowSignal } from './allowance.ts';
 import { applyCommand, type CommandResult } from './commands.ts';
 import { dropHook } from './hook-step.ts';
 import { changeLimit } from './progress-deadline.ts';
-import { copyState, pausedPath, type RolloutState, resumeToken } from './state.ts';
+import { copyState, type RolloutState, resumeToken } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
+import { targetOf } from './target.ts';
 import type { Step } from './types.ts';
 
-const userPauseEntry = (state: RolloutState): string => `pause by ${pausedPath(state)}`;
+const userPauseEntry = (state: RolloutState): string => `pause by ${targetOf(state).paths.paused}`;
 const MAX_CONSUMED_TOKENS = 20;
 
 /**

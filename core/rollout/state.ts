@@ -148,17 +148,5 @@ export const isHalted = (state: RolloutState): boolean =>
 /** The value of `holdfast.dev/resume` that resumes the current step. */
 export const resumeToken = (state: RolloutState): string => `${state.toRevision}/${state.stepIndex}`;
 
-/** Path of the partition field, which differs between the two kinds. */
-export const partitionPath = ({ workload }: Pick<RolloutState, 'workload'>): string => {
-  const isStatefulSet = workload.startsWith('gamestatefulset/');
-  return `spec.updateStrategy.${isStatefulSet ? 'rollingUpdate.' : ''}partition`;
-};
-
-export const isForDeployment = ({ workload }: Pick<RolloutState, 'workload'>): boolean =>
-  workload.startsWith('deployment/');
-
-export const pausedPath = (state: Pick<RolloutState, 'workload'>): string =>
-  isForDeployment(state) ? 'spec.paused' : 'spec.updateStrategy.paused';
-
 /** ISO 8601 without fractional seconds. */
 export const isoSeconds = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

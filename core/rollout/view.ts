@@ -1,7 +1,8 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
 import { nonDefaultNamespace, temporalSignalCommand } from './command-text.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
-import { currentStep, isoSeconds, partitionPath, pausedPath, type RolloutState, resumeToken } from './state.ts';
+import { currentStep, isoSeconds, type RolloutState, resumeToken } from './state.ts';
+import { targetOf } from './target.ts';
 import type { RolloutPhase, RolloutView } from './types.ts';
 
 /** Must not depend on the current time, because every change of the view is sent to the workload. */
@@ -61,7 +62,7 @@ export function describeRollout(state: RolloutState): string {
   if (state.pause) return describePause(state, state.pause);
   const waits = describeWait(state);
   if (state.userPausedSinceMs === undefined) return waits;
-  return `${waits}; no pod is updated while ${pausedPath(state)} is true`;
+  return `${waits}; no pod is updated while ${targetOf(state).paths.paused} is true`;
 }
 
 const stepLabel = (state: RolloutState) => (currentStep(state) ? `Step ${state.stepIndex}` : 'The final update');
@@ -122,7 +123,7 @@ function describeWait(state: RolloutState): string {
 function describeFinalUpdate(state: RolloutState): string {
   if (state.reached && state.reached.partition !== 0) return `Held by spec partition ${state.reached.partition}`;
   if (state.allowance.partition === 'spec')
-    return `Updating pods to ${state.toRevision} as far as ${partitionPath(state)} allows`;
+    return `Updating pods to ${state.toRevision} as far as ${targetOf(state).paths.partition} allows`;
   return `Updating all pods to ${state.toRevision}`;
 }
 

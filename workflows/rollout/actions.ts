@@ -12,6 +12,7 @@ import {
   applyUndelivered,
 } from '../../core/rollout/events.ts';
 import type { RolloutAction } from '../../core/rollout/next-action.ts';
+import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
 import type { CommandInput, RolloutResult } from '../../core/rollout/types.ts';
 import { workloadId } from '../ids.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
@@ -55,7 +56,8 @@ export async function sendAllow(
   try {
     const message = { uid, number: context.state.number, sequence, allowance, view };
     const isLocal = maySignalLocally(context);
-    if (key.kind === 'Deployment') await storeAllowance({ ...message, key, toRevision: start.toRevision }, isLocal);
+    if (ROLLOUT_TARGETS[key.kind].delivery === 'status')
+      await storeAllowance({ ...message, key, toRevision: start.toRevision }, isLocal);
     else await sendSignal(workloadId(key), allow, message, { isLocal });
     context.state = applyDelivered(context.state);
   } catch (error) {
@@ -64,7 +66,6 @@ export async function sendAllow(
   }
 }
 
-/** A Deployment has no long-running workflow to signal, so its allowance goes to its status. */
 function storeAllowance(request: StoreAllowanceRequest, isLocal: boolean): Promise<void> {
   const remote = (): Promise<void> => activities.storeAllowance(request);
   return isLocal ? runLocalFirst(() => localActivities.storeAllowance(request), remote) : remote();
@@ -123,8 +124,7 @@ export function cancelHookRun(
 
 /** A failure is only logged, because the workflow result has the same data. */
 export async function closeRollout({ key, uid }: RolloutArgs, result: RolloutResult): Promise<void> {
-  // `kubectl rollout undo` would copy a summary from the ReplicaSet to the Deployment.
-  if (key.kind === 'Deployment') return;
+  if (!ROLLOUT_TARGETS[key.kind].storesSummary) return;
   const request = { key, uid, result };
   const summary = `close: ${result.outcome}`;
   const remote = () => activities.closeRollout.executeWithOptions({ ...OPTIONS, summary }, [request]);

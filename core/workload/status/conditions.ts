@@ -5,10 +5,9 @@
  * every workload that shows it once after the upgrade.
  */
 
-import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
+import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
 import { transitionTime } from '../../util/conditions.ts';
-import { isGameStatefulSet } from '../kinds.ts';
 import type { Blocker } from '../plan/types.ts';
 import type { Finding, WorkloadAssessment } from './assessment.ts';
 import { formatStatusMessage } from './message.ts';
@@ -159,12 +158,9 @@ function rolloutInProgress({ view, blockers, plan, updateRevision }: WorkloadAss
   return { reason: 'RolloutInProgress', message: `${summary.replace(/[.\s]+$/, '')}: ${detail}` };
 }
 
-const partitionPath = (workload: GameWorkload): string =>
-  `spec.updateStrategy.${isGameStatefulSet(workload) ? 'rollingUpdate.' : ''}partition`;
-
 function partitionReached({ plan, updateRevision, workload }: WorkloadAssessment): Finding {
   const { replicas, partition } = plan.resolved;
-  const path = partitionPath(workload);
+  const path = ROLLOUT_TARGETS[workload.kind].paths.partition;
   const message =
     replicas === 0
       ? `There are no pods; ${path} will keep some future pods at the old revision`
