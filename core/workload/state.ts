@@ -112,10 +112,9 @@ export interface WorkloadState {
   retried?: string[];
   /** Events to emit with the next status write. */
   events: EventNote[];
-  /** A reconcile request, allowance or command arrived after the last observation started. */
-  needsReconcile: boolean;
-  /** A resync was requested, which also checks that the rollout workflow is running. */
-  isResync: boolean;
+  /** See `PendingWork`, which owns these two. */
+  readonly needsReconcile: boolean;
+  readonly isResync: boolean;
   /** Signals received by this run. Triggers continue-as-new. */
   signals: number;
   /**

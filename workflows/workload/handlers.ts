@@ -14,18 +14,13 @@ import {
   type HookCommand,
   recordHookCommand,
 } from '../../core/workload/hook-commands.ts';
-import { addWorkloadNotice, type WorkloadState } from '../../core/workload/state.ts';
+import { addWorkloadNotice } from '../../core/workload/state.ts';
 import { recordAllowance } from '../../core/workload/state-updates.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
 import { allow, commandSignal, commandUpdate, wake } from '../messages.ts';
+import type { WorkloadContext } from './context.ts';
 import { isVersion5 } from './version.ts';
-
-export interface WorkloadContext {
-  state: WorkloadState;
-  /** Cancels the waiting observation or the running wave, if there is one. */
-  interrupt?: () => void;
-}
 
 const DESCRIPTIONS: Record<HookCommand, string> = {
   retry: 'Runs failed lifecycle hooks again; {by?, reason?, pod?}',
@@ -99,9 +94,9 @@ function applyHookCommand(context: WorkloadContext, command: HookCommand, messag
 
 function onWake(context: WorkloadContext, message: unknown): void {
   context.state.signals += 1;
-  context.state.needsReconcile = true;
+  context.pending.requestReconcile();
   if (!isWake(message) || message.reason !== 'resync') return;
-  context.state.isResync = true;
+  context.pending.requestResync();
   context.state.dryRun.isOutdated = true;
   // The rollout may have been terminated, and `applyWaves` would keep updating pods under its last allowance.
   if (!isVersion5(workflowInfo().memo)) context.interrupt?.();
@@ -115,7 +110,7 @@ function onAllow(context: WorkloadContext, message: unknown): void {
 }
 
 function reconcileNow(context: WorkloadContext): void {
-  context.state.needsReconcile = true;
+  context.pending.requestReconcile();
   context.interrupt?.();
 }
 

@@ -12,7 +12,7 @@ import {
 import type { Observation, ObserveRequest, WorkloadActivities } from '../../activities/workload/types.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { OBSERVE_QUEUE } from '../queues.ts';
-import type { WorkloadContext } from './handlers.ts';
+import type { WorkloadContext } from './context.ts';
 
 const { observe } = proxyActivities<WorkloadActivities>({
   taskQueue: OBSERVE_QUEUE,
@@ -27,26 +27,18 @@ const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'lookNow'>
 /** Returns undefined if a message interrupted it. */
 export type Observe = (request: ObserveRequest) => Promise<Observation | undefined>;
 
-export class Observer {
-  readonly #context: WorkloadContext;
-  readonly #wait: Observe;
-  /** Pods are in transition, so the next observation skips the local activity and waits. */
-  isWaiting = false;
-
-  constructor(context: WorkloadContext, wait: Observe) {
-    this.#context = context;
-    this.#wait = wait;
+/** Returns undefined if a message interrupted the observation. */
+export async function observeNext(
+  { pending }: WorkloadContext,
+  request: ObserveRequest,
+  wait: Observe,
+): Promise<Observation | undefined> {
+  if (!pending.isWaiting) {
+    const observation = await observeLocally(request);
+    // A message that arrived in the meantime must be handled before waiting.
+    if (observation !== undefined || pending.needsReconcile) return observation;
   }
-
-  /** Returns undefined if a message interrupted the observation. */
-  async observe(request: ObserveRequest): Promise<Observation | undefined> {
-    if (!this.isWaiting) {
-      const observation = await observeLocally(request);
-      // A message that arrived in the meantime must be handled before waiting.
-      if (observation !== undefined || this.#context.state.needsReconcile) return observation;
-    }
-    return await this.#wait(request);
-  }
+  return await wait(request);
 }
 
 /** Only reads, so it is retried without limit and adds no history while the API server is unavailable. */

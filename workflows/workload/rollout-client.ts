@@ -2,7 +2,7 @@
 
 import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities, workflowInfo } from '@temporalio/workflow';
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
-import type { Observation, RolloutSpec, WorkloadKey } from '../../activities/workload/types.ts';
+import type { Observation, RolloutSpec } from '../../activities/workload/types.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
 import { recordProgress } from '../../core/workload/progress.ts';
 import type { RolloutChoice } from '../../core/workload/rollout-choice.ts';
@@ -21,6 +21,7 @@ import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { blocked, progressed, reached, revise, supersede } from '../messages.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
 import { sendSignal } from '../signal-workflow.ts';
+import type { WorkloadContext } from './context.ts';
 import { isVersion5 } from './version.ts';
 
 /** The timeout is long because the activity waits for the previous run to close. */
@@ -33,8 +34,7 @@ const localActivities = proxyLocalActivities<Pick<RolloutActivities, 'startRollo
 
 /** A failed signal triggers a resync, which restarts the rollout workflow if it is not running. */
 async function signalRollout(
-  key: WorkloadKey,
-  state: WorkloadState,
+  { key, state, pending }: WorkloadContext,
   send: (id: string) => Promise<void>,
 ): Promise<void> {
   try {
@@ -44,16 +44,14 @@ async function signalRollout(
       state,
       `could not signal rollout ${rolloutId(key)}: ${error instanceof Error ? error.message : 'unknown'}`,
     );
-    state.isResync = true;
-    state.needsReconcile = true;
+    pending.requestResync();
     resetSentSignals(state);
   }
 }
 
 /** Starts the chosen rollout, or attaches to it if it is already running. Returns true if it has its first allowance. */
 export async function beginRollout(
-  key: WorkloadKey,
-  state: WorkloadState,
+  { key, state }: WorkloadContext,
   choice: RolloutChoice,
   observation: Observation,
 ): Promise<boolean> {
@@ -115,7 +113,7 @@ const linkTo = ({ fromRevision, toRevision, rolledBack }: RolloutChoice, number:
 });
 
 /** Restarts a terminated rollout workflow, paused at its last known step. */
-export async function ensureRolloutRunning(key: WorkloadKey, state: WorkloadState, spec: RolloutSpec): Promise<void> {
+export async function ensureRolloutRunning({ key, state }: WorkloadContext, spec: RolloutSpec): Promise<void> {
   const link = state.rollout;
   if (link === null || !link.isOpen) return;
   const { number, fromRevision, toRevision, rolledBack, view } = link;
@@ -129,48 +127,43 @@ export async function ensureRolloutRunning(key: WorkloadKey, state: WorkloadStat
 }
 
 /** Sends `revise` if the spec's rollout fields have changed. */
-export async function signalSpecChange(key: WorkloadKey, state: WorkloadState, { spec }: Observation): Promise<void> {
-  const message = collectSpecChange(state, spec);
+export async function signalSpecChange(context: WorkloadContext, { spec }: Observation): Promise<void> {
+  const message = collectSpecChange(context.state, spec);
   if (message !== undefined)
-    await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(revise, message));
+    await signalRollout(context, (id) => getExternalWorkflowHandle(id).signal(revise, message));
 }
 
 /** Sends `reached`, `progressed` and `blocked` as needed. Returns true if a new allowance will follow immediately. */
 export async function signalProgress(
-  key: WorkloadKey,
-  state: WorkloadState,
+  context: WorkloadContext,
   basis: PlanBasis,
   observation: Observation,
 ): Promise<boolean> {
+  const { state } = context;
   const signals = collectRolloutSignals(state, basis, observation, TRANSIENT_BLOCKER_MS);
   const echo = { number: basis.number, sequence: basis.sequence, observedGeneration: observation.generation };
   const { reached: reachedFields, blocked: blocker } = signals;
   if (reachedFields !== undefined)
-    await signalRollout(key, state, (id) => sendSignal(id, reached, { ...echo, ...reachedFields }, { isLocal: true }));
-  else await signalProgressed(key, state, basis, observation);
+    await signalRollout(context, (id) => sendSignal(id, reached, { ...echo, ...reachedFields }, { isLocal: true }));
+  else await signalProgressed(context, basis, observation);
   if (blocker !== undefined)
-    await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(blocked, { ...echo, ...blocker }));
+    await signalRollout(context, (id) => getExternalWorkflowHandle(id).signal(blocked, { ...echo, ...blocker }));
   return (
     reachedFields !== undefined && recordFirstReached(state, basis, reachedFields.heldBy ?? reachedFields.partition)
   );
 }
 
-async function signalProgressed(
-  key: WorkloadKey,
-  state: WorkloadState,
-  basis: PlanBasis,
-  observation: Observation,
-): Promise<void> {
-  const progress = recordProgress(state, basis, observation);
+async function signalProgressed(context: WorkloadContext, basis: PlanBasis, observation: Observation): Promise<void> {
+  const progress = recordProgress(context.state, basis, observation);
   if (progress === undefined) return;
   const message = { number: basis.number, ...progress };
-  await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(progressed, message));
+  await signalRollout(context, (id) => getExternalWorkflowHandle(id).signal(progressed, message));
 }
 
 /** Ends the rollout of a workload that was deleted or recreated. */
-export async function endRollout(key: WorkloadKey, state: WorkloadState): Promise<void> {
-  const link = state.rollout;
+export async function endRollout(context: WorkloadContext): Promise<void> {
+  const link = context.state.rollout;
   if (link === null || !link.isOpen) return;
   const message = { number: link.number + 1, revision: '', rolledBack: false };
-  await signalRollout(key, state, (id) => getExternalWorkflowHandle(id).signal(supersede, message));
+  await signalRollout(context, (id) => getExternalWorkflowHandle(id).signal(supersede, message));
 }

@@ -3,7 +3,6 @@ import { ActivityFailure, proxyActivities } from '@temporalio/workflow';
 import type {
   Observation,
   WorkloadActivities,
-  WorkloadKey,
   WritePausedRequest,
   WritePausedResult,
 } from '../../activities/workload/types.ts';
@@ -16,9 +15,9 @@ import {
   recordPauseWriteStarted,
   recordPauseWritten,
 } from '../../core/workload/spec-pause.ts';
-import type { WorkloadState } from '../../core/workload/state.ts';
 import { raiseFence } from '../../core/workload/state-updates.ts';
 import { MOVE_QUEUE } from '../queues.ts';
+import type { WorkloadContext } from './context.ts';
 
 /** Few attempts, because the reconcile loop waits for this activity. A later reconcile tries again. */
 const { writePaused } = proxyActivities<WorkloadActivities>({
@@ -32,17 +31,14 @@ const { writePaused } = proxyActivities<WorkloadActivities>({
  * Returns true if the status write must wait for another observation. A script that sees the pause in the status must
  * also find it in the spec.
  */
-export async function syncSpecPause(
-  key: WorkloadKey,
-  state: WorkloadState,
-  observation: Observation,
-): Promise<boolean> {
+export async function syncSpecPause(context: WorkloadContext, observation: Observation): Promise<boolean> {
+  const { key, state } = context;
   const write = planPauseWrite(state, observation.spec);
   if (write === null) clearPauseWriteError(state);
   if (write === null || !isPauseWriteDue(state, write, Date.now())) return false;
   recordPauseWriteStarted(state, write);
   const result = await send({ key, uid: state.uid, generation: observation.generation, write });
-  if (result.refused === undefined) recordResult(state, write, result);
+  if (result.refused === undefined) recordResult(context, write, result);
   else recordPauseWriteError(state, write, result.refused, Date.now());
   return result.refused === undefined;
 }
@@ -65,10 +61,14 @@ const SUMMARIES: Record<PauseWrite['act'], string> = {
 };
 
 /** Always reconciles again: either this write or a conflicting one changed the object. */
-function recordResult(state: WorkloadState, write: PauseWrite, { pausedAt, written }: WritePausedResult): void {
+function recordResult(
+  { state, pending }: WorkloadContext,
+  write: PauseWrite,
+  { pausedAt, written }: WritePausedResult,
+): void {
   clearPauseWriteError(state);
   raiseFence(state, written);
   const isDone = (write.act === 'set') === (pausedAt === write.mark);
   if (isDone) recordPauseWritten(state, write);
-  state.needsReconcile = true;
+  pending.requestReconcile();
 }

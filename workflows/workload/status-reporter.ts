@@ -8,13 +8,12 @@ import type {
   Observation,
   ReportResult,
   WorkloadActivities,
-  WorkloadKey,
 } from '../../activities/workload/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import { reportDigest } from '../../core/workload/report-digest.ts';
-import type { WorkloadState } from '../../core/workload/state.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { MOVE_QUEUE } from '../queues.ts';
+import type { WorkloadContext } from './context.ts';
 import { buildPlanContext, buildStatusContext } from './requests.ts';
 
 /** The minimum interval while pods move. */
@@ -37,11 +36,6 @@ const { report } = proxyActivities<WorkloadActivities>({
 
 const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'report'>>(LOCAL_ACTIVITY_OPTIONS);
 
-interface Writer {
-  key: WorkloadKey;
-  state: () => WorkloadState;
-}
-
 interface ReportOptions {
   isMoving: boolean;
   /** A blocker needs the attention of the user or the rollout. */
@@ -51,7 +45,7 @@ interface ReportOptions {
 }
 
 export class StatusReporter {
-  readonly #writer: Writer;
+  readonly #context: WorkloadContext;
   #reportedAtMs = 0;
   /** Consecutive writes while waiting for pods, so that a flapping pod is reported less and less often. */
   #waitReports = 0;
@@ -62,20 +56,18 @@ export class StatusReporter {
   #deferredSinceMs: number | undefined;
   /** The ProgressDeadlineExceeded message in the last status. */
   #reportedDeadline: string | undefined;
-  /** Set after a resync or a failed write. The activity then runs even if the digest is unchanged. */
-  isRepairDue = true;
 
-  constructor(writer: Writer) {
-    this.#writer = writer;
+  constructor(context: WorkloadContext) {
+    this.#context = context;
   }
 
   /** Lets `observe` return when the status is outdated and may be written again. */
   lastReport(): { key: string; againAtMs: number } {
     const doublings = Math.max(Math.min(this.#waitReports, MAX_DOUBLINGS.wait), this.#waveDoublings());
     const isDeadlineChanged = this.#deadline() !== this.#reportedDeadline;
-    const waitMs = MIN_INTERVAL_MS * (isDeadlineChanged && !this.isRepairDue ? 1 : 2 ** doublings);
+    const waitMs = MIN_INTERVAL_MS * (isDeadlineChanged && !this.#context.pending.isRepairDue ? 1 : 2 ** doublings);
     return {
-      key: isDeadlineChanged ? '' : this.#writer.state().sent.shown,
+      key: isDeadlineChanged ? '' : this.#context.state.sent.shown,
       againAtMs: Math.max(this.#reportedAtMs + waitMs, this.#debounceUntilMs()),
     };
   }
@@ -88,7 +80,7 @@ export class StatusReporter {
 
   /** Takes account of the statuses that `applyWaves` wrote. */
   recordWaveReports({ count, key, atMs }: NonNullable<ApplyWavesResult['reported']>): void {
-    Object.assign(this.#writer.state().sent, { report: '', shown: key });
+    Object.assign(this.#context.state.sent, { report: '', shown: key });
     this.#reportedAtMs = atMs;
     this.#deferredSinceMs = undefined;
     this.#waitReports = 0;
@@ -97,7 +89,7 @@ export class StatusReporter {
 
   /** This comes from the rollout, so an observation would not detect it. */
   #deadline(): string | undefined {
-    return this.#writer.state().rollout?.view?.blocked?.message;
+    return this.#context.state.rollout?.view?.blocked?.message;
   }
 
   #debounceUntilMs(): number {
@@ -114,7 +106,7 @@ export class StatusReporter {
   /** Milliseconds until a deferred or failed write is due, if there is one. */
   dueInMs(): number | undefined {
     if (this.#deferredSinceMs !== undefined) return Math.max(1, this.#deferredSinceMs + DEBOUNCE_MS - Date.now());
-    return this.isRepairDue ? RETRY_DELAY_MS : undefined;
+    return this.#context.pending.isRepairDue ? RETRY_DELAY_MS : undefined;
   }
 
   /** Applies only to waves. A waiting observation already enforces the interval from `lastReport`. */
@@ -134,21 +126,24 @@ export class StatusReporter {
     this.#trackMoving(isMoving);
     if (isMoving && !isUrgent && this.#isTooEarly(observation.moves.length > 0)) return;
     this.#deferredSinceMs = undefined;
-    const state = this.#writer.state();
+    const { state, pending } = this.#context;
     const { sent } = state;
     const { moves } = observation;
     const observedKey = computeStatusKey(observation);
     const digest = reportDigest(state, observation, isMoving);
     const hasEvents = state.events.length > 0;
     const deadline = this.#deadline();
-    if (!hasEvents && digest === sent.report && !this.isRepairDue) {
+    if (!hasEvents && digest === sent.report && !pending.isRepairDue) {
       sent.shown = observedKey;
       this.#reportedDeadline = deadline;
       return;
     }
     const written = await this.#write(isMoving, isInWave);
-    if (written !== undefined) this.#reportedDeadline = deadline;
-    this.isRepairDue = written === undefined;
+    if (written === undefined) pending.requestStatusRepair();
+    else {
+      pending.finishStatusRepair();
+      this.#reportedDeadline = deadline;
+    }
     this.#count(isMoving, moves.length > 0);
     // The activity reads the pods again, so the status may differ from this observation.
     const matchesObservation = written?.shown === observedKey;
@@ -168,8 +163,7 @@ export class StatusReporter {
 
   /** Returns undefined if nothing was written. After a failure the events are kept for the next write. */
   async #write(moving: boolean, isInWave: boolean): Promise<ReportResult | undefined> {
-    const { key } = this.#writer;
-    const state = this.#writer.state();
+    const { key, state } = this.#context;
     const { uid, fence } = state;
     const events = state.events.splice(0);
     const request = { key, uid, context: buildPlanContext(state), fence, moving, events, ...buildStatusContext(state) };

@@ -24,7 +24,7 @@ import type {
 import { needsProgressBaseline } from '../../core/workload/progress.ts';
 import type { WorkloadState, WriteState } from '../../core/workload/state.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
-import type { WorkloadContext } from './handlers.ts';
+import type { WorkloadContext } from './context.ts';
 import { waitForChanges } from './observer.ts';
 import { buildPlanContext, buildStatusContext } from './requests.ts';
 import type { StatusReporter } from './status-reporter.ts';
@@ -66,9 +66,11 @@ export async function applyWavesAndObserve(
   };
   const result = await run(buildRequest(state, status, request), state, scope);
   context.interrupt = undefined;
-  // The activity may have written a status that the workflow has not heard of.
-  status.isRepairDue ||= result === undefined;
-  if (result === undefined) return undefined;
+  if (result === undefined) {
+    // The activity may have written a status that the workflow has not heard of.
+    context.pending.requestStatusRepair();
+    return undefined;
+  }
   restore(state, result.state);
   if (result.reported !== undefined) status.recordWaveReports(result.reported);
   if (scope.consideredCancelled) return undefined;

@@ -6,6 +6,7 @@
 import { condition, makeContinueAsNewFunc, setCurrentDetails, workflowInfo } from '@temporalio/workflow';
 import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/workload/types.ts';
 import { recordSpecRetry } from '../../core/workload/hook-commands.ts';
+import { PendingWork } from '../../core/workload/pending-work.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
 import {
   canSkipRollout,
@@ -30,9 +31,10 @@ import {
   resetBackoffs,
 } from '../../core/workload/state-updates.ts';
 import { type CarriedState, fromCarriedState, toCarriedState } from './carried-state.ts';
+import type { WorkloadContext } from './context.ts';
 import { renderWorkloadDetails } from './details.ts';
-import { registerHandlers, type WorkloadContext } from './handlers.ts';
-import { type Observe, Observer, waitForChanges } from './observer.ts';
+import { registerHandlers } from './handlers.ts';
+import { type Observe, observeNext, waitForChanges } from './observer.ts';
 import { recordTemplate } from './record-revision.ts';
 import { releaseOrphanedPods } from './release-pods.ts';
 import { buildObserveRequest } from './requests.ts';
@@ -64,9 +66,10 @@ type RecordedObservation = Observation & { updateRevision: string };
 /** Workflow `<kind>/<namespace>/<name>`. It runs as long as the object exists. */
 export async function workload({ key, carried, isLeftBehind }: WorkloadArgs): Promise<void> {
   assertSupportedVersion(workflowInfo().memo);
-  const context: WorkloadContext = { state: carried ? fromCarriedState(carried) : newWorkloadState() };
+  const state = carried ? fromCarriedState(carried) : newWorkloadState();
+  const context: WorkloadContext = { key, state, pending: new PendingWork(state) };
   registerHandlers(context);
-  await new Reconciler(key, context, isLeftBehind === true).run();
+  await new Reconciler(context, isLeftBehind === true).run();
 }
 
 const continueAsNew = (args: WorkloadArgs): Promise<never> =>
@@ -76,7 +79,8 @@ class Reconciler {
   readonly #key: WorkloadKey;
   readonly #context: WorkloadContext;
   readonly #state: WorkloadState;
-  readonly #observer: Observer;
+  readonly #pending: PendingWork;
+  readonly #wait: Observe;
   readonly #status: StatusReporter;
   readonly #hasOrphanedPods: boolean;
   readonly #isVersion5 = isVersion5(workflowInfo().memo);
@@ -84,15 +88,15 @@ class Reconciler {
   /** Keeps a steady stream of reconcile requests from deferring every status write. */
   #wasStatusDeferred = false;
 
-  constructor(key: WorkloadKey, context: WorkloadContext, hasOrphanedPods: boolean) {
-    this.#key = key;
+  constructor(context: WorkloadContext, hasOrphanedPods: boolean) {
+    this.#key = context.key;
     this.#context = context;
     this.#state = context.state;
+    this.#pending = context.pending;
     this.#hasOrphanedPods = hasOrphanedPods;
-    this.#status = new StatusReporter({ key, state: () => context.state });
-    const wait: Observe = (request) =>
+    this.#status = new StatusReporter(context);
+    this.#wait = (request) =>
       this.#isVersion5 ? waitForChanges(context, request) : applyWavesAndObserve(context, this.#status, request);
-    this.#observer = new Observer(context, wait);
   }
 
   async run(): Promise<void> {
@@ -121,10 +125,10 @@ class Reconciler {
 
   /** Returns undefined if a message interrupted the observation. */
   async #observe(basis: PlanBasis): Promise<Observation | undefined> {
-    this.#state.needsReconcile = false;
-    const observation = await this.#observer.observe(this.#observeRequest(basis));
+    this.#pending.startObservation();
+    const observation = await observeNext(this.#context, this.#observeRequest(basis), this.#wait);
     if (observation !== undefined) this.#state.needsConsistentRead = false;
-    this.#observer.isWaiting = false;
+    this.#pending.finishObservation();
     return observation;
   }
 
@@ -152,7 +156,7 @@ class Reconciler {
     if (hasNewAllowance) {
       this.#status.defer();
       // `applyWaves` plans again itself. With a progress deadline it would return at once (needs-workflow.ts).
-      this.#observer.isWaiting = observation.spec.progressDeadlineSeconds === undefined;
+      if (observation.spec.progressDeadlineSeconds === undefined) this.#pending.waitInNextObservation();
       return undefined;
     }
     if (!mustDelayCreates(this.#state, observation.moves)) return observation;
@@ -198,12 +202,11 @@ class Reconciler {
     // Leftover pods of other revisions still need a rollout without steps, unless a scale to zero deletes them.
     if (!skipsRollout || observation.asked?.replicas !== 0) {
       const choice = chooseRollout(state, observation);
-      if (choice !== null) hasNewAllowance = await beginRollout(this.#key, state, choice, observation);
-      else if (state.isResync) await ensureRolloutRunning(this.#key, state, observation.spec);
-      this.#status.isRepairDue ||= state.isResync;
-      state.isResync = false;
+      if (choice !== null) hasNewAllowance = await beginRollout(this.#context, choice, observation);
+      else if (this.#pending.isResync) await ensureRolloutRunning(this.#context, observation.spec);
+      this.#pending.finishResync();
     }
-    await signalSpecChange(this.#key, state, observation);
+    await signalSpecChange(this.#context, observation);
     state.pausedByUser = observation.spec.pausedByUser;
     return hasNewAllowance;
   }
@@ -211,15 +214,15 @@ class Reconciler {
   /** Drops the moves if the allowance has changed since they were planned. */
   async #applyAsVersion5(basis: PlanBasis, observation: Observation): Promise<void> {
     if (!this.#isVersion5 || observation.moves.length === 0 || !isStillAllowed(this.#state, basis)) return;
-    await applyWave({ key: this.#key, context: this.#context, basis, observation });
+    await applyWave({ context: this.#context, basis, observation });
   }
 
   /** Signals the rollout and writes the status. Returns true if the caller must write the status after the wave. */
   async #report(basis: PlanBasis, observation: Observation): Promise<boolean> {
     recordRestartWarning(this.#state, observation.blockers);
     const isUrgent = hasNewUrgentBlocker(observation.blockers, this.#state.sent.blockers);
-    const expectsAllowance = await signalProgress(this.#key, this.#state, basis, observation);
-    if (await syncSpecPause(this.#key, this.#state, observation)) return false;
+    const expectsAllowance = await signalProgress(this.#context, basis, observation);
+    if (await syncSpecPause(this.#context, observation)) return false;
     setCurrentDetails(renderWorkloadDetails(this.#key, this.#state, observation));
     // Another reconcile would overwrite this status immediately.
     if (!isUrgent && this.#isReconcilePending(expectsAllowance, observation) && this.#status.defer()) return false;
@@ -230,21 +233,21 @@ class Reconciler {
   }
 
   #isReconcilePending(expectsAllowance: boolean, { isQuiet, moves }: Observation): boolean {
-    const isRequested = this.#state.needsReconcile && !this.#wasStatusDeferred;
+    const isRequested = this.#pending.needsReconcile && !this.#wasStatusDeferred;
     this.#wasStatusDeferred = isRequested;
     return expectsAllowance || isAwaitingAllowance(this.#state) || (isRequested && isQuiet && moves.length === 0);
   }
 
   #isIdle({ moves, isQuiet }: Observation): boolean {
-    return isQuiet && moves.length === 0 && !this.#state.needsReconcile;
+    return isQuiet && moves.length === 0 && !this.#pending.needsReconcile;
   }
 
   /** Sleeps if the workload is idle, and backs off after waves that made no progress. */
   async #waitForNextPass(observation: Observation): Promise<void> {
     if (this.#isIdle(observation)) return await this.#sleep(this.#idleTimeoutMs(observation));
     // A stream of reconcile requests must not keep `applyWaves` from starting.
-    const hasPendingMoves = !this.#isVersion5 && observation.moves.length > 0 && !this.#state.isResync;
-    this.#observer.isWaiting = hasPendingMoves || !this.#state.needsReconcile;
+    const hasPendingMoves = !this.#isVersion5 && observation.moves.length > 0 && !this.#pending.isResync;
+    if (hasPendingMoves || !this.#pending.needsReconcile) this.#pending.waitInNextObservation();
     if (observation.moves.length === 0) this.#state.noProgressCount = 0;
     else if (noProgressDelayMs(this.#state) > 0) await this.#sleep(noProgressDelayMs(this.#state));
   }
@@ -262,7 +265,7 @@ class Reconciler {
   }
 
   async #sleep(ms: number | undefined): Promise<void> {
-    const shouldWake = () => this.#state.needsReconcile || this.#isHistoryFull();
+    const shouldWake = () => this.#pending.needsReconcile || this.#isHistoryFull();
     if (ms === undefined) await condition(shouldWake);
     else await condition(shouldWake, ms);
   }
@@ -286,8 +289,8 @@ class Reconciler {
 
   /** Cleans up after the object. Starts with empty state if a new object has, or may have, the same name. */
   async #finish({ gone }: Observation): Promise<void> {
-    await endRollout(this.#key, this.#state);
+    await endRollout(this.#context);
     if (this.#state.uid !== '' || this.#hasOrphanedPods) await releaseOrphanedPods(this.#key, this.#state.uid);
-    if (!gone || this.#state.needsReconcile) await continueAsNew({ key: this.#key });
+    if (!gone || this.#pending.needsReconcile) await continueAsNew({ key: this.#key });
   }
 }

@@ -5,7 +5,7 @@
 
 import { ActivityCancellationType, ActivityFailure, CancellationScope, proxyActivities } from '@temporalio/workflow';
 import type { MoveRequest, MoveResult, PodActivities } from '../../../activities/pods/types.ts';
-import type { Observation, WorkloadKey } from '../../../activities/workload/types.ts';
+import type { Observation } from '../../../activities/workload/types.ts';
 import { isDisruptiveMove } from '../../../core/workload/plan/disruption.ts';
 import { MOVES_PER_ACTIVITY } from '../../../core/workload/plan/payload-size.ts';
 import type { Move, MoveAction } from '../../../core/workload/plan/types.ts';
@@ -14,7 +14,7 @@ import { isAllowanceStricter, type PlanBasis } from '../../../core/workload/roll
 import { recordIssuedNames, recordWave, unknownOutcome } from '../../../core/workload/state-updates.ts';
 import { waveEvents } from '../../../core/workload/wave-events.ts';
 import { MOVE_QUEUE } from '../../queues.ts';
-import type { WorkloadContext } from '../handlers.ts';
+import type { WorkloadContext } from '../context.ts';
 import { buildPlanContext } from '../requests.ts';
 
 /** Cancellation waits for the activity, because the next plan needs the outcome of every write. */
@@ -77,14 +77,13 @@ const summaryOf = ({ activity, items }: Batch, { partition }: Observation): stri
   `${SUMMARY_VERBS[activity]} ${items.length} pods${partition > 0 ? `, partition ${partition}` : ''}`;
 
 export interface WaveInput {
-  key: WorkloadKey;
   context: WorkloadContext;
   basis: PlanBasis;
   observation: Observation;
 }
 
-export async function applyWave({ key, context, basis, observation }: WaveInput): Promise<void> {
-  const { state } = context;
+export async function applyWave({ context, basis, observation }: WaveInput): Promise<void> {
+  const { key, state } = context;
   recordIssuedNames(state, observation.moves);
   const request: Omit<MoveRequest, 'items'> = {
     key,
