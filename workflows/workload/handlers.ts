@@ -20,7 +20,7 @@ import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
 import { allow, commandSignal, commandUpdate, wake } from '../messages.ts';
 import type { WorkloadContext } from './context.ts';
-import { isVersion5 } from './version.ts';
+import type { WaveRunner } from './wave-runner.ts';
 
 const DESCRIPTIONS: Record<HookCommand, string> = {
   retry: 'Runs failed lifecycle hooks again; {by?, reason?, pod?}',
@@ -29,8 +29,8 @@ const DESCRIPTIONS: Record<HookCommand, string> = {
 };
 
 /** Call before the first await. */
-export function registerHandlers(context: WorkloadContext): void {
-  setHandler(wake, (message: unknown) => onWake(context, message), {
+export function registerHandlers(context: WorkloadContext, waves: WaveRunner): void {
+  setHandler(wake, (message: unknown) => onWake(context, waves, message), {
     description: 'Reconcile request: the workload or its pods changed',
   });
   setHandler(allow, (message: unknown) => onAllow(context, message), {
@@ -92,14 +92,13 @@ function applyHookCommand(context: WorkloadContext, command: HookCommand, messag
   return response;
 }
 
-function onWake(context: WorkloadContext, message: unknown): void {
+function onWake(context: WorkloadContext, waves: WaveRunner, message: unknown): void {
   context.state.signals += 1;
   context.pending.requestReconcile();
   if (!isWake(message) || message.reason !== 'resync') return;
   context.pending.requestResync();
   context.state.dryRun.isOutdated = true;
-  // The rollout may have been terminated, and `applyWaves` would keep updating pods under its last allowance.
-  if (!isVersion5(workflowInfo().memo)) context.interrupt?.();
+  waves.onResync();
 }
 
 /** A new allowance interrupts the observation or wave, which used the old one. */

@@ -1,6 +1,6 @@
 /** Starts, signals and ends a workload's rollout workflow. */
 
-import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities, workflowInfo } from '@temporalio/workflow';
+import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
 import type { Observation, RolloutSpec } from '../../activities/workload/types.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
@@ -22,7 +22,7 @@ import { blocked, progressed, reached, revise, supersede } from '../messages.ts'
 import { WORKFLOW_QUEUE } from '../queues.ts';
 import { sendSignal } from '../signal-workflow.ts';
 import type { WorkloadContext } from './context.ts';
-import { isVersion5 } from './version.ts';
+import type { RolloutOptions } from './wave-runner.ts';
 
 /** The timeout is long because the activity waits for the previous run to close. */
 const { startRollout } = proxyActivities<RolloutActivities>({
@@ -54,6 +54,7 @@ export async function beginRollout(
   { key, state }: WorkloadContext,
   choice: RolloutChoice,
   observation: Observation,
+  options: RolloutOptions,
 ): Promise<boolean> {
   const { recovered } = observation;
   const resumeAt = recovered === undefined || choice.rolledBack ? {} : { resumeAt: recovered };
@@ -64,7 +65,7 @@ export async function beginRollout(
     ...choice,
     spec: observation.spec,
     ...resumeAt,
-    ...(isVersion5(workflowInfo().memo) ? {} : { takesFirstAllowance: true }),
+    ...options,
   };
   const summary = `start the rollout from ${choice.fromRevision} to ${choice.toRevision}`;
   // Link first: the rollout's first allowance can arrive before the activity returns.

@@ -36,12 +36,22 @@ const { report } = proxyActivities<WorkloadActivities>({
 
 const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'report'>>(LOCAL_ACTIVITY_OPTIONS);
 
-interface ReportOptions {
+type Send = WorkloadActivities['report'];
+
+const SUMMARY = 'write the status';
+
+export const sendRemotely: Send = (request) => report.executeWithOptions({ summary: SUMMARY }, [request]);
+
+const sendLocalFirst: Send = (request) =>
+  runLocalFirst(
+    () => localActivities.report.executeWithOptions({ summary: SUMMARY }, [request]),
+    () => sendRemotely(request),
+  );
+
+export interface ReportOptions {
   isMoving: boolean;
   /** A blocker needs the attention of the user or the rollout. */
   isUrgent: boolean;
-  /** A wave is running concurrently. */
-  isInWave: boolean;
 }
 
 export class StatusReporter {
@@ -122,7 +132,11 @@ export class StatusReporter {
   }
 
   /** Writes the status, unless it is unchanged or rate-limited. */
-  async report(observation: Observation, { isMoving, isUrgent, isInWave }: ReportOptions): Promise<void> {
+  async report(
+    observation: Observation,
+    { isMoving, isUrgent }: ReportOptions,
+    send: Send = sendLocalFirst,
+  ): Promise<void> {
     this.#trackMoving(isMoving);
     if (isMoving && !isUrgent && this.#isTooEarly(observation.moves.length > 0)) return;
     this.#deferredSinceMs = undefined;
@@ -138,7 +152,7 @@ export class StatusReporter {
       this.#reportedDeadline = deadline;
       return;
     }
-    const written = await this.#write(isMoving, isInWave);
+    const written = await this.#write(isMoving, send);
     if (written === undefined) pending.requestStatusRepair();
     else {
       pending.finishStatusRepair();
@@ -162,17 +176,13 @@ export class StatusReporter {
   }
 
   /** Returns undefined if nothing was written. After a failure the events are kept for the next write. */
-  async #write(moving: boolean, isInWave: boolean): Promise<ReportResult | undefined> {
+  async #write(moving: boolean, send: Send): Promise<ReportResult | undefined> {
     const { key, state } = this.#context;
     const { uid, fence } = state;
     const events = state.events.splice(0);
     const request = { key, uid, context: buildPlanContext(state), fence, moving, events, ...buildStatusContext(state) };
-    const summary = 'write the status';
-    const remote = () => report.executeWithOptions({ summary }, [request]);
-    const local = () => localActivities.report.executeWithOptions({ summary }, [request]);
     try {
-      // A local activity would delay the commands that start the wave.
-      return await (isInWave ? remote() : runLocalFirst(local, remote));
+      return await send(request);
     } catch (error) {
       if (!(error instanceof ActivityFailure)) throw error;
       state.events = [...events, ...state.events].slice(0, MAX_PENDING_EVENTS);

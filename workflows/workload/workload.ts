@@ -18,7 +18,6 @@ import {
 import {
   currentBasis,
   isAwaitingAllowance,
-  isStillAllowed,
   mustDelayCreates,
   type PlanBasis,
 } from '../../core/workload/rollout-notifications.ts';
@@ -34,7 +33,7 @@ import { type CarriedState, fromCarriedState, toCarriedState } from './carried-s
 import type { WorkloadContext } from './context.ts';
 import { renderWorkloadDetails } from './details.ts';
 import { registerHandlers } from './handlers.ts';
-import { type Observe, observeNext, waitForChanges } from './observer.ts';
+import { observeNext } from './observer.ts';
 import { recordTemplate } from './record-revision.ts';
 import { releaseOrphanedPods } from './release-pods.ts';
 import { buildObserveRequest } from './requests.ts';
@@ -42,8 +41,9 @@ import { beginRollout, endRollout, ensureRolloutRunning, signalProgress, signalS
 import { syncSpecPause } from './spec-pause.ts';
 import { StatusReporter } from './status-reporter.ts';
 import { assertSupportedVersion, isVersion5, versionMemo } from './version.ts';
-import { applyWave } from './version-5/wave.ts';
-import { applyWavesAndObserve, waitOutWrites } from './waves.ts';
+import { createVersion5WaveRunner } from './version-5/wave-runner.ts';
+import type { WaveRunner, WriteStatus } from './wave-runner.ts';
+import { createWaveRunner, waitOutWrites } from './waves.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;
@@ -65,11 +65,14 @@ type RecordedObservation = Observation & { updateRevision: string };
 
 /** Workflow `<kind>/<namespace>/<name>`. It runs as long as the object exists. */
 export async function workload({ key, carried, isLeftBehind }: WorkloadArgs): Promise<void> {
-  assertSupportedVersion(workflowInfo().memo);
+  const { memo } = workflowInfo();
+  assertSupportedVersion(memo);
   const state = carried ? fromCarriedState(carried) : newWorkloadState();
   const context: WorkloadContext = { key, state, pending: new PendingWork(state) };
-  registerHandlers(context);
-  await new Reconciler(context, isLeftBehind === true).run();
+  const status = new StatusReporter(context);
+  const waves = (isVersion5(memo) ? createVersion5WaveRunner : createWaveRunner)(context, status);
+  registerHandlers(context, waves);
+  await new Reconciler(context, status, waves, isLeftBehind === true).run();
 }
 
 const continueAsNew = (args: WorkloadArgs): Promise<never> =>
@@ -80,23 +83,21 @@ class Reconciler {
   readonly #context: WorkloadContext;
   readonly #state: WorkloadState;
   readonly #pending: PendingWork;
-  readonly #wait: Observe;
   readonly #status: StatusReporter;
+  readonly #waves: WaveRunner;
   readonly #hasOrphanedPods: boolean;
-  readonly #isVersion5 = isVersion5(workflowInfo().memo);
   #hasFencedPreviousRun = false;
   /** Keeps a steady stream of reconcile requests from deferring every status write. */
   #wasStatusDeferred = false;
 
-  constructor(context: WorkloadContext, hasOrphanedPods: boolean) {
+  constructor(context: WorkloadContext, status: StatusReporter, waves: WaveRunner, hasOrphanedPods: boolean) {
     this.#key = context.key;
     this.#context = context;
     this.#state = context.state;
     this.#pending = context.pending;
+    this.#status = status;
+    this.#waves = waves;
     this.#hasOrphanedPods = hasOrphanedPods;
-    this.#status = new StatusReporter(context);
-    this.#wait = (request) =>
-      this.#isVersion5 ? waitForChanges(context, request) : applyWavesAndObserve(context, this.#status, request);
   }
 
   async run(): Promise<void> {
@@ -115,9 +116,8 @@ class Reconciler {
       const plan = await this.#plan(basis, observation);
       if (plan === undefined) continue;
 
-      // Report. Version 5 applies one wave in parallel, so that a long wave does not delay an urgent status.
-      const [, isStatusPending] = await Promise.all([this.#applyAsVersion5(basis, plan), this.#report(basis, plan)]);
-      if (isStatusPending) await this.#status.report(plan, { isMoving: true, isUrgent: false, isInWave: false });
+      // Report to the rollout and in the status.
+      await this.#waves.applyAndReport(basis, plan, (writeStatus) => this.#report(basis, plan, writeStatus));
 
       await this.#waitForNextPass(plan);
     }
@@ -126,7 +126,7 @@ class Reconciler {
   /** Returns undefined if a message interrupted the observation. */
   async #observe(basis: PlanBasis): Promise<Observation | undefined> {
     this.#pending.startObservation();
-    const observation = await observeNext(this.#context, this.#observeRequest(basis), this.#wait);
+    const observation = await observeNext(this.#context, this.#observeRequest(basis), this.#waves.wait);
     if (observation !== undefined) this.#state.needsConsistentRead = false;
     this.#pending.finishObservation();
     return observation;
@@ -202,7 +202,8 @@ class Reconciler {
     // Leftover pods of other revisions still need a rollout without steps, unless a scale to zero deletes them.
     if (!skipsRollout || observation.asked?.replicas !== 0) {
       const choice = chooseRollout(state, observation);
-      if (choice !== null) hasNewAllowance = await beginRollout(this.#context, choice, observation);
+      if (choice !== null)
+        hasNewAllowance = await beginRollout(this.#context, choice, observation, this.#waves.rolloutOptions);
       else if (this.#pending.isResync) await ensureRolloutRunning(this.#context, observation.spec);
       this.#pending.finishResync();
     }
@@ -211,25 +212,16 @@ class Reconciler {
     return hasNewAllowance;
   }
 
-  /** Drops the moves if the allowance has changed since they were planned. */
-  async #applyAsVersion5(basis: PlanBasis, observation: Observation): Promise<void> {
-    if (!this.#isVersion5 || observation.moves.length === 0 || !isStillAllowed(this.#state, basis)) return;
-    await applyWave({ context: this.#context, basis, observation });
-  }
-
-  /** Signals the rollout and writes the status. Returns true if the caller must write the status after the wave. */
-  async #report(basis: PlanBasis, observation: Observation): Promise<boolean> {
+  /** Signals the rollout and writes the status. */
+  async #report(basis: PlanBasis, observation: Observation, writeStatus: WriteStatus): Promise<void> {
     recordRestartWarning(this.#state, observation.blockers);
     const isUrgent = hasNewUrgentBlocker(observation.blockers, this.#state.sent.blockers);
     const expectsAllowance = await signalProgress(this.#context, basis, observation);
-    if (await syncSpecPause(this.#context, observation)) return false;
+    if (await syncSpecPause(this.#context, observation)) return;
     setCurrentDetails(renderWorkloadDetails(this.#key, this.#state, observation));
     // Another reconcile would overwrite this status immediately.
-    if (!isUrgent && this.#isReconcilePending(expectsAllowance, observation) && this.#status.defer()) return false;
-    const isInWave = this.#isVersion5 && observation.moves.length > 0;
-    if (isInWave && !isUrgent) return true;
-    await this.#status.report(observation, { isMoving: !this.#isIdle(observation), isUrgent, isInWave });
-    return false;
+    if (!isUrgent && this.#isReconcilePending(expectsAllowance, observation) && this.#status.defer()) return;
+    await writeStatus({ isMoving: !this.#isIdle(observation), isUrgent });
   }
 
   #isReconcilePending(expectsAllowance: boolean, { isQuiet, moves }: Observation): boolean {
@@ -245,9 +237,8 @@ class Reconciler {
   /** Sleeps if the workload is idle, and backs off after waves that made no progress. */
   async #waitForNextPass(observation: Observation): Promise<void> {
     if (this.#isIdle(observation)) return await this.#sleep(this.#idleTimeoutMs(observation));
-    // A stream of reconcile requests must not keep `applyWaves` from starting.
-    const hasPendingMoves = !this.#isVersion5 && observation.moves.length > 0 && !this.#pending.isResync;
-    if (hasPendingMoves || !this.#pending.needsReconcile) this.#pending.waitInNextObservation();
+    if (this.#waves.hasPendingMoves(observation) || !this.#pending.needsReconcile)
+      this.#pending.waitInNextObservation();
     if (observation.moves.length === 0) this.#state.noProgressCount = 0;
     else if (noProgressDelayMs(this.#state) > 0) await this.#sleep(noProgressDelayMs(this.#state));
   }
