@@ -42,8 +42,15 @@ export const OLDEST_KUBERNETES: KubernetesVersion = '1.29';
 export const NEWEST_KUBERNETES: KubernetesVersion = '1.36';
 const NEWEST_PREBUILT_KUBERNETES: KubernetesVersion = '1.34';
 
-/** Whether this version and its etcd come from conda-forge. */
-export const isPrebuilt = (kubernetes: KubernetesVersion): boolean => kubernetes !== NEWEST_KUBERNETES;
+/** Whether this version comes from conda-forge. */
+const isPrebuilt = (kubernetes: KubernetesVersion): boolean => kubernetes !== NEWEST_KUBERNETES;
+
+/**
+ * conda-forge's etcd is too old for watch-lists and for consistent reads from the watch cache. `DEVSTACK_ETCD=compiled`
+ * gives the newest prebuilt Kubernetes a current one, which takes a minute to compile.
+ */
+export const hasOldEtcd = (kubernetes: KubernetesVersion): boolean =>
+  isPrebuilt(kubernetes) && !(kubernetes === NEWEST_PREBUILT_KUBERNETES && process.env.DEVSTACK_ETCD === 'compiled');
 
 const hasMicromamba = (): boolean => findProgram('micromamba') !== undefined;
 
@@ -78,8 +85,7 @@ export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName,
     crane: condaOr('crane=0.21.6', goInstall('github.com/google/go-containerregistry/cmd/crane@v0.21.6')),
     umoci: { kind: 'debian', package: 'umoci' },
     coredns: condaOr('coredns=1.8.4', goInstall('github.com/coredns/coredns@v1.12.1')),
-    // conda-forge's etcd is too old for watch-lists, so only the newest Kubernetes exercises them.
-    etcd: isPrebuilt(kubernetes) ? conda('etcd=3.4.16') : fromGoMod('go.etcd.io/etcd/server/v3'),
+    etcd: hasOldEtcd(kubernetes) ? conda('etcd=3.4.16') : fromGoMod('go.etcd.io/etcd/server/v3'),
     kwok: fromGoMod('sigs.k8s.io/kwok/cmd/kwok'),
     'kube-apiserver': component('kube-apiserver'),
     'kube-controller-manager': component('kube-controller-manager'),

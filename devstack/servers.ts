@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { request } from 'undici';
 import type { ApiCall } from './api.ts';
-import { type BinaryName, isPrebuilt, type KubernetesVersion } from './binaries.ts';
+import { type BinaryName, hasOldEtcd, type KubernetesVersion } from './binaries.ts';
 import { childEnvironment } from './child-environment.ts';
 import type { Credentials } from './credentials.ts';
 import { NODE_LABEL } from './nodes.ts';
@@ -139,7 +139,7 @@ function describeApiserver({
   // Without the controller-manager there is no default ServiceAccount, and admission would reject pods.
   if (!components.includes('kube-controller-manager')) args.push('--disable-admission-plugins=ServiceAccount');
   // On conda-forge's old etcd a watch-list fails inside the stream, and kwok does not fall back to a plain watch then.
-  if (components.includes('kwok') && isPrebuilt(kubernetes)) args.push('--feature-gates=WatchList=false');
+  if (components.includes('kwok') && hasOldEtcd(kubernetes)) args.push('--feature-gates=WatchList=false');
   return { args, isReady: async () => (await api('GET', '/readyz')).status === 200 };
 }
 

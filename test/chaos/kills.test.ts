@@ -32,7 +32,7 @@ test('completes a rolling update with surge', async () => {
   const strategy = { type: 'RollingUpdate' as const, maxSurge: 2, maxUnavailable: 1, canary: { steps: [] } };
   const workload = await chaos.fixture.startWorkload({ strategy }, 'rolling');
   const before = await workload.pods();
-  const count = killAtRandom(workload, 'rolling', 1 / 6, 4);
+  const count = killAtRandom(workload, 'rolling', 1 / 6, IS_FULL ? 4 : 2);
   await workload.setImage(2);
   expect((await workload.result()).outcome).toBe('Completed');
   const pods = await workload.waitUntilSettled(2);

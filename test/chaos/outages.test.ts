@@ -4,7 +4,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
-import { variants } from '../support/tier.ts';
+import { IS_FULL, variants } from '../support/tier.ts';
 import { assertRestartedOnce, assertUpdatedInPlace, resumeWhenPaused, runCanary, summarizeRollout } from './canary.ts';
 import { belongsTo, setUpChaos } from './fixture.ts';
 import type { ChaosWorkload } from './workload.ts';
@@ -60,18 +60,19 @@ function runDuringWave(workload: ChaosWorkload, act: () => Promise<unknown>): vo
   );
 }
 
-test('completes a canary when Temporal is killed and restarted during a pause', async () => {
-  const workload = await chaos.fixture.startWorkload({}, 'temporal-pause');
-  const before = await workload.pods();
-  await workload.setImage(2);
-  await workload.waitForPause(1);
-  await chaos.fixture.stack.process('temporal').restart('SIGKILL');
-  await resumeWhenPaused(workload);
-  await assertUpdatedInPlace(workload, before);
-  await chaos.fixture.assertInvariants();
-  await chaos.fixture.exportHistory(workload.workloadId, 'workload-temporal-restarted');
-  await chaos.fixture.exportHistory(workload.rolloutId, 'rollout-temporal-restarted');
-}, 600_000);
+if (IS_FULL)
+  test('completes a canary when Temporal is killed and restarted during a pause', async () => {
+    const workload = await chaos.fixture.startWorkload({}, 'temporal-pause');
+    const before = await workload.pods();
+    await workload.setImage(2);
+    await workload.waitForPause(1);
+    await chaos.fixture.stack.process('temporal').restart('SIGKILL');
+    await resumeWhenPaused(workload);
+    await assertUpdatedInPlace(workload, before);
+    await chaos.fixture.assertInvariants();
+    await chaos.fixture.exportHistory(workload.workloadId, 'workload-temporal-restarted');
+    await chaos.fixture.exportHistory(workload.rolloutId, 'rollout-temporal-restarted');
+  }, 600_000);
 
 test('completes a canary when Temporal is killed and restarted during a wave', async () => {
   const workload = await chaos.fixture.startWorkload({}, 'temporal-wave');

@@ -1,7 +1,13 @@
 /** Replays histories that releases recorded. An upgrade must not break a running workflow. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { DefaultLogger, Runtime, Worker, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
+import {
+  DefaultLogger,
+  type ReplayResult,
+  Runtime,
+  Worker,
+  type WorkflowBundleWithSourceMap,
+} from '@temporalio/worker';
 import { beforeAll, expect, test } from 'vitest';
 import { bundleWorkflows } from '../../workers/temporal/workflow-bundle.ts';
 import { RELEASES } from './releases.ts';
@@ -9,6 +15,8 @@ import { RELEASES } from './releases.ts';
 const HISTORIES = new URL('./histories/', import.meta.url);
 const files = readdirSync(HISTORIES, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.json'));
 
+/** In the order of `files`. */
+let results: ReplayResult[];
 let workflowBundle: WorkflowBundleWithSourceMap;
 
 beforeAll(async () => {
@@ -16,10 +24,18 @@ beforeAll(async () => {
   Runtime.install({ logger });
   const workflowsPath = fileURLToPath(new URL('../../workflows/index.ts', import.meta.url));
   workflowBundle = await bundleWorkflows(workflowsPath, logger);
+  results = await replay(files.map(read));
 });
 
 const read = (file: string) => readFileSync(new URL(file, HISTORIES), 'utf8');
-const replay = (text: string) => Worker.runReplayHistory({ workflowBundle }, JSON.parse(text) as unknown);
+
+/** Uses one worker, because starting one takes longer than a replay. */
+async function replay(texts: string[]): Promise<ReplayResult[]> {
+  const histories = texts.map((text) => ({ workflowId: 'replayed', history: JSON.parse(text) as unknown }));
+  const replayed: ReplayResult[] = [];
+  for await (const result of Worker.runReplayHistories({ workflowBundle }, histories)) replayed.push(result);
+  return replayed;
+}
 
 function summarize(file: string): { type: string; isOpen: boolean } {
   const { events } = JSON.parse(read(file));
@@ -30,8 +46,8 @@ function summarize(file: string): { type: string; isOpen: boolean } {
 const decodePayloads = (text: string) =>
   text.replaceAll(/(?<="data":")[^"]+/g, (data) => Buffer.from(data, 'base64').toString());
 
-test.each(files)('%s', async (file) => {
-  await replay(read(file));
+test.each(files)('%s', (file) => {
+  expect(results[files.indexOf(file)]).toMatchObject({ error: undefined });
 });
 
 test.each(files)('%s contains no local paths or default identities', (file) => {
@@ -58,5 +74,6 @@ test.each(RELEASES.slice(1))('$version has an open and a closed run of each type
 
 test('fails for a history that this code could not have produced', async () => {
   const foreign = read('f85da0c/rollout-canary.json').replaceAll('createStepHookRun', 'createAnotherHookRun');
-  await expect(replay(foreign)).rejects.toThrow(/[Nn]ondeterminism/);
+  const [result] = await replay([foreign]);
+  expect(result?.error?.message).toMatch(/[Nn]ondeterminism/);
 });

@@ -13,6 +13,8 @@ declare module 'vitest' {
 /** Returns the teardown. */
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   await preparePrograms();
+  // Dozens of Go programs share the cores, and idle threads of each would spin. Set after the build, which wants all cores.
+  process.env.GOMAXPROCS ??= '1';
   const stack = await startDevstack({ components: ['kube-apiserver'] });
   await installCrds(stack);
   project.provide('sharedApiServer', { dir: stack.dir, port: stack.ports.apiserver });

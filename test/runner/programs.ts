@@ -10,6 +10,8 @@ import { COMPONENT_NAMES } from '../../devstack/servers.ts';
 export async function preparePrograms(): Promise<void> {
   // Only the full tier compiles Kubernetes. The others use the devstack's default version.
   if (process.env.TEST_TIER === 'full') process.env.DEVSTACK_KUBERNETES ||= NEWEST_KUBERNETES;
+  // The controller's watch-lists need a current etcd.
+  process.env.DEVSTACK_ETCD ??= 'compiled';
   // Tests start `holdfast` hundreds of times, and each start would strip types and compile again.
   process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'node');
   // The servers and kubectl are short-lived Go programs. By default, much of their CPU time is garbage collection.

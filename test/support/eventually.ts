@@ -5,11 +5,14 @@ import { inspect } from 'node:util';
 export interface EventuallyOptions<T> {
   /** Defaults to 30 s. A probe that is still running at the deadline is abandoned. */
   timeoutMs?: number;
-  /** Delay between probes. Defaults to 50 ms. */
+  /** Minimum delay between probes. Defaults to 50 ms. */
   intervalMs?: number;
   /** The condition on the probe's value. By default, anything but `undefined`, `null` and `false` satisfies it. */
   until?: (value: T) => boolean;
 }
+
+/** A probe that starts a process would otherwise use most of a core, so slow probes get longer pauses, up to this. */
+const MAX_SLOW_PROBE_PAUSE_MS = 500;
 
 /**
  * Calls `probe` until its value satisfies the condition, and returns that value. A probe that throws is retried.
@@ -24,11 +27,13 @@ export async function eventually<T>(
   const deadline = performance.now() + timeoutMs;
   let last: ProbeResult<T> = { kind: 'timeout' };
   for (;;) {
-    const result = await runProbe(probe, deadline - performance.now());
+    const startedAt = performance.now();
+    const result = await runProbe(probe, deadline - startedAt);
     if (result.kind === 'value' && until(result.value)) return result.value as NonNullable<Exclude<T, false>>;
     if (result.kind !== 'timeout') last = result;
-    if (performance.now() + intervalMs >= deadline) throw new Error(formatTimeout(what, timeoutMs, last));
-    await delay(intervalMs);
+    const pauseMs = Math.max(intervalMs, Math.min(3 * (performance.now() - startedAt), MAX_SLOW_PROBE_PAUSE_MS));
+    if (performance.now() + pauseMs >= deadline) throw new Error(formatTimeout(what, timeoutMs, last));
+    await delay(pauseMs);
   }
 }
 

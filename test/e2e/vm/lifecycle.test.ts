@@ -1,10 +1,12 @@
 /** One VM on a real node, from creation to deletion. The tests depend on their order. */
+
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import {
   bootVm,
   diskDirectory,
@@ -71,44 +73,46 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on a real node', () => {
     });
   });
 
-  test('a soft restart by `holdfast vm restart` keeps the data', async () => {
-    expect(await expectDataToSurvive(vm, () => fixture.holdfast('vm', 'restart', 'db'))).toEqual({ wasClean: true });
-  });
-
-  test('a hard restart by a signal sent while the controller is killed keeps the data', async () => {
-    const bootId = await vm.bootId();
-    const shutdown = await expectDataToSurvive(vm, async () => {
-      await fixture.controller.kill();
-      await signal('restart', { mode: 'Hard' });
-      expect(await vm.bootId()).toBe(bootId);
-      await fixture.controller.start();
-    });
-    expect(shutdown).toEqual({ wasClean: false });
-  });
-
-  test('kill -9 of the agent leaves the guest running', async () => {
-    const bootId = await vm.bootId();
-    const { pid } = await vm.agent();
-    process.kill(pid, 'SIGKILL');
-    await eventually('a new agent runs', async () => (await vm.agent()).pid !== pid, WAIT);
-    await waitForAgent(fixture, vm, 200);
-    expect(await vm.waitForBoot()).toBe(bootId);
-  });
-
-  test('kill -9 of qemu keeps the data', async () => {
-    await expectDataToSurvive(vm, async () => process.kill((await vm.qemu()).pid, 'SIGKILL'));
-    expect(await vm.status()).toMatchObject({ crashCount: 1 });
-  });
-
   test('deleting the pod shuts the guest down and keeps the data', async () => {
     const { name, uid } = (await vm.pod()).metadata;
     expect(await expectDataToSurvive(vm, () => fixture.kubectl('delete', 'pod', name))).toEqual({ wasClean: true });
     expect((await vm.pod()).metadata.uid).not.toBe(uid);
   });
 
-  test('a node reboot keeps the data', async () => {
-    expect(await expectDataToSurvive(vm, () => fixture.stack.rebootNode(NODE))).toEqual({ wasClean: false });
-  });
+  if (IS_FULL) {
+    test('a soft restart by `holdfast vm restart` keeps the data', async () => {
+      expect(await expectDataToSurvive(vm, () => fixture.holdfast('vm', 'restart', 'db'))).toEqual({ wasClean: true });
+    });
+
+    test('a hard restart by a signal sent while the controller is killed keeps the data', async () => {
+      const bootId = await vm.bootId();
+      const shutdown = await expectDataToSurvive(vm, async () => {
+        await fixture.controller.kill();
+        await signal('restart', { mode: 'Hard' });
+        expect(await vm.bootId()).toBe(bootId);
+        await fixture.controller.start();
+      });
+      expect(shutdown).toEqual({ wasClean: false });
+    });
+
+    test('kill -9 of the agent leaves the guest running', async () => {
+      const bootId = await vm.bootId();
+      const { pid } = await vm.agent();
+      process.kill(pid, 'SIGKILL');
+      await eventually('a new agent runs', async () => (await vm.agent()).pid !== pid, WAIT);
+      await waitForAgent(fixture, vm, 200);
+      expect(await vm.waitForBoot()).toBe(bootId);
+    });
+
+    test('kill -9 of qemu keeps the data', async () => {
+      await expectDataToSurvive(vm, async () => process.kill((await vm.qemu()).pid, 'SIGKILL'));
+      expect(await vm.status()).toMatchObject({ crashCount: 1 });
+    });
+
+    test('a node reboot keeps the data', async () => {
+      expect(await expectDataToSurvive(vm, () => fixture.stack.rebootNode(NODE))).toEqual({ wasClean: false });
+    });
+  }
 
   test('deletion removes the disk and all objects', async () => {
     const directory = await diskDirectory(fixture.stack, vm);

@@ -14,8 +14,9 @@ const DEMO_MS = 480_000;
 /** The environment of a user whose shell points at another Temporal and another cluster. */
 const USER_ENV = {
   ...process.env,
-  // The Kubernetes version that users get by default, not the one that the other tests choose.
+  // The Kubernetes and etcd that users get by default, not those that the other tests choose.
   DEVSTACK_KUBERNETES: '',
+  DEVSTACK_ETCD: '',
   TEMPORAL_ADDRESS: '127.0.0.1:1',
   TEMPORAL_NAMESPACE: 'work',
   TEMPORAL_API_KEY: 'none',

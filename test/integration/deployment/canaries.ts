@@ -31,7 +31,9 @@ export async function startCanary(
 type Start = (name: string, rollout: object | string, spec?: object) => ReturnType<typeof startCanary>;
 
 export function testCanaries(cluster: OperatorFixture, mode: DeploymentMode) {
-  for (const define of [testCommands, testFailures, testCrashes])
+  // The modes share their commands and hooks, so only the full tier tests those in both.
+  const shared = IS_FULL || mode === 'opt-in' ? [testCommands, testFailures] : [];
+  for (const define of [...shared, testCrashes])
     define(cluster, (name, rollout, spec) => startCanary(cluster, mode, name, rollout, spec));
 }
 

@@ -1,9 +1,11 @@
 /** In-place updates in which the container status does not name the image of the template. */
+
 import { expect } from 'vitest';
 import { KUBELET_MARGIN_MS } from '../../../core/pods/in-place/completion.ts';
 import { describeContainerFailure, revisionOf } from '../../../core/pods/predicates.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { defaultKubernetesVersion, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import { iso } from '../../support/fixtures/pods.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf, type GameNamespace, restartsOf, uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
@@ -71,7 +73,8 @@ async function leaveStuck(ns: GameNamespace, pod: Pod, deadlineMs: number): Prom
   await ns.kubectl('patch', 'pod', pod.metadata.name, '--subresource=status', '-p', JSON.stringify(patch));
 }
 
-export const inPlaceCompletion: WorkloadScenarios = {
+/** MutatingAdmissionPolicy needs Kubernetes 1.36, which the full tier uses. */
+const withMutatingPolicy: WorkloadScenarios = {
   'an update and its rollback complete without a restart when admission pins the digest': async (fixture) => {
     const ns = await fixture.namespace('pinned');
     await pinImages(ns);
@@ -79,6 +82,10 @@ export const inPlaceCompletion: WorkloadScenarios = {
     expect(uidsAndRestartsOf(await rollOut(ns, 'game:2', PINNED))).toEqual(before);
     expect(uidsAndRestartsOf(await rollOut(ns, 'game:1', PINNED))).toEqual(before);
   },
+};
+
+export const inPlaceCompletion: WorkloadScenarios = {
+  ...(defaultKubernetesVersion() === NEWEST_KUBERNETES && withMutatingPolicy),
 
   'a new tag of the same digest completes without observedGeneration': async (fixture) => {
     const ns = await fixture.namespace('same-digest');

@@ -1,6 +1,8 @@
 /** In-place update hooks of a GameStatefulSet: the scenarios shared with GameDeployment, plus ordering. */
+
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { variants } from '../../support/tier.ts';
 import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { type GameNamespace, restartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
 import {
@@ -27,7 +29,7 @@ const STATEFUL_SET_KIND: HookTestKind = {
 };
 
 export const inPlaceHooks: WorkloadScenarios = {
-  ...buildInPlaceHookScenarios(STATEFUL_SET_KIND),
+  ...Object.fromEntries(variants(Object.entries(buildInPlaceHookScenarios(STATEFUL_SET_KIND)))),
 
   'OrderedReady runs both hooks of the highest ordinal first, on their own': async (fixture) => {
     const ns = await STATEFUL_SET_KIND.createNamespace(fixture, 'in-place-order');

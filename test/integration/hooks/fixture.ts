@@ -5,14 +5,13 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Client, Connection, type WorkflowHandle, type WorkflowHandleWithSignaledRunId } from '@temporalio/client';
-import { DefaultLogger, NativeConnection, Runtime, Worker, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
+import { DefaultLogger, NativeConnection, Runtime, Worker, type WorkflowBundleOption } from '@temporalio/worker';
 import type { Wake } from '../../../core/messages.ts';
 import type { HookRun, HookRunSpec } from '../../../crds/hook-run.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import type { ComponentName } from '../../../devstack/servers.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
-import { bundleWorkflows } from '../../../workers/temporal/workflow-bundle.ts';
 import type { hookRun } from '../../../workflows/hooks/hook-run.ts';
 import { HOOK_RUN_WORKFLOW, type HookRunInput, hookRunStart } from '../../../workflows/hooks/start.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
@@ -22,6 +21,7 @@ import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
+import { bundleOnce } from '../../support/workflow-bundles.ts';
 import { fakeRollout } from './fake-rollout.ts';
 import { HookTarget } from './hook-target.ts';
 
@@ -38,7 +38,7 @@ export class HookFixture {
   readonly target: HookTarget;
   readonly client: Client;
   readonly #connections: { close(): Promise<void> }[];
-  readonly #bundle: WorkflowBundleWithSourceMap;
+  readonly #bundle: WorkflowBundleOption;
   readonly #worker: Worker;
   readonly #running: Promise<void>;
   /** The stdout and stderr of the hook workers. */
@@ -50,7 +50,7 @@ export class HookFixture {
     target: HookTarget;
     client: Client;
     connections: { close(): Promise<void> }[];
-    bundle: WorkflowBundleWithSourceMap;
+    bundle: WorkflowBundleOption;
     worker: Worker;
   }) {
     this.stack = parts.stack;
@@ -63,11 +63,10 @@ export class HookFixture {
   }
 
   static async open(components: ComponentName[] = []): Promise<HookFixture> {
-    const logger = new DefaultLogger('ERROR');
-    Runtime.install({ logger });
+    Runtime.install({ logger: new DefaultLogger('ERROR') });
     const [stack, bundle, target] = await Promise.all([
       startTestCluster(['temporal', ...components]),
-      bundleWorkflows(ENTRY, logger),
+      bundleOnce(ENTRY),
       HookTarget.open(),
     ]);
     const address = stack.env.TEMPORAL_ADDRESS;

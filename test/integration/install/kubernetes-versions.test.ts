@@ -1,16 +1,11 @@
 /** Installs Holdfast and runs a canary on the oldest and the newest Kubernetes; the full tier adds those in between. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import {
-  defaultKubernetesVersion,
-  KUBERNETES_VERSIONS,
-  NEWEST_KUBERNETES,
-  OLDEST_KUBERNETES,
-} from '../../../devstack/binaries.ts';
+import { KUBERNETES_VERSIONS, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { describeWith, MICROMAMBA } from '../../support/prerequisites.ts';
-import { IS_FULL } from '../../support/tier.ts';
+import { variants } from '../../support/tier.ts';
 import { getCollectionPath } from '../crds/custom-resource-server.ts';
 import { INVALID_CASES } from '../crds/invalid.ts';
 import { change } from '../crds/objects.ts';
@@ -38,7 +33,7 @@ const LAX_CRD = {
   },
 };
 
-for (const kubernetes of IS_FULL ? KUBERNETES_VERSIONS : [OLDEST_KUBERNETES, defaultKubernetesVersion()]) {
+for (const kubernetes of variants(KUBERNETES_VERSIONS)) {
   const minor = Number(kubernetes.split('.')[1]);
 
   describeWith(kubernetes === NEWEST_KUBERNETES ? [] : [MICROMAMBA], `Kubernetes ${kubernetes}`, () => {

@@ -1,6 +1,8 @@
 /** Compatibility of both workload kinds with kubectl, Helm, Flux and the HorizontalPodAutoscaler, on real servers. */
+
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkAuditLog } from '../../support/audit/checker.ts';
+import { IS_FULL, variants } from '../../support/tier.ts';
 import { GameFixture } from '../game-deployment/fixture.ts';
 import { buildKstatus } from '../kstatus/kstatus.ts';
 import { autoscaling } from './autoscaling.ts';
@@ -31,7 +33,10 @@ const SCENARIOS = Object.entries({
   ...kstatusScenarios,
   ...recreated,
 });
-const CASES = SCENARIOS.flatMap(([title, run]) => KINDS.map((kind) => ({ title, kind, run })));
+/** The kinds take turns. The full tier runs each scenario with both. */
+const CASES = SCENARIOS.flatMap(([title, run], index) =>
+  variants(index % 2 === 0 ? KINDS : KINDS.toReversed()).map((kind) => ({ title, kind, run })),
+);
 
 describe.concurrent('both kinds', () => {
   it.each(CASES)('$kind.kind: $title', ({ kind, run }) => run(context, kind));
@@ -42,7 +47,7 @@ it('the audit log shows no invariant violations in any scenario', async () => {
     commands: context.fixture.sentCommands,
   });
   expect(violations.map(({ message }) => message)).toEqual([]);
-  expect(checked.disruptions).toBeGreaterThan(15);
+  expect(checked.disruptions).toBeGreaterThan(IS_FULL ? 15 : 7);
 });
 
 describe('without a controller', () => {

@@ -1,7 +1,7 @@
 /** A Temporal server and workers with mocked activities, shared by the rollout workflow tests. */
 import { fileURLToPath } from 'node:url';
 import type { WorkflowHandle } from '@temporalio/client';
-import { DefaultLogger, Runtime, Worker, type WorkflowBundleWithSourceMap } from '@temporalio/worker';
+import { DefaultLogger, Runtime, Worker, type WorkflowBundleOption } from '@temporalio/worker';
 import type {
   CloseRolloutRequest,
   RolloutActivities,
@@ -11,7 +11,6 @@ import type {
 import { createSignalActivities } from '../../../activities/signal-workflow.ts';
 import type { CommandInput, RolloutCommand, Step } from '../../../core/rollout/types.ts';
 import { createSignalSender } from '../../../workers/temporal/signal-sender.ts';
-import { bundleWorkflows } from '../../../workers/temporal/workflow-bundle.ts';
 import { rolloutId, workloadId } from '../../../workflows/ids.ts';
 import { MOVE_QUEUE, WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { type RolloutReport, rolloutState } from '../../../workflows/rollout/query.ts';
@@ -20,6 +19,7 @@ import { rolloutArgs, rolloutSummary } from '../../../workflows/rollout/start.ts
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startTemporal, TEST_IDENTITY, type TemporalServer } from '../../support/temporal.ts';
+import { bundleOnce } from '../../support/workflow-bundles.ts';
 import { type FakeWorkloadArgs, fakeWorkload, receivedQuery, stopSignal } from './fake-workload.ts';
 
 /** Runs whose histories every later release must replay. Regenerate them with EXPORT_HISTORIES=1. */
@@ -45,17 +45,17 @@ export class RolloutFixture {
     hookRun: `run-${stepIndex}-${attempt}`,
   });
   readonly #server: TemporalServer;
-  readonly #bundle: WorkflowBundleWithSourceMap;
+  readonly #bundle: WorkflowBundleOption;
   #workers: { worker: Worker; ended: Promise<void> }[] = [];
 
-  private constructor(server: TemporalServer, bundle: WorkflowBundleWithSourceMap) {
+  private constructor(server: TemporalServer, bundle: WorkflowBundleOption) {
     this.#server = server;
     this.#bundle = bundle;
   }
 
   static async open(): Promise<RolloutFixture> {
     Runtime.install({ logger: new DefaultLogger('ERROR') });
-    const [server, bundle] = await Promise.all([startTemporal(), bundleWorkflows(ENTRY, new DefaultLogger('ERROR'))]);
+    const [server, bundle] = await Promise.all([startTemporal(), bundleOnce(ENTRY)]);
     const fixture = new RolloutFixture(server, bundle);
     await fixture.startWorkers();
     return fixture;

@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { makeCertificate } from '../../support/certificates.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { gameDeployment, Installation } from './installation.ts';
 import { writeModifiedKubeconfig, writeServiceAccountKubeconfig } from './kubeconfigs.ts';
 import { exerciseGameStatefulSet } from './rbac.ts';
@@ -215,17 +216,18 @@ describe('while Temporal is unavailable', () => {
     });
   });
 
-  test("logs the warnings of the SDK's native core as JSON", async () => {
-    const controller = await start();
-    await installation.stack.process('temporal').kill();
-    await eventually(
-      'the core logs',
-      () => controller.lines.some((line) => line.includes('"sdkComponent":"core"')),
-      WAIT,
-    );
-    expect(controller.lines.filter((line) => !line.startsWith('{"level":'))).toEqual([]);
-    await installation.stack.process('temporal').restart();
-  });
+  if (IS_FULL)
+    test("logs the warnings of the SDK's native core as JSON", async () => {
+      const controller = await start();
+      await installation.stack.process('temporal').kill();
+      await eventually(
+        'the core logs',
+        () => controller.lines.some((line) => line.includes('"sdkComponent":"core"')),
+        WAIT,
+      );
+      expect(controller.lines.filter((line) => !line.startsWith('{"level":'))).toEqual([]);
+      await installation.stack.process('temporal').restart();
+    });
 });
 
 describe('once it is installed', () => {
