@@ -75,7 +75,7 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
     by: flags.by ?? getLocalUserName(),
     ...readStep(flags),
     ...(flags.reason && { reason: flags.reason }),
-    pod: flags.pod,
+    ...readPod(flags),
   };
   const namespace = flags.namespace ?? (await getContextNamespace(flags));
   const connections: Connections = {
@@ -91,4 +91,10 @@ function readStep({ step }: CommandFlags): Pick<CommandInput, 'step'> {
   if (step === undefined) return {};
   if (!/^\d+$/.test(step)) throw new UserFacingError(`--step is "${step}": must be a whole number`, { exitCode: 2 });
   return { step: Number(step) };
+}
+
+/** An unset shell variable must not turn a command for one pod into one for the whole rollout. */
+function readPod({ pod }: CommandFlags): Pick<CommandInput, 'pod'> {
+  if (pod === '') throw new UserFacingError('--pod is "": must be the name of a pod', { exitCode: 2 });
+  return pod === undefined ? {} : { pod };
 }
