@@ -1,6 +1,8 @@
 /** Sends `resume` and the other rollout commands. They are Temporal updates instead of signals, to get a response. */
+
 import { UserFacingError } from '../../core/errors.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
+import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
 import type { CommandInput, RolloutCommand } from '../../core/rollout/types.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type ObjectRef, pods } from '../../kubernetes/resource-types.ts';
@@ -26,20 +28,20 @@ export async function sendRolloutCommand(
   { withCluster, withTemporal }: Connections,
   key: WorkloadKey,
   command: RolloutCommand,
-  { pod, ...rest }: CommandInput,
+  input: CommandInput,
 ): Promise<CommandResult> {
   const { kind, namespace } = key;
-  const { hasPodHooks } = adapterOf(kind);
-  if (pod && !hasPodHooks)
+  const { pod } = input;
+  const { hasPodHooks } = ROLLOUT_TARGETS[kind];
+  if (pod !== undefined && !hasPodHooks)
     throw new OperationError('NoPodHooks', `pod does not apply to a ${kind}, whose pods have no lifecycle hooks`);
-  const input = pod ? { ...rest, pod } : rest;
   const isForWorkload = hasPodHooks && (pod !== undefined || WORKLOAD_COMMANDS.has(command));
   // Check before sending, because the command may cause the pod to be deleted.
   const isPodMissing = pod !== undefined && (await isMissing(withCluster, { namespace, name: pod }));
   const response = await withTemporal(async (connection) => {
     const temporal = requireTemporal(connection);
     // The workload workflow owns lifecycle hooks, so a command for a pod bypasses the rollout workflow.
-    let text = pod ? undefined : await sendToRollout({ temporal, withCluster }, key, command, input);
+    let text = pod === undefined ? await sendToRollout({ temporal, withCluster }, key, command, input) : undefined;
     if (isForWorkload) text ??= await sendUpdate<string>(temporal, command, input, workloadId(key));
     if (text === undefined) throw new UserFacingError(describeNoRollout(key, temporal.options.namespace));
     return text;

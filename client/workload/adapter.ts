@@ -9,10 +9,6 @@ import type { HistoryEntry, RevisionCount, WorkloadKey, WorkloadView } from './v
 
 export interface WorkloadAdapter {
   type: ResourceType;
-  /** The field of the object that pauses its rollouts. */
-  pausedPath: string;
-  /** Pods can have lifecycle hooks. The workload workflow then takes the commands for them. */
-  hasPodHooks: boolean;
   /** An undefined `namespace` means all namespaces. */
   list(client: KubernetesClient, namespace: string | undefined): Promise<WorkloadView[]>;
   read(client: KubernetesClient, key: WorkloadKey): Promise<LoadedWorkload>;

@@ -1,5 +1,7 @@
 /** The adapter of each workload kind, and the reads that go through it. */
+
 import { UserFacingError } from '../../core/errors.ts';
+import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { gameDeployments, gameStatefulSets } from '../../kubernetes/resource-types.ts';
@@ -18,7 +20,7 @@ export const adapterOf = (kind: WorkloadKind): WorkloadAdapter => ADAPTERS[kind]
 
 export const isWorkloadKind = (kind: string): kind is WorkloadKind => Object.hasOwn(ADAPTERS, kind);
 
-export const pausedPathOf = ({ kind }: WorkloadView): string => adapterOf(kind).pausedPath;
+export const pausedPathOf = ({ kind }: WorkloadView): string => ROLLOUT_TARGETS[kind].paths.paused;
 
 /** An undefined `namespace` means all namespaces. */
 export const listWorkloads = (

@@ -20,8 +20,6 @@ import type { HistoryEntry, WorkloadView } from './view.ts';
 
 export const deploymentAdapter: WorkloadAdapter = {
   type: deployments,
-  pausedPath: 'spec.paused',
-  hasPodHooks: false,
   list: listDeployments,
   read: readDeployment,
   retryPulls: ({ withCluster }, key) => withCluster((client) => retryPulls(client, key)),

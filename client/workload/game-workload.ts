@@ -17,8 +17,6 @@ import type { HistoryEntry, RevisionCount } from './view.ts';
 export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {
   return {
     type,
-    pausedPath: 'spec.updateStrategy.paused',
-    hasPodHooks: true,
     list: async (client, namespace) => (await client.list(type, { namespace })).items,
     async read(client, key) {
       const workload = await client.get(type, key);

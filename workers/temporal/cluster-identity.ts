@@ -1,4 +1,4 @@
-/** A Temporal namespace serves one cluster. The memo of the dispatcher workflow records the UID of that cluster. */
+/** A Temporal namespace serves one cluster. The memo of the cluster identity workflow records the UID of that cluster. */
 import { type Client, WorkflowNotFoundError } from '@temporalio/client';
 import { UserFacingError } from '../../core/errors.ts';
 import { temporalCommand } from '../../core/rollout/command-text.ts';
@@ -8,7 +8,7 @@ import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 type Workflows = Pick<Client, 'workflow'>;
 
 /**
- * Starts the dispatcher workflow (workflow type `doorbell`) unless it is running.
+ * Starts the cluster identity workflow (workflow type `doorbell`) unless it is running.
  * @throws UserFacingError if the namespace belongs to another cluster.
  */
 export async function claimCluster({ workflow }: Workflows, clusterUid: string): Promise<void> {
@@ -30,10 +30,10 @@ export async function claimCluster({ workflow }: Workflows, clusterUid: string):
 }
 
 /**
- * Restarts the dispatcher workflow if it was terminated or Temporal lost its data. Returns true if it was restarted.
+ * Restarts the cluster identity workflow if it was terminated or Temporal lost its data. Returns true if it was restarted.
  * @throws the same errors as `claimCluster`.
  */
-export async function ensureDispatcherWorkflow(client: Workflows, clusterUid: string): Promise<boolean> {
+export async function ensureIdentityWorkflow(client: Workflows, clusterUid: string): Promise<boolean> {
   if (await isRunning(client)) return false;
   await claimCluster(client, clusterUid);
   return true;

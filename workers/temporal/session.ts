@@ -5,7 +5,7 @@ import type { ControllerConfig } from '../config.ts';
 import type { Feature, FeaturePorts, Temporal } from '../feature.ts';
 import { temporalLogger } from '../log.ts';
 import type { Shutdown } from '../shutdown.ts';
-import { claimCluster, ensureDispatcherWorkflow } from './cluster-identity.ts';
+import { claimCluster, ensureIdentityWorkflow } from './cluster-identity.ts';
 import { connectTemporal, connectWorkers, type TemporalConnections } from './connection.ts';
 import type { TemporalHealthCheck } from './health-check.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
@@ -66,9 +66,9 @@ async function openConnections(
   }
 }
 
-/** Also restarts the dispatcher workflow if needed, because it records the cluster's identity. */
+/** Also restarts the cluster identity workflow if needed, because it records the cluster's identity. */
 async function checkTemporal(temporal: TemporalConnections, clusterUid: string, log: Logger): Promise<void> {
   await temporal.ping();
-  if (await ensureDispatcherWorkflow(temporal.client, clusterUid))
+  if (await ensureIdentityWorkflow(temporal.client, clusterUid))
     log.warn({}, 'restarted the dispatcher workflow, which was not running');
 }

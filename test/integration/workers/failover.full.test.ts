@@ -106,11 +106,11 @@ test('a new leader replaces a deleted pod, restarts a terminated workflow and le
   expect(await getHistoryLength('settled')).toBe(before);
 });
 
-test('restarts a terminated dispatcher workflow and continues to reconcile', async () => {
+test('restarts a terminated cluster identity workflow and continues to reconcile', async () => {
   await start();
   await temporal.workflow.getHandle(CLUSTER_IDENTITY_WORKFLOW_ID).terminate('by mistake');
   await eventually(
-    'the dispatcher workflow is running again',
+    'the cluster identity workflow is running again',
     () => temporal.workflow.getHandle(CLUSTER_IDENTITY_WORKFLOW_ID).describe(),
     {
       ...WAIT,
