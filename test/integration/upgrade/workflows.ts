@@ -1,0 +1,43 @@
+/** What the upgrade tests do with the workflows that a release started. */
+import type { Client } from '@temporalio/client';
+import type { Devstack } from '../../../devstack/stack.ts';
+import { LATEST_RELEASE, type Release } from '../../replay/releases.ts';
+import { saveReleaseHistory } from '../../replay/save-history.ts';
+import { commandsFor } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
+
+export const WAIT = { timeoutMs: 120_000, intervalMs: 250 };
+
+/** Returns the run that ended. Signals count toward its continue-as-new threshold, even if they change nothing. */
+export async function forceContinueAsNew(client: Client, workflowId: string, signal: string) {
+  const handle = client.workflow.getHandle(workflowId);
+  const { runId } = await handle.describe();
+  const probe = async () => {
+    if ((await handle.describe()).runId !== runId) return true;
+    await Promise.all(Array.from({ length: 100 }, () => handle.signal(signal)));
+    return false;
+  };
+  await eventually(`${workflowId} continues as new`, probe, WAIT);
+  return { workflowId, runId };
+}
+
+export const runIdsOf = (client: Client, workflowIds: readonly string[]) =>
+  Promise.all(workflowIds.map(async (id) => (await client.workflow.getHandle(id).describe()).runId));
+
+export async function waitForStatus(client: Client, workflowId: string, status: 'RUNNING' | 'COMPLETED') {
+  const probe = async () => (await client.workflow.getHandle(workflowId).describe()).status.name === status;
+  await eventually(`${workflowId} is ${status}`, probe, WAIT);
+}
+
+/** A workflow ID stands for its latest run. */
+type Run = string | { workflowId: string; runId: string };
+
+/** Saves the history of each run under its key, if EXPORT_HISTORIES is set and this is the latest release. */
+export async function exportHistories(release: Release, { env }: Devstack, runs: Record<string, Run>) {
+  if (process.env.EXPORT_HISTORIES === undefined || release !== LATEST_RELEASE) return;
+  const { exec } = commandsFor(env);
+  for (const [name, run] of Object.entries(runs)) {
+    const flags = typeof run === 'string' ? ['-w', run] : ['-w', run.workflowId, '--run-id', run.runId];
+    saveReleaseHistory(name, await exec('temporal', ['workflow', 'show', ...flags, '--output=json']));
+  }
+}
