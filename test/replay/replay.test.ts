@@ -29,11 +29,14 @@ beforeAll(async () => {
 
 const read = (file: string) => readFileSync(new URL(file, HISTORIES), 'utf8');
 
+/** A replay calls no sink, but logs an error for each use of one that is not registered. */
+const sinks = { signals: { ignored: { fn: () => {} } }, waves: { interrupt: { fn: () => {} } } };
+
 /** Uses one worker, because starting one takes longer than a replay. */
 async function replay(texts: string[]): Promise<ReplayResult[]> {
   const histories = texts.map((text) => ({ workflowId: 'replayed', history: JSON.parse(text) as unknown }));
   const replayed: ReplayResult[] = [];
-  for await (const result of Worker.runReplayHistories({ workflowBundle }, histories)) replayed.push(result);
+  for await (const result of Worker.runReplayHistories({ workflowBundle, sinks }, histories)) replayed.push(result);
   return replayed;
 }
 
