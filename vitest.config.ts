@@ -7,8 +7,8 @@ const UNIT_TESTS = [
   '{crds,core,workflows,activities,kubernetes,workers,client,cli,manifests,deploy,devstack,bench,vm-agent}/**/*.test.ts',
   'test/{model,runner}/**/*.test.ts',
 ];
-/** These replace the Temporal SDK with a fake, so they cannot share loaded modules with other files. */
-const MOCKING_TESTS = ['workflows/workload/**/*.test.ts'];
+/** These mock a module, so they cannot share loaded modules with other files. */
+const MOCKING_TESTS = ['workflows/workload/**/*.test.ts', 'workers/manager.test.ts'];
 
 /** The quick tier leaves out the files that took longer than this. */
 const QUICK_FILE_SECONDS = 20;

@@ -32,8 +32,6 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The upgrade tests run earlier releases from the history.
-          fetch-depth: 0
           persist-credentials: false
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"

@@ -73,6 +73,10 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on a real node', () => {
     });
   });
 
+  test('a soft restart by `holdfast vm restart` keeps the data', async () => {
+    expect(await expectDataToSurvive(vm, () => fixture.holdfast('vm', 'restart', 'db'))).toEqual({ wasClean: true });
+  });
+
   test('deleting the pod shuts the guest down and keeps the data', async () => {
     const { name, uid } = (await vm.pod()).metadata;
     expect(await expectDataToSurvive(vm, () => fixture.kubectl('delete', 'pod', name))).toEqual({ wasClean: true });
@@ -80,10 +84,6 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on a real node', () => {
   });
 
   if (IS_FULL) {
-    test('a soft restart by `holdfast vm restart` keeps the data', async () => {
-      expect(await expectDataToSurvive(vm, () => fixture.holdfast('vm', 'restart', 'db'))).toEqual({ wasClean: true });
-    });
-
     test('a hard restart by a signal sent while the controller is killed keeps the data', async () => {
       const bootId = await vm.bootId();
       const shutdown = await expectDataToSurvive(vm, async () => {

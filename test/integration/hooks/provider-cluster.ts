@@ -42,7 +42,8 @@ export class ProviderCluster {
     const client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig });
     const manifests = [...rbacObjects(), ...hookKindObjects(kinds)].map((object) => stringify(object)).join('---\n');
     writeFileSync(join(stack.dir, 'rbac.yaml'), manifests);
-    await runKubectl(stack, 'apply', '-f', join(stack.dir, 'rbac.yaml'));
+    // Files that share the API server apply these at the same time, which only server-side apply survives.
+    await runKubectl(stack, 'apply', '--server-side', '-f', join(stack.dir, 'rbac.yaml'));
     const token = (await runKubectl(stack, 'create', 'token', 'holdfast', '-n', 'holdfast-system')).trim();
     const kubeconfigPath = copyKubeconfig(stack, 'controller', () => ({ user: { token } }));
     return new ProviderCluster(stack, client, createKubernetesClient({ kubeconfigPath }), kinds);

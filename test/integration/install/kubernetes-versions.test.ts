@@ -1,4 +1,4 @@
-/** Installs Holdfast and runs a canary on the oldest and the newest Kubernetes; the full tier adds those in between. */
+/** Installs Holdfast and runs a canary on the oldest Kubernetes; the full tier adds all other versions. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KUBERNETES_VERSIONS, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';

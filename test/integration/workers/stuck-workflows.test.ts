@@ -4,28 +4,30 @@ import { NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
+import type { Devstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { createEventRecorder } from '../../../kubernetes/event-recorder.ts';
 import { gameDeployments } from '../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { reportStuckWorkflows } from '../../../workers/workload/stuck-workflows.ts';
+import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
-import { gameDeployment, Installation } from './installation.ts';
+import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
+import { gameDeployment } from './installation.ts';
 
-const ID = 'gamedeployment/default/stuck';
-const REF = { namespace: 'default', name: 'stuck' };
+const ID = `gamedeployment/${NAMESPACE}/stuck`;
+const REF = { namespace: NAMESPACE, name: 'stuck' };
 
-let installation: Installation;
+let stack: Devstack;
 let client: KubernetesClient;
 let connection: Connection;
 let native: NativeConnection;
 
 beforeAll(async () => {
-  installation = await Installation.open();
-  await installation.holdfast(['install', '--no-temporal']);
-  await installation.kubectl(['apply', '-f', '-'], gameDeployment('stuck', 'game:1'));
-  client = createKubernetesClient({ kubeconfigPath: installation.stack.kubeconfig });
-  const address = installation.stack.env.TEMPORAL_ADDRESS;
+  stack = await startTestCluster(['temporal']);
+  await commandsFor(stack.env).apply({ ...gameDeployment('stuck', 'game:1'), metadata: REF });
+  client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig });
+  const address = stack.env.TEMPORAL_ADDRESS;
   connection = await Connection.connect({ address });
   native = await NativeConnection.connect({ address });
 });
@@ -34,7 +36,7 @@ afterAll(async () => {
   await native.close();
   await connection.close();
   await client.close();
-  await installation.close();
+  await stack.stop();
 });
 
 test('sets Stalled with the workflow ID, and requests a reconcile once the workflow is no longer stuck', async () => {
@@ -45,7 +47,7 @@ test('sets Stalled with the workflow ID, and requests a reconcile once the workf
   const recorder = createEventRecorder({ client, controller: 'holdfast', instance: 'test' });
   const scan = async (): Promise<string[]> => {
     const store = new ObjectStore<GameDeployment>();
-    const { items, resourceVersion } = await client.list(gameDeployments, { namespace: 'default' });
+    const { items, resourceVersion } = await client.list(gameDeployments, { namespace: NAMESPACE });
     store.replace(items, resourceVersion);
     const stores = { gameDeployments: store, gameStatefulSets: new ObjectStore<GameStatefulSet>() };
     return reportStuckWorkflows({ temporal, client, recorder, stores, nowMs: Date.now });
@@ -68,13 +70,11 @@ test('sets Stalled with the workflow ID, and requests a reconcile once the workf
   });
   await eventually('a reconcile is requested', scan, { until: (keys) => keys.includes(ID) });
   await recorder.flush();
-  const events = await installation.kubectl([
+  const events = await commandsFor(stack.env).kubectl(
     'get',
     'events',
-    '--field-selector',
-    'reason=WorkflowTaskFailed',
-    '-o',
-    'name',
-  ]);
+    '--field-selector=reason=WorkflowTaskFailed',
+    '--output=name',
+  );
   expect(events.trim().split('\n')).toHaveLength(1);
 });
