@@ -11,7 +11,7 @@ const UNIT_TESTS = [
 const MOCKING_TESTS = ['workflows/workload/**/*.test.ts', 'workers/manager.test.ts'];
 
 /** The quick tier leaves out the files that took longer than this. */
-const QUICK_FILE_SECONDS = 20;
+const QUICK_FILE_SECONDS = 30;
 const slowFiles = Object.entries(readDurations()).flatMap(([path, seconds]) =>
   seconds > QUICK_FILE_SECONDS ? path : [],
 );
@@ -19,8 +19,8 @@ const slowFiles = Object.entries(readDurations()).flatMap(([path, seconds]) =>
 /** Unit tests are next to the code and in test/model. Tests that need real servers are in the rest of test/. */
 export default defineConfig({
   test: {
-    // Most integration tests wait for servers, so four files fill two cores. The kill sweeps are CPU-bound.
-    maxWorkers: IS_FULL ? 2 : 4,
+    // Most integration tests wait for servers, so three files fill two cores. The kill sweeps are CPU-bound.
+    maxWorkers: IS_FULL ? 2 : 3,
     sequence: { sequencer: DurationSequencer },
     projects: [
       { test: { name: 'unit', include: UNIT_TESTS, exclude: MOCKING_TESTS, isolate: false, testTimeout: 120_000 } },
