@@ -10,11 +10,12 @@ const UNIT_TESTS = [
 /** These mock a module, so they cannot share loaded modules with other files. */
 const MOCKING_TESTS = ['workflows/workload/**/*.test.ts', 'workers/manager.test.ts'];
 
-/** The quick tier leaves out the files that took longer than this. */
-const QUICK_FILE_SECONDS = 30;
-const slowFiles = Object.entries(readDurations()).flatMap(([path, seconds]) =>
-  seconds > QUICK_FILE_SECONDS ? path : [],
-);
+/** The quick tier leaves out the files that took longer than this, except one that runs the whole controller. */
+const QUICK_FILE_SECONDS = 20;
+const SMOKE_TEST = 'test/integration/prewarm/rollout.test.ts';
+const slowFiles = Object.entries(readDurations())
+  .filter(([path, seconds]) => seconds > QUICK_FILE_SECONDS && path !== SMOKE_TEST)
+  .map(([path]) => path);
 
 /** Unit tests are next to the code and in test/model. Tests that need real servers are in the rest of test/. */
 export default defineConfig({
