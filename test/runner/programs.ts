@@ -1,10 +1,12 @@
 /** Builds the missing programs before the first integration test, so that no test's deadline has to allow for a cold cache. */
+
 import { join } from 'node:path';
 import { type BinaryName, NEWEST_KUBERNETES } from '../../devstack/binaries.ts';
 import { buildBinaries } from '../../devstack/build.ts';
 import { go, missingPrerequisites, onPath } from '../../devstack/prerequisites.ts';
 import { REAL_NODE_BINARIES, REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { COMPONENT_NAMES } from '../../devstack/servers.ts';
+import { buildKstatus } from '../integration/kstatus/kstatus.ts';
 
 /** Also sets the variables that reach every test and the commands that it starts. */
 export async function preparePrograms(): Promise<void> {
@@ -19,5 +21,7 @@ export async function preparePrograms(): Promise<void> {
   const hasRealNodes = missingPrerequisites(REAL_NODE_PREREQUISITES).length === 0;
   const wanted: BinaryName[] = [...COMPONENT_NAMES, 'kubectl', 'helm', ...(hasRealNodes ? REAL_NODE_BINARIES : [])];
   const prerequisites = [go('the kstatus test'), onPath('git', 'the npm package test')];
-  await buildBinaries(wanted, (line) => console.error(`devstack: ${line}`), { prerequisites });
+  const log = (line: string): void => console.error(`devstack: ${line}`);
+  await buildBinaries(wanted, log, { prerequisites });
+  await buildKstatus(log);
 }

@@ -2,7 +2,7 @@
  * Checks how kstatus, the library behind Helm's `--wait` and Flux, classifies workloads. Current ends their wait,
  * Failed ends it with an error, and InProgress keeps them waiting.
  */
-import { beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { assessWorkload, type StatusInput, type WorkloadAssessment } from '../../../core/workload/status/assessment.ts';
 import { computeConditions } from '../../../core/workload/status/conditions.ts';
 import { buildRevisionRejectedStatus, REVISION_REFUSED } from '../../../core/workload/status/stalled.ts';
@@ -11,9 +11,7 @@ import type { Condition } from '../../../crds/kubernetes.ts';
 import { SCENARIOS } from '../../model/scenarios/all.ts';
 import { InOrderRunner } from '../../model/scenarios/run-in-order.ts';
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../support/fixtures/status.ts';
-import { buildKstatus, type KstatusResult, runKstatus } from './kstatus.ts';
-
-beforeAll(async () => void (await buildKstatus()), 180_000);
+import { type KstatusResult, runKstatus } from './kstatus.ts';
 
 const GENERATION = 7;
 const KINDS = ['GameDeployment', 'GameStatefulSet'] as const;

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { checkAuditLog } from '../../support/audit/checker.ts';
 import { IS_FULL, variants } from '../../support/tier.ts';
 import { GameFixture } from '../game-deployment/fixture.ts';
-import { buildKstatus } from '../kstatus/kstatus.ts';
 import { autoscaling } from './autoscaling.ts';
 import { flapping } from './flapping.ts';
 import { KINDS, type ScenarioContext } from './kinds.ts';
@@ -17,7 +16,6 @@ vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
 
 let context: ScenarioContext;
 beforeAll(async () => {
-  await buildKstatus();
   const fixture = await GameFixture.open();
   context = { fixture, metrics: await MetricsServer.open(fixture.stack) };
 }, 300_000);
