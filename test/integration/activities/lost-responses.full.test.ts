@@ -9,7 +9,8 @@ import type { Devstack } from '../../../devstack/stack.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type FaultProxy, startFaultProxy } from '../../support/faults/proxy.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
-import { PodDriver, startClusterWithNodes, startTestController, type TestController } from './pod-driver.ts';
+import { PodDriver, startClusterWithNodes } from './pod-driver.ts';
+import { startTestController, type TestController } from './test-controller.ts';
 import { createWorkload } from './workloads.ts';
 
 let stack: Devstack;

@@ -3,11 +3,8 @@
  * reads and writes as in production, against a real API server with kwok as the kubelet.
  */
 
-import { randomBytes } from 'node:crypto';
 import { runMoves } from '../../../activities/pods/moves.ts';
 import type { MoveRequest, MoveResult } from '../../../activities/pods/types.ts';
-import { WriteLimiter } from '../../../activities/pods/write-limiter.ts';
-import type { Ports } from '../../../activities/ports.ts';
 import { recordRevision } from '../../../activities/revisions/record.ts';
 import { observe } from '../../../activities/workload/observe.ts';
 import type { Observation, PlanContext } from '../../../activities/workload/types.ts';
@@ -16,52 +13,16 @@ import { newWorkloadState } from '../../../core/workload/state.ts';
 import { raiseFence, recordIssuedNames, recordWaveResults } from '../../../core/workload/state-updates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
-import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
-import { Caches, watchSharedStores } from '../../../workers/caches.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
+import type { TestController } from './test-controller.ts';
 
 const MAX_WAVES = 100;
 
 export const startClusterWithNodes = (): Promise<Devstack> =>
   startTestCluster(['kube-controller-manager', 'kube-scheduler', 'kwok']);
-
-/** The client, stores and activity ports of one controller process. */
-export interface TestController {
-  client: KubernetesClient;
-  ports: Ports;
-  stop(): Promise<void>;
-}
-
-export async function startTestController(kubeconfigPath: string): Promise<TestController> {
-  const client = createKubernetesClient({ kubeconfigPath });
-  const ignore = (): void => undefined;
-  const quiet = { log: { warn: ignore, error: ignore }, metrics: { watchFailed: ignore } };
-  const caches = new Caches({ client, ...quiet }, AbortSignal.timeout(30_000));
-  const stores = watchSharedStores(caches);
-  await caches.whenSynced();
-  const ports: Ports = {
-    client,
-    stores,
-    nowMs: Date.now,
-    monotonicMs: () => performance.now(),
-    limiter: new WriteLimiter(),
-    claimedGates: new Set(),
-    newSeed: () => randomBytes(8).toString('hex'),
-    log: { info: () => undefined, warn: () => undefined },
-    metrics: { moveEnded: () => undefined, planMade: () => undefined },
-  };
-  return {
-    client,
-    ports,
-    async stop() {
-      await caches.stop();
-      await client.close();
-    },
-  };
-}
 
 /** Reconciles one workload and holds the state that its workflow would hold. */
 export class PodDriver {

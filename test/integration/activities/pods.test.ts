@@ -13,7 +13,8 @@ import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
-import { PodDriver, startClusterWithNodes, startTestController, type TestController } from './pod-driver.ts';
+import { PodDriver, startClusterWithNodes } from './pod-driver.ts';
+import { startTestController, type TestController } from './test-controller.ts';
 import { createWorkload } from './workloads.ts';
 
 let stack: Devstack;
