@@ -47,7 +47,7 @@ const isPrebuilt = (kubernetes: KubernetesVersion): boolean => kubernetes !== NE
 
 /**
  * conda-forge's etcd is too old for watch-lists and for consistent reads from the watch cache. `DEVSTACK_ETCD=compiled`
- * gives the newest prebuilt Kubernetes a current one, which takes a minute to compile.
+ * gives the newest prebuilt Kubernetes a current one, built from go.mod.
  */
 export const hasOldEtcd = (kubernetes: KubernetesVersion): boolean =>
   isPrebuilt(kubernetes) && !(kubernetes === NEWEST_PREBUILT_KUBERNETES && process.env.DEVSTACK_ETCD === 'compiled');

@@ -1,10 +1,12 @@
 /** What operations and pages read of a workload, whatever its kind. */
+
 import type { RecordedRevision } from '../../core/revisions/revisions.ts';
+import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 
-export type WorkloadKind = GameWorkload['kind'] | 'Deployment';
+export type WorkloadKind = RolloutKind;
 
 export interface WorkloadKey {
   kind: WorkloadKind;

@@ -66,7 +66,7 @@ async function openConnections(
   }
 }
 
-/** Also restarts the cluster identity workflow if needed, because it records the cluster's identity. */
+/** Also restarts the cluster identity workflow if it is not running. */
 async function checkTemporal(temporal: TemporalConnections, clusterUid: string, log: Logger): Promise<void> {
   await temporal.ping();
   if (await ensureIdentityWorkflow(temporal.client, clusterUid))
