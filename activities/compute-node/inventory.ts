@@ -4,8 +4,8 @@ import { isPodOfOtherVm, type Leftovers } from '../../core/compute-node/observat
 import { onOwnNode } from '../../core/compute-node/placement/change.ts';
 import type { ClusterStorage, PlacementInput } from '../../core/compute-node/placement/types.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
+import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import type { Placement } from '../../crds/compute/compute-node-status.ts';
 import type { VmPorts } from './ports.ts';
 
 const NO_STORAGE: ClusterStorage = {

@@ -10,7 +10,7 @@ import type { PlacedVm, Vm } from '../../core/compute-node/observation.ts';
 import { withoutChange } from '../../core/compute-node/placement/change.ts';
 import { place, stillFits } from '../../core/compute-node/placement/place.ts';
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
-import type { Allocation } from '../../crds/compute/compute-node-status.ts';
+import type { Allocation } from '../../crds/compute/allocation.ts';
 import { readChangeInput, readPlacementInput } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError } from './provider.ts';

@@ -1,8 +1,8 @@
 /** Renders ComputeNodes for `holdfast get`. */
 
 import { describePhase, printable } from '../../client/compute-node/status-text.ts';
+import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
-import type { Placement } from '../../crds/compute/compute-node-status.ts';
 import { type Columns, formatTable, formatTimeSince } from '../table.ts';
 import { wrapText } from '../terminal.ts';
 

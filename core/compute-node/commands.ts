@@ -19,6 +19,19 @@ export interface PowerCommand extends PowerCommandInput {
   atMs: number;
 }
 
+export const MIGRATION_COMMANDS = ['migrate', 'abortMigration'] as const;
+export type MigrationCommandName = (typeof MIGRATION_COMMANDS)[number];
+
+/** The result's `sequence` is that of `status.migration`. */
+export interface MigrationCommandInput extends Pick<PowerCommandInput, 'by' | 'reason'> {
+  /** Only `migrate`. Defaults to the best node. */
+  node?: string;
+  /** Only `migrate`: reboot a running guest once instead of moving it live. */
+  restart?: boolean;
+  /** Only `abortMigration`: take the disk back from a target whose node is fenced. */
+  force?: boolean;
+}
+
 /** An accepted command is carried out once `status.power.observedSequence` reaches `sequence` and the phase settles. */
 export type PowerCommandResult = { accepted: true; sequence: number } | { accepted: false; message: string };
 

@@ -1,5 +1,5 @@
 /** Translates a ComputeNode into the descriptions that its agent reads. */
-import type { Machine, Placement } from '../../crds/compute/compute-node-status.ts';
+import type { Machine, Placement } from '../../crds/compute/allocation.ts';
 import { usesExistingDisk } from './disks/disk.ts';
 import { allowedSizeGiB, importSizeGiB } from './disks/growth.ts';
 import type { Instance, PlacedVm, Vm } from './observation.ts';

@@ -2,8 +2,9 @@
  * Changes of the spec that need a new pod: the size, the data disks and the probe. A change is reserved as
  * `status.nextPlacement`, and becomes `status.placement` once its pod is scheduled. Until then it can be taken back.
  */
+
+import type { Allocation, Machine, Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
-import type { Allocation, Machine, Placement } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';

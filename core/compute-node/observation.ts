@@ -1,6 +1,8 @@
 /** What the controller knows about a VM's cluster, node and pod. */
+
+import type { Allocation, Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import type { Allocation, ComputeNodeStatus, Placement } from '../../crds/compute/compute-node-status.ts';
+import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Claim } from './disks/disk.ts';
 import { INSTANCE_LABEL, POWER_REQUEST_ANNOTATION } from './names.ts';

@@ -1,5 +1,5 @@
 /** The memory that a VM's pod needs besides the guest's. Placement reserves exactly what the pod requests. */
-import type { Machine } from '../../crds/compute/compute-node-status.ts';
+import type { Machine } from '../../crds/compute/allocation.ts';
 
 export const AGENT_MEMORY_MIB = 96;
 /** With one vCPU, qemu needs up to about 105 MiB under TCG. */

@@ -1,6 +1,7 @@
 /** Computes a ComputeNode's status and next step. The status must be stored before the step runs. */
+
+import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import type { Placement } from '../../crds/compute/compute-node-status.ts';
 import { isReady } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';

@@ -2,10 +2,12 @@
  * The messages between the controller and the agents. Each is one pod annotation with one writer. The two sides are
  * upgraded separately, so new fields must be optional and unknown fields are ignored.
  */
+
+import type { AttachedDisk } from '../../crds/compute/allocation.ts';
 import type { ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
-import type { AttachedDisk } from '../../crds/compute/compute-node-status.ts';
 import type { VmImage } from '../../crds/compute/image.ts';
 import type { GuestProbe } from '../../crds/compute/readiness-probe.ts';
+import type { TransferReport, TransferRequest } from './transfer.ts';
 
 export type PowerMode = 'Soft' | 'Hard';
 export type Firmware = 'BIOS' | 'UEFI';
@@ -16,6 +18,7 @@ export interface VmDefinition {
   uuid: string;
   vcpus: number;
   memoryMiB: number;
+  cpuModel?: string;
   /** Empty if the VM has only an existing disk. */
   image: VmImage;
   /** The size of a new disk. */
@@ -50,6 +53,8 @@ export interface PowerRequest {
   gracePeriodSeconds: number;
   /** Carried out at most once per `sequence`. If the VM is off, it is started instead. */
   restart?: { sequence: number; mode: PowerMode; gracePeriodSeconds: number; fallback: 'Hard' | 'None' };
+  /** During a move, the other fields do not change, and a `Restart` move shuts down within `gracePeriodSeconds`. */
+  transfer?: TransferRequest;
 }
 
 export const AGENT_STATES = [
@@ -89,6 +94,11 @@ export interface PowerStatus {
   /** Why the disk is smaller than `growToGiB`. */
   growthError?: string;
   firmware?: Firmware;
+  /** Absent for the agents of 0.2, which ignore `PowerRequest.transfer`. */
+  canTransfer?: boolean;
+  /** Why the running qemu process cannot move live, whatever the spec says. */
+  liveBlocker?: { reason: string; message: string };
+  transfer?: TransferReport;
 }
 
 /** The reason of state `failed` when `requireDisk` is set and there is no disk. */
@@ -134,6 +144,8 @@ export interface NodeReport {
   numaNodes: NumaNode[];
   /** Absent for the agents of 0.2, which also ignore the firmware, data disks, existing disks, growth and probes. */
   disks?: LocalDisk[];
+  /** Equal on nodes whose CPUs a guest cannot tell apart. Only with KVM. */
+  cpuFingerprint?: string;
   /** Why Bridge mode failed the node check. The node can still run VMs in User mode. */
   bridgeError?: string;
 }

@@ -2,50 +2,13 @@
 import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
-import { MAX_DATA_DISKS } from './disks.ts';
-import { resourcesSchema } from './machine.ts';
-import { readinessProbeSchema } from './readiness-probe.ts';
+import { allocationSchema, placementSchema } from './allocation.ts';
+import { migrationSchema } from './migration.ts';
 
 const name = z.string().max(253);
 const message = z.string().max(4096);
 const mode = z.enum(['Soft', 'Hard']).describe('`Soft` or `Hard`.');
 const gracePeriodSeconds = count.describe('How long the guest has to shut down.');
-
-const attachedDiskSchema = z.object({
-  name: name.describe('The serial number of the disk.'),
-  claimName: name.describe('Name of its PersistentVolumeClaim.'),
-  volumeMode: z.enum(['Filesystem', 'Block']).describe('The volume mode of the claim.'),
-  sizeMiB: count.optional().describe('The size of the disk file, if the claim has none yet.'),
-});
-
-const machineSchema = resourcesSchema.extend({
-  dataDisks: z.array(attachedDiskSchema).max(MAX_DATA_DISKS).optional().describe('The data disks.'),
-  readinessProbe: z.object(readinessProbeSchema.shape).optional().describe('The readiness probe of the guest.'),
-});
-
-const allocationSchema = z.object({
-  cluster: name.describe('Name of the ComputeCluster, or `local`.'),
-  clusterUid: name.describe("UID of that cluster's `kube-system` namespace."),
-  node: name.describe('Name of the node.'),
-  numaNode: count.optional().describe('ID of the NUMA node, with policy SingleNode.'),
-  pinnedCPUs: z.array(count).max(255).optional().describe('The host CPU of each vCPU, with `pinCPUs`.'),
-  cpuMillis: count.describe('Reserved host CPU in millicores, after overcommit.'),
-  memoryMiB: count.describe('Reserved memory in MiB, including the overhead.'),
-  machine: machineSchema.optional().describe('The parts of the spec that need a new pod, as they were accepted.'),
-  diskId: name.optional().describe('The directory of the root disk, if that is an existing node-local disk.'),
-  claimName: name.optional().describe('The claim of the root disk, if that is an existing claim.'),
-});
-
-const placementSchema = allocationSchema.extend({
-  instanceId: name.describe('Identifies the disk and the objects that belong to this placement.'),
-  owner: name
-    .optional()
-    .describe('`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk.'),
-  state: z
-    .enum(['Reserved', 'Bound', 'Releasing'])
-    .describe('`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled.'),
-  placedAt: timestamp.describe('Time of the decision.'),
-});
 
 const refusedChangeSchema = z.object({
   generation: z.int().min(0).describe('The `metadata.generation` that asked for the change.'),
@@ -134,6 +97,7 @@ export const computeNodeStatusSchema = z
     proposedPlacement: allocationSchema
       .optional()
       .describe('A placement that is being checked against concurrent ones.'),
+    migration: migrationSchema.optional().describe('The latest move to another node.'),
     candidates: z
       .array(candidateSchema)
       .max(32)
@@ -161,10 +125,6 @@ export const computeNodeStatusSchema = z
 
 export type ComputeNodeStatus = z.infer<typeof computeNodeStatusSchema>;
 export type VmPhase = (typeof PHASES)[number];
-export type Allocation = z.infer<typeof allocationSchema>;
-export type Placement = z.infer<typeof placementSchema>;
 export type Candidate = z.infer<typeof candidateSchema>;
 export type Power = z.infer<typeof powerSchema>;
 export type Restart = z.infer<typeof restartSchema>;
-export type Machine = z.infer<typeof machineSchema>;
-export type AttachedDisk = z.infer<typeof attachedDiskSchema>;

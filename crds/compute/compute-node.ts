@@ -10,6 +10,7 @@ import { type ComputeNodeStatus, computeNodeStatusSchema } from './compute-node-
 import { dataDisksSchema, rootSchema } from './disks.ts';
 import { imageSchema } from './image.ts';
 import { networkSchema, numaSchema, resourcesSchema } from './machine.ts';
+import { migrationPolicySchema } from './migration.ts';
 import { readinessProbeSchema } from './readiness-probe.ts';
 import { dnsName, immutable, matching, secretKey } from './rules.ts';
 
@@ -116,10 +117,18 @@ const computeNodeSpecSchema = withRules(
       .describe(
         'If set, the VM and its pod are ready only while the guest answers. A change applies at the next start or restart.',
       ),
+    cpuModel: matching('^[A-Za-z0-9][-A-Za-z0-9_.]*$', 63, 'The value must be the name of a qemu CPU model.')
+      .optional()
+      .describe(
+        "A CPU model of qemu, such as `EPYC-Rome`. Defaults to the node's CPU, with which the VM moves live only between equal CPUs. A change applies at the next start or restart.",
+      ),
     ...immutableFields,
+    migration: migrationPolicySchema.optional().describe('When the VM moves to another node by itself.'),
     placement: placementSchema
       .optional()
-      .describe('Constraints on the cluster and node. Only `nodeName` can move a VM that is already placed.'),
+      .describe(
+        'Constraints on the cluster and node, and on the target of a move. Only a change of `nodeName` causes a move.',
+      ),
     podLabels: labelMap.optional().describe('Additional labels of the pod, for Services and NetworkPolicies.'),
     powerState: z
       .enum(['Running', 'Stopped'])

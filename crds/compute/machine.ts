@@ -17,9 +17,11 @@ const portSchema = z.object({
   protocol: z.enum(['TCP', 'UDP']).default('TCP').describe('`TCP` or `UDP`.'),
 });
 
+export const NETWORK_MODES = ['Bridge', 'User', 'Nat', 'Attached'] as const;
+
 export const networkSchema = z.object({
   mode: z
-    .enum(['Bridge', 'User'])
+    .enum(NETWORK_MODES)
     .default('Bridge')
     .describe(
       "`Bridge` gives the guest the pod's address through a TAP device. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`.",

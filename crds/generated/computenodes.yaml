@@ -316,6 +316,14 @@ spec:
                       minimum: 1
                       maximum: 100
                       format: int32
+                cpuModel:
+                  description: A CPU model of qemu, such as `EPYC-Rome`. Defaults to the node's CPU, with which the VM moves live only between equal CPUs. A change applies at the next start or restart.
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*$')
+                      message: The value must be the name of a qemu CPU model.
+                      reason: FieldValueInvalid
                 image:
                   description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable.
                   type: object
@@ -412,6 +420,8 @@ spec:
                       enum:
                         - Bridge
                         - User
+                        - Nat
+                        - Attached
                     addressing:
                       default: DHCP
                       description: How the config drive configures the interface. cloud-init applies a `Static` address only at the first boot, so in Bridge mode it needs a fixed pod address.
@@ -545,8 +555,20 @@ spec:
                   additionalProperties:
                     type: string
                     maxLength: 255
+                migration:
+                  description: When the VM moves to another node by itself.
+                  type: object
+                  properties:
+                    onCordon:
+                      default: Stay
+                      description: What happens when the node is cordoned, as by `kubectl drain`. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live.
+                      type: string
+                      enum:
+                        - Stay
+                        - Live
+                        - LiveOrRestart
                 placement:
-                  description: Constraints on the cluster and node. Only `nodeName` can move a VM that is already placed.
+                  description: Constraints on the cluster and node, and on the target of a move. Only a change of `nodeName` causes a move.
                   type: object
                   properties:
                     clusterSelector:
@@ -1030,6 +1052,18 @@ spec:
                           minimum: 64
                           maximum: 4194304
                           format: int32
+                        networkMode:
+                          description: The network mode.
+                          type: string
+                          enum:
+                            - Bridge
+                            - User
+                            - Nat
+                            - Attached
+                        cpuModel:
+                          description: The CPU model.
+                          type: string
+                          maxLength: 253
                         dataDisks:
                           description: The data disks.
                           maxItems: 8
@@ -1230,6 +1264,18 @@ spec:
                           minimum: 64
                           maximum: 4194304
                           format: int32
+                        networkMode:
+                          description: The network mode.
+                          type: string
+                          enum:
+                            - Bridge
+                            - User
+                            - Nat
+                            - Attached
+                        cpuModel:
+                          description: The CPU model.
+                          type: string
+                          maxLength: 253
                         dataDisks:
                           description: The data disks.
                           maxItems: 8
@@ -1433,6 +1479,18 @@ spec:
                           minimum: 64
                           maximum: 4194304
                           format: int32
+                        networkMode:
+                          description: The network mode.
+                          type: string
+                          enum:
+                            - Bridge
+                            - User
+                            - Nat
+                            - Attached
+                        cpuModel:
+                          description: The CPU model.
+                          type: string
+                          maxLength: 253
                         dataDisks:
                           description: The data disks.
                           maxItems: 8
@@ -1545,6 +1603,382 @@ spec:
                       description: The claim of the root disk, if that is an existing claim.
                       type: string
                       maxLength: 253
+                migration:
+                  description: The latest move to another node.
+                  type: object
+                  required:
+                    - sequence
+                    - cause
+                    - strategy
+                    - phase
+                    - transitions
+                    - sourceNode
+                  properties:
+                    sequence:
+                      type: integer
+                      description: Increases with each move.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    cause:
+                      type: string
+                      enum:
+                        - Command
+                        - Cordon
+                      description: What asked for the move.
+                    strategy:
+                      type: string
+                      enum:
+                        - Live
+                        - LiveOrRestart
+                        - Restart
+                      description: How a running guest may be moved.
+                    requestedNode:
+                      description: The node that the command named.
+                      type: string
+                      maxLength: 253
+                    mode:
+                      description: How the VM moves. Known once there is a target.
+                      type: string
+                      enum:
+                        - Live
+                        - Restart
+                        - Stopped
+                    phase:
+                      type: string
+                      enum:
+                        - Pending
+                        - Preparing
+                        - Copying
+                        - Switching
+                        - Yielded
+                        - Accepted
+                        - Completed
+                        - Aborting
+                        - Refused
+                        - Failed
+                      description: The move has ended in `Completed` or `Failed`. From `Accepted` on, the target has the disk.
+                    reason:
+                      description: Why the move waits, or why it is given up, in CamelCase.
+                      type: string
+                      maxLength: 253
+                    message:
+                      description: Human-readable form of `reason`.
+                      type: string
+                      maxLength: 4096
+                    transitions:
+                      maxItems: 10
+                      type: array
+                      description: The phases so far, in order.
+                      items:
+                        type: object
+                        required:
+                          - phase
+                          - at
+                        properties:
+                          phase:
+                            type: string
+                            enum:
+                              - Pending
+                              - Preparing
+                              - Copying
+                              - Switching
+                              - Yielded
+                              - Accepted
+                              - Completed
+                              - Aborting
+                              - Refused
+                              - Failed
+                            description: The phase that began.
+                          at:
+                            type: string
+                            maxLength: 64
+                            format: date-time
+                            description: When the controller saw it.
+                    sourceNode:
+                      type: string
+                      maxLength: 253
+                      description: The node that the VM leaves.
+                    targetNode:
+                      description: The node that it moves to.
+                      type: string
+                      maxLength: 253
+                    progress:
+                      description: The latest report of the source.
+                      type: object
+                      required:
+                        - diskBytes
+                        - diskTotalBytes
+                      properties:
+                        diskBytes:
+                          type: integer
+                          description: How much of the disk has been copied, including its holes.
+                          minimum: 0
+                          format: int64
+                        diskTotalBytes:
+                          type: integer
+                          description: The size of the disk, plus what the guest has written since the copy began.
+                          minimum: 0
+                          format: int64
+                        memoryRemainingBytes:
+                          description: How much memory is still to be sent, in a live move.
+                          type: integer
+                          minimum: 0
+                          format: int64
+                        pauseMs:
+                          description: How long the guest was paused, in a live move.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                    peer:
+                      description: The target, or from `Accepted` on the source. It holds its resources until its pod and disk are gone.
+                      type: object
+                      required:
+                        - cluster
+                        - clusterUid
+                        - node
+                        - cpuMillis
+                        - memoryMiB
+                        - instanceId
+                        - state
+                        - placedAt
+                      properties:
+                        cluster:
+                          type: string
+                          maxLength: 253
+                          description: Name of the ComputeCluster, or `local`.
+                        clusterUid:
+                          type: string
+                          maxLength: 253
+                          description: UID of that cluster's `kube-system` namespace.
+                        node:
+                          type: string
+                          maxLength: 253
+                          description: Name of the node.
+                        numaNode:
+                          description: ID of the NUMA node, with policy SingleNode.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        pinnedCPUs:
+                          description: The host CPU of each vCPU, with `pinCPUs`.
+                          maxItems: 255
+                          type: array
+                          items:
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                        cpuMillis:
+                          type: integer
+                          description: Reserved host CPU in millicores, after overcommit.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        memoryMiB:
+                          type: integer
+                          description: Reserved memory in MiB, including the overhead.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        machine:
+                          description: The parts of the spec that need a new pod, as they were accepted.
+                          type: object
+                          required:
+                            - vcpus
+                            - memoryMiB
+                          properties:
+                            vcpus:
+                              type: integer
+                              description: Number of virtual CPUs.
+                              minimum: 1
+                              maximum: 255
+                              format: int32
+                            memoryMiB:
+                              type: integer
+                              description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                              minimum: 64
+                              maximum: 4194304
+                              format: int32
+                            networkMode:
+                              description: The network mode.
+                              type: string
+                              enum:
+                                - Bridge
+                                - User
+                                - Nat
+                                - Attached
+                            cpuModel:
+                              description: The CPU model.
+                              type: string
+                              maxLength: 253
+                            dataDisks:
+                              description: The data disks.
+                              maxItems: 8
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                  - name
+                                  - claimName
+                                  - volumeMode
+                                properties:
+                                  name:
+                                    type: string
+                                    maxLength: 253
+                                    description: The serial number of the disk.
+                                  claimName:
+                                    type: string
+                                    maxLength: 253
+                                    description: Name of its PersistentVolumeClaim.
+                                  volumeMode:
+                                    type: string
+                                    enum:
+                                      - Filesystem
+                                      - Block
+                                    description: The volume mode of the claim.
+                                  sizeMiB:
+                                    description: The size of the disk file, if the claim has none yet.
+                                    type: integer
+                                    minimum: 0
+                                    maximum: 2147483647
+                                    format: int32
+                            readinessProbe:
+                              description: The readiness probe of the guest.
+                              type: object
+                              properties:
+                                tcpSocket:
+                                  description: Succeeds if the guest accepts a connection.
+                                  type: object
+                                  required:
+                                    - port
+                                  properties:
+                                    port:
+                                      type: integer
+                                      x-kubernetes-validations:
+                                        - rule: self < 29700 || self > 29800
+                                          message: Ports 29700 to 29800 are reserved for the VM agent.
+                                          reason: FieldValueInvalid
+                                      description: Port in the guest. It need not be in `network.ports`.
+                                      minimum: 1
+                                      maximum: 65535
+                                      format: int32
+                                httpGet:
+                                  description: Succeeds if the guest answers with a status from 200 to 399.
+                                  type: object
+                                  required:
+                                    - port
+                                  properties:
+                                    port:
+                                      type: integer
+                                      x-kubernetes-validations:
+                                        - rule: self < 29700 || self > 29800
+                                          message: Ports 29700 to 29800 are reserved for the VM agent.
+                                          reason: FieldValueInvalid
+                                      description: Port in the guest. It need not be in `network.ports`.
+                                      minimum: 1
+                                      maximum: 65535
+                                      format: int32
+                                    path:
+                                      default: /
+                                      description: Path of the request.
+                                      type: string
+                                      maxLength: 512
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^/[!-~]*$')
+                                          message: The path must start with / and contain no spaces.
+                                          reason: FieldValueInvalid
+                                    scheme:
+                                      default: HTTP
+                                      description: With `HTTPS`, the certificate is not verified.
+                                      type: string
+                                      enum:
+                                        - HTTP
+                                        - HTTPS
+                                periodSeconds:
+                                  default: 5
+                                  description: Time between two probes.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 3600
+                                  format: int32
+                                timeoutSeconds:
+                                  default: 3
+                                  description: How long a probe may take.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 60
+                                  format: int32
+                                failureThreshold:
+                                  default: 3
+                                  description: Consecutive failures that make the VM not ready.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 100
+                                  format: int32
+                        diskId:
+                          description: The directory of the root disk, if that is an existing node-local disk.
+                          type: string
+                          maxLength: 253
+                        claimName:
+                          description: The claim of the root disk, if that is an existing claim.
+                          type: string
+                          maxLength: 253
+                        instanceId:
+                          type: string
+                          maxLength: 253
+                          description: Identifies the disk and the objects that belong to this placement.
+                        owner:
+                          description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                          type: string
+                          maxLength: 253
+                        state:
+                          type: string
+                          enum:
+                            - Reserved
+                            - Bound
+                            - Releasing
+                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                        placedAt:
+                          type: string
+                          maxLength: 64
+                          format: date-time
+                          description: Time of the decision.
+                    power:
+                      description: The power request that both pods keep until the move is decided. A later request aborts the move.
+                      type: object
+                      required:
+                        - state
+                        - sequence
+                      properties:
+                        state:
+                          type: string
+                          enum:
+                            - Running
+                            - Stopped
+                          description: "`Running` or `Stopped`."
+                        sequence:
+                          type: integer
+                          description: Its `power.sequence`.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                    isForced:
+                      description: True if the source may take its disk back from a target that is fenced.
+                      type: boolean
+                    failures:
+                      description: The moves that have failed since the node was cordoned.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    lastCommandAt:
+                      description: Time of the latest command. Earlier commands are not applied again.
+                      type: string
+                      maxLength: 64
+                      format: date-time
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32

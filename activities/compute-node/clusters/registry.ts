@@ -2,8 +2,8 @@
 import { RESTORE_ANNOTATION } from '../../../core/compute-node/names.ts';
 import type { Cause, Observation } from '../../../core/compute-node/observation.ts';
 import type { ClusterInventory } from '../../../core/compute-node/placement/types.ts';
+import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeCluster } from '../../../crds/compute/compute-cluster.ts';
-import type { Allocation } from '../../../crds/compute/compute-node-status.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause } from '../../../kubernetes/deadline.ts';
 import { InvalidKubeconfigError, sanitizeKubeconfig } from '../../../kubernetes/inline-kubeconfig.ts';

@@ -8,7 +8,7 @@ import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/ob
 import { cleanupPodName, renderCleanupPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
 import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
-import type { Placement } from '../../../crds/compute/compute-node-status.ts';
+import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';

@@ -18,8 +18,10 @@ import {
   type NodeRuntime,
   type PowerStatus,
 } from '../../../core/compute-node/protocol.ts';
+import { MAX_DETAILS_LENGTH, TRANSFER_STATES } from '../../../core/compute-node/transfer.ts';
 import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
+import { transferProgressSchema } from '../../../crds/compute/migration.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 
 /** Leaves room to count up within the int32 fields of the status. */
@@ -28,12 +30,21 @@ const count = z
   .min(0)
   .max(2 ** 30);
 
+const reason = z.string().regex(/^\w{1,63}$/);
+const shortText = z.string().transform((text) => truncateText(text, 1024));
+
+const transferSchema = z.object({
+  id: z.string().refine(isUuid),
+  state: z.enum(TRANSFER_STATES),
+  reason: reason.optional(),
+  message: shortText.optional(),
+  details: z.string().max(MAX_DETAILS_LENGTH).optional(),
+  progress: transferProgressSchema.optional().catch(undefined),
+});
+
 const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   state: z.enum(AGENT_STATES),
-  reason: z
-    .string()
-    .regex(/^\w{1,63}$/)
-    .optional(),
+  reason: reason.optional(),
   message: z.string().optional(),
   since: z.iso.datetime(),
   sequence: count,
@@ -44,6 +55,9 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   rootSizeGiB: count.optional(),
   growthError: z.string().optional(),
   firmware: z.enum(['BIOS', 'UEFI']).optional(),
+  canTransfer: z.boolean().optional(),
+  liveBlocker: z.object({ reason, message: shortText }).optional(),
+  transfer: transferSchema.optional(),
 });
 
 /** The owner's fields end up in other objects. An invalid owner counts as absent, so that the node stays usable. */
@@ -61,6 +75,7 @@ const localDiskSchema = z.object({ id: z.string().refine(isUuid), owner: ownerSc
 const nodeReportSchema: z.ZodType<NodeReport> = z.object({
   accelerator: z.enum(['kvm', 'tcg']),
   numaNodes: z.array(z.object({ id: count, cpus: z.array(count), memoryMiB: count })),
+  cpuFingerprint: z.string().max(128).optional(),
   bridgeError: z
     .string()
     .transform((text) => truncateText(text, MAX_FAILURE_LENGTH))

@@ -1,6 +1,7 @@
 /** What identifies a disk, and which ComputeNode holds it. */
+
+import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Allocation, Placement } from '../../../crds/compute/compute-node-status.ts';
 import type { NodeSelectorTerm, Pod } from '../../../crds/kubernetes.ts';
 import { DISK_ROOT, instanceName } from '../names.ts';
 import { DISK_MISSING, type DiskOwner } from '../protocol.ts';

@@ -1,6 +1,7 @@
 /** Finds the existing disks that a spec names, and checks that the VM may open them. */
+
+import type { Allocation, AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Allocation, AttachedDisk } from '../../../crds/compute/compute-node-status.ts';
 import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { INSTANCE_LABEL } from '../names.ts';

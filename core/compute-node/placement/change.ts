@@ -1,6 +1,7 @@
 /** Places a changed spec on the node that the VM already has. */
+
+import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Allocation, Placement } from '../../../crds/compute/compute-node-status.ts';
 import { matchesSpec } from '../machine-change.ts';
 import type { Cause } from '../observation.ts';
 import { place, stillFits } from './place.ts';

@@ -1,6 +1,7 @@
 /** Decides whether a VM fits on one node, and on which of its NUMA nodes. */
+
+import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Allocation } from '../../../crds/compute/compute-node-status.ts';
 import type { ResolvedDisks } from '../disks/resolve.ts';
 import type { NumaNode } from '../protocol.ts';
 import { filterNode } from './filters.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Allocation } from '../../../crds/compute/compute-node-status.ts';
 import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
 import {
   clusterInventory,

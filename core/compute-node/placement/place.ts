@@ -1,6 +1,7 @@
 /** Chooses the cluster, node and NUMA node of a VM. The result does not depend on the order of any input list. */
+
+import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Allocation } from '../../../crds/compute/compute-node-status.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { DISK_REJECTIONS, type FindHolder, indexHolders } from '../disks/disk.ts';
 import { resolveDisks } from '../disks/resolve.ts';

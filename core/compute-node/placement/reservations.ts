@@ -1,5 +1,6 @@
 /** Indexes what the other VMs hold. A stopped or terminating VM keeps its reservation. */
-import type { Allocation, ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
+import type { Allocation } from '../../../crds/compute/allocation.ts';
+import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
 import type { PlacementInput } from './types.ts';
 
 export interface ClusterReservations {

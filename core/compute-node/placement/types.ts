@@ -1,7 +1,9 @@
 /** The input and the result of placement. */
+
+import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeClusterSpec } from '../../../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Allocation, Candidate } from '../../../crds/compute/compute-node-status.ts';
+import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import type { Pod, Taint } from '../../../crds/kubernetes.ts';
 import type { Claim, DiskRef, DiskRejection } from '../disks/disk.ts';
 import type { DiskOwner, NumaNode } from '../protocol.ts';

@@ -1,5 +1,5 @@
 /** The pod that removes a node-local disk. */
-import type { Placement } from '../../../crds/compute/compute-node-status.ts';
+import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { DISK_ROOT, SYSTEM_NAMESPACE } from '../names.ts';
 import type { NodeRuntime } from '../protocol.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Placement } from '../../../crds/compute/compute-node-status.ts';
+import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { agentResources, qemuResources } from './resources.ts';
 

@@ -1,5 +1,5 @@
 /** The requests and limits of the containers of a VM's pod. The requests add up to what placement reserved. */
-import type { Placement } from '../../../crds/compute/compute-node-status.ts';
+import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { DEVICES_RESOURCE } from '../names.ts';
 import { AGENT_MEMORY_MIB } from '../overhead.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Placement } from '../../../crds/compute/compute-node-status.ts';
+import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
 import { toDefinition } from '../definition.ts';

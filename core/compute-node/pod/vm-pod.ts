@@ -1,6 +1,7 @@
 /** The pod of a VM. */
+
+import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Placement } from '../../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { rootDiskOf } from '../disks/disk.ts';

@@ -1,5 +1,5 @@
 /** The volumes of a VM's pod. */
-import type { AttachedDisk } from '../../../crds/compute/compute-node-status.ts';
+import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { DiskRef } from '../disks/disk.ts';
 import { AGENT_IMAGE_ANNOTATION, DEFINITION_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../names.ts';
 import type { VmDefinition } from '../protocol.ts';

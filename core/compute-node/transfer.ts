@@ -1,0 +1,61 @@
+/**
+ * The messages with which two agents copy a root disk. They travel in `PowerRequest` and `PowerStatus`, because the
+ * volumes of an existing pod cannot change. They are stored in the API, so they hold no secret.
+ *
+ * An agent boots only a disk file that has its usual name, and in a move at most one side has that name. The source
+ * yields by renaming its file away. The target accepts or refuses by renaming the file that it received, so exactly one
+ * of the two happens.
+ */
+import type { MigrationMode, TransferProgress } from '../../crds/compute/migration.ts';
+
+/**
+ * `Copy` is for backups. The source keeps its disk and is never paused, and its power requests apply as usual, even if
+ * that ends the copy.
+ */
+export type TransferMode = MigrationMode | 'Copy';
+
+/** Controller to agent. */
+export interface TransferRequest {
+  /** A UUID for one attempt. In a move, it is the instance ID of the target. */
+  id: string;
+  role: 'Source' | 'Target';
+  mode: TransferMode;
+  /**
+   * `Abort` asks the target to refuse, and the source to roll back unless it has yielded. `TakeBack` tells the source
+   * that the target will never run. An agent answers both even if it has never heard of `id`.
+   */
+  order?: 'Abort' | 'TakeBack';
+  /** The latest report of the other agent, without its progress. */
+  peer?: TransferReport & { address: string };
+}
+
+export const TRANSFER_STATES = [
+  'preparing',
+  'copying',
+  /** The guest is being paused or shut down. */
+  'switching',
+  /** Only the source. It waits for the target's answer, however long that takes. In `Copy`, all data has been sent. */
+  'yielded',
+  /** The target has the disk. The source reports this too, once it knows. */
+  'accepted',
+  /** Only the target. It will never accept this attempt. */
+  'refused',
+  /** Only the source. It has its disk, and will never yield it to this attempt. */
+  'rolledBack',
+] as const;
+export type TransferState = (typeof TRANSFER_STATES)[number];
+
+export const MAX_DETAILS_LENGTH = 16_384;
+
+/** Agent to controller. It stays in the agent's status for as long as the request does. */
+export interface TransferReport {
+  id: string;
+  state: TransferState;
+  /** In CamelCase: why the attempt failed. Absent if this side only followed an order or its peer. */
+  reason?: string;
+  message?: string;
+  /** What the other agent needs, such as a public key and ports. The controller passes it on unread. */
+  details?: string;
+  /** Only the source. Each change costs a status write and events in a workflow history. */
+  progress?: TransferProgress;
+}

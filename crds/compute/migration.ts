@@ -1,0 +1,77 @@
+/** The parts of a ComputeNode that concern a move to another node. */
+import { z } from 'zod';
+import { count, timestamp } from '../primitives.ts';
+import { placementSchema } from './allocation.ts';
+
+const name = z.string().max(253);
+const message = z.string().max(4096);
+const bytes = z.int().min(0);
+
+export const migrationPolicySchema = z.object({
+  onCordon: z
+    .enum(['Stay', 'Live', 'LiveOrRestart'])
+    .default('Stay')
+    .describe(
+      'What happens when the node is cordoned, as by `kubectl drain`. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live.',
+    ),
+});
+
+export const transferProgressSchema = z.object({
+  diskBytes: bytes.describe('How much of the disk has been copied, including its holes.'),
+  diskTotalBytes: bytes.describe('The size of the disk, plus what the guest has written since the copy began.'),
+  memoryRemainingBytes: bytes.optional().describe('How much memory is still to be sent, in a live move.'),
+  pauseMs: count.optional().describe('How long the guest was paused, in a live move.'),
+});
+
+export const MIGRATION_PHASES = [
+  'Pending',
+  'Preparing',
+  'Copying',
+  'Switching',
+  'Yielded',
+  'Accepted',
+  'Completed',
+  'Aborting',
+  'Refused',
+  'Failed',
+] as const;
+
+const phase = z.enum(MIGRATION_PHASES);
+
+const transitionSchema = z.object({
+  phase: phase.describe('The phase that began.'),
+  at: timestamp.describe('When the controller saw it.'),
+});
+
+export const migrationSchema = z.object({
+  sequence: count.describe('Increases with each move.'),
+  cause: z.enum(['Command', 'Cordon']).describe('What asked for the move.'),
+  strategy: z.enum(['Live', 'LiveOrRestart', 'Restart']).describe('How a running guest may be moved.'),
+  requestedNode: name.optional().describe('The node that the command named.'),
+  mode: z.enum(['Live', 'Restart', 'Stopped']).optional().describe('How the VM moves. Known once there is a target.'),
+  phase: phase.describe('The move has ended in `Completed` or `Failed`. From `Accepted` on, the target has the disk.'),
+  reason: name.optional().describe('Why the move waits, or why it is given up, in CamelCase.'),
+  message: message.optional().describe('Human-readable form of `reason`.'),
+  transitions: z.array(transitionSchema).max(MIGRATION_PHASES.length).describe('The phases so far, in order.'),
+  sourceNode: name.describe('The node that the VM leaves.'),
+  targetNode: name.optional().describe('The node that it moves to.'),
+  progress: transferProgressSchema.optional().describe('The latest report of the source.'),
+  peer: placementSchema
+    .optional()
+    .describe('The target, or from `Accepted` on the source. It holds its resources until its pod and disk are gone.'),
+  power: z
+    .object({
+      state: z.enum(['Running', 'Stopped']).describe('`Running` or `Stopped`.'),
+      sequence: count.describe('Its `power.sequence`.'),
+    })
+    .optional()
+    .describe('The power request that both pods keep until the move is decided. A later request aborts the move.'),
+  isForced: z.boolean().optional().describe('True if the source may take its disk back from a target that is fenced.'),
+  failures: count.optional().describe('The moves that have failed since the node was cordoned.'),
+  lastCommandAt: timestamp.optional().describe('Time of the latest command. Earlier commands are not applied again.'),
+});
+
+export type Migration = z.infer<typeof migrationSchema>;
+export type MigrationPhase = Migration['phase'];
+export type MigrationMode = NonNullable<Migration['mode']>;
+export type TransferProgress = z.infer<typeof transferProgressSchema>;
