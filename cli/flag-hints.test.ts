@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { sendVmCommand } from '../client/compute-node/commands.ts';
 import { findConsolePod } from '../client/compute-node/console-pod.ts';
-import { sendPowerCommand } from '../client/compute-node/power.ts';
 import { chooseRollbackTarget } from '../client/revisions/rollback-choice.ts';
 import { computeNode } from '../test/support/fixtures/compute-nodes.ts';
 import { FakeCluster } from '../test/support/fixtures/fake-cluster.ts';
@@ -22,7 +22,7 @@ test('a repeated rollback names --to-revision', async () => {
 
 test('a VM without a workflow names the flags to check', async () => {
   const { withTemporal } = fakeConnections();
-  expect(await failureOf(() => sendPowerCommand(withTemporal, computeNode('db'), 'start', {}))).toMatchObject({
+  expect(await failureOf(() => sendVmCommand(withTemporal, computeNode('db'), 'start', {}))).toMatchObject({
     message:
       'computenode/db has no workflow in Temporal namespace default: check --temporal-namespace, and that a controller runs with --vms (chart value vm.enabled)',
     exitCode: 1,

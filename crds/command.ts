@@ -5,7 +5,8 @@ import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { count, objectName, timestamp } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
-const VM_VERBS = ['start', 'stop', 'restart'] as const;
+const POWER_VERBS = ['start', 'stop', 'restart'] as const;
+const VM_VERBS = [...POWER_VERBS, 'migrate', 'abortMigration'] as const;
 
 const specShape = z.object({
   target: z
@@ -16,14 +17,27 @@ const specShape = z.object({
     .describe('The workload or VM, in the same namespace.'),
   verb: z
     .enum(['pause', 'resume', 'skip', 'retry', 'abort', 'promote', ...VM_VERBS])
-    .describe('The command. The sender needs it as an RBAC verb on the target. The last three are for VMs.'),
+    .describe('The command. The sender needs it as an RBAC verb on the target. Those from `start` on are for VMs.'),
   user: z.string().min(1).max(512).describe("The sender's user name, as `kubectl auth whoami` prints it."),
   reason: z.string().max(1024).optional().describe('Recorded with the command.'),
   step: count.optional().describe('Rejects the command unless the rollout is at this step, counted from 0.'),
   revision: objectName.optional().describe('Rejects the command unless a rollout to this revision is open.'),
   pod: objectName.optional().describe('Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.'),
-  mode: z.enum(['Soft', 'Hard']).optional().describe('For a VM: `Hard` cuts the power. Defaults to `Soft`.'),
-  gracePeriodSeconds: count.max(3600).optional().describe('For a VM: how long the guest has to shut down.'),
+  mode: z.enum(['Soft', 'Hard']).optional().describe('For a power command: `Hard` cuts the power. Defaults to `Soft`.'),
+  gracePeriodSeconds: count.max(3600).optional().describe('For a power command: how long the guest has to shut down.'),
+  node: objectName.optional().describe('For `migrate`: the node to move to. Defaults to the best one.'),
+  restart: z
+    .boolean()
+    .optional()
+    .describe(
+      'For `migrate`: reboots a running guest once instead of moving it live. Also needs the RBAC verb `restart`.',
+    ),
+  force: z
+    .boolean()
+    .optional()
+    .describe(
+      'For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there.',
+    ),
   notAfter: timestamp
     .optional()
     .describe(
@@ -36,25 +50,36 @@ export type CommandSpec = z.infer<typeof specShape>;
 const IS_VM = "self.target.kind == 'ComputeNode'";
 const isVm = ({ target }: CommandSpec): boolean => target.kind === 'ComputeNode';
 
-const onlyFor = (field: keyof CommandSpec, isForVm: boolean): Rule<CommandSpec> => ({
-  cel: `!has(self.${field}) || (${IS_VM}) == ${isForVm}`,
-  message: `The field ${field} ${isForVm ? 'applies only' : 'does not apply'} to a ComputeNode.`,
+const onlyForWorkloads = (field: keyof CommandSpec): Rule<CommandSpec> => ({
+  cel: `!has(self.${field}) || !(${IS_VM})`,
+  message: `The field ${field} does not apply to a ComputeNode.`,
   reason: 'FieldValueInvalid',
   fieldPath: `.${field}`,
-  isValid: (spec) => spec[field] === undefined || isVm(spec) === isForVm,
+  isValid: (spec) => spec[field] === undefined || !isVm(spec),
+});
+
+const onlyForVerbs = (field: keyof CommandSpec, verbs: readonly CommandSpec['verb'][]): Rule<CommandSpec> => ({
+  cel: `!has(self.${field}) || self.verb in ${JSON.stringify(verbs)}`,
+  message: `The field ${field} applies only to a ComputeNode, with the verb ${verbs.join(' or ')}.`,
+  reason: 'FieldValueInvalid',
+  fieldPath: `.${field}`,
+  isValid: (spec) => spec[field] === undefined || verbs.includes(spec.verb),
 });
 
 const specSchema = withRules(specShape, [
   { cel: 'self == oldSelf', message: 'The spec of a Command is immutable.', reason: 'FieldValueInvalid' },
   {
     cel: `(${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)})`,
-    message: 'A ComputeNode takes start, stop or restart, and a workload takes the other verbs.',
+    message:
+      'A ComputeNode takes start, stop, restart, migrate or abortMigration, and a workload takes the other verbs.',
     reason: 'FieldValueInvalid',
     fieldPath: '.verb',
     isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
   },
-  ...(['step', 'revision', 'pod'] as const).map((field) => onlyFor(field, false)),
-  ...(['mode', 'gracePeriodSeconds'] as const).map((field) => onlyFor(field, true)),
+  ...(['step', 'revision', 'pod'] as const).map(onlyForWorkloads),
+  ...(['mode', 'gracePeriodSeconds'] as const).map((field) => onlyForVerbs(field, POWER_VERBS)),
+  ...(['node', 'restart'] as const).map((field) => onlyForVerbs(field, ['migrate'])),
+  onlyForVerbs('force', ['abortMigration']),
 ]);
 
 const runId = z.string().max(64);
@@ -71,7 +96,11 @@ const statusSchema = z.object({
   message: z.string().max(4096).optional().describe('What the command did, or why it did nothing.'),
   targetUid: z.string().max(64).optional().describe('UID of the target.'),
   revision: objectName.optional().describe('The update revision of the rollout that got the command.'),
-  sequence: z.int().min(0).optional().describe("For a VM: the request's number in `status.power.sequence`."),
+  sequence: z
+    .int()
+    .min(0)
+    .optional()
+    .describe("For a VM: the request's number in `status.power.sequence` or `status.migration.sequence`."),
   deliveries: z
     .array(deliverySchema)
     .max(3)

@@ -10,17 +10,24 @@ function lookUp(field: 'group' | 'plural'): string {
   return `${JSON.stringify(Object.fromEntries(byKind))}[object.spec.target.kind]`;
 }
 
+/** `verb` is a CEL expression. */
+const hasVerb = (verb: string): string =>
+  `authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(object.spec.target.name).check(${verb}).allowed()`;
+
+const lacksVerb = (verb: string): string =>
+  `request.userInfo.username + " lacks the RBAC verb " + ${verb} + " on " + variables.resource + "/" + object.spec.target.name`;
+
 const VALIDATIONS = [
   {
     expression: 'object.spec.user == request.userInfo.username',
     messageExpression: '"spec.user must be the name of the sender, " + request.userInfo.username',
     reason: 'Forbidden',
   },
+  { expression: hasVerb('object.spec.verb'), messageExpression: lacksVerb('object.spec.verb'), reason: 'Forbidden' },
+  // A move with a reboot must not give `restart` to a user who has only `migrate`.
   {
-    expression:
-      'authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(object.spec.target.name).check(object.spec.verb).allowed()',
-    messageExpression:
-      'request.userInfo.username + " lacks the RBAC verb " + object.spec.verb + " on " + variables.resource + "/" + object.spec.target.name',
+    expression: `!has(object.spec.restart) || !object.spec.restart || ${hasVerb('"restart"')}`,
+    messageExpression: lacksVerb('"restart"'),
     reason: 'Forbidden',
   },
   {

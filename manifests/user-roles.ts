@@ -1,5 +1,5 @@
 /** The ClusterRoles for users. docs/security.md gives the reasons for what they leave out. */
-import { POWER_COMMANDS } from '../core/compute-node/commands.ts';
+import { MIGRATION_COMMANDS, POWER_COMMANDS } from '../core/compute-node/commands.ts';
 import { ROLLOUT_COMMANDS } from '../core/rollout/types.ts';
 import {
   API_GROUP,
@@ -34,7 +34,7 @@ const EDIT_RULES: PolicyRule[] = [
   rule(COMMAND_GROUP, [COMMAND.plural], ['create']),
   rule(API_GROUP, [...WORKLOADS], [...ROLLOUT_COMMANDS]),
   rule('apps', ['deployments'], [...ROLLOUT_COMMANDS]),
-  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...POWER_COMMANDS]),
+  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...POWER_COMMANDS, ...MIGRATION_COMMANDS]),
 ];
 
 function clusterRole(name: string, rules: PolicyRule[], aggregatesTo: string[]): KubernetesObject {

@@ -2,14 +2,16 @@
 import type { Command } from 'commander';
 import { POWER_COMMANDS } from '../../core/compute-node/commands.ts';
 import { addConsoleCommand } from './console.ts';
+import { addMigrateCommand } from './migrate.ts';
 import { addPowerCommand } from './power.ts';
 import { addVncCommand } from './vnc.ts';
 
 export function addVmCommand(program: Command): void {
   const vm = program
     .command('vm')
-    .description('Starts, stops or restarts a virtual machine, or opens its serial console or its screen.');
+    .description('Starts, stops, restarts or moves a virtual machine, or opens its serial console or its screen.');
   for (const name of POWER_COMMANDS) addPowerCommand(vm, name);
+  addMigrateCommand(vm);
   addConsoleCommand(vm);
   addVncCommand(vm);
 }

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import type { Migration } from '../../crds/compute/migration.ts';
 import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
+import { migrationRecord } from '../../test/support/fixtures/migration-record.ts';
 import { withPlacement } from '../../test/support/fixtures/placement.ts';
 import { computeNodeColumns, renderComputeNode } from './page.ts';
 
@@ -101,4 +103,30 @@ test('control characters from the pod are not printed', () => {
   expect(page).toContain('is Failed (Bad [2J): one two\n');
   expect(page).toMatch(/^[ -~\n]+$/);
   expect(computeNodeColumns.REASON?.(vm, NOW)).toBe('Bad [2J');
+});
+
+test.each<[Partial<Migration>, string]>([
+  [
+    { phase: 'Pending', targetNode: undefined, mode: undefined, cause: 'Cordon' },
+    'Moving:     from node n1, for a cordon; Pending',
+  ],
+  [
+    { phase: 'Copying', progress: { diskBytes: 2 ** 28, diskTotalBytes: 2 ** 29 } },
+    'Moving:     from node n1 to node n2, live; Copying: disk 50% of 512 MiB',
+  ],
+  [
+    { progress: { diskBytes: 1, diskTotalBytes: 1, pauseMs: 180 } },
+    'Last move:  from node n1 to node n2, live, in 2s, with a pause of 180 ms; Completed 4m ago',
+  ],
+  [
+    { phase: 'Failed', mode: 'Restart', reason: 'Aborted', message: 'by ana' },
+    'Last move:  from node n1 to node n2, with a reboot; Failed 4m ago: by ana (Aborted)',
+  ],
+])('shows the move %j', (fields, want) => {
+  const migration = migrationRecord(fields, ['Pending', fields.phase ?? 'Completed']);
+  expect(
+    renderComputeNode(computeNode('db', {}, { migration }), NOW)
+      .split('\n')
+      .at(-1),
+  ).toBe(want);
 });

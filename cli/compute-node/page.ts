@@ -1,10 +1,13 @@
 /** Renders ComputeNodes for `holdfast get`. */
 
-import { describePhase, printable } from '../../client/compute-node/status-text.ts';
+import { describeCause, describePhase, printable } from '../../client/compute-node/status-text.ts';
+import { hasEnded } from '../../core/compute-node/migration/record.ts';
 import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
+import type { Migration } from '../../crds/compute/migration.ts';
 import { type Columns, formatTable, formatTimeSince } from '../table.ts';
 import { wrapText } from '../terminal.ts';
+import { describeCompletedMove, describeMovePhase, describeRoute } from './migration-text.ts';
 
 export const computeNodeColumns: Columns<ComputeNode> = {
   NAME: ({ metadata }) => metadata.name,
@@ -23,7 +26,7 @@ export function renderComputeNode(vm: ComputeNode, nowMs: number, width = Number
   const { candidates = [], conditions = [] } = vm.status ?? {};
   return [
     wrapText(`ComputeNode ${vm.metadata.namespace}/${vm.metadata.name} is ${describePhase(vm.status)}`, width),
-    renderFields(vm),
+    renderFields(vm, nowMs),
     renderTable(
       ['CLUSTER', 'SCORE', 'REASON', 'MESSAGE'],
       candidates.map(({ cluster, score, reason, message }) => [cluster, score?.toString(), reason, message]),
@@ -46,7 +49,7 @@ function renderTable(headings: string[], rows: (string | undefined)[][], width: 
   return rows.length === 0 ? '' : formatTable(headings, cells, { width, overflow: ['MESSAGE'] });
 }
 
-function renderFields(vm: ComputeNode): string {
+function renderFields(vm: ComputeNode, nowMs: number): string {
   const { image, root, network, firmware } = vm.spec;
   const { placement, power, stepError, ...status } = vm.status ?? {};
   const fields = {
@@ -63,6 +66,7 @@ function renderFields(vm: ComputeNode): string {
     Crashes: status.crashCount ? `${status.crashCount} in a row` : undefined,
     Placement: placement && describePlacement(placement),
     Pod: status.podName,
+    ...(status.migration && describeMove(status.migration, nowMs)),
     Retrying: stepError && `${stepError.step} (${stepError.reason}): ${stepError.message}`,
   };
   return Object.entries(fields)
@@ -101,6 +105,15 @@ function describePower({ spec, status }: ComputeNode): string {
   const { state = spec.powerState, source = 'Spec' } = status?.power ?? {};
   if (source === 'Spec') return `${state}, requested by the spec`;
   return `${state}, requested by a command${state === spec.powerState ? '' : ' that overrides spec.powerState'}`;
+}
+
+function describeMove(move: Migration, nowMs: number): Record<string, string> {
+  const summary = move.phase === 'Completed' ? describeCompletedMove(move) : describeRoute(move);
+  const route = joinParts(summary, move.cause === 'Cordon' && 'for a cordon');
+  if (!hasEnded(move)) return { Moving: `${route}; ${describeMovePhase(move)}` };
+  const cause = describeCause(move);
+  const age = formatTimeSince(move.transitions.at(-1)?.at, nowMs);
+  return { 'Last move': `${route}; ${move.phase} ${age} ago${cause && `: ${cause}`}` };
 }
 
 const describePlacement = ({ cluster, node, numaNode, pinnedCPUs }: Placement): string =>

@@ -1,21 +1,25 @@
 /** `holdfast vm start`, `stop` and `restart`. */
 import type { Command } from 'commander';
-import { sendPowerCommand, waitForPowerOutcome } from '../../client/compute-node/power.ts';
+import { waitForOutcome } from '../../client/compute-node/commands.ts';
+import { powerOutcome } from '../../client/compute-node/power-outcome.ts';
 import { readVm } from '../../client/compute-node/read.ts';
+import { describePhase } from '../../client/compute-node/status-text.ts';
 import { MAX_GRACE_SECONDS, type PowerCommandInput, type PowerCommandName } from '../../core/compute-node/commands.ts';
 import { UserFacingError } from '../../core/errors.ts';
-import { type NamespaceFlags, withCluster } from '../cluster.ts';
-import { addPathOptions, type PathFlags, sendCommand } from '../command-path.ts';
-import { addClusterOptions, addNamespaceOption, addTemporalOptions } from '../options.ts';
+import { withCluster } from '../cluster.ts';
 import { parseVmName } from '../targets.ts';
-import { getLocalUserName } from '../user-name.ts';
+import {
+  addRequestOptions,
+  DEFAULT_TIMEOUT_SECONDS,
+  type RequestFlags,
+  readSeconds,
+  readTimeoutSeconds,
+  sendRequest,
+} from './request.ts';
 
-interface PowerFlags extends NamespaceFlags, PathFlags {
+interface PowerFlags extends RequestFlags {
   hard?: boolean;
   gracePeriod?: string;
-  reason?: string;
-  timeout?: string;
-  wait: boolean;
 }
 
 const DESCRIPTIONS: Record<PowerCommandName, string> = {
@@ -29,8 +33,6 @@ const EXAMPLES: Record<PowerCommandName, readonly string[]> = {
   restart: ['--reason "new kernel"', '--hard'],
 };
 const PAST_TENSE: Record<PowerCommandName, string> = { start: 'started', stop: 'stopped', restart: 'restarted' };
-const DEFAULT_TIMEOUT_SECONDS = 300;
-const MAX_TIMEOUT_SECONDS = 86_400;
 
 export function addPowerCommand(parent: Command, name: PowerCommandName): void {
   const command = parent.command(name).description(DESCRIPTIONS[name]).argument('<name>', 'name of the ComputeNode');
@@ -44,31 +46,26 @@ export function addPowerCommand(parent: Command, name: PowerCommandName): void {
   }
   const defaultTimeout = `${DEFAULT_TIMEOUT_SECONDS}${name === 'start' ? '' : ' plus the grace period'}`;
   const examples = EXAMPLES[name].map((rest) => `  holdfast vm ${name} db-1 ${rest}`);
-  command
-    .option('--reason <text>', 'reason to record with the command')
-    .option('--timeout <seconds>', `how long to wait for the outcome (default: ${defaultTimeout})`)
-    .option('--no-wait', 'exit as soon as the command is accepted')
-    .addHelpText('after', `\nExamples:\n${examples.join('\n')}`);
-  addTemporalOptions(addClusterOptions(addNamespaceOption(addPathOptions(command)))).action(
-    (vmName: string, flags: PowerFlags) => runPowerCommand(name, parseVmName(vmName), flags),
-  );
+  addRequestOptions(command, defaultTimeout)
+    .addHelpText('after', `\nExamples:\n${examples.join('\n')}`)
+    .action((vmName: string, flags: PowerFlags) => runPowerCommand(name, parseVmName(vmName), flags));
 }
 
 async function runPowerCommand(name: PowerCommandName, vmName: string, flags: PowerFlags): Promise<void> {
   const input = readInput(flags);
-  const timeoutSeconds = readSeconds('--timeout', flags.timeout, MAX_TIMEOUT_SECONDS);
+  const timeoutSeconds = readTimeoutSeconds(flags);
   await withCluster(flags, async (client, namespace) => {
     const vm = await readVm(client, { namespace, name: vmName });
-    const request = { namespace, target: { kind: vm.kind, name: vmName }, verb: name, ...input };
-    const command = await sendCommand(flags, request, {
-      fromCommand: ({ targetUid, sequence = 0 }) => ({ name, uid: targetUid, sequence }),
-      sendToTemporal: (withTemporal) =>
-        sendPowerCommand(withTemporal, vm, name, { ...input, by: flags.by ?? getLocalUserName() }),
-    });
+    const command = await sendRequest(flags, vm, name, input);
     process.stdout.write(`computenode/${vmName} ${name} requested\n`);
     if (!flags.wait) return;
     const graceSeconds = name === 'start' ? 0 : (input.gracePeriodSeconds ?? vm.spec.terminationGracePeriodSeconds);
-    await waitForPowerOutcome(client, vm, command, timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS + graceSeconds);
+    await waitForOutcome(client, vm, {
+      failure: `computenode/${vmName} did not ${name}`,
+      timeoutSeconds: timeoutSeconds ?? DEFAULT_TIMEOUT_SECONDS + graceSeconds,
+      judge: (current, waitedMs) => powerOutcome(current, command, waitedMs),
+      describe: ({ status }) => `It is ${describePhase(status)}`,
+    });
     process.stdout.write(`computenode/${vmName} ${PAST_TENSE[name]}\n`);
   });
 }
@@ -78,12 +75,4 @@ function readInput({ hard, gracePeriod, reason }: PowerFlags): Omit<PowerCommand
     throw new UserFacingError('--hard cuts the power at once, so it takes no --grace-period', { exitCode: 2 });
   const gracePeriodSeconds = readSeconds('--grace-period', gracePeriod, MAX_GRACE_SECONDS);
   return { mode: hard ? 'Hard' : undefined, gracePeriodSeconds, reason };
-}
-
-/** Also accepts `30s`, as kubectl's `--timeout` does. */
-function readSeconds(flag: string, text: string | undefined, max: number): number | undefined {
-  if (text === undefined) return undefined;
-  const seconds = Number.parseInt(text, 10);
-  if (/^\d+s?$/.test(text) && seconds <= max) return seconds;
-  throw new UserFacingError(`${flag} is "${text}": must be a whole number of seconds, at most ${max}`, { exitCode: 2 });
 }

@@ -2,16 +2,17 @@ import { expect, test } from 'vitest';
 import type { PowerCommandName } from '../../core/compute-node/commands.ts';
 import type { Power, Restart, VmPhase } from '../../crds/compute/compute-node-status.ts';
 import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
-import { type PowerOutcome, powerOutcome } from './power-outcome.ts';
+import type { CommandOutcome } from './commands.ts';
+import { powerOutcome } from './power-outcome.ts';
 
 const REQUEST = { sequence: 5, mode: 'Soft', gracePeriodSeconds: 60 } as const;
 const POWER: Power = { ...REQUEST, state: 'Running', source: 'Command', specState: 'Running', observedSequence: 5 };
 const restart = (result: Restart['result']): Partial<Power> => ({
   restart: { ...REQUEST, fallback: 'Hard', notAfter: '', result },
 });
-const failure = (text: string): PowerOutcome => ({ failure: expect.stringContaining(text) });
+const failure = (text: string): CommandOutcome => ({ failure: expect.stringContaining(text) });
 
-test.each<[PowerCommandName, string, VmPhase, Partial<Power>, PowerOutcome]>([
+test.each<[PowerCommandName, string, VmPhase, Partial<Power>, CommandOutcome]>([
   ['start', 'has booted', 'Running', {}, 'done'],
   ['start', 'is booting', 'Starting', {}, 'pending'],
   ['start', 'is unreachable', 'Unknown', {}, 'pending'],

@@ -2,16 +2,8 @@
 import type { PowerCommandName } from '../../core/compute-node/commands.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Restart } from '../../crds/compute/compute-node-status.ts';
+import type { AcceptedCommand, CommandOutcome } from './commands.ts';
 import { describePhase } from './status-text.ts';
-
-export interface AcceptedCommand {
-  name: PowerCommandName;
-  /** Of the ComputeNode. A new one with the same name starts its sequence again. */
-  uid: string | undefined;
-  sequence: number;
-}
-
-export type PowerOutcome = 'pending' | 'done' | { failure: string };
 
 /** A VM whose agent cannot start never observes a request, so a failure that lasts this long is the outcome. */
 const LASTING_FAILURE_MS = 20_000;
@@ -26,9 +18,9 @@ const RESTART_FAILURES: Partial<Record<Restart['result'], string>> = {
 /** A later request for the same result does not make a command fail. */
 export function powerOutcome(
   { metadata, status = {} }: ComputeNode,
-  command: AcceptedCommand,
+  command: AcceptedCommand<PowerCommandName>,
   waitedMs: number,
-): PowerOutcome {
+): CommandOutcome {
   const { phase, power } = status;
   if (metadata.uid !== command.uid || metadata.deletionTimestamp !== undefined) return { failure: 'it was deleted' };
   if (power === undefined || power.sequence < command.sequence) return 'pending';

@@ -8,3 +8,8 @@ export const printable = (text = ''): string => text.replace(/[\p{Cc}\p{Bidi_Con
 export function describePhase({ phase = 'Pending', reason, message }: ComputeNodeStatus = {}): string {
   return printable(`${phase}${reason && reason !== phase ? ` (${reason})` : ''}${message ? `: ${message}` : ''}`);
 }
+
+/** `the disk of the target is full (TargetDiskFull)`. Empty if there is neither a reason nor a message. */
+export function describeCause({ reason, message }: { reason?: string; message?: string }): string {
+  return printable(reason && message ? `${message} (${reason})` : (message ?? reason));
+}

@@ -66,30 +66,42 @@ spec:
                 - rule: self == oldSelf
                   message: The spec of a Command is immutable.
                   reason: FieldValueInvalid
-                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart"])
-                  message: A ComputeNode takes start, stop or restart, and a workload takes the other verbs.
+                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration"])
+                  message: A ComputeNode takes start, stop, restart, migrate or abortMigration, and a workload takes the other verbs.
                   reason: FieldValueInvalid
                   fieldPath: .verb
-                - rule: "!has(self.step) || (self.target.kind == 'ComputeNode') == false"
+                - rule: "!has(self.step) || !(self.target.kind == 'ComputeNode')"
                   message: The field step does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .step
-                - rule: "!has(self.revision) || (self.target.kind == 'ComputeNode') == false"
+                - rule: "!has(self.revision) || !(self.target.kind == 'ComputeNode')"
                   message: The field revision does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .revision
-                - rule: "!has(self.pod) || (self.target.kind == 'ComputeNode') == false"
+                - rule: "!has(self.pod) || !(self.target.kind == 'ComputeNode')"
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .pod
-                - rule: "!has(self.mode) || (self.target.kind == 'ComputeNode') == true"
-                  message: The field mode applies only to a ComputeNode.
+                - rule: '!has(self.mode) || self.verb in ["start","stop","restart"]'
+                  message: The field mode applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .mode
-                - rule: "!has(self.gracePeriodSeconds) || (self.target.kind == 'ComputeNode') == true"
-                  message: The field gracePeriodSeconds applies only to a ComputeNode.
+                - rule: '!has(self.gracePeriodSeconds) || self.verb in ["start","stop","restart"]'
+                  message: The field gracePeriodSeconds applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .gracePeriodSeconds
+                - rule: '!has(self.node) || self.verb in ["migrate"]'
+                  message: The field node applies only to a ComputeNode, with the verb migrate.
+                  reason: FieldValueInvalid
+                  fieldPath: .node
+                - rule: '!has(self.restart) || self.verb in ["migrate"]'
+                  message: The field restart applies only to a ComputeNode, with the verb migrate.
+                  reason: FieldValueInvalid
+                  fieldPath: .restart
+                - rule: '!has(self.force) || self.verb in ["abortMigration"]'
+                  message: The field force applies only to a ComputeNode, with the verb abortMigration.
+                  reason: FieldValueInvalid
+                  fieldPath: .force
               properties:
                 target:
                   type: object
@@ -123,7 +135,9 @@ spec:
                     - start
                     - stop
                     - restart
-                  description: The command. The sender needs it as an RBAC verb on the target. The last three are for VMs.
+                    - migrate
+                    - abortMigration
+                  description: The command. The sender needs it as an RBAC verb on the target. Those from `start` on are for VMs.
                 user:
                   type: string
                   minLength: 1
@@ -150,17 +164,28 @@ spec:
                   minLength: 1
                   maxLength: 253
                 mode:
-                  description: "For a VM: `Hard` cuts the power. Defaults to `Soft`."
+                  description: "For a power command: `Hard` cuts the power. Defaults to `Soft`."
                   type: string
                   enum:
                     - Soft
                     - Hard
                 gracePeriodSeconds:
-                  description: "For a VM: how long the guest has to shut down."
+                  description: "For a power command: how long the guest has to shut down."
                   type: integer
                   minimum: 0
                   maximum: 3600
                   format: int32
+                node:
+                  description: "For `migrate`: the node to move to. Defaults to the best one."
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                restart:
+                  description: "For `migrate`: reboots a running guest once instead of moving it live. Also needs the RBAC verb `restart`."
+                  type: boolean
+                force:
+                  description: "For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there."
+                  type: boolean
                 notAfter:
                   description: The Command expires at this time, if that is earlier than 60 seconds after its creation. Required without `metadata.generateName`, because a GitOps tool may create a named Command again.
                   type: string
@@ -196,7 +221,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 sequence:
-                  description: "For a VM: the request's number in `status.power.sequence`."
+                  description: "For a VM: the request's number in `status.power.sequence` or `status.migration.sequence`."
                   type: integer
                   minimum: 0
                   format: int64

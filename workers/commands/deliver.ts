@@ -1,6 +1,6 @@
 /** Turns an authorized Command into the updates that the CLI would send to Temporal. */
 import { describeNoRollout, type Recipients, routeCommand } from '../../core/commands/route.ts';
-import type { PowerCommandInput, PowerCommandResult } from '../../core/compute-node/commands.ts';
+import type { MigrationCommandInput, PowerCommandInput, PowerCommandResult } from '../../core/compute-node/commands.ts';
 import { failedLoaderName } from '../../core/deployment/rollout-record.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { RolloutKind } from '../../core/rollout/target.ts';
@@ -34,8 +34,17 @@ export function describeNoRecipient(
 }
 
 async function deliverToVm(sender: Sender, command: Command): Promise<Applied> {
-  const { target, verb, user, reason, mode, gracePeriodSeconds } = command.spec;
-  const input: PowerCommandInput = { mode, gracePeriodSeconds, by: user, reason };
+  const { target, verb, user, reason, mode, gracePeriodSeconds, node, restart, force } = command.spec;
+  // The CRD allows only the fields that belong to the verb.
+  const input: PowerCommandInput & MigrationCommandInput = {
+    mode,
+    gracePeriodSeconds,
+    node,
+    restart,
+    force,
+    by: user,
+    reason,
+  };
   const workflowId = computeNodeId({ namespace: command.metadata.namespace, name: target.name });
   const result = await sender.send<PowerCommandResult>(workflowId, input);
   if (result === undefined) throw new UserFacingError(describeNoRecipient(command));

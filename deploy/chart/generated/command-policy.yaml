@@ -27,6 +27,9 @@ spec:
     - expression: authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(object.spec.target.name).check(object.spec.verb).allowed()
       messageExpression: request.userInfo.username + " lacks the RBAC verb " + object.spec.verb + " on " + variables.resource + "/" + object.spec.target.name
       reason: Forbidden
+    - expression: '!has(object.spec.restart) || !object.spec.restart || authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(object.spec.target.name).check("restart").allowed()'
+      messageExpression: request.userInfo.username + " lacks the RBAC verb " + "restart" + " on " + variables.resource + "/" + object.spec.target.name
+      reason: Forbidden
     - expression: has(object.metadata.generateName) || has(object.spec.notAfter)
       message: spec.notAfter is required without metadata.generateName, so that the Command cannot act again if it is re-created.
       reason: Invalid

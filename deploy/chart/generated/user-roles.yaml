@@ -110,6 +110,8 @@ rules:
       - start
       - stop
       - restart
+      - migrate
+      - abortMigration
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -88,6 +88,25 @@ test('a sender needs the verb on that target in that namespace', async () => {
   });
 });
 
+test('a move needs its own verbs, and `restart` for a reboot', async () => {
+  const mover = await createAccount(installation, 'mover', [
+    { apiGroups: ['holdfast.dev'], resources: ['commands'], verbs: ['create'] },
+    { apiGroups: ['compute.holdfast.dev'], resources: ['computenodes'], verbs: ['migrate'] },
+  ]);
+  const send = ({ kubeconfig, user }: Account, spec: object): Promise<string> =>
+    kubectl(`--kubeconfig ${kubeconfig} create --dry-run=server -f -`, {
+      ...{ apiVersion: 'holdfast.dev/v1alpha1', kind: 'Command', metadata: { generateName: 'test-' } },
+      spec: { target: { kind: 'ComputeNode', name: 'db' }, verb: 'migrate', user, ...spec },
+    });
+  await send(mover, { node: 'node-2', restart: false });
+  await expect(send(mover, { restart: true })).rejects.toThrow('verb restart on computenodes/db');
+  await expect(send(mover, { verb: 'abortMigration' })).rejects.toThrow('verb abortMigration on computenodes/db');
+  await send(developer, { restart: true });
+  await send(developer, { verb: 'abortMigration', force: true });
+  await expect(send(developer, { force: true })).rejects.toThrow(/field force .* the verb abortMigration/);
+  await expect(send(developer, { mode: 'Hard' })).rejects.toThrow(/field mode .* the verb start or stop or restart/);
+});
+
 test.each([
   ['yes', 'update gamedeployments --subresource=scale'],
   ['yes', 'create imageloaders'],

@@ -35,3 +35,26 @@ spec:
 status:
   phase: Applied
   sequence: 2
+---
+apiVersion: holdfast.dev/v1alpha1
+kind: Command
+metadata:
+  name: db-1-migrate
+spec:
+  target: { kind: ComputeNode, name: db-1 }
+  verb: migrate
+  user: ana
+  node: node-2
+  restart: true
+  notAfter: "2026-01-01T10:01:00Z"
+---
+apiVersion: holdfast.dev/v1alpha1
+kind: Command
+metadata:
+  name: db-1-abort-migration
+spec:
+  target: { kind: ComputeNode, name: db-1 }
+  verb: abortMigration
+  user: ana
+  force: true
+  notAfter: "2026-01-01T10:01:00Z"

@@ -1,6 +1,12 @@
-/** Starts, stops and restarts a VM: sends a Temporal update, then follows the ComputeNode's status. */
+/** Sends a command to the workflow of a VM, and follows the ComputeNode's status until it has an outcome. */
 
-import type { PowerCommandInput, PowerCommandName, PowerCommandResult } from '../../core/compute-node/commands.ts';
+import type {
+  MigrationCommandInput,
+  MigrationCommandName,
+  PowerCommandInput,
+  PowerCommandName,
+  PowerCommandResult,
+} from '../../core/compute-node/commands.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -10,17 +16,36 @@ import { requireTemporal, type WithTemporal } from '../connections.ts';
 import { OperationError } from '../errors.ts';
 import { pollUntilTrue } from '../poll.ts';
 import { sendUpdate } from '../send-update.ts';
-import { type AcceptedCommand, powerOutcome } from './power-outcome.ts';
 import { readVm } from './read.ts';
-import { describePhase, printable } from './status-text.ts';
+import { printable } from './status-text.ts';
+
+export type VmCommandName = PowerCommandName | MigrationCommandName;
+
+export interface AcceptedCommand<Name extends VmCommandName> {
+  name: Name;
+  /** Of the ComputeNode. A new one with the same name starts its sequence again. */
+  uid: string | undefined;
+  sequence: number;
+}
+
+export type CommandOutcome = 'pending' | 'done' | { failure: string };
+
+export interface OutcomeWait {
+  /** How an error begins, such as `computenode/db did not stop`. */
+  failure: string;
+  timeoutSeconds: number;
+  judge(vm: ComputeNode, waitedMs: number): CommandOutcome;
+  /** A sentence about the state in which the time ran out. */
+  describe(vm: ComputeNode): string;
+}
 
 /** @throws UserFacingError if the command is rejected, times out or finds no workflow. */
-export function sendPowerCommand(
+export function sendVmCommand<Name extends VmCommandName>(
   withTemporal: WithTemporal,
   { metadata }: ComputeNode,
-  name: PowerCommandName,
-  input: PowerCommandInput,
-): Promise<AcceptedCommand> {
+  name: Name,
+  input: PowerCommandInput | MigrationCommandInput,
+): Promise<AcceptedCommand<Name>> {
   return withTemporal(async (connection) => {
     const temporal = requireTemporal(connection);
     const result = await sendUpdate<PowerCommandResult>(temporal, name, input, computeNodeId(metadata));
@@ -35,21 +60,23 @@ export function sendPowerCommand(
   });
 }
 
-/** @throws UserFacingError if the command fails or the time is up. */
-export async function waitForPowerOutcome(
+/**
+ * Returns the ComputeNode in which the command is done.
+ * @throws UserFacingError if the command fails or the time is up.
+ */
+export async function waitForOutcome(
   client: KubernetesClient,
-  { metadata }: ComputeNode,
-  command: AcceptedCommand,
-  timeoutSeconds: number,
-): Promise<void> {
-  const failure = `computenode/${metadata.name} did not ${command.name}`;
+  initial: ComputeNode,
+  { failure, timeoutSeconds, judge, describe }: OutcomeWait,
+): Promise<ComputeNode> {
   const startedAt = performance.now();
+  let vm = initial;
   let lastState = '';
   const isDone = async (): Promise<boolean> => {
-    const vm = await readVm(client, metadata);
-    const outcome = powerOutcome(vm, command, performance.now() - startedAt);
+    vm = await readVm(client, initial.metadata);
+    const outcome = judge(vm, performance.now() - startedAt);
     if (typeof outcome === 'object') throw new UserFacingError(`${failure}: ${outcome.failure}`);
-    lastState = `It is ${describePhase(vm.status)}`;
+    lastState = describe(vm);
     return outcome === 'done';
   };
   const tolerateOutage = (error: unknown): boolean => {
@@ -57,6 +84,6 @@ export async function waitForPowerOutcome(
     lastState = `Its status cannot be read: ${formatErrorLine(error)}`;
     return false;
   };
-  if (await pollUntilTrue(() => isDone().catch(tolerateOutage), timeoutSeconds * 1000)) return;
+  if (await pollUntilTrue(() => isDone().catch(tolerateOutage), timeoutSeconds * 1000)) return vm;
   throw new UserFacingError(`${failure} within ${timeoutSeconds} s, but the request stays in effect. ${lastState}`);
 }

@@ -1,0 +1,52 @@
+/** Describes the move of a VM, for `holdfast vm migrate` and `holdfast get`. */
+import { describeCause, printable } from '../../client/compute-node/status-text.ts';
+import type { Migration, MigrationMode, MigrationPhase } from '../../crds/compute/migration.ts';
+import { formatAge } from '../table.ts';
+
+const MODES: Record<MigrationMode, string> = { Live: 'live', Restart: 'with a reboot', Stopped: 'while stopped' };
+
+const ACTIVITIES: Record<MigrationPhase, (move: Migration) => string> = {
+  Pending: () => '',
+  Preparing: ({ targetNode }) => `starting a pod on node ${targetNode}`,
+  Copying: describeCopy,
+  Switching: ({ mode }) =>
+    ({ Live: 'pausing the guest', Restart: 'shutting the guest down', Stopped: 'finishing the copy' })[
+      mode ?? 'Stopped'
+    ],
+  Yielded: ({ targetNode }) => `waiting for node ${targetNode} to take over`,
+  Accepted: ({ targetNode, sourceNode }) => `the VM is on node ${targetNode}; cleaning up node ${sourceNode}`,
+  Completed: () => '',
+  Aborting: () => '',
+  Refused: ({ targetNode }) => `cleaning up node ${targetNode}`,
+  Failed: () => '',
+};
+
+/** `Copying: disk 45% of 20.0 GiB`. A reason takes the place of what the phase usually does. */
+export function describeMovePhase(move: Migration): string {
+  const detail = describeCause(move) || printable(ACTIVITIES[move.phase](move));
+  return detail === '' ? move.phase : `${move.phase}: ${detail}`;
+}
+
+/** `from node n1 to node n2, live` */
+export function describeRoute({ sourceNode, targetNode, requestedNode, mode }: Migration): string {
+  const target = targetNode ?? requestedNode;
+  return printable(`from node ${sourceNode}${target ? ` to node ${target}` : ''}${mode ? `, ${MODES[mode]}` : ''}`);
+}
+
+/** `from node n1 to node n2, live, in 14s, with a pause of 180 ms` */
+export function describeCompletedMove(move: Migration): string {
+  const [first, last] = [move.transitions[0], move.transitions.at(-1)];
+  const duration = first && last ? `, in ${formatAge(Date.parse(first.at), Date.parse(last.at))}` : '';
+  const pauseMs = move.progress?.pauseMs;
+  return `${describeRoute(move)}${duration}${pauseMs === undefined ? '' : `, with a pause of ${pauseMs} ms`}`;
+}
+
+function describeCopy({ progress }: Migration): string {
+  if (!progress?.diskTotalBytes) return '';
+  const { diskBytes, diskTotalBytes, memoryRemainingBytes } = progress;
+  const disk = `disk ${Math.floor((100 * diskBytes) / diskTotalBytes)}% of ${formatSize(diskTotalBytes)}`;
+  return memoryRemainingBytes === undefined ? disk : `${disk}, ${formatSize(memoryRemainingBytes)} of memory left`;
+}
+
+const formatSize = (bytes: number): string =>
+  bytes < 2 ** 30 ? `${Math.ceil(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`;

@@ -1,0 +1,45 @@
+/** Reads the outcome of `migrate` or `abortMigration` from a ComputeNode's status. */
+import type { MigrationCommandName } from '../../core/compute-node/commands.ts';
+import { hasEnded } from '../../core/compute-node/migration/record.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
+import type { Migration } from '../../crds/compute/migration.ts';
+import type { AcceptedCommand, CommandOutcome } from './commands.ts';
+import { describeCause, describePhase } from './status-text.ts';
+
+const UNSETTLED_PHASES: readonly ComputeNodeStatus['phase'][] = ['Provisioning', 'Starting', 'Restarting'];
+
+/** `lastSeen` is the latest state of the command's move, or of an earlier one if that has not been seen. */
+export function migrationOutcome(
+  { metadata, status = {} }: ComputeNode,
+  command: AcceptedCommand<MigrationCommandName>,
+  lastSeen: Migration | undefined,
+): CommandOutcome {
+  if (metadata.uid !== command.uid || metadata.deletionTimestamp !== undefined) return { failure: 'it was deleted' };
+  const { migration, placement } = status;
+  if (migration === undefined || migration.sequence < command.sequence) return 'pending';
+  const isReplaced = migration.sequence > command.sequence;
+  const move = isReplaced ? lastSeen : migration;
+  if (move?.sequence !== command.sequence) return { failure: 'a later move replaced this one' };
+  // A cordon can start the next move between two reads. That one starts from where this one has left the VM.
+  const hasMoved = isReplaced ? migration.sourceNode !== move.sourceNode : isCommitted(move);
+  const isOver = isReplaced || hasEnded(move);
+  if (command.name === 'abortMigration') {
+    if (hasMoved) return { failure: `the abort came too late, and the VM is now on node ${placement?.node}` };
+    return isOver ? 'done' : 'pending';
+  }
+  if (!isOver) return 'pending';
+  if (hasMoved) return bootOutcome(status);
+  return { failure: `${describeCause(move) || 'the move was given up'}. It is still on node ${move.sourceNode}` };
+}
+
+const isCommitted = ({ phase }: Migration): boolean => phase === 'Accepted' || phase === 'Completed';
+
+/** After a move with a reboot, the guest may boot only when the move has ended. */
+function bootOutcome(status: ComputeNodeStatus): CommandOutcome {
+  const { phase, power, placement } = status;
+  if (power?.state !== 'Running') return 'done';
+  if (phase === 'Failed' || phase === 'Lost')
+    return { failure: `its disk is now on node ${placement?.node}, but it is ${describePhase(status)}` };
+  return UNSETTLED_PHASES.includes(phase) ? 'pending' : 'done';
+}
