@@ -1,6 +1,7 @@
 /** The dependencies of the ComputeNode activities. */
 import type { PlacementPolicy } from '../../core/compute-node/placement/types.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { RecorderPorts } from '../ports.ts';
 import type { ClusterRegistry } from './clusters/registry.ts';
@@ -18,4 +19,5 @@ export interface VmPorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'lo
   computeNodes: StoreReader<ComputeNode>;
   clusters: ClusterRegistry;
   onPlacement(durationMs: number): void;
+  onStatusWritten(before: ComputeNodeStatus | undefined, after: ComputeNodeStatus): void;
 }

@@ -20,6 +20,7 @@ export async function writeStatus<S extends ComputeNodeStatus>(
   if (canonicalJson(status) === canonicalJson(vm.status)) return { ...vm, status };
   const written = await ports.client.replaceStatus(computeNodes, { ...vm, status });
   recordChanges(ports, vm, status);
+  ports.onStatusWritten(vm.status, status);
   return { ...written, status };
 }
 

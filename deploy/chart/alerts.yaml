@@ -61,6 +61,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} VMs in cluster {{ $labels.cluster }} are {{ $labels.phase }}. See kubectl get computenodes -A."
+      - alert: HoldfastMigrationInDoubt
+        expr: max by (namespace, name) (holdfast_computenode_migration_in_doubt) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: VM {{ $labels.namespace }}/{{ $labels.name }} may be down until the target of its move answers or is fenced.
+          description: See "A migration is in doubt" in Holdfast's troubleshooting guide.
       - alert: HoldfastComputeClusterUnreachable
         expr: max by (cluster) (holdfast_compute_cluster_reachable) == 0
         for: 5m

@@ -1,27 +1,15 @@
 /** The metrics of VMs and their clusters. Gauges are read from the caches at scrape time. */
-import { Gauge, Histogram, type Registry } from 'prom-client';
+import { Histogram, type Registry } from 'prom-client';
 import { listPlacedInstances } from '../../activities/compute-node/inventory.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
-
-type Sample = [labels: Record<string, string>, value: number];
+import { sampledGauges } from '../metrics/sampled-gauge.ts';
+import { countEndedMigrations, exposeMigrationGauges } from './migration-metrics.ts';
 
 export function exposeVmMetrics(
   registry: Registry,
   { computeNodes, clusters }: Pick<VmPorts, 'computeNodes' | 'clusters'>,
-): Pick<VmPorts, 'onPlacement'> {
-  const registers = [registry];
-  /** Samples with the same labels are summed. */
-  const gauge = (name: string, help: string, labelNames: string[], read: () => Sample[]): Gauge =>
-    new Gauge({
-      name,
-      help,
-      labelNames,
-      registers,
-      collect() {
-        this.reset();
-        for (const [labels, value] of read()) this.inc(labels, value);
-      },
-    });
+): Pick<VmPorts, 'onPlacement' | 'onStatusWritten'> {
+  const gauge = sampledGauges(registry);
   gauge(
     'holdfast_computenodes',
     'Number of ComputeNodes. cluster is empty until one is placed.',
@@ -57,8 +45,12 @@ export function exposeVmMetrics(
   const placement = new Histogram({
     name: 'holdfast_computenode_placement_duration_seconds',
     help: 'Time to choose a cluster and a node for one VM, without API calls.',
-    registers,
+    registers: [registry],
     buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1],
   });
-  return { onPlacement: (durationMs) => placement.observe(durationMs / 1000) };
+  exposeMigrationGauges(registry, () => computeNodes.list());
+  return {
+    onPlacement: (durationMs) => placement.observe(durationMs / 1000),
+    onStatusWritten: countEndedMigrations(registry),
+  };
 }
