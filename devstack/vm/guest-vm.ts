@@ -1,14 +1,21 @@
 /** A ComputeNode that runs the test guest, in the default namespace of a devstack with real nodes. */
 import { join } from 'node:path';
+import type { Client } from '@temporalio/client';
+import type {
+  MigrationCommandInput,
+  MigrationCommandName,
+  PowerCommandResult,
+} from '../../core/compute-node/commands.ts';
 import { AGENT_CONTAINER, VM_CONTAINER } from '../../core/compute-node/names.ts';
 import { COMPUTE_API_VERSION, COMPUTE_NODE } from '../../crds/api.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus, VmPhase } from '../../crds/compute/compute-node-status.ts';
+import type { Migration, MigrationPhase } from '../../crds/compute/migration.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { ApiCall } from '../api.ts';
 import { type ContainerProcess, findContainerProcess } from '../real-nodes/processes.ts';
 import type { Devstack } from '../stack.ts';
-import { waitFor } from '../wait.ts';
+import { StopWaitingError, waitFor } from '../wait.ts';
 import { GUEST_MEMORY_MIB, type GuestEndpoint, runInGuest } from './guest.ts';
 import { VM_IMAGES } from './images.ts';
 
@@ -73,11 +80,15 @@ export class GuestVm {
     await waitFor(isGone, { what: `deletion of ${this.name}`, ...WAIT });
   }
 
-  /** Runs a shell script in the guest. */
-  async run(script: string, timeoutSeconds?: number): Promise<string> {
+  async endpoint(): Promise<GuestEndpoint> {
     const { address } = await this.status();
     if (address === undefined) throw new Error(`${this.name} has no address`);
-    return runInGuest(clusterEndpoint(this.#stack, address), script, timeoutSeconds);
+    return clusterEndpoint(this.#stack, address);
+  }
+
+  /** Runs a shell script in the guest. */
+  async run(script: string, timeoutSeconds?: number): Promise<string> {
+    return runInGuest(await this.endpoint(), script, timeoutSeconds);
   }
 
   /** The guest kernel's boot ID. */
@@ -97,6 +108,35 @@ export class GuestVm {
       return bootId !== previous && bootId;
     };
     return waitFor(check, { what: `a boot of ${this.name}`, ...WAIT });
+  }
+
+  /** Sends the update `migrate`, and returns the sequence of the move. @throws Error if it is refused. */
+  migrate(temporal: Client, input: MigrationCommandInput = {}): Promise<number> {
+    return this.#command(temporal, 'migrate', input);
+  }
+
+  abortMigration(temporal: Client, input: MigrationCommandInput = {}): Promise<number> {
+    return this.#command(temporal, 'abortMigration', input);
+  }
+
+  /** Waits until move `sequence` has reached one of `phases`. @throws Error if it ends without that. */
+  waitForMigration(sequence: number, phases: readonly MigrationPhase[] = ['Completed']): Promise<Migration> {
+    const check = async (): Promise<Migration> => {
+      const { migration } = await this.status();
+      const seen = JSON.stringify(migration);
+      if (migration?.sequence !== sequence) throw new Error(seen);
+      if (migration.transitions.some(({ phase }) => phases.includes(phase))) return migration;
+      const hasEnded = migration.phase === 'Completed' || migration.phase === 'Failed';
+      throw hasEnded ? new StopWaitingError(`the move of ${this.name} has ended: ${seen}`) : new Error(seen);
+    };
+    return waitFor(check, { what: `phase ${phases.join(' or ')} of move ${sequence} of ${this.name}`, ...WAIT });
+  }
+
+  async #command(temporal: Client, name: MigrationCommandName, input: MigrationCommandInput): Promise<number> {
+    const workflow = temporal.workflow.getHandle(`computenode/default/${this.name}`);
+    const result = await workflow.executeUpdate<PowerCommandResult, [MigrationCommandInput]>(name, { args: [input] });
+    if (!result.accepted) throw new Error(result.message);
+    return result.sequence;
   }
 
   async #requirePhase(phase: VmPhase): Promise<ComputeNodeStatus> {

@@ -6,6 +6,7 @@
  * - `eth0` uses DHCP, and the lease is in `/run/lease`. `ethtool` is installed.
  * - The serial port prints `GUEST_READY`, then runs a shell with the prompt `guest# `.
  * - `runInGuest` runs a command over the network. `GUEST_PORTS.echo` sends back what it receives over TCP.
+ * - `GuestWriter` has it make numbered, synchronous writes in `/data/writes`.
  * - The power button appends the boot ID to `/data/clean-shutdowns` and powers off, unless `/run/ignore-acpi` exists.
  * - `poweroff -f` and `reboot -f` work, and `echo c >/proc/sysrq-trigger` causes a panic that pvpanic reports.
  */
@@ -55,13 +56,20 @@ export interface GuestEndpoint {
   enter?: readonly string[];
 }
 
+/** The command that calls one of the guest's CGI programs. */
+export function curlCommand(endpoint: GuestEndpoint, program: string, flags: readonly string[]): string[] {
+  const { host, port = GUEST_PORTS.http, enter = [] } = endpoint;
+  return [
+    ...enter,
+    ...['curl', '--silent', '--show-error', '--fail-with-body', '--noproxy', '*', '--connect-timeout', '3'],
+    ...flags,
+    `http://${host}:${port}/cgi-bin/${program}`,
+  ];
+}
+
 /** Runs a shell script in the guest, and returns its trimmed output. @throws Error if it fails or cannot be sent. */
 export async function runInGuest(endpoint: GuestEndpoint, script: string, timeoutSeconds = 60): Promise<string> {
-  const { host, port = GUEST_PORTS.http, enter = [] } = endpoint;
-  const [command = '', ...args] = [
-    ...enter,
-    ...['curl', '--silent', '--show-error', '--fail-with-body', '--noproxy', '*', '--data-binary', '@-'],
-    ...['--connect-timeout', '3', '--max-time', String(timeoutSeconds), `http://${host}:${port}/cgi-bin/run`],
-  ];
+  const flags = ['--data-binary', '@-', '--max-time', String(timeoutSeconds)];
+  const [command = '', ...args] = curlCommand(endpoint, 'run', flags);
   return (await run(command, args, { input: script })).trim();
 }

@@ -1,5 +1,5 @@
 /**
- * A real node that runs VMs under TCG, with a controller that authenticates as its ServiceAccount.
+ * Real nodes that run VMs under TCG, with a controller that authenticates as its ServiceAccount.
  *
  *     await withVmOperator({ log, signal, userAgent }, async ({ stack }) => {
  *       const vm = await GuestVm.create(stack, 'db');
@@ -27,9 +27,9 @@ export const vmInstallFlags = ({ agent, runtime }: { agent: string; runtime: str
   '--vm-accelerator=tcg',
 ];
 
-/** Calls `use` once the node agent is ready, and always tears everything down. */
+/** Calls `use` once the node agents are ready, and always tears everything down. One node is the default. */
 export async function withVmOperator<T>(
-  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit' | 'kubernetes'>,
+  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit' | 'kubernetes' | 'realNodes'>,
   use: (operator: Operator) => Promise<T>,
 ): Promise<T> {
   checkPrerequisites(VM_PREREQUISITES);
@@ -38,20 +38,21 @@ export async function withVmOperator<T>(
     await publishVmImages(stack, options);
     return { install: vmInstallFlags(VM_IMAGES), controller: ['--vms'] };
   };
-  const setup = { realNodes: 1, components: ['temporal'], useServiceAccount: true, prepare } as const;
-  return withOperator({ ...options, ...setup }, async (operator) => {
+  const setup = { components: ['temporal'], useServiceAccount: true, prepare } as const;
+  const { realNodes = 1 } = options;
+  return withOperator({ ...options, ...setup, realNodes }, async (operator) => {
     options.log('waiting for the node agent, which pulls the images and runs a test guest');
-    await waitForNodeAgent(operator.stack);
+    await waitForNodeAgent(operator.stack, realNodes);
     return use(operator);
   });
 }
 
-export async function waitForNodeAgent({ api }: Devstack): Promise<void> {
+export async function waitForNodeAgent({ api }: Devstack, nodes = 1): Promise<void> {
   const isReady = async (): Promise<boolean> => {
     const { body } = await api('GET', `/api/v1/namespaces/${SYSTEM_NAMESPACE}/pods?labelSelector=${NODE_AGENT_LABEL}`);
-    const status = (body as { items: Pod[] }).items[0]?.status;
-    if (status?.containerStatuses?.[0]?.ready) return true;
-    throw new Error(JSON.stringify(status ?? 'no pod'));
+    const statuses = (body as { items: Pod[] }).items.map(({ status }) => status);
+    if (statuses.filter((status) => status?.containerStatuses?.[0]?.ready).length >= nodes) return true;
+    throw new Error(JSON.stringify(statuses));
   };
   await waitFor(isReady, { what: 'readiness of the node agent', timeoutMs: 180_000, intervalMs: 250 });
 }

@@ -1,4 +1,4 @@
-/** A real node with the operator for one suite, and the checks that the VM tests share. */
+/** Real nodes with the operator for one suite, and the checks that the VM tests share. */
 import { randomUUID } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ export const TIMEOUTS = { testTimeout: 420_000, hookTimeout: 900_000 };
 export type VmFixture = Operator & Commands;
 
 /** Call in a `describe` block. The result is filled in before the first hook and test. */
-export function useVmFixture(options: Pick<OperatorOptions, 'kubernetes'> = {}): VmFixture {
+export function useVmFixture(options: Pick<OperatorOptions, 'kubernetes' | 'realNodes'> = {}): VmFixture {
   const fixture = {} as VmFixture;
   vi.setConfig(TIMEOUTS);
   aroundAll((runSuite) =>

@@ -1,0 +1,119 @@
+/**
+ * Has the test guest make numbered, synchronous writes, and records those that it acknowledges. The writer reconnects
+ * after an outage, a reboot or a change of address. A guest serves one writer at a time.
+ *
+ *     await using writer = await GuestWriter.start(() => vm.endpoint());
+ *     await disrupt();
+ *     const { acknowledged, lost } = await writer.verify();
+ */
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
+import { waitFor } from '../wait.ts';
+import { curlCommand, type GuestEndpoint, runInGuest } from './guest.ts';
+
+/** A connection that is silent for this long is replaced, because the guest may have a new address. */
+const SILENCE_MS = 3_000;
+const RECONNECT_MS = 500;
+const WAIT = { timeoutMs: 180_000, intervalMs: 50 };
+
+type FindEndpoint = () => GuestEndpoint | Promise<GuestEndpoint>;
+
+export interface WriteCheck {
+  acknowledged: number;
+  /** The acknowledged records that are not on the disk. */
+  lost: string[];
+}
+
+export class GuestWriter {
+  readonly #findEndpoint: FindEndpoint;
+  readonly #intervalMs: number;
+  readonly #id = randomBytes(4).toString('hex');
+  readonly #records: string[] = [];
+  readonly #stopped = new AbortController();
+  readonly #ended: Promise<void>;
+
+  private constructor(findEndpoint: FindEndpoint, intervalMs: number) {
+    this.#findEndpoint = findEndpoint;
+    this.#intervalMs = intervalMs;
+    this.#ended = this.#keepWriting();
+  }
+
+  /** Returns after the first write. `findEndpoint` is called for each connection, and may throw during an outage. */
+  static async start(findEndpoint: FindEndpoint, { intervalMs = 100 } = {}): Promise<GuestWriter> {
+    const writer = new GuestWriter(findEndpoint, intervalMs);
+    try {
+      await writer.waitForWrites(1);
+    } catch (error) {
+      await writer.stop();
+      throw error;
+    }
+    return writer;
+  }
+
+  get acknowledged(): number {
+    return this.#records.length;
+  }
+
+  /** Waits until the guest has acknowledged `count` more writes. */
+  async waitForWrites(count = 5): Promise<void> {
+    const wanted = this.acknowledged + count;
+    await waitFor(async () => this.acknowledged >= wanted, { what: `write ${wanted} of the guest`, ...WAIT });
+  }
+
+  /** Looks up each write that is acknowledged so far, bypassing the guest's page cache. The guest must be reachable. */
+  async verify(): Promise<WriteCheck> {
+    const records = [...this.#records];
+    const script = `
+      echo 3 >/proc/sys/vm/drop_caches
+      for file in /data/writes/${this.#id}-*; do dd if=$file iflag=direct bs=1M 2>/dev/null; done | tr -s ' \\0' ' '`;
+    const output = await runInGuest(await this.#findEndpoint(), script, 180);
+    const found = new Set(output.split('\n').map((line) => line.trim()));
+    return { acknowledged: records.length, lost: records.filter((record) => !found.has(record)) };
+  }
+
+  /** `verify` still works afterwards. */
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    await this.#ended;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #keepWriting(): Promise<void> {
+    const { signal } = this.#stopped;
+    for (let connection = 1; !signal.aborted; connection++) {
+      try {
+        await this.#write(await this.#findEndpoint(), `${this.#id}-${connection}`);
+      } catch {
+        // The guest has no address yet, or the writer was stopped.
+      }
+      await delay(RECONNECT_MS, undefined, { signal }).catch(() => {});
+    }
+  }
+
+  async #write(endpoint: GuestEndpoint, file: string): Promise<void> {
+    const [command = '', ...args] = curlCommand(endpoint, `write?${file},${this.#intervalMs * 1000}`, ['--no-buffer']);
+    // The command that enters a network forks and passes no signal on, so its whole process group is killed.
+    const client = spawn(command, args, { detached: true, stdio: ['ignore', 'pipe', 'ignore'] });
+    const disconnect = (): void => {
+      if (client.pid && client.exitCode === null && client.signalCode === null) process.kill(-client.pid, 'SIGKILL');
+    };
+    const silence = setTimeout(disconnect, SILENCE_MS + this.#intervalMs);
+    createInterface(client.stdout).on('line', (line) => {
+      // A lost connection can cut the last line short.
+      if (/^\d{7}$/.test(line)) this.#records.push(`${file} ${line}`);
+      silence.refresh();
+    });
+    try {
+      await once(client, 'close', { signal: this.#stopped.signal });
+    } finally {
+      clearTimeout(silence);
+      disconnect();
+    }
+  }
+}
