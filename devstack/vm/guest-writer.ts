@@ -63,13 +63,16 @@ export class GuestWriter {
     await waitFor(async () => this.acknowledged >= wanted, { what: `write ${wanted} of the guest`, ...WAIT });
   }
 
-  /** Looks up each write that is acknowledged so far, bypassing the guest's page cache. The guest must be reachable. */
-  async verify(): Promise<WriteCheck> {
-    const records = [...this.#records];
+  /**
+   * Looks up the first `count` acknowledged writes, bypassing the guest's page cache. The guest must be reachable.
+   * `findEndpoint` can name another guest, such as one that was restored from a backup.
+   */
+  async verify(findEndpoint = this.#findEndpoint, count = this.acknowledged): Promise<WriteCheck> {
+    const records = this.#records.slice(0, count);
     const script = `
       echo 3 >/proc/sys/vm/drop_caches
       for file in /data/writes/${this.#id}-*; do dd if=$file iflag=direct bs=1M 2>/dev/null; done | tr -s ' \\0' ' '`;
-    const output = await runInGuest(await this.#findEndpoint(), script, 180);
+    const output = await runInGuest(await findEndpoint(), script, 180);
     const found = new Set(output.split('\n').map((line) => line.trim()));
     return { acknowledged: records.length, lost: records.filter((record) => !found.has(record)) };
   }
