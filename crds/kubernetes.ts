@@ -136,7 +136,12 @@ export interface Node extends KubernetesObject {
 }
 
 export interface PersistentVolumeClaim extends KubernetesObject {
-  spec?: { volumeMode?: 'Filesystem' | 'Block'; volumeName?: string; resources?: { requests?: { storage?: string } } };
+  spec?: {
+    volumeMode?: 'Filesystem' | 'Block';
+    volumeName?: string;
+    storageClassName?: string;
+    resources?: { requests?: { storage?: string } };
+  };
   status?: { capacity?: { storage?: string } };
 }
 

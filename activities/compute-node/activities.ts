@@ -1,17 +1,16 @@
 /** The activities of the computeNode workflow. Each reads the current state, so a retry or a duplicate is harmless. */
-import type { PowerCommand, PowerCommandResult } from '../../core/compute-node/commands.ts';
+
 import type { Cause } from '../../core/compute-node/observation.ts';
 import { MAX_MESSAGE_LENGTH } from '../../core/compute-node/plan.ts';
-import { applyCommand } from '../../core/compute-node/power.ts';
 import { STEPS, type Step } from '../../core/compute-node/steps.ts';
 import { truncateText } from '../../core/util/truncate.ts';
+import type { Migration } from '../../crds/compute/migration.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { findObject } from '../../kubernetes/find-object.ts';
-import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { currentAttempt, withHeartbeat } from '../attempt.ts';
+import { recordCommand } from './commands.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError } from './provider.ts';
-import { recordEvent, retryOnConflict, writeStatus } from './status.ts';
+import { retryOnConflict } from './status.ts';
 import { createStepHandlers, type StepHandler } from './steps.ts';
 import { type Snapshot, sync } from './sync.ts';
 import type { VmActivities, VmKey, VmProgress } from './types.ts';
@@ -56,29 +55,18 @@ function toCause(error: unknown): Cause | undefined {
 
 function toProgress(snapshot: Snapshot | undefined): VmProgress {
   if (snapshot === undefined) return { phase: 'Deleted' };
-  const { phase = 'Pending', reason, bootCount, placement } = snapshot.vm.status;
+  const { phase = 'Pending', reason, bootCount, placement, migration } = snapshot.vm.status;
   return {
     phase,
     reason,
     bootCount,
     location: placement && `${placement.cluster}/${placement.node}`,
+    migration: migration && describeMigration(migration),
     next: snapshot.step,
   };
 }
 
-async function recordCommand(ports: VmPorts, key: VmKey, command: PowerCommand | string): Promise<PowerCommandResult> {
-  const vm = await findObject(ports.client, computeNodes, key);
-  if (vm === undefined) return { accepted: false, message: 'The ComputeNode does not exist' };
-  const refuse = (message: string): PowerCommandResult => {
-    recordEvent(ports, vm, 'Warning', { reason: 'CommandRefused', message });
-    return { accepted: false, message };
-  };
-  if (typeof command === 'string') return refuse(command);
-  const power = applyCommand(vm, command, ports.nowMs());
-  if (typeof power === 'string') return refuse(power);
-  await writeStatus(ports, vm, { ...vm.status, power });
-  const { name, by, reason } = command;
-  const message = `Received ${name}${by ? ` from ${by}` : ''}${reason ? `: ${reason}` : ''}`;
-  recordEvent(ports, vm, 'Normal', { reason: 'PowerCommand', message });
-  return { accepted: true, sequence: power.sequence };
+function describeMigration(migration: Migration): VmProgress['migration'] {
+  const { sequence, cause, mode, sourceNode, targetNode, reason, transitions } = migration;
+  return { sequence, cause, mode, sourceNode, targetNode, reason, phases: transitions.map(({ phase }) => phase) };
 }

@@ -1,6 +1,6 @@
 /** Reads from the caches what concerns a VM but is not its own: other VMs, free capacity and leftovers. */
 import { indexHolders, usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
-import { isPodOfOtherVm, type Leftovers } from '../../core/compute-node/observation.ts';
+import { isPodOfOtherVm, type Leftovers, listInstanceIds } from '../../core/compute-node/observation.ts';
 import { onOwnNode } from '../../core/compute-node/placement/change.ts';
 import type { ClusterStorage, PlacementInput } from '../../core/compute-node/placement/types.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
@@ -15,8 +15,7 @@ const NO_STORAGE: ClusterStorage = {
   podsUsing: () => [],
 };
 
-export const listPlacedInstances = (vms: readonly ComputeNode[]): Set<string> =>
-  new Set(vms.flatMap(({ status }) => status?.placement?.instanceId ?? []));
+export const listPlacedInstances = (vms: readonly ComputeNode[]): Set<string> => new Set(vms.flatMap(listInstanceIds));
 
 export const listOtherVms = ({ computeNodes }: VmPorts, vm: ComputeNode): ComputeNode[] =>
   computeNodes.list().filter(({ metadata }) => metadata.uid !== vm.metadata.uid);
@@ -45,7 +44,6 @@ export function readChangeInput(ports: VmPorts, vm: ComputeNode, placement: Plac
 
 export function readLeftovers(ports: VmPorts, vm: ComputeNode): Leftovers {
   const { namespace, name } = vm.metadata;
-  const instanceId = vm.status?.placement?.instanceId;
   const isHeldHere = indexHolders([vm]);
   const disks = new Set<string>();
   const pods = new Set<string>();
@@ -53,7 +51,7 @@ export function readLeftovers(ports: VmPorts, vm: ComputeNode): Leftovers {
     if (connection === undefined) continue;
     const { cache, uid = '' } = connection;
     for (const pod of cache.pods.byIndex('vm', `${namespace}/${name}`)) {
-      if (isPodOfOtherVm(pod, instanceId) && !isTerminating(pod) && !isTerminal(pod)) pods.add(pod.metadata.name);
+      if (isPodOfOtherVm(pod, vm) && !isTerminating(pod) && !isTerminal(pod)) pods.add(pod.metadata.name);
     }
     if (usesExistingDisk(vm)) continue;
     const earlier = cache.storage.listDisksOwnedBy(vm.metadata).filter((disk) => !isHeldHere(uid, disk));

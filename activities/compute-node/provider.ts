@@ -9,6 +9,13 @@ export interface VmProvider {
   observe(vm: StoredVm): Promise<Instance>;
   /** Creates the pod and what it needs. The VM stays off until `update`. */
   create(vm: PlacedVm, instance: Instance, readUserData: () => Promise<Buffer | undefined>): Promise<void>;
+  /** Like `create`, with an empty disk like that of `source`, and its user data if it still has that. */
+  createTarget(
+    source: PlacedVm,
+    target: PlacedVm,
+    instance: Instance,
+    readUserData: () => Promise<Buffer | undefined>,
+  ): Promise<void>;
   /** Sends the power request and the mutable settings. */
   update(vm: PlacedVm, instance: Instance): Promise<void>;
   upgrade(instance: Instance): Promise<void>;
@@ -16,10 +23,13 @@ export interface VmProvider {
   protect(vm: PlacedVm, instance: Instance): Promise<void>;
   expandClaim(vm: PlacedVm, instance: Instance): Promise<void>;
   /** Shuts the guest down and deletes the pod. The disk stays. */
-  deletePod(vm: PlacedVm, instance: Instance): Promise<void>;
+  deletePod(vm: PlacedVm, instance: Instance, gracePeriodSeconds?: number): Promise<void>;
   /** Deletes everything else. The pod must be gone. @throws StepError until it has finished. */
   destroy(vm: PlacedVm, instance: Instance, options: { keepDisk: boolean }): Promise<void>;
 }
+
+/** The reason of the StepError with which `destroy` waits for the node. */
+export const DELETING_DISK = 'DeletingDisk';
 
 /** A step cannot complete yet. The cause is written to the status, and the step is retried. */
 export class StepError extends Error implements Cause {

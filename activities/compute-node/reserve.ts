@@ -59,7 +59,7 @@ export async function reserveChange(ports: VmPorts, stored: PlacedVm, allocation
 }
 
 /** Withdraws the stored proposal, and returns false, unless it still fits. */
-async function confirm(
+export async function confirm(
   ports: VmPorts,
   vm: Vm,
   proposal: Allocation,

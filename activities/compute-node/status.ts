@@ -1,9 +1,11 @@
 /** Writes a ComputeNode's status and its events. */
+import { TOO_MANY_MOVES } from '../../core/compute-node/migration/target.ts';
 import type { Cause } from '../../core/compute-node/observation.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
+import type { Migration } from '../../crds/compute/migration.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
@@ -32,7 +34,13 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
       reason: reason ?? phase,
       message: message ?? `The VM is ${phase}`,
     });
-  if (stepError !== undefined && stepError.reason !== reason && stepError.reason !== before.stepError?.reason)
+  const isWaitingForTurn = stepError?.reason === TOO_MANY_MOVES.reason;
+  if (
+    stepError !== undefined &&
+    !isWaitingForTurn &&
+    stepError.reason !== reason &&
+    stepError.reason !== before.stepError?.reason
+  )
     recordEvent(ports, vm, 'Warning', stepError);
   for (const condition of status.conditions?.filter(deservesWarningEvent) ?? []) {
     const { type, reason: cause = type, message: text = '' } = condition;
@@ -40,6 +48,7 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
     // A step error has its own event.
     if (isNew && cause !== stepError?.reason) recordEvent(ports, vm, 'Warning', { reason: type, message: text });
   }
+  recordMigration(ports, vm, status.migration);
   const result = power?.restart?.result ?? 'Pending';
   if (
     result !== 'Pending' &&
@@ -47,6 +56,18 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
     canonicalJson(power?.restart) !== canonicalJson(before.power?.restart)
   )
     recordEvent(ports, vm, 'Warning', { reason: 'RestartSkipped', message: `The restart ended with result ${result}` });
+}
+
+function recordMigration(ports: VmPorts, vm: ComputeNode, migration: Migration | undefined): void {
+  const before = vm.status?.migration;
+  if (migration === undefined || (migration.phase === before?.phase && migration.sequence === before.sequence)) return;
+  const { phase, mode, cause, sourceNode, targetNode, reason, message } = migration;
+  const move = `${mode} move from node ${sourceNode} to node ${targetNode}`;
+  if (phase === 'Preparing')
+    recordEvent(ports, vm, 'Normal', { reason: 'MigrationStarted', message: `${move}, for a ${cause.toLowerCase()}` });
+  if (phase === 'Accepted') recordEvent(ports, vm, 'Normal', { reason: 'Migrated', message: move });
+  if (phase === 'Failed')
+    recordEvent(ports, vm, 'Warning', { reason: 'MigrationFailed', message: `${reason}: ${message}` });
 }
 
 export function recordEvent(

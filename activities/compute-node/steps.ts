@@ -1,19 +1,21 @@
 /** Carries out the steps that core/compute-node/steps.ts chooses. */
 import pLimit from 'p-limit';
 import { findRival, isRootDiskTaken } from '../../core/compute-node/disks/conflicts.ts';
-import { indexHolders, ownerOf, rootDiskOf, usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
+import { indexHolders, usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
-import { DISK_ROOT, FINALIZER } from '../../core/compute-node/names.ts';
+import { FINALIZER } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
 import { restoreTarget, type Step } from '../../core/compute-node/steps.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { checkInputs, readUserData } from './inputs.ts';
 import { listOtherVms } from './inventory.ts';
+import { reportKeptDisk } from './kept-disk.ts';
+import { adoptTarget, createTarget, relay, releasePeer, reserveTarget } from './migration.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
 import { reserve, reserveChange } from './reserve.ts';
-import { recordEvent, writeStatus } from './status.ts';
+import { writeStatus } from './status.ts';
 import { assertCurrent, type Snapshot } from './sync.ts';
 
 export type StepHandler = (snapshot: Snapshot) => Promise<void>;
@@ -45,6 +47,11 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     expandVmClaim: withProvider((provider, vm, instance) => provider.expandClaim(vm, instance)),
     deleteVmPod: withProvider((provider, vm, instance) => provider.deletePod(vm, instance)),
     releaseVm: withProvider((provider, vm, instance) => release(ports, provider, vm, instance)),
+    placeVmTarget: withProvider((_provider, vm, instance) => oneAtATime(() => reserveTarget(ports, vm, instance))),
+    createVmTarget: withProvider((provider, vm, instance) => createTarget(ports, provider, vm, instance)),
+    relayVmMigration: withProvider(relay),
+    adoptVmTarget: withProvider((_provider, vm) => adoptTarget(ports, vm)),
+    releaseVmPeer: withProvider((provider, vm, instance) => releasePeer(ports, provider, vm, instance)),
     async removeVmFinalizer({ vm }) {
       await setFinalizers(
         ports,
@@ -81,19 +88,4 @@ async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, insta
   await provider.destroy(vm, instance, { keepDisk });
   await writeStatus(ports, vm, status);
   if (keepDisk && placement.state === 'Bound') reportKeptDisk(ports, vm, 'DiskRetained');
-}
-
-/** Also logs the location, because events expire and a terminating namespace refuses them. */
-function reportKeptDisk(ports: VmPorts, vm: PlacedVm, reason: 'DiskRetained' | 'Abandoned'): void {
-  const disk = describeDisk(vm);
-  ports.log.info({ computeNode: ownerOf(vm), reason, disk }, 'kept the disk of a deleted VM');
-  recordEvent(ports, vm, reason === 'Abandoned' ? 'Warning' : 'Normal', { reason, message: `Kept ${disk}` });
-}
-
-function describeDisk(vm: PlacedVm): string {
-  const { cluster, node } = vm.status.placement;
-  const { diskId, claimName } = rootDiskOf(vm, vm.status.placement);
-  return diskId === undefined
-    ? `PersistentVolumeClaim ${claimName} in cluster ${cluster}`
-    : `the disk in ${DISK_ROOT}/${diskId} on node ${node} of cluster ${cluster}`;
 }

@@ -85,7 +85,7 @@ export function needsSync(ports: VmPorts, vm: ComputeNode): boolean {
   return (step !== undefined && status.stepError?.step !== step) || canonicalJson(status) !== canonicalJson(vm.status);
 }
 
-function observeCached(ports: VmPorts, vm: ComputeNode): Observation {
+export function observeCached(ports: VmPorts, vm: ComputeNode): Observation {
   if (!isPlaced(vm)) return { kind: 'unplaced', leftovers: readLeftovers(ports, vm) };
   const access = ports.clusters.find(vm.status.placement);
   return access.kind === 'connected' ? withInventory(ports, vm, access.connection.provider.observeCached(vm)) : access;

@@ -1,7 +1,9 @@
 /** The payloads of the ComputeNode activities. They are stored in histories, so they hold no spec and no messages. */
-import type { PowerCommand, PowerCommandResult } from '../../core/compute-node/commands.ts';
+
+import type { PowerCommandResult, VmCommand } from '../../core/compute-node/commands.ts';
 import type { Step } from '../../core/compute-node/steps.ts';
 import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
+import type { Migration, MigrationPhase } from '../../crds/compute/migration.ts';
 
 export interface VmKey {
   namespace: string;
@@ -14,10 +16,14 @@ export interface VmProgress {
   /** `cluster/node` */
   location?: string;
   bootCount?: number;
+  /** The latest move. `phases` has all so far, because several can pass within one activity. */
+  migration?: Pick<Migration, 'sequence' | 'cause' | 'mode' | 'sourceNode' | 'targetNode' | 'reason'> & {
+    phases: MigrationPhase[];
+  };
   next?: Step;
 }
 
 export type VmActivities = Record<Step | 'syncVm', (key: VmKey) => Promise<VmProgress>> & {
   /** A string is the error for a signal with invalid input. It is reported as a Warning event. */
-  recordVmCommand(key: VmKey, command: PowerCommand | string): Promise<PowerCommandResult>;
+  recordVmCommand(key: VmKey, command: VmCommand | string): Promise<PowerCommandResult>;
 };

@@ -1,4 +1,4 @@
-/** The power commands, and the validation of their input. Any Temporal client can send any payload. */
+/** The commands of a VM, and the validation of their input. Any Temporal client can send any payload. */
 import type { PowerMode } from './protocol.ts';
 
 export const POWER_COMMANDS = ['start', 'stop', 'restart'] as const;
@@ -32,6 +32,16 @@ export interface MigrationCommandInput extends Pick<PowerCommandInput, 'by' | 'r
   force?: boolean;
 }
 
+export interface MigrationCommand extends MigrationCommandInput {
+  name: MigrationCommandName;
+  atMs: number;
+}
+
+export type VmCommand = PowerCommand | MigrationCommand;
+
+export const isMigrationCommand = (command: VmCommand): command is MigrationCommand =>
+  MIGRATION_COMMANDS.some((name) => name === command.name);
+
 /** An accepted command is carried out once `status.power.observedSequence` reaches `sequence` and the phase settles. */
 export type PowerCommandResult = { accepted: true; sequence: number } | { accepted: false; message: string };
 
@@ -50,6 +60,24 @@ export function parsePowerCommandInput(value: unknown): PowerCommandInput | stri
     return `gracePeriodSeconds must be a whole number from 0 to ${MAX_GRACE_SECONDS}`;
   return { mode, gracePeriodSeconds, by: toText(by), reason: toText(reason) };
 }
+
+/** Like `parsePowerCommandInput`. */
+export function parseMigrationCommandInput(name: MigrationCommandName, value: unknown): MigrationCommandInput | string {
+  if (value === undefined || value === null) return {};
+  if (typeof value !== 'object' || Array.isArray(value))
+    return 'The input must be an object such as {"reason":"upgrade"}';
+  const fields = [...(name === 'migrate' ? ['node', 'restart'] : ['force']), 'by', 'reason'];
+  const unknown = Object.entries(value).find(([key, field]) => field !== undefined && !fields.includes(key));
+  if (unknown !== undefined) return `Unknown field "${toText(unknown[0])}": use ${fields.join(', ')}`;
+  const { node, restart, force, by, reason } = value as Record<string, unknown>;
+  if (node !== undefined && !isNodeName(node)) return 'node must be the name of a node';
+  if (restart !== undefined && typeof restart !== 'boolean') return 'restart must be true or false';
+  if (force !== undefined && typeof force !== 'boolean') return 'force must be true or false';
+  return { node, restart, force, by: toText(by), reason: toText(reason) };
+}
+
+const isNodeName = (value: unknown): value is string =>
+  typeof value === 'string' && /^[a-z0-9][-a-z0-9.]{0,252}$/.test(value);
 
 const isGracePeriod = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 0 && Number(value) <= MAX_GRACE_SECONDS;

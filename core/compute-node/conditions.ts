@@ -3,6 +3,7 @@ import type { Condition } from '../../crds/kubernetes.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { GUEST_NOT_READY } from './guest-readiness.ts';
 import { isPodOutdated, listChangedFields } from './machine-change.ts';
+import { liveMigratable } from './migration/summary.ts';
 import { type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
 import { findUnreachable, type Summary } from './phase.ts';
 import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
@@ -17,6 +18,7 @@ export function listConditions(vm: Vm, observation: Observation, summary: Summar
     placed(vm),
     observation.kind === 'stale' ? stored('Reachable') : reachable(vm, observation),
     isRuntimeKnown ? restartRequired(vm, observation) : stored('RestartRequired'),
+    isRuntimeKnown && isPlaced(vm) ? liveMigratable(vm, observation) : stored('LiveMigratable'),
     addressMayChange(vm),
     ...listWarnings(vm, observation),
   ].filter((condition) => condition !== undefined);
@@ -41,7 +43,7 @@ function placed(vm: Vm): Condition {
         type,
         status: 'True',
         reason: 'CannotMove',
-        message: `spec.placement.nodeName is ignored: the disk is on node ${node}`,
+        message: `spec.placement.nodeName is ignored: the disk is on node ${node}. Run holdfast vm migrate to copy it`,
       }
     : {
         type,

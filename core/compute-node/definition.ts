@@ -8,15 +8,17 @@ import type { GuestConfig, VmDefinition } from './protocol.ts';
 /** `placement` is the one that the pod is created for. */
 export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<Instance, 'claims'>): VmDefinition {
   const { metadata, spec, status } = vm;
-  const { mode, addressing, ports } = spec.network;
+  const { addressing, ports } = spec.network;
   const { numaNode, pinnedCPUs, instanceId } = placement;
-  const { vcpus, memoryMiB, dataDisks, readinessProbe }: Machine = placement.machine ?? spec.resources;
+  const { vcpus, memoryMiB, cpuModel, dataDisks, readinessProbe }: Machine = placement.machine ?? spec.resources;
+  const mode = placement.machine?.networkMode ?? spec.network.mode;
   const requireDisk = status.bootCount > 0 || spec.image === undefined || spec.root.disk !== undefined;
   return {
     name: metadata.name,
     uuid: status.uuid,
     vcpus,
     memoryMiB,
+    cpuModel,
     image: spec.image ?? {},
     firmware: spec.firmware,
     sizeGiB: requireDisk ? undefined : importSizeGiB(vm, instance),

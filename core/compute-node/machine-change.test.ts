@@ -34,7 +34,8 @@ function resized(changes: Changes) {
 function plan({ vm, instance }: ReturnType<typeof scenario>) {
   const { status, step } = planVm(vm, instance, OPTIONS);
   expect(planVm({ ...vm, status }, instance, OPTIONS)).toEqual({ status, step });
-  return { status, step, reasons: status.conditions?.slice(3).map(({ reason }) => reason) };
+  const conditions = status.conditions?.slice(3).filter(({ type }) => type !== 'LiveMigratable');
+  return { status, step, reasons: conditions?.map(({ reason }) => reason) };
 }
 
 test.for<[string, Changes, string?]>([
@@ -122,7 +123,7 @@ test('a placement of 0.2 gets the size of its pod, even if the spec has changed'
   const old = scenario({});
   old.vm.status.placement.machine = undefined;
   old.vm.spec.resources = machine;
-  expect(plan(old).status.placement?.machine).toEqual({ vcpus: 1, memoryMiB: 128 });
+  expect(plan(old).status.placement?.machine).toEqual({ vcpus: 1, memoryMiB: 128, networkMode: 'Bridge' });
   for (const memoryMiB of [64, 99, 100, 101, 199, 200, 201, 4096, 4_194_304])
     expect(guestMemoryOfRelease02(memoryMiB + Math.ceil(memoryMiB / 100) + 256)).toBe(memoryMiB);
 });

@@ -1,6 +1,7 @@
 /**
- * Changes of the spec that need a new pod: the size, the data disks and the probe. A change is reserved as
- * `status.nextPlacement`, and becomes `status.placement` once its pod is scheduled. Until then it can be taken back.
+ * Changes of the spec that need a new pod: the size, CPU model, network mode, data disks and probe. A change is
+ * reserved as `status.nextPlacement`, and becomes `status.placement` once its pod is scheduled. Until then it can be
+ * taken back.
  */
 
 import type { Allocation, Machine, Placement } from '../../crds/compute/allocation.ts';
@@ -17,10 +18,19 @@ import type { VmDefinition } from './protocol.ts';
 /** A quota can take a moment to notice that the old pod is gone. */
 const REFUSAL_GRACE_MS = 20_000;
 
-type MachineSpec = Pick<Machine, 'vcpus' | 'memoryMiB' | 'readinessProbe'> & Pick<ComputeNodeSpec, 'dataDisks'>;
+type MachineSpec = Omit<Machine, 'dataDisks'> & Pick<ComputeNodeSpec, 'dataDisks'>;
 
-const describeMachine = ({ vcpus, memoryMiB, dataDisks = [], readinessProbe }: MachineSpec): object => ({
+const describeMachine = ({
+  vcpus,
+  memoryMiB,
+  cpuModel,
+  networkMode,
+  dataDisks = [],
+  readinessProbe,
+}: MachineSpec): object => ({
   'spec.resources': { vcpus, memoryMiB },
+  'spec.cpuModel': cpuModel ?? null,
+  'spec.network.mode': networkMode,
   'spec.dataDisks': dataDisks.map(({ name, claimName }) => ({ name, claimName })),
   'spec.readinessProbe': readinessProbe ?? null,
 });
@@ -28,8 +38,9 @@ const describeMachine = ({ vcpus, memoryMiB, dataDisks = [], readinessProbe }: M
 /** The fields of the spec that differ from an allocation. */
 export function listChangedFields({ spec }: ComputeNode, { machine }: Allocation): string[] {
   if (machine === undefined) return [];
-  const wanted = Object.entries(describeMachine({ ...spec, ...spec.resources }));
-  const accepted = Object.values(describeMachine(machine));
+  const networkMode = spec.network.mode;
+  const wanted = Object.entries(describeMachine({ ...spec, ...spec.resources, networkMode }));
+  const accepted = Object.values(describeMachine({ networkMode, ...machine }));
   return wanted.flatMap(([field, value], index) =>
     canonicalJson(value) === canonicalJson(accepted[index]) ? [] : field,
   );
@@ -83,10 +94,12 @@ export function recordChange(vm: PlacedVm, instance: Instance, nowMs: number): C
 /** The spec may have changed since 0.2 placed the VM, so it is the last resort. */
 function withMachine({ spec, status: { placement } }: PlacedVm, pod: Pod | undefined): Placement {
   if (placement.machine !== undefined) return placement;
-  const defined = readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION)?.vcpus;
+  const { vcpus: defined, network } = readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION) ?? {};
+  // 0.2 had two modes, and only Bridge can have been changed since.
+  const networkMode = (network?.mode ?? spec.network.mode) === 'User' ? 'User' : 'Bridge';
   const isValid = defined !== undefined && Number.isInteger(defined) && defined >= 1 && defined <= 255;
   const vcpus = placement.pinnedCPUs?.length ?? (isValid ? defined : spec.resources.vcpus);
-  return { ...placement, machine: { vcpus, memoryMiB: guestMemoryOfRelease02(placement.memoryMiB) } };
+  return { ...placement, machine: { vcpus, memoryMiB: guestMemoryOfRelease02(placement.memoryMiB), networkMode } };
 }
 
 /** Placement knows neither quotas nor admission policies, and kube-scheduler does not know its reservations. */

@@ -29,7 +29,13 @@ export const POWER_STATUS_ANNOTATION = `${KEY_PREFIX}power-status`;
 export const AGENT_IMAGE_ANNOTATION = `${KEY_PREFIX}agent-image`;
 /** The allocation that a pod was created for. Pods of 0.2 have none. */
 export const ALLOCATION_ANNOTATION = `${KEY_PREFIX}allocation`;
+/** "true" on the target pod of a move if it only receives the disk, and another pod will run the guest. */
+export const RECEIVER_ANNOTATION = `${KEY_PREFIX}receiver`;
 export const NODE_REPORT_ANNOTATION = `${KEY_PREFIX}node-report`;
+
+export const CORDON_TAINT = 'node.kubernetes.io/unschedulable';
+/** An administrator's word that a node is powered off. */
+export const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service';
 
 /** Holds the node agents and the disk cleanup pods in every cluster that runs VMs. */
 export const SYSTEM_NAMESPACE = 'holdfast-vm-system';

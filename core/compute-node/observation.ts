@@ -17,6 +17,11 @@ export interface Cause {
 export interface Instance {
   kind: 'instance';
   node: 'Ready' | 'NotReady' | 'Missing';
+  isCordoned?: boolean;
+  /** The node is gone, or is not ready and has the out-of-service taint. */
+  isFenced?: boolean;
+  /** True if there are other nodes for VMs, and none has the CPU of this one. */
+  hasUniqueCpu?: boolean;
   kubeletVersion?: string;
   /** Absent while the node agent is not ready. */
   runtime?: NodeRuntime;
@@ -30,6 +35,8 @@ export interface Instance {
   lacksBudget?: boolean;
   /** If the spec differs from the placement: its allocation on the same node, or why there is none. Absent if unknown. */
   change?: Allocation | Cause;
+  /** The observation of `status.migration.peer`. */
+  peer?: Instance;
 }
 
 /** What earlier ComputeNodes of the same namespace and name have left. */
@@ -69,6 +76,10 @@ export function readAnnotation<T>(pod: Pod | undefined, key: string): Partial<T>
   }
 }
 
+/** The guest has only IPv4, which need not come first in a dual-stack cluster. */
+export const addressOf = (pod: Pod | undefined): string | undefined =>
+  pod?.status?.podIPs?.find(({ ip }) => !ip.includes(':'))?.ip ?? pod?.status?.podIP;
+
 /** The sequence of the power request on the pod. A pod without one has never run a guest. */
 export const deliveredSequence = (pod: Pod | undefined): number | undefined =>
   readAnnotation<PowerRequest>(pod, POWER_REQUEST_ANNOTATION)?.sequence;
@@ -80,5 +91,11 @@ export function isPoweredOff({ pod, agent }: Instance): boolean {
 }
 
 /** False for a pod that belongs to no VM. */
-export const isPodOfOtherVm = ({ metadata }: Pod, instanceId: string | undefined): boolean =>
-  (metadata.labels?.[INSTANCE_LABEL] ?? instanceId) !== instanceId;
+export const isPodOfOtherVm = ({ metadata }: Pod, vm: ComputeNode): boolean => {
+  const instanceId = metadata.labels?.[INSTANCE_LABEL];
+  return instanceId !== undefined && !listInstanceIds(vm).includes(instanceId);
+};
+
+/** A VM has two during a move. */
+export const listInstanceIds = ({ status }: ComputeNode): string[] =>
+  [status?.placement, status?.migration?.peer].flatMap((placement) => placement?.instanceId ?? []);

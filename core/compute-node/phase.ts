@@ -4,8 +4,9 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { isCopy } from './disks/disk.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
+import { summarizeHandover } from './migration/summary.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
-import type { Cause, Instance, Observation, Vm } from './observation.ts';
+import { type Cause, type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
 import { awaitsRecovery } from './steps.ts';
@@ -20,7 +21,7 @@ const AGENT_GRACE_MS = 60_000;
 export function summarize(vm: Vm, observation: Observation, nowMs: number): Summary {
   const { phase = 'Pending', reason, message, stepError, power } = vm.status;
   const unreachable = findUnreachable(vm, observation);
-  if (isTerminating(vm)) return summarizeDeletion(unreachable, stepError);
+  if (isTerminating(vm)) return summarizeDeletion(unreachable ?? findUnreachablePeer(vm, observation), stepError);
   if (isCopy(vm))
     return failed({
       reason: 'DiskLocked',
@@ -31,7 +32,8 @@ export function summarize(vm: Vm, observation: Observation, nowMs: number): Summ
   // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
   if (stepError !== undefined && !hasPod) return failed(stepError);
   if (unreachable !== undefined) return { phase: 'Unknown', ...unreachable };
-  if (observation.kind === 'instance') return summarizeInstance(vm, observation, nowMs);
+  if (observation.kind === 'instance')
+    return (isPlaced(vm) && summarizeHandover(vm, observation)) || summarizeInstance(vm, observation, nowMs);
   return power.state === 'Running' ? { phase: 'Pending' } : { phase: 'Stopped', reason: 'NeverStarted' };
 }
 
@@ -40,6 +42,11 @@ export function findUnreachable({ status }: Vm, observation: Observation): Cause
   if (observation.kind !== 'instance' || observation.node === 'Ready') return undefined;
   const problem = observation.node === 'Missing' ? 'does not exist' : 'is not ready';
   return { reason: 'NodeUnreachable', message: `Node ${status.placement?.node} ${problem}` };
+}
+
+function findUnreachablePeer({ status }: Vm, observation: Observation): Cause | undefined {
+  if (observation.kind !== 'instance' || observation.peer?.node !== 'NotReady') return undefined;
+  return { reason: 'NodeUnreachable', message: `Node ${status.migration?.peer?.node} is not ready` };
 }
 
 function summarizeDeletion(unreachable: Cause | undefined, stepError: Cause | undefined): Summary {

@@ -6,9 +6,19 @@ import { isReady } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { listConditions } from './conditions.ts';
+import { isCopy } from './disks/disk.ts';
 import { importedSizeGiB } from './disks/growth.ts';
 import { recordChange } from './machine-change.ts';
-import { type InitializedStatus, type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
+import { countsAsFailure } from './migration/abort.ts';
+import { advanceMigration } from './migration/advance.ts';
+import {
+  addressOf,
+  type InitializedStatus,
+  type Instance,
+  isPlaced,
+  type Observation,
+  type Vm,
+} from './observation.ts';
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { applyObservation, applySpec } from './power.ts';
 import { nextStep, type Step } from './steps.ts';
@@ -26,6 +36,7 @@ export interface VmPlan {
 
 export const MAX_MESSAGE_LENGTH = 2048;
 const MAX_FAILED_NODES = 16;
+const PLACING_STEPS = new Set<Step | undefined>(['placeVm', 'reserveVmChange', 'placeVmTarget']);
 
 export function planVm(stored: ComputeNode, observation: Observation, options: PlanOptions): VmPlan {
   const { nowMs } = options;
@@ -33,13 +44,17 @@ export function planVm(stored: ComputeNode, observation: Observation, options: P
   const change = isPlaced(observed) && observation.kind === 'instance' && recordChange(observed, observation, nowMs);
   const pod = observation.kind === 'instance' ? observation.pod : undefined;
   const rootSizeGiB = observed.status.rootSizeGiB ?? importedSizeGiB(observed, pod);
-  const status = { ...observed.status, ...change, rootSizeGiB };
+  const status = recordMigration(
+    { ...stored, status: { ...observed.status, ...change, rootSizeGiB } },
+    observation,
+    options,
+  );
   const step = nextStep({ ...stored, status }, observation, nowMs);
   // The error of an upgrade is what lets an update go first, so it stays until that has run.
   const failedStep = status.stepError?.step;
   const isRelevant = failedStep === step || (failedStep === 'upgradeVmPod' && step === 'updateVmPod');
   const stepError = isRelevant ? status.stepError : undefined;
-  const proposedPlacement = step === 'placeVm' || step === 'reserveVmChange' ? status.proposedPlacement : undefined;
+  const proposedPlacement = PLACING_STEPS.has(step) ? status.proposedPlacement : undefined;
   const vm: Vm = { ...stored, status: { ...status, stepError, proposedPlacement } };
   const { phase, reason, message } = summarize(vm, observation, nowMs);
   const summary = { phase, reason, message: message && truncateText(message, MAX_MESSAGE_LENGTH) };
@@ -81,13 +96,10 @@ function recordObservation(
   return {
     ...status,
     placement: { ...placement, state },
-    failedNodes: isGivenUp
-      ? [...new Set([failed, ...(status.failedNodes ?? [])])].slice(0, MAX_FAILED_NODES)
-      : status.failedNodes,
+    failedNodes: isGivenUp ? addFailedNode(status, failed) : status.failedNodes,
     power: applyObservation(power, observation, options.nowMs),
     podName: pod?.metadata.name,
-    // The guest has only IPv4, which need not come first in a dual-stack cluster.
-    address: pod?.status?.podIPs?.find(({ ip }) => !ip.includes(':'))?.ip ?? pod?.status?.podIP,
+    address: addressOf(pod),
     // An agent that lost its directory reports 0, which must not make the VM look as if it never had a disk.
     bootCount: Math.max(status.bootCount, agent?.bootCount ?? provenBoots),
     crashCount: agent?.crashCount ?? status.crashCount,
@@ -95,6 +107,21 @@ function recordObservation(
     firmware: agent?.firmware ?? status.firmware,
     configDriveSha256: agent?.configDriveSha256 ?? status.configDriveSha256,
   };
+}
+
+const addFailedNode = ({ failedNodes = [] }: InitializedStatus, node: string): string[] =>
+  [...new Set([node, ...failedNodes])].slice(0, MAX_FAILED_NODES);
+
+function recordMigration(vm: Vm, observation: Observation, options: PlanOptions): InitializedStatus {
+  if (!isPlaced(vm) || isCopy(vm) || observation.kind !== 'instance') return vm.status;
+  const { status } = vm;
+  const migration = advanceMigration(vm, observation, options);
+  const hasFailed =
+    migration?.phase === 'Refused' && status.migration?.phase !== 'Refused' && countsAsFailure(migration);
+  const failedNodes = hasFailed
+    ? addFailedNode(status, `${status.placement.cluster}/${migration.targetNode}`)
+    : status.failedNodes;
+  return { ...status, migration, failedNodes };
 }
 
 /** Only a Bound VM gets a power request. Giving up a Reserved placement therefore loses no data and duplicates no VM. */

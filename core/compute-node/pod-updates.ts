@@ -6,6 +6,9 @@ import { canonicalJson } from '../util/canonical-json.ts';
 import { toDefinition } from './definition.ts';
 import { findTerminatingClaim } from './disks/protection.ts';
 import { isPodOfPlacement } from './machine-change.ts';
+import { findMoveBlocker, movesOnCordon } from './migration/eligibility.ts';
+import { activeMigration } from './migration/record.ts';
+import { requestFor } from './migration/requests.ts';
 import {
   AGENT_CONTAINER,
   AGENT_IMAGE_ANNOTATION,
@@ -16,7 +19,6 @@ import {
   VM_CONTAINER,
 } from './names.ts';
 import { type Instance, isPoweredOff, type PlacedVm, type Vm } from './observation.ts';
-import { toPowerRequest } from './power.ts';
 import type { NodeRuntime } from './protocol.ts';
 
 /** The keys that came from `spec.podLabels`, so that removing one from the spec removes it from the pod. */
@@ -51,14 +53,16 @@ export function withInitialMetadata(vm: Vm, pod: Pod, { agentImage, vmImage }: N
 /** Sets the power request, the definition and the labels. This also repairs edits by others. */
 export function metadataPatch(
   vm: PlacedVm,
-  instance: Pick<Instance, 'pod' | 'agent' | 'claims'>,
+  instance: Pick<Instance, 'pod' | 'agent' | 'claims' | 'peer'>,
 ): PodPatch | undefined {
   const { pod, agent } = instance;
   // A guest that started during an upgrade would be shut down again by the kubelet.
   if (pod === undefined || isReplacingQemu(pod)) return undefined;
   const { labels: currentLabels = {}, annotations: current = {} } = pod.metadata;
   const staysOff = agent?.state === 'stopped' && agent.sequence === vm.status.power.sequence;
-  const isEvictable = staysOff && findTerminatingClaim(vm, instance) === undefined;
+  // A drain must not take the pod that a move needs to read the disk.
+  const mayMove = activeMigration(vm) !== undefined || (movesOnCordon(vm) && findMoveBlocker(vm) === undefined);
+  const isEvictable = staysOff && !mayMove && findTerminatingClaim(vm, instance) === undefined;
   // After the restore of an older status, the pod may have no room or no volumes for the placement's machine.
   const definition = isPodOfPlacement(vm, pod) && {
     [DEFINITION_ANNOTATION]: canonicalJson(toDefinition(vm, vm.status.placement, instance)),
@@ -73,7 +77,7 @@ export function metadataPatch(
   const annotations = changedValues(current, {
     ...user.annotations,
     ...definition,
-    [POWER_REQUEST_ANNOTATION]: canonicalJson(toPowerRequest(vm.status.power)),
+    [POWER_REQUEST_ANNOTATION]: canonicalJson(requestFor(vm, instance)),
   });
   return (labels ?? annotations) && { metadata: { labels, annotations } };
 }

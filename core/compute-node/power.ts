@@ -3,9 +3,7 @@ import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-no
 import type { Power, Restart } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isTerminating } from '../pods/predicates.ts';
-import { canonicalJson } from '../util/canonical-json.ts';
 import type { PowerCommand } from './commands.ts';
-import { POWER_REQUEST_ANNOTATION } from './names.ts';
 import { deliveredSequence, type Instance, type Vm } from './observation.ts';
 import type { PowerRequest } from './protocol.ts';
 
@@ -84,7 +82,7 @@ export function applyObservation(before: Power, { pod, agent }: Instance, nowMs:
   if (restart === undefined) return power;
   if (agent?.restart !== undefined && agent.restart.sequence >= restart.sequence)
     return endRestart(power, agent.restart.result);
-  const isDelivered = pod?.metadata.annotations?.[POWER_REQUEST_ANNOTATION] === canonicalJson(toPowerRequest(power));
+  const isDelivered = deliveredSequence(pod) === power.sequence;
   return !isDelivered && nowMs > Date.parse(restart.notAfter) ? endRestart(power, 'Expired') : power;
 }
 

@@ -1,11 +1,22 @@
 /** Chooses the next step in a VM's life. Without a current observation of its cluster there is none. */
 
 import type { Pod } from '../../crds/kubernetes.ts';
-import { isTerminal, isTerminating } from '../pods/predicates.ts';
+import { isTerminating } from '../pods/predicates.ts';
 import { isCopy, isNodeLocal } from './disks/disk.ts';
 import { claimExpansion } from './disks/growth.ts';
 import { findTerminatingClaim, listClaimPatches } from './disks/protection.ts';
 import { isPodOutdated, needsReservation } from './machine-change.ts';
+import { awaitsRollBack } from './migration/advance.ts';
+import { isAlive, isReceiver } from './migration/peer.ts';
+import { activeMigration, isUndecided } from './migration/record.ts';
+import {
+  isHeldByCordon,
+  isReplacingReceiver,
+  MIGRATION_STEPS,
+  needsTarget,
+  nextReleaseStep,
+  nextTransferStep,
+} from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
 import {
   deliveredSequence,
@@ -32,6 +43,7 @@ export const STEPS = [
   'deleteVmPod',
   'releaseVm',
   'removeVmFinalizer',
+  ...MIGRATION_STEPS,
 ] as const;
 export type Step = (typeof STEPS)[number];
 
@@ -49,25 +61,43 @@ export function nextStep(vm: Vm, observation: Observation, nowMs: number): Step 
 }
 
 function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {
-  const { pod } = instance;
-  // Only the kubelet can confirm that qemu has exited, so a pod is never force deleted.
-  if (pod !== undefined && isTerminating(pod))
-    return cutsPower(vm, pod) && (pod.metadata.deletionGracePeriodSeconds ?? 0) > 1 ? 'deleteVmPod' : undefined;
-  if (isTerminating(vm) || vm.status.placement.state === 'Releasing')
-    return pod === undefined ? 'releaseVm' : 'deleteVmPod';
-  if (pod !== undefined && isTerminal(pod))
-    return nowMs - Date.parse(pod.metadata.creationTimestamp ?? '') < MIN_POD_AGE_MS ? undefined : 'deleteVmPod';
-  if (pod === undefined && isMoving(vm)) return 'placeVm';
-  if (needsReservation(vm, instance)) return 'reserveVmChange';
+  const { pod, peer } = instance;
+  if (isUndecided(vm.status.migration)) return nextTransferStep(vm, instance);
+  const isLeaving = isTerminating(vm) || vm.status.placement.state === 'Releasing';
+  const isSettled = !isLeaving && (pod === undefined || isAlive(pod));
   // The upkeep comes last, because a step that keeps failing blocks those after it.
-  return nextPodStep(vm, instance) ?? nextUpkeepStep(vm, instance);
+  if (isSettled) return nextSetupStep(vm, instance) ?? nextReleaseStep(peer) ?? nextUpkeepStep(vm, instance);
+  return nextRemovalStep(vm, instance, isLeaving, nowMs) ?? nextReleaseStep(peer);
+}
+
+function nextRemovalStep(vm: PlacedVm, instance: Instance, isLeaving: boolean, nowMs: number): Step | undefined {
+  const { pod } = instance;
+  const migration = activeMigration(vm);
+  if (pod === undefined) return migration === undefined ? 'releaseVm' : undefined;
+  // Only the kubelet can confirm that qemu has exited, so a pod is never force deleted.
+  if (isTerminating(pod))
+    return cutsPower(vm, pod) && (pod.metadata.deletionGracePeriodSeconds ?? 0) > 1 ? 'deleteVmPod' : undefined;
+  if (!isLeaving)
+    return nowMs - Date.parse(pod.metadata.creationTimestamp ?? '') < MIN_POD_AGE_MS ? undefined : 'deleteVmPod';
+  if (migration?.phase === 'Refused' && awaitsRollBack(vm, instance))
+    return metadataPatch(vm, instance) && 'updateVmPod';
+  return 'deleteVmPod';
+}
+
+function nextSetupStep(vm: PlacedVm, instance: Instance): Step | undefined {
+  const { pod, peer } = instance;
+  if (isReceiver(pod)) return 'deleteVmPod';
+  if (pod === undefined && isReplacingReceiver(vm) && peer?.pod !== undefined) return undefined;
+  if (pod === undefined && isMoving(vm)) return 'placeVm';
+  return needsReservation(vm, instance) ? 'reserveVmChange' : nextPodStep(vm, instance);
 }
 
 function nextPodStep(vm: PlacedVm, instance: Instance): Step | undefined {
   const { pod, node, runtime } = instance;
   if (pod === undefined)
     return node === 'Ready' && runtime !== undefined && !awaitsRecovery(vm) ? 'createVmPod' : undefined;
-  if (pod.spec.nodeName === undefined) return isMoving(vm) || isPodOutdated(vm, pod) ? 'deleteVmPod' : undefined;
+  if (pod.spec.nodeName === undefined)
+    return isMoving(vm) || isPodOutdated(vm, pod) || isHeldByCordon(vm, instance) ? 'deleteVmPod' : undefined;
   if (pod.spec.nodeName !== vm.status.placement.node || shouldReplacePod(vm, pod, instance)) return 'deleteVmPod';
   // A request must not wait in the pod for a node that returns after the request has expired.
   if (node !== 'Ready') return undefined;
@@ -103,6 +133,7 @@ function shouldReplacePod(vm: PlacedVm, pod: Pod, instance: Instance): boolean {
 function nextUpkeepStep(vm: PlacedVm, instance: Instance): Step | undefined {
   const lacksBudget = instance.pod !== undefined && instance.lacksBudget === true;
   if (lacksBudget || listClaimPatches(vm, instance).length > 0) return 'protectVm';
+  if (needsTarget(vm, instance)) return 'placeVmTarget';
   return claimExpansion(vm, instance) && 'expandVmClaim';
 }
 
@@ -119,8 +150,17 @@ const isAbandoned = ({ metadata }: Vm): boolean => metadata.annotations?.[ABANDO
 export const wantsOtherNode = ({ spec, status: { placement } }: PlacedVm): boolean =>
   (spec.placement?.nodeName ?? placement.node) !== placement.node;
 
-const isMoving = (vm: PlacedVm): boolean => wantsOtherNode(vm) && !isNodeLocal(vm, vm.status.placement);
+const isMoving = (vm: PlacedVm): boolean =>
+  wantsOtherNode(vm) && !isNodeLocal(vm, vm.status.placement) && activeMigration(vm) === undefined;
 
 /** With recovery policy Manual, a lost pod is replaced only for a request that it never saw. */
-export const awaitsRecovery = ({ spec, status: { bootCount, power } }: Vm): boolean =>
-  spec.recoveryPolicy === 'Manual' && bootCount > 0 && power.observedSequence === power.sequence;
+export function awaitsRecovery(vm: Vm): boolean {
+  const { bootCount, power } = vm.status;
+  const isNeededForMove = isReplacingReceiver(vm) || (activeMigration(vm) !== undefined && power.state === 'Stopped');
+  return (
+    vm.spec.recoveryPolicy === 'Manual' &&
+    bootCount > 0 &&
+    power.observedSequence === power.sequence &&
+    !isNeededForMove
+  );
+}

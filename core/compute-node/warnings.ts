@@ -4,6 +4,7 @@ import { truncateText } from '../util/truncate.ts';
 import { explainSize } from './disks/growth.ts';
 import { findTerminatingClaim } from './disks/protection.ts';
 import { listChangedFields } from './machine-change.ts';
+import { explainBlockedDrain } from './migration/cordon.ts';
 import { NAME_LABEL } from './names.ts';
 import {
   type Cause,
@@ -22,6 +23,7 @@ const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | 
   ChangeBlocked: explainBlockedChange,
   DiskResizePending: explainSize,
   DiskAtRisk: explainRisk,
+  DrainBlocked: explainBlockedDrain,
 };
 
 const OF_LEFTOVERS: Record<string, (leftovers: Leftovers) => Cause | undefined> = {
@@ -29,8 +31,8 @@ const OF_LEFTOVERS: Record<string, (leftovers: Leftovers) => Cause | undefined> 
   DuplicatePod: explainDuplicatePods,
 };
 
-/** These reasons are steps of a normal resize. */
-const HARMLESS_REASONS = new Set(['WaitingForGuest', 'WaitingForClaim']);
+/** These reasons are steps of a normal resize or drain. */
+const HARMLESS_REASONS = new Set(['WaitingForGuest', 'WaitingForClaim', 'TooManyMigrations']);
 
 export const deservesWarningEvent = ({ type, reason = '' }: Condition): boolean =>
   (type in OF_INSTANCE || type in OF_LEFTOVERS) && !HARMLESS_REASONS.has(reason);

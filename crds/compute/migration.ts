@@ -55,6 +55,7 @@ export const migrationSchema = z.object({
   transitions: z.array(transitionSchema).max(MIGRATION_PHASES.length).describe('The phases so far, in order.'),
   sourceNode: name.describe('The node that the VM leaves.'),
   targetNode: name.optional().describe('The node that it moves to.'),
+  targetInstanceId: name.optional().describe('The instance ID of the target. It identifies the move to the agents.'),
   progress: transferProgressSchema.optional().describe('The latest report of the source.'),
   peer: placementSchema
     .optional()

@@ -1,6 +1,7 @@
 /** Reduces the watch events of all clusters to the changes that can affect a ComputeNode. */
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
+import { isUndecided } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
@@ -33,6 +34,8 @@ export class VmChanges {
       });
       if (change.kind === 'deleted') this.#listeners.emit(TOPIC, { kind: 'inventory' });
     });
+    // A move that ends frees a turn, and the resources of its other side.
+    this.#followInventory(computeNodes, ({ status }) => status?.migration?.peer && isUndecided(status.migration));
     this.#followInventory(computeClusters, ({ metadata }) => [metadata.generation, metadata.labels]);
   }
 

@@ -22,6 +22,7 @@ const INVENTORY_REASONS = new Set([
   'NoMatchingCluster',
   'NodeAgentNotReady',
   'DiskLocked',
+  'TooManyMigrations',
   ...DISK_REJECTIONS,
 ]);
 const CHECK_INTERVAL_MS = 1_000;

@@ -42,5 +42,5 @@ const diskOf = ({ metadata, spec: { claimName, lastUsedBy } }: ComputeDisk): Dis
 /** The disks of a node that was removed from its cluster are gone with it. */
 function canObserve(cache: ClusterCache, { spec: { node } }: ComputeDisk): boolean {
   if (node === undefined) return cache.storage.claims.isFresh();
-  return cache.runtimeOf(node)?.disks !== undefined || cache.nodeState(node) === 'Missing';
+  return cache.runtimeOf(node)?.disks !== undefined || cache.describeNode(node).node === 'Missing';
 }

@@ -1,5 +1,5 @@
 /**
- * The workflow of one ComputeNode, from creation to deletion. It runs one step at a time and puts power commands in
+ * The workflow of one ComputeNode, from creation to deletion. It runs one step at a time and puts commands in
  * order. All state is in the object's status, so a new run continues where a terminated one stopped. A settled VM has no
  * timer and adds nothing to the history.
  */
@@ -63,9 +63,10 @@ async function recordCommands(key: VmKey, queue: QueuedCommand[]): Promise<void>
   }
 }
 
-function display({ phase, reason, location }: VmProgress): void {
+function display({ phase, reason, location, migration }: VmProgress): void {
+  const move = migration && `· move ${migration.sequence}: ${migration.phases.at(-1)} ${migration.reason ?? ''}`.trim();
   setCurrentDetails(
-    [`**${phase}**`, reason && `(${reason})`, location && `on \`${location}\``].filter(Boolean).join(' '),
+    [`**${phase}**`, reason && `(${reason})`, location && `on \`${location}\``, move].filter(Boolean).join(' '),
   );
   if (workflowInfo().typedSearchAttributes.get(phaseAttribute) !== phase)
     upsertSearchAttributes([{ key: phaseAttribute, value: phase }]);

@@ -1,18 +1,23 @@
-/** Queues the power commands that arrive as signals and updates. */
+/** Queues the commands that arrive as signals and updates. */
 import { setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
 import {
+  MIGRATION_COMMANDS,
   POWER_COMMANDS,
-  type PowerCommand,
-  type PowerCommandName,
   type PowerCommandResult,
+  parseMigrationCommandInput,
   parsePowerCommandInput,
+  type VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { truncateText } from '../../core/util/truncate.ts';
-import { powerUpdate } from './messages.ts';
+import { commandUpdate } from './messages.ts';
+
+type Name = VmCommand['name'];
+
+const NAMES: readonly Name[] = [...POWER_COMMANDS, ...MIGRATION_COMMANDS];
 
 export interface QueuedCommand {
   /** A string is the error for an invalid signal. */
-  command: PowerCommand | string;
+  command: VmCommand | string;
   resolve(result: PowerCommandResult): void;
 }
 
@@ -20,26 +25,31 @@ export interface QueuedCommand {
 export function receiveCommands(): QueuedCommand[] {
   const queue: QueuedCommand[] = [];
   let atMs = 0;
-  const parse = (name: PowerCommandName, payload: unknown): PowerCommand | string => {
-    const input = parsePowerCommandInput(payload);
+  const parse = (name: Name, payload: unknown): VmCommand | string => {
+    const input = parseInput(name, payload);
     atMs = Math.max(atMs + 1, Date.now());
     return typeof input === 'string' ? `${name}: ${input}` : { ...input, name, atMs };
   };
   // One handler for all names keeps the order of signals that arrived before the first workflow task.
   setDefaultSignalHandler((signal, payload) => {
-    const name = POWER_COMMANDS.find((each) => each === signal);
-    const unknown = `Unknown signal "${truncateText(signal, 64)}": use ${POWER_COMMANDS.join(', ')}`;
+    const name = NAMES.find((each) => each === signal);
+    const unknown = `Unknown signal "${truncateText(signal, 64)}": use ${NAMES.join(', ')}`;
     queue.push({ command: name === undefined ? unknown : parse(name, payload), resolve: () => undefined });
   });
-  for (const name of POWER_COMMANDS) {
+  for (const name of NAMES) {
     const enqueue = (payload?: unknown): Promise<PowerCommandResult> =>
       new Promise((resolve) => queue.push({ command: parse(name, payload), resolve }));
-    setHandler(powerUpdate(name), enqueue, { validator: validate });
+    setHandler(commandUpdate(name), enqueue, { validator: (payload?: unknown) => validate(name, payload) });
   }
   return queue;
 }
 
-function validate(payload?: unknown): void {
-  const input = parsePowerCommandInput(payload);
+const parseInput = (name: Name, payload: unknown): object | string =>
+  name === 'migrate' || name === 'abortMigration'
+    ? parseMigrationCommandInput(name, payload)
+    : parsePowerCommandInput(payload);
+
+function validate(name: Name, payload: unknown): void {
+  const input = parseInput(name, payload);
   if (typeof input === 'string') throw new Error(input);
 }

@@ -1,5 +1,5 @@
 /** What the controller watches in one cluster that runs VMs. */
-import { INSTANCE_LABEL, NAME_LABEL } from '../../../core/compute-node/names.ts';
+import { INSTANCE_LABEL, NAME_LABEL, OUT_OF_SERVICE_TAINT } from '../../../core/compute-node/names.ts';
 import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts';
 import type { Instance } from '../../../core/compute-node/observation.ts';
 import { allocatableOf } from '../../../core/compute-node/placement/requests.ts';
@@ -18,6 +18,7 @@ export class ClusterCache {
     indexes: {
       node: ({ spec }) => [spec.nodeName ?? ''],
       runtime: ({ spec, runtime }) => (runtime === undefined ? [] : [spec.nodeName ?? '']),
+      cpu: ({ runtime }) => [runtime?.cpuFingerprint ?? []].flat(),
       failedNodeAgent: ({ spec, failedNodeAgent }) => (failedNodeAgent === undefined ? [] : [spec.nodeName ?? '']),
       instance: ({ metadata }) => [metadata.labels?.[INSTANCE_LABEL] ?? []].flat(),
       vm: ({ metadata: { namespace, labels } }) => (labels?.[NAME_LABEL] ? [`${namespace}/${labels[NAME_LABEL]}`] : []),
@@ -33,10 +34,23 @@ export class ClusterCache {
     return this.nodes.isFresh() && this.pods.isFresh();
   }
 
-  nodeState(name: string): Instance['node'] {
+  describeNode(name: string): Pick<Instance, 'node' | 'isCordoned' | 'isFenced' | 'hasUniqueCpu' | 'kubeletVersion'> {
     const node = this.nodes.get({ name });
-    if (node === undefined) return 'Missing';
-    return isNodeReady(node) ? 'Ready' : 'NotReady';
+    if (node === undefined) return { node: 'Missing', isFenced: true };
+    const isReady = isNodeReady(node);
+    return {
+      node: isReady ? 'Ready' : 'NotReady',
+      isCordoned: node.spec?.unschedulable,
+      isFenced: !isReady && node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE_TAINT),
+      hasUniqueCpu: this.#hasUniqueCpu(name),
+      kubeletVersion: node.status?.nodeInfo?.kubeletVersion,
+    };
+  }
+
+  #hasUniqueCpu(node: string): boolean {
+    const fingerprint = this.runtimeOf(node)?.cpuFingerprint;
+    if (fingerprint === undefined || this.pods.byIndex('cpu', fingerprint).length > 1) return false;
+    return this.countVmNodes() > 1;
   }
 
   runtimeOf(node: string): NodeRuntime | undefined {
@@ -84,6 +98,8 @@ export class ClusterCache {
         allocatable: allocatableOf(node),
         otherPods,
         numaNodes: runtime.numaNodes,
+        accelerator: runtime.accelerator,
+        cpuFingerprint: runtime.cpuFingerprint,
         hasOldAgents: runtime.disks === undefined,
         bridgeError: runtime.bridgeError,
       };

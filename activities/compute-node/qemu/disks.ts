@@ -15,7 +15,7 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch, type PatchBody } from '../../../kubernetes/patches.ts';
 import { type ObjectRef, persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
 import type { StorageCache } from '../clusters/storage.ts';
-import { StepError } from '../provider.ts';
+import { DELETING_DISK, StepError } from '../provider.ts';
 import { claimResources, renderClaim } from './objects.ts';
 import { ensure, remove, whenCached } from './writes.ts';
 
@@ -48,6 +48,23 @@ export class VmDisks {
     }
     for (const disk of placement.machine?.dataDisks ?? [])
       if (!(await this.#hasClaim(vm, disk.claimName))) throw goneError('spec.dataDisks', disk.claimName);
+  }
+
+  /** The spec may not describe the source's claim, which an earlier VM or a default StorageClass can have shaped. */
+  async prepareTarget(source: PlacedVm, target: PlacedVm): Promise<void> {
+    const { claimName: name } = rootDiskOf(source, source.status.placement);
+    if (name === undefined) return;
+    const claim = await findObject(this.#client, persistentVolumeClaims, {
+      namespace: source.metadata.namespace,
+      name,
+    });
+    if (claim === undefined) throw goneError('spec.root', name);
+    const { storageClassName, resources } = claim.spec ?? {};
+    const rendered = renderClaim(target);
+    await ensure(this.#client, persistentVolumeClaims, {
+      ...rendered,
+      spec: { ...(rendered.spec as object), storageClassName, resources },
+    });
   }
 
   async #hasClaim({ metadata: { namespace } }: PlacedVm, name: string): Promise<boolean> {
@@ -112,7 +129,7 @@ export class VmDisks {
       });
     if (pod === undefined) await ensure(this.#client, pods, renderCleanupPod(placement, runtime));
     else if (isTerminal(pod)) await remove(this.#client, pods, ref, { uid: pod.metadata.uid });
-    throw new StepError({ reason: 'DeletingDisk', message: `Waiting for pod ${ref.namespace}/${ref.name} to succeed` });
+    throw new StepError({ reason: DELETING_DISK, message: `Waiting for pod ${ref.namespace}/${ref.name} to succeed` });
   }
 }
 

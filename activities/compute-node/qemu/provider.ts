@@ -1,6 +1,8 @@
 /** Runs a VM as a pod with qemu and the agent. */
 import { toDefinition } from '../../../core/compute-node/definition.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';
+import { asPeer } from '../../../core/compute-node/migration/peer.ts';
+import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
 import { renderVmPod } from '../../../core/compute-node/pod/vm-pod.ts';
@@ -65,11 +67,17 @@ export class QemuProvider implements VmProvider {
   }
 
   observeCached(vm: StoredVm): Instance {
-    return this.#toInstance(vm, this.#cache.pods.get(instanceMetadata(vm)));
+    const read = (side: StoredVm): Instance => this.#toInstance(side, this.#cache.pods.get(instanceMetadata(side)));
+    const peer = asPeer(vm);
+    return { ...read(vm), peer: peer && read(peer) };
   }
 
   async observe(vm: StoredVm): Promise<Instance> {
-    return this.#toInstance(vm, await findObject(this.#client, pods, instanceMetadata(vm)));
+    const read = async (side: StoredVm): Promise<Instance> =>
+      this.#toInstance(side, await findObject(this.#client, pods, instanceMetadata(side)));
+    const side = asPeer(vm);
+    const [own, peer] = await Promise.all([read(vm), side && read(side)]);
+    return { ...own, peer };
   }
 
   #toInstance(vm: StoredVm, pod: Pod | undefined): Instance {
@@ -77,8 +85,7 @@ export class QemuProvider implements VmProvider {
     const { budgets } = this.#cache;
     return {
       kind: 'instance',
-      node: this.#cache.nodeState(node),
-      kubeletVersion: this.#cache.nodes.get({ name: node })?.status?.nodeInfo?.kubeletVersion,
+      ...this.#cache.describeNode(node),
       runtime: this.#cache.runtimeOf(node),
       failedNodeAgent: this.#cache.failedAgentOf(node),
       pod,
@@ -102,6 +109,21 @@ export class QemuProvider implements VmProvider {
     await withLimitRanges(this.#client, vm.metadata.namespace ?? '', (limitRanges) =>
       ensure(this.#client, pods, withInitialMetadata(vm, renderVmPod({ ...input, limitRanges }), runtime)),
     );
+  }
+
+  async createTarget(
+    source: PlacedVm,
+    target: PlacedVm,
+    instance: Instance,
+    readUserData: () => Promise<Buffer | undefined>,
+  ): Promise<void> {
+    if (target.status.placement.state === 'Reserved') await this.#disks.prepareTarget(source, target);
+    await this.create(target, instance, async () => {
+      const secret = await findObject(this.#client, secrets, instanceMetadata(source));
+      if (secret === undefined) return readUserData();
+      const userData = secret.data?.[USER_DATA_KEY];
+      return userData === undefined ? undefined : Buffer.from(userData, 'base64');
+    });
   }
 
   async #prepareNamespace(name: string): Promise<void> {
@@ -150,13 +172,13 @@ export class QemuProvider implements VmProvider {
     return this.#disks.expand(vm, instance);
   }
 
-  async deletePod(vm: PlacedVm, { pod }: Instance): Promise<void> {
+  async deletePod(vm: PlacedVm, { pod }: Instance, gracePeriodSeconds?: number): Promise<void> {
     if (pod === undefined) return;
     const { uid, resourceVersion } = pod.metadata;
     await remove(this.#client, pods, pod.metadata, {
       uid,
       resourceVersion,
-      gracePeriodSeconds: podGraceSeconds(vm, pod),
+      gracePeriodSeconds: gracePeriodSeconds ?? podGraceSeconds(vm, pod),
     });
   }
 

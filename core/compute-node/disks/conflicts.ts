@@ -36,8 +36,7 @@ export function isRootDiskTaken(context: Context): boolean {
 }
 
 function findOtherVmPod({ vm, storage }: Context, disk: DiskRef): string | undefined {
-  const { instanceId } = vm.status.placement;
-  return storage.podsUsing(disk).find((pod) => isPodOfOtherVm(pod, instanceId))?.metadata.name;
+  return storage.podsUsing(disk).find((pod) => isPodOfOtherVm(pod, vm))?.metadata.name;
 }
 
 function lastOwnerOf({ vm, storage }: Context, disk: DiskRef): string | undefined {

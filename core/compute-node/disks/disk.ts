@@ -103,6 +103,10 @@ export function indexHolders(vms: readonly ComputeNode[]): FindHolder {
     const { placement, proposedPlacement: proposal } = vm.status ?? {};
     if (placement !== undefined && !isCopy(vm))
       for (const disk of listDisksOf(vm)) holders.set(keyOf(placement.clusterUid, disk), vm);
+    const peer = vm.status?.migration?.peer;
+    if (peer !== undefined && !isCopy(vm))
+      for (const disk of [rootDiskOf(vm, peer), ...listDataDisks(vm, peer)])
+        holders.set(keyOf(peer.clusterUid, disk), vm);
     if (proposal !== undefined)
       for (const disk of listProposedDisks(vm, proposal)) holders.set(keyOf(proposal.clusterUid, disk), vm);
   }

@@ -38,6 +38,8 @@ interface Context {
   cluster: ClusterInventory;
   /** Of the other ComputeNodes. */
   findHolder: FindHolder;
+  /** The VM gets a new root disk on any node, as the target of a move does. */
+  copiesRoot?: boolean;
 }
 
 export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
@@ -67,6 +69,7 @@ function resolveRoot(context: Context): RootResult {
   const { vm, cluster } = context;
   const placement = vm.status?.placement;
   if (placement === undefined) return resolveNewRoot(context);
+  if (context.copiesRoot) return { root: {}, found: [] };
   const root = { diskId: placement.diskId, claimName: placement.claimName };
   const isSameCluster = placement.clusterUid === cluster.uid;
   const hasNoDiskYet = !vm.status?.bootCount && !usesExistingDisk(vm);

@@ -1,11 +1,36 @@
-/** Reads `status.migration`. */
+/** Reads and writes `status.migration`. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Migration } from '../../../crds/compute/migration.ts';
+import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
 
 export const MIGRATION_IN_DOUBT = 'MigrationInDoubt';
+/** The reason of a move that a user has aborted. */
+export const ABORTED = 'Aborted';
+
+/** The phases of a move that succeeds, from the reservation of its target to the last one before the commit. */
+export const TRANSFER_PHASES: readonly MigrationPhase[] = ['Preparing', 'Copying', 'Switching', 'Yielded'];
 
 export const hasEnded = ({ phase }: Migration): boolean => phase === 'Completed' || phase === 'Failed';
 
+/** True while either side may end up with the disk. */
+export const isUndecided = (migration: Migration | undefined): boolean =>
+  migration !== undefined && (TRANSFER_PHASES.includes(migration.phase) || migration.phase === 'Aborting');
+
 export function activeMigration({ status }: ComputeNode): Migration | undefined {
   return status?.migration === undefined || hasEnded(status.migration) ? undefined : status.migration;
+}
+
+export const msInPhase = ({ transitions }: Migration, nowMs: number): number =>
+  nowMs - Date.parse(transitions.at(-1)?.at ?? '');
+
+type Request = Pick<Migration, 'cause' | 'strategy' | 'sourceNode' | 'requestedNode'>;
+
+export function beginMigration(previous: Migration | undefined, request: Request, nowMs: number): Migration {
+  const { sequence = 0, failures, lastCommandAt } = previous ?? {};
+  const transitions: Migration['transitions'] = [{ phase: 'Pending', at: new Date(nowMs).toISOString() }];
+  return { ...request, sequence: sequence + 1, phase: 'Pending', transitions, failures, lastCommandAt };
+}
+
+export function enterPhase(migration: Migration, phase: MigrationPhase, nowMs: number): Migration {
+  if (migration.phase === phase) return migration;
+  return { ...migration, phase, transitions: [...migration.transitions, { phase, at: new Date(nowMs).toISOString() }] };
 }

@@ -58,7 +58,8 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
 
 /** An old agent would ignore these fields, and boot the VM without them. */
 const needsNewAgents = (vm: ComputeNode): boolean =>
-  usesExistingDisk(vm) || (vm.spec.firmware ?? vm.spec.readinessProbe ?? vm.spec.dataDisks?.[0]) !== undefined;
+  usesExistingDisk(vm) ||
+  (vm.spec.firmware ?? vm.spec.cpuModel ?? vm.spec.readinessProbe ?? vm.spec.dataDisks?.[0]) !== undefined;
 
 const tolerates = ({ spec }: ComputeNode, taint: { key: string; value?: string }): boolean =>
   (spec.placement?.tolerations ?? []).some(

@@ -7,12 +7,15 @@ import type { Amount } from './load.ts';
 import type { NodeFailure } from './types.ts';
 
 const describeRejections = ({ cpuMillis, memoryMiB }: Amount) => ({
+  source: 'had the VM already',
   nodeName: 'did not match spec.placement.nodeName',
   nodeSelector: 'did not match spec.placement.nodeSelector',
   unschedulable: 'not ready or cordoned',
   taint: 'had a taint that is not in spec.placement.tolerations',
   bridge: 'failed the check of spec.network.mode Bridge',
   oldAgents: 'had the images of Holdfast 0.2, which lack a feature that the spec uses',
+  otherCpu: 'had another CPU or accelerator than the running guest (spec.cpuModel)',
+  moves: 'had too many moves under way',
   rootDisk: 'could not reach the disk of spec.root',
   dataDisk: 'could not reach a claim of spec.dataDisks',
   antiAffinity: 'had a VM of the same spec.placement.antiAffinityGroup',

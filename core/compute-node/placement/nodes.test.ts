@@ -58,7 +58,7 @@ test.each<[string, object, Partial<NodeInventory>]>([
     node: 'n1',
     cpuMillis: 250,
     memoryMiB: MEMORY,
-    machine: { vcpus: 1, memoryMiB: 128 },
+    machine: { vcpus: 1, memoryMiB: 128, networkMode: 'Bridge' },
   };
   expect(place(input(spec, [node]))).toEqual({ allocation, candidates: expect.any(Array) });
 });

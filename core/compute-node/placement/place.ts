@@ -54,7 +54,7 @@ function prepareFit(
   input: PlacementInput,
   request: Amount,
 ): (cluster: ClusterInventory) => FitInput | ClusterRejection {
-  const { vm, policy, others } = input;
+  const { vm, policy, others, move } = input;
   const reservationsIn = indexReservations(input);
   // Most VMs name no disk, and do not pay for the index.
   let holders: FindHolder | undefined;
@@ -63,8 +63,9 @@ function prepareFit(
     return holders(clusterUid, disk);
   };
   return (cluster) => {
-    const disks = filterCluster(vm, cluster) ?? resolveDisks({ vm, cluster, findHolder });
-    return 'reason' in disks ? disks : { vm, policy, request, disks, reservations: reservationsIn(cluster.uid) };
+    const disks =
+      filterCluster(vm, cluster) ?? resolveDisks({ vm, cluster, findHolder, copiesRoot: move !== undefined });
+    return 'reason' in disks ? disks : { vm, policy, move, request, disks, reservations: reservationsIn(cluster.uid) };
   };
 }
 
@@ -104,7 +105,7 @@ function clustersToConsider({ vm, clusters, restoreTo }: PlacementInput): Cluste
 }
 
 function toAllocation(vm: ComputeNode, { cluster, best, disks }: ClusterFit, request: Amount): Allocation {
-  const { resources, readinessProbe } = vm.spec;
+  const { resources, cpuModel, network, readinessProbe } = vm.spec;
   const dataDisks = disks.dataDisks.length > 0 ? disks.dataDisks : undefined;
   // The highest CPUs are taken first, because hosts usually keep the lowest for interrupts and system daemons.
   const pinnedCPUs = best.unpinnedCPUs?.toSorted((a, b) => a - b).slice(-vm.spec.resources.vcpus);
@@ -116,7 +117,7 @@ function toAllocation(vm: ComputeNode, { cluster, best, disks }: ClusterFit, req
     ...(pinnedCPUs !== undefined && { pinnedCPUs }),
     ...request,
     ...disks.root,
-    machine: { ...resources, dataDisks, readinessProbe },
+    machine: { ...resources, cpuModel, networkMode: network.mode, dataDisks, readinessProbe },
   };
 }
 

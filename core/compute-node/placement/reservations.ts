@@ -1,19 +1,25 @@
 /** Indexes what the other VMs hold. A stopped or terminating VM keeps its reservation. */
 import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
+import { isUndecided } from '../migration/record.ts';
 import type { PlacementInput } from './types.ts';
+
+/** Each copy takes the node's disk and network from its running guests. */
+export const MAX_MOVES_PER_NODE = 2;
 
 export interface ClusterReservations {
   byNode: Map<string, Allocation[]>;
   /** The nodes that have a VM of the same anti-affinity group as the VM being placed. */
   groupNodes: Set<string>;
+  /** The number of moves from or to each node. */
+  moves: Map<string, number>;
 }
 
 /** Returns a lookup by cluster UID. */
 export function indexReservations({ vm, others }: PlacementInput): (clusterUid: string) => ClusterReservations {
   const clusters = new Map<string, ClusterReservations>();
   const reservationsIn = (uid: string): ClusterReservations =>
-    getOrCreate(clusters, uid, () => ({ byNode: new Map(), groupNodes: new Set() }));
+    getOrCreate(clusters, uid, () => ({ byNode: new Map(), groupNodes: new Set(), moves: new Map() }));
   const group = vm.spec.placement?.antiAffinityGroup;
   for (const { metadata, spec, status } of others) {
     const isInGroup =
@@ -25,16 +31,33 @@ export function indexReservations({ vm, others }: PlacementInput): (clusterUid: 
       getOrCreate(byNode, allocation.node, () => []).push(allocation);
       if (isInGroup) groupNodes.add(allocation.node);
     }
+    for (const { clusterUid, node } of listEndsOfMove(status)) {
+      const { moves } = reservationsIn(clusterUid);
+      moves.set(node, (moves.get(node) ?? 0) + 1);
+    }
   }
   return reservationsIn;
 }
 
-/** A VM has one pod at a time, so on one NUMA node it holds the largest of its allocations and not their sum. */
-function listAllocations({ placement, nextPlacement, proposedPlacement }: ComputeNodeStatus = {}): Allocation[] {
+function listEndsOfMove({ placement, proposedPlacement, migration }: ComputeNodeStatus = {}): Allocation[] {
+  if (migration === undefined || placement === undefined) return [];
+  const proposed = migration.phase === 'Pending' ? proposedPlacement : undefined;
+  const target = isUndecided(migration) ? migration.peer : proposed;
+  return target === undefined || target.node === placement.node ? [] : [placement, target];
+}
+
+/** A VM has one pod on a node, so on one NUMA node it holds the largest of its allocations and not their sum. */
+function listAllocations({
+  placement,
+  nextPlacement,
+  proposedPlacement,
+  migration,
+}: ComputeNodeStatus = {}): Allocation[] {
   // Every placement calls this for every VM, and nearly all have only one allocation.
-  if (placement !== undefined && nextPlacement === undefined && proposedPlacement === undefined) return [placement];
+  if (placement !== undefined && (nextPlacement ?? proposedPlacement ?? migration?.peer) === undefined)
+    return [placement];
   const merged: Allocation[] = [];
-  for (const each of [placement, nextPlacement, proposedPlacement]) {
+  for (const each of [placement, nextPlacement, proposedPlacement, migration?.peer]) {
     if (each === undefined) continue;
     const index = merged.findIndex(
       ({ clusterUid, node, numaNode }) =>

@@ -6,7 +6,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import type { Pod, Taint } from '../../../crds/kubernetes.ts';
 import type { Claim, DiskRef, DiskRejection } from '../disks/disk.ts';
-import type { DiskOwner, NumaNode } from '../protocol.ts';
+import type { DiskOwner, NodeReport, NumaNode } from '../protocol.ts';
 
 export interface Resources {
   cpuMillis: number;
@@ -14,8 +14,10 @@ export interface Resources {
   pods: number;
 }
 
+export type NodeCpu = Partial<Pick<NodeReport, 'accelerator' | 'cpuFingerprint'>>;
+
 /** A node whose node agent has reported. */
-export interface NodeInventory {
+export interface NodeInventory extends NodeCpu {
   name: string;
   labels: Record<string, string>;
   taints: Taint[];
@@ -69,13 +71,23 @@ export interface PlacementPolicy {
   tieBreak: 'pack' | 'spread';
 }
 
+export interface Move {
+  sourceNode: string;
+  /** For a live move: what the target must share with the source. */
+  sameCpu?: NodeCpu;
+  /** Finds a node as if no other move were under way. */
+  ignoresLimit?: boolean;
+}
+
 export interface PlacementInput {
+  /** Set to place the target of a move. */
+  move?: Move;
   /** If it already has a placement, only that cluster is considered, because its claim is there. */
   vm: ComputeNode;
   /** The rebuilt cluster that replaces the one of the placement. */
   restoreTo?: string;
   clusters: ClusterInventory[];
-  /** All other ComputeNodes. `placement`, `nextPlacement` and `proposedPlacement` all hold resources and disks. */
+  /** All other ComputeNodes. `placement`, `nextPlacement`, `proposedPlacement` and `migration.peer` hold resources and disks. */
   others: readonly ComputeNode[];
   policy: PlacementPolicy;
 }

@@ -10,7 +10,7 @@ export const cleanupPodName = (instanceId: string): string => `disk-cleanup-${in
 
 /** The pod also succeeds if the disk is already gone. It requests no resources, so that it fits on a full node. */
 export function renderCleanupPod(
-  { instanceId, node }: Placement,
+  { instanceId, diskId = instanceId, node }: Placement,
   runtime: Pick<NodeRuntime, 'vmImage' | 'imagePullSecrets'>,
 ): Pod {
   return {
@@ -30,7 +30,7 @@ export function renderCleanupPod(
           ...CONTAINER_DEFAULTS,
           name: 'cleanup',
           image: runtime.vmImage,
-          command: ['rm', '-rf', nodeDirectory(instanceId)],
+          command: ['rm', '-rf', nodeDirectory(diskId)],
           securityContext: rootContext(['DAC_OVERRIDE', 'FOWNER']),
           volumeMounts: [{ name: 'disks', mountPath: DISK_ROOT }],
         },

@@ -6,10 +6,12 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { allocationAnnotation } from '../machine-change.ts';
+import { activeMigration } from '../migration/record.ts';
 import {
   AGENT_ACCOUNT,
   AGENT_CONTAINER,
   ALLOCATION_ANNOTATION,
+  CORDON_TAINT,
   DEFINITION_ANNOTATION,
   INSTANCE_LABEL,
   instanceName,
@@ -93,6 +95,8 @@ function tolerations(vm: ComputeNode): object[] {
   const outages = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
   return [
     ...outages.map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' })),
+    // A move off a cordoned node needs a pod there.
+    ...(activeMigration(vm) ? [{ key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' }] : []),
     ...(vm.spec.placement?.tolerations ?? []).map(({ key, value }) =>
       value === undefined ? { key, operator: 'Exists' } : { key, operator: 'Equal', value },
     ),

@@ -5676,6 +5676,10 @@ spec:
                       description: The node that it moves to.
                       type: string
                       maxLength: 253
+                    targetInstanceId:
+                      description: The instance ID of the target. It identifies the move to the agents.
+                      type: string
+                      maxLength: 253
                     progress:
                       description: The latest report of the source.
                       type: object

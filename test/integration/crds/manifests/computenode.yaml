@@ -9,6 +9,8 @@ spec:
   root: { storage: PersistentVolumeClaim, sizeGiB: 20, storageClassName: fast }
   dataDisks: [{ name: logs, claimName: database-logs }]
   firmware: UEFI
+  cpuModel: EPYC-Rome
+  migration: { onCordon: LiveOrRestart }
   readinessProbe:
     httpGet: { port: 8443, path: /healthz, scheme: HTTPS }
     periodSeconds: 5
@@ -73,7 +75,7 @@ status:
     specState: Running
     specRestartId: kernel-update
     lastCommandAt: "2026-01-01T00:00:00.123Z"
-  placement:
+  placement: &placement
     cluster: east
     clusterUid: east-uid
     node: node-1
@@ -84,6 +86,8 @@ status:
     machine: &machine
       vcpus: 2
       memoryMiB: 4096
+      networkMode: Bridge
+      cpuModel: EPYC-Rome
       dataDisks: [{ name: logs, claimName: database-logs, volumeMode: Filesystem, sizeMiB: 948 }]
       readinessProbe:
         tcpSocket: { port: 5432 }
@@ -110,6 +114,25 @@ status:
     diskId: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13
     claimName: imported
   nextPlacement: *allocation
+  migration:
+    sequence: 2
+    cause: Command
+    strategy: Live
+    requestedNode: node-2
+    mode: Live
+    phase: Aborting
+    reason: Aborted
+    message: The move was aborted
+    transitions: [{ phase: Aborting, at: "2026-01-01T00:00:00Z" }]
+    sourceNode: node-1
+    targetNode: node-2
+    targetInstanceId: c4f1a2b3
+    progress: { diskBytes: 1024, diskTotalBytes: 21474836480, memoryRemainingBytes: 4096, pauseMs: 120 }
+    peer: *placement
+    power: { state: Running, sequence: 2 }
+    isForced: true
+    failures: 1
+    lastCommandAt: "2026-01-01T00:00:00.123Z"
   candidates: [{ cluster: east, score: 80, reason: Selected, message: The highest score }]
   failedNodes: [east/node-3]
   stepError: { step: createPod, reason: Forbidden, message: exceeded quota, since: "2026-01-01T00:00:00Z" }

@@ -1,0 +1,51 @@
+/** Stores a command in the status of its ComputeNode. The steps that follow carry it out. */
+import { isMigrationCommand, type PowerCommandResult, type VmCommand } from '../../core/compute-node/commands.ts';
+import { applyMigrationCommand } from '../../core/compute-node/migration/commands.ts';
+import { applyCommand } from '../../core/compute-node/power.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { computeNodes } from '../../kubernetes/resource-types.ts';
+import type { VmPorts } from './ports.ts';
+import { recordEvent, writeStatus } from './status.ts';
+import { observeCached } from './sync.ts';
+import type { VmKey } from './types.ts';
+
+export async function recordCommand(
+  ports: VmPorts,
+  key: VmKey,
+  command: VmCommand | string,
+): Promise<PowerCommandResult> {
+  const vm = await findObject(ports.client, computeNodes, key);
+  if (vm === undefined) return { accepted: false, message: 'The ComputeNode does not exist' };
+  const refuse = (message: string): PowerCommandResult => {
+    recordEvent(ports, vm, 'Warning', { reason: 'CommandRefused', message });
+    return { accepted: false, message };
+  };
+  if (typeof command === 'string') return refuse(command);
+  const result = apply(ports, vm, command);
+  if (typeof result === 'string') return refuse(result);
+  await writeStatus(ports, vm, { ...vm.status, ...result.change });
+  const { name, by, reason } = command;
+  const message = `Received ${name}${by ? ` from ${by}` : ''}${reason ? `: ${reason}` : ''}`;
+  recordEvent(ports, vm, 'Normal', {
+    reason: isMigrationCommand(command) ? 'MigrationCommand' : 'PowerCommand',
+    message,
+  });
+  return { accepted: true, sequence: result.sequence };
+}
+
+function apply(
+  ports: VmPorts,
+  vm: ComputeNode,
+  command: VmCommand,
+): { change: ComputeNodeStatus; sequence: number } | string {
+  if (!isMigrationCommand(command)) {
+    const power = applyCommand(vm, command, ports.nowMs());
+    return typeof power === 'string' ? power : { change: { power }, sequence: power.sequence };
+  }
+  const observation = observeCached(ports, vm);
+  const instance = observation.kind === 'instance' ? observation : undefined;
+  const migration = applyMigrationCommand(vm, command, instance, ports.nowMs());
+  return typeof migration === 'string' ? migration : { change: { migration }, sequence: migration.sequence };
+}

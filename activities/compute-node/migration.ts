@@ -1,0 +1,109 @@
+/** Carries out the steps of a move. */
+import { randomUUID } from 'node:crypto';
+import { rootDiskOf } from '../../core/compute-node/disks/disk.ts';
+import { fail, keepsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
+import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
+import { enterPhase, isUndecided } from '../../core/compute-node/migration/record.ts';
+import { listRelays } from '../../core/compute-node/migration/steps.ts';
+import { type Attempt, placeTarget, TOO_MANY_MOVES } from '../../core/compute-node/migration/target.ts';
+import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
+import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
+import { readUserData } from './inputs.ts';
+import { readPlacementInput } from './inventory.ts';
+import { reportKeptDisk } from './kept-disk.ts';
+import type { VmPorts } from './ports.ts';
+import { DELETING_DISK, StepError, type VmProvider } from './provider.ts';
+import { confirm } from './reserve.ts';
+import { writeStatus } from './status.ts';
+
+/** A guest that has left needs no shutdown, and its agent has nothing more to record. 0 would be a force delete. */
+const PEER_GRACE_SECONDS = 1;
+
+/** @throws StepError while a drain, or a command that waits for its turn, has no target. */
+export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: Instance): Promise<void> {
+  const { migration, power } = stored.status;
+  if (migration === undefined) return;
+  const readInput = ({ vm, move }: Attempt): PlacementInput => ({
+    ...readPlacementInput(ports, vm, migration.requestedNode),
+    move,
+  });
+  const result = placeTarget(stored, instance, migration, readInput);
+  if ('reason' in result) {
+    if (migration.cause === 'Cordon' || result === TOO_MANY_MOVES) throw new StepError(result);
+    await writeStatus(ports, stored, {
+      ...stored.status,
+      migration: fail(withCause(migration, result), {}, ports.nowMs()),
+    });
+    return;
+  }
+  const { attempt, allocation } = result;
+  const vm = await writeStatus(ports, stored, { ...stored.status, proposedPlacement: allocation });
+  if (!(await confirm(ports, vm, allocation, () => readInput(attempt)))) return;
+  const nowMs = ports.nowMs();
+  const peer = toTargetPlacement(stored, allocation, {
+    instanceId: randomUUID(),
+    placedAt: new Date(nowMs).toISOString(),
+  });
+  await writeStatus(ports, vm, {
+    ...vm.status,
+    proposedPlacement: undefined,
+    migration: {
+      ...enterPhase(withCause(migration, undefined), 'Preparing', nowMs),
+      mode: attempt.mode,
+      peer,
+      targetNode: peer.node,
+      targetInstanceId: peer.instanceId,
+      power: { state: power.state, sequence: power.sequence },
+    },
+  });
+}
+
+export async function createTarget(
+  ports: VmPorts,
+  provider: VmProvider,
+  vm: PlacedVm,
+  { peer }: Instance,
+): Promise<void> {
+  const target = asPeer(vm);
+  if (target !== undefined && peer !== undefined)
+    await provider.createTarget(vm, target, peer, () => readUserData(ports, vm));
+}
+
+export async function relay(provider: VmProvider, vm: PlacedVm, instance: Instance): Promise<void> {
+  for (const side of listRelays(vm, instance)) await provider.update(...side);
+}
+
+/** One write makes the target the VM's placement. Nothing that fails later undoes it. */
+export async function adoptTarget(ports: VmPorts, vm: PlacedVm): Promise<void> {
+  const status = swapSides(vm)?.status;
+  if (status?.migration === undefined) return;
+  const accepted = enterPhase(withCause(status.migration, undefined), 'Accepted', ports.nowMs());
+  await writeStatus(ports, vm, { ...status, migration: { ...accepted, failures: undefined } });
+}
+
+/** Deletes the peer's pod. Once that is gone, it deletes the rest, and only then frees the reserved resources. */
+export async function releasePeer(
+  ports: VmPorts,
+  provider: VmProvider,
+  vm: PlacedVm,
+  { peer }: Instance,
+): Promise<void> {
+  const { migration } = vm.status;
+  const side = asPeer(vm);
+  if (migration === undefined || side === undefined || peer === undefined) return;
+  if (peer.pod !== undefined) return provider.deletePod(side, peer, PEER_GRACE_SECONDS);
+  const { placement } = side.status;
+  // After a forced abort the target may have newer data. So may either side of a move that was never decided.
+  const mayBeNewer = (migration.phase === 'Refused' && migration.isForced) || (isUndecided(migration) && keepsDisk(vm));
+  const isOutOfReach = peer.node !== 'Ready' && rootDiskOf(side, placement).diskId !== undefined;
+  const keepDisk = placement.state === 'Bound' && (mayBeNewer || isOutOfReach);
+  try {
+    await provider.destroy(side, peer, { keepDisk });
+  } catch (error) {
+    // The workflow repeats the step, and a wait that is part of every move deserves no warning.
+    if (error instanceof StepError && error.reason === DELETING_DISK) return;
+    throw error;
+  }
+  await writeStatus(ports, vm, { ...vm.status, migration: { ...migration, peer: undefined } });
+  if (keepDisk) reportKeptDisk(ports, side, 'DiskLeftBehind');
+}

@@ -1,0 +1,76 @@
+/** Why a move that has a target is given up. */
+import type { Migration } from '../../../crds/compute/migration.ts';
+import { conditionOf, isTerminating } from '../../pods/predicates.ts';
+import type { Cause, Instance, PlacedVm } from '../observation.ts';
+import { findContainerProblem } from '../pod-problems.ts';
+import { mustLeave } from './cordon.ts';
+import { isAlive, reportOf } from './peer.ts';
+import { msInPhase } from './record.ts';
+
+export interface Clock {
+  nowMs: number;
+  schedulingTimeoutMs: number;
+}
+
+/** A quota can take a moment to notice that the target of an earlier move is gone. */
+const REFUSAL_GRACE_MS = 20_000;
+
+const DELETED: Cause = { reason: 'Deleted', message: 'The ComputeNode is being deleted' };
+const UNCORDONED: Cause = { reason: 'Uncordoned', message: 'The VM no longer has to leave its node' };
+const POWER_CHANGED: Cause = { reason: 'PowerChanged', message: 'A start, stop or restart came first' };
+const TARGET_CORDONED: Cause = { reason: 'TargetCordoned', message: 'The target node was cordoned' };
+/** One side has given up, and the report with the reason has not arrived. */
+export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An agent ended the move' };
+
+/** False if the move was only called off, which says nothing about the next one. */
+export const countsAsFailure = ({ reason }: Migration): boolean =>
+  ![DELETED, UNCORDONED, POWER_CHANGED, TARGET_CORDONED].some((cause) => cause.reason === reason);
+
+/** Applies before there is a target too. */
+export function findWithdrawal(vm: PlacedVm, instance: Instance, { cause }: Migration): Cause | undefined {
+  if (isTerminating(vm)) return DELETED;
+  return cause === 'Cordon' && !mustLeave(vm, instance) ? UNCORDONED : undefined;
+}
+
+export function findReportedFailure(vm: PlacedVm, instance: Instance): Cause | undefined {
+  const reports = [reportOf(vm, instance.peer), reportOf(vm, instance)];
+  const { reason, message = '' } = reports.find((report) => report?.reason !== undefined) ?? {};
+  if (reason !== undefined) return { reason, message };
+  return reports.some((each) => each?.state === 'refused' || each?.state === 'rolledBack') ? AGENT_GAVE_UP : undefined;
+}
+
+export function findAbortCause(vm: PlacedVm, source: Instance, migration: Migration, clock: Clock): Cause | undefined {
+  const failure = findReportedFailure(vm, source) ?? findLostPod(source, migration);
+  if (failure !== undefined) return failure;
+  if (isTerminating(vm)) return DELETED;
+  if (vm.status.power.sequence !== migration.power?.sequence) return POWER_CHANGED;
+  // Once the source has yielded, the quickest way to a running guest is forward.
+  if (reportOf(vm, source)?.state === 'yielded') return undefined;
+  if (!isAlive(source.pod)) return lostPod('source');
+  const downNode = [source, source.peer].findIndex((side) => side?.node !== 'Ready');
+  if (downNode >= 0) {
+    const node = downNode === 0 ? migration.sourceNode : migration.targetNode;
+    return { reason: 'NodeUnreachable', message: `Node ${node} is not ready` };
+  }
+  if (source.peer?.isCordoned) return TARGET_CORDONED;
+  return findWithdrawal(vm, source, migration) ?? findSlowStart(vm, source, migration, clock);
+}
+
+const lostPod = (side: string): Cause => ({ reason: 'PodLost', message: `The pod of the ${side} was lost` });
+
+function findLostPod({ pod, peer: target }: Instance, { peer }: Migration): Cause | undefined {
+  if (pod === undefined) return lostPod('source');
+  return peer?.state === 'Bound' && !isAlive(target?.pod) ? lostPod('target') : undefined;
+}
+
+function findSlowStart(vm: PlacedVm, { peer }: Instance, migration: Migration, clock: Clock): Cause | undefined {
+  if (migration.phase !== 'Preparing') return undefined;
+  const { stepError } = vm.status;
+  const prefix = `The pod on node ${migration.targetNode}`;
+  if (stepError?.step === 'createVmTarget' && clock.nowMs - Date.parse(stepError.since ?? '') > REFUSAL_GRACE_MS)
+    return { reason: 'PodRefused', message: `${prefix} cannot be created: ${stepError.message}` };
+  if (msInPhase(migration, clock.nowMs) <= clock.schedulingTimeoutMs) return undefined;
+  const detail =
+    peer?.pod && (conditionOf(peer.pod, 'PodScheduled')?.message ?? findContainerProblem(peer.pod)?.message);
+  return { reason: 'TargetNotReady', message: `${prefix} was not ready in time${detail ? `: ${detail}` : ''}` };
+}

@@ -1,0 +1,145 @@
+/**
+ * Derives the phase of a move from what both agents report. The agents decide which side has the disk. The controller
+ * only learns that, so no timeout here ever lets a guest run.
+ */
+import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
+import { isTerminating } from '../../pods/predicates.ts';
+import { truncateText } from '../../util/truncate.ts';
+import { usesExistingDisk } from '../disks/disk.ts';
+import { OUT_OF_SERVICE_TAINT } from '../names.ts';
+import type { Cause, Instance, PlacedVm } from '../observation.ts';
+import type { TransferState } from '../transfer.ts';
+import {
+  AGENT_GAVE_UP,
+  type Clock,
+  countsAsFailure,
+  findAbortCause,
+  findReportedFailure,
+  findWithdrawal,
+} from './abort.ts';
+import { followCordon } from './cordon.ts';
+import { findLiveBlocker, findMoveBlocker, findObstacle } from './eligibility.ts';
+import { isAlive, isReceiver, needsReceiver, reportOf } from './peer.ts';
+import { ABORTED, enterPhase, hasEnded, MIGRATION_IN_DOUBT, msInPhase, TRANSFER_PHASES } from './record.ts';
+
+const DOUBT_AFTER_MS = 15_000;
+const MAX_MESSAGE_LENGTH = 2048;
+
+const PHASE_OF_SOURCE: Partial<Record<TransferState, MigrationPhase>> = {
+  copying: 'Copying',
+  switching: 'Switching',
+  yielded: 'Yielded',
+};
+
+export function advanceMigration(stored: PlacedVm, instance: Instance, clock: Clock): Migration | undefined {
+  const current = followCordon(stored, instance, clock.nowMs);
+  if (current === undefined || hasEnded(current)) return current;
+  const migration = withBoundPeer(current, instance);
+  const vm = { ...stored, status: { ...stored.status, migration } };
+  const next = advance(vm, instance, migration, clock);
+  return { ...next, message: next.message && truncateText(next.message, MAX_MESSAGE_LENGTH) };
+}
+
+/** Only a Bound target gets a request, so a Reserved one can be given up without an answer from either agent. */
+function withBoundPeer(migration: Migration, { peer: target }: Instance): Migration {
+  const { peer } = migration;
+  return peer?.state === 'Reserved' && target?.pod?.spec.nodeName !== undefined
+    ? { ...migration, peer: { ...peer, state: 'Bound' } }
+    : migration;
+}
+
+function advance(vm: PlacedVm, instance: Instance, migration: Migration, clock: Clock): Migration {
+  const { nowMs } = clock;
+  if (migration.phase === 'Pending') return advancePending(vm, instance, migration, nowMs);
+  if (migration.phase === 'Accepted') {
+    const hasFullPod = !needsReceiver(vm, vm.status.placement) || (isAlive(instance.pod) && !isReceiver(instance.pod));
+    const progress = reportOf(vm, instance.peer)?.progress ?? migration.progress;
+    const isDone = migration.peer === undefined && (hasFullPod || isTerminating(vm));
+    return isDone ? enterPhase(migration, 'Completed', nowMs) : { ...migration, progress };
+  }
+  if (migration.phase !== 'Refused') return advanceTransfer(vm, instance, migration, clock);
+  const cause = migration.reason === AGENT_GAVE_UP.reason && findReportedFailure(vm, instance);
+  const refused = { ...migration, ...cause };
+  return migration.peer === undefined && !awaitsRollBack(vm, instance) ? fail(refused, instance, nowMs) : refused;
+}
+
+/** True until the source has confirmed that its disk has its name back. */
+export function awaitsRollBack(vm: PlacedVm, instance: Instance): boolean {
+  if (reportOf(vm, instance)?.state === 'rolledBack') return false;
+  return !isTerminating(vm) || (keepsDisk(vm) && isAlive(instance.pod));
+}
+
+export const keepsDisk = (vm: PlacedVm): boolean => vm.spec.deletionPolicy === 'Retain' || usesExistingDisk(vm);
+
+export function fail(migration: Migration, { isCordoned }: Pick<Instance, 'isCordoned'>, nowMs: number): Migration {
+  const failures = isCordoned && countsAsFailure(migration) ? (migration.failures ?? 0) + 1 : migration.failures;
+  return { ...enterPhase(migration, 'Failed', nowMs), failures };
+}
+
+function advancePending(vm: PlacedVm, instance: Instance, migration: Migration, nowMs: number): Migration {
+  const obstacle = findObstacle(vm, instance);
+  const mustStayUp = obstacle === undefined && instance.agent?.state === 'running' && migration.strategy === 'Live';
+  // A drain waits, but a user would not expect a command to take effect hours later.
+  const end =
+    findWithdrawal(vm, instance, migration) ??
+    findMoveBlocker(vm) ??
+    (mustStayUp ? findLiveBlocker(vm, instance) : undefined) ??
+    (obstacle?.isLasting && migration.cause === 'Command' ? obstacle : undefined);
+  if (end !== undefined) return fail(withCause(migration, end), instance, nowMs);
+  const { stepError } = vm.status;
+  return withCause(migration, obstacle ?? (stepError?.step === 'placeVmTarget' ? stepError : undefined));
+}
+
+export const withCause = (migration: Migration, cause: Cause | undefined): Migration => ({
+  ...migration,
+  reason: cause?.reason,
+  message: cause?.message,
+});
+
+export const isAccepted = (vm: PlacedVm, source: Instance): boolean =>
+  [source, source.peer].some((side) => reportOf(vm, side)?.state === 'accepted');
+
+function advanceTransfer(vm: PlacedVm, source: Instance, before: Migration, clock: Clock): Migration {
+  const { nowMs } = clock;
+  // The VM is being deleted, and its pods went before the move was decided.
+  if (before.peer === undefined) return fail(before, source, nowMs);
+  const report = reportOf(vm, source);
+  let migration: Migration = { ...before, progress: report?.progress ?? before.progress };
+  if (isAccepted(vm, source)) return reachPhase(migration, 'Yielded', nowMs);
+  migration = reachPhase(migration, report && PHASE_OF_SOURCE[report.state], nowMs);
+  const cause = migration.phase === 'Aborting' ? undefined : findAbortCause(vm, source, migration, clock);
+  if (cause !== undefined) migration = enterPhase(withCause(migration, cause), 'Aborting', nowMs);
+  if (migration.phase === 'Aborting' && isRefused(vm, source, migration)) {
+    const wasInDoubt = migration.reason === MIGRATION_IN_DOUBT;
+    const refused = wasInDoubt ? withCause(migration, explainEndOfDoubt(vm, source, migration)) : migration;
+    return enterPhase(refused, 'Refused', nowMs);
+  }
+  const isInDoubt =
+    before.reason === MIGRATION_IN_DOUBT ||
+    (report?.state === 'yielded' && msInPhase(migration, nowMs) > DOUBT_AFTER_MS);
+  return isInDoubt ? withCause(migration, explainDoubt(migration)) : migration;
+}
+
+/** An agent reports only its latest state, and the last ones take milliseconds. */
+function reachPhase(migration: Migration, phase: MigrationPhase | undefined, nowMs: number): Migration {
+  if (phase === undefined || migration.phase === 'Aborting') return migration;
+  const passed = TRANSFER_PHASES.slice(TRANSFER_PHASES.indexOf(migration.phase), TRANSFER_PHASES.indexOf(phase) + 1);
+  return passed.reduce((result, each) => enterPhase(result, each, nowMs), migration);
+}
+
+/** True if the target can never run the guest. A fenced node that returns must not find the target's pod. */
+function isRefused(vm: PlacedVm, source: Instance, { peer, isForced }: Migration): boolean {
+  const target = source.peer;
+  if (peer?.state === 'Reserved' || (isForced && target?.isFenced && target.pod === undefined)) return true;
+  return reportOf(vm, source)?.state === 'rolledBack' || reportOf(vm, target)?.state === 'refused';
+}
+
+const explainDoubt = ({ targetNode }: Migration): Cause => ({
+  reason: MIGRATION_IN_DOUBT,
+  message: `The source has handed the disk over, and stays off until node ${targetNode} answers. If that node is lost, power it off, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`,
+});
+
+function explainEndOfDoubt(vm: PlacedVm, source: Instance, { isForced, targetNode }: Migration): Cause {
+  const forced = { reason: ABORTED, message: `The disk was taken back from node ${targetNode} by force` };
+  return isForced ? forced : (findReportedFailure(vm, source) ?? AGENT_GAVE_UP);
+}

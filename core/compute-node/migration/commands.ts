@@ -1,0 +1,58 @@
+/** Applies `migrate` and `abortMigration` to `status.migration`. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Migration } from '../../../crds/compute/migration.ts';
+import { isTerminating } from '../../pods/predicates.ts';
+import type { MigrationCommand } from '../commands.ts';
+import { OUT_OF_SERVICE_TAINT } from '../names.ts';
+import { type Instance, isPlaced } from '../observation.ts';
+import { fail, withCause } from './advance.ts';
+import { ABORTED, activeMigration, beginMigration, enterPhase, MIGRATION_IN_DOUBT } from './record.ts';
+
+/** Returns the new record, or why the command is refused. Applying a command again changes nothing. */
+export function applyMigrationCommand(
+  vm: ComputeNode,
+  command: MigrationCommand,
+  instance: Instance | undefined,
+  nowMs: number,
+): Migration | string {
+  const last = vm.status?.migration;
+  if (last !== undefined && command.atMs <= Date.parse(last.lastCommandAt ?? '')) return last;
+  const result = command.name === 'migrate' ? migrate(vm, command, nowMs) : abort(vm, command, instance, nowMs);
+  return typeof result === 'string' ? result : { ...result, lastCommandAt: new Date(command.atMs).toISOString() };
+}
+
+function migrate(vm: ComputeNode, { node, restart }: MigrationCommand, nowMs: number): Migration | string {
+  if (isTerminating(vm)) return 'The ComputeNode is being deleted';
+  if (!isPlaced(vm) || vm.status.placement.state !== 'Bound') return 'The VM is not on a node yet';
+  const { placement, migration, phase, power, conditions } = vm.status;
+  const active = activeMigration(vm);
+  // A move that still waits has no target, so a user can redirect it, or allow a reboot.
+  if (active !== undefined && active.phase !== 'Pending') return `A move is under way, in phase ${active.phase}`;
+  if (node === placement.node) return `node: the VM is already on node ${node}`;
+  const live = conditions?.find(({ type }) => type === 'LiveMigratable');
+  if (!restart && phase === 'Running' && power?.state === 'Running' && live?.status === 'False')
+    return `The VM cannot move live. ${live.message}${live.reason === 'ExistingClaim' ? '' : '. To move it now, with one reboot, use restart'}`;
+  const strategy = restart ? 'Restart' : 'Live';
+  const request = { cause: 'Command', strategy, sourceNode: placement.node, requestedNode: node } as const;
+  return beginMigration(migration, request, nowMs);
+}
+
+function abort(
+  vm: ComputeNode,
+  { force, by }: MigrationCommand,
+  instance: Instance | undefined,
+  nowMs: number,
+): Migration | string {
+  const migration = activeMigration(vm);
+  if (migration === undefined) return 'No move is under way';
+  const { phase, targetNode } = migration;
+  if (phase === 'Accepted') return `It is too late: node ${targetNode} has the VM`;
+  // The reason also keeps a cordon from starting the next move.
+  const aborted = withCause(migration, { reason: ABORTED, message: `The move was aborted${by ? ` by ${by}` : ''}` });
+  if (phase === 'Pending') return fail(aborted, instance ?? {}, nowMs);
+  if (phase === 'Refused') return aborted;
+  if (force && !instance?.peer?.isFenced)
+    return `force: node ${targetNode} may be running the VM. Power it off, wait until it is not ready, and give it the taint ${OUT_OF_SERVICE_TAINT}`;
+  const isForced = force || migration.isForced;
+  return { ...enterPhase(migration.reason === MIGRATION_IN_DOUBT ? migration : aborted, 'Aborting', nowMs), isForced };
+}

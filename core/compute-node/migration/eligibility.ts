@@ -1,0 +1,66 @@
+/** Why a VM cannot move at all, cannot move live, or cannot move yet. */
+import { usesExistingDisk } from '../disks/disk.ts';
+import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
+import { isAlive } from './peer.ts';
+
+export const movesOnCordon = ({ spec }: Vm): boolean => (spec.migration?.onCordon ?? 'Stay') !== 'Stay';
+
+export function findMoveBlocker(vm: Vm): Cause | undefined {
+  if (vm.spec.root.claimName !== undefined)
+    return {
+      reason: 'ExistingClaim',
+      message:
+        'A move would copy the disk out of the claim in spec.root.claimName. Stop the VM and set spec.placement.nodeName instead',
+    };
+  if (vm.status.bootCount === 0 && vm.status.power.state === 'Stopped' && !usesExistingDisk(vm))
+    return { reason: 'NoDisk', message: 'The VM has never booted, so it has no disk to move' };
+  return undefined;
+}
+
+export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undefined {
+  const { network } = vm.spec;
+  const { machine, node } = vm.status.placement;
+  if ((machine?.networkMode ?? network.mode) === 'Bridge')
+    return {
+      reason: 'NetworkMode',
+      message: "In spec.network.mode Bridge the guest would keep its old pod's address. Change to Nat, and restart",
+    };
+  if (network.podAnnotations !== undefined)
+    return { reason: 'FixedAddress', message: 'Two pods cannot both have the address of spec.network.podAnnotations' };
+  if (machine?.dataDisks !== undefined)
+    return { reason: 'DataDisks', message: 'Two pods cannot both have the claims of spec.dataDisks' };
+  if (instance.hasUniqueCpu && machine?.cpuModel === undefined)
+    return {
+      reason: 'HostCpu',
+      message: `The guest uses the CPU of node ${node}, which no other node has. Set spec.cpuModel, and restart`,
+    };
+  return instance.agent?.liveBlocker;
+}
+
+export interface Obstacle extends Cause {
+  /** It is unlikely to pass without a user's help. */
+  isLasting?: boolean;
+}
+
+/** Undefined once the guest either runs or is off, and no request is under way. */
+export function findObstacle({ status }: PlacedVm, instance: Instance): Obstacle | undefined {
+  const { node, runtime, pod, agent } = instance;
+  const source = status.placement.node;
+  if (node !== 'Ready')
+    return { reason: 'NodeUnreachable', message: `Node ${source}, which has the disk, is not ready`, isLasting: true };
+  if (runtime === undefined)
+    return { reason: 'NodeAgentNotReady', message: `The node agent on ${source} is not ready` };
+  if (agent !== undefined && !agent.canTransfer)
+    return {
+      reason: 'AgentOutdated',
+      message: "The VM's pod still has the agent of Holdfast 0.2. See the condition RestartRequired, if there is one",
+      isLasting: runtime.disks === undefined,
+    };
+  const { power, phase } = status;
+  const isCurrent = isAlive(pod) && agent?.sequence === power.sequence && power.restart?.result !== 'Pending';
+  if (isCurrent && (agent.state === 'running' ? power.state === 'Running' : isPoweredOff(instance))) return undefined;
+  const isBroken = (phase === 'Failed' || phase === 'Lost') && power.state === 'Running';
+  return isBroken
+    ? { reason: 'GuestNotRunning', message: `The VM is ${phase}. Stop it, and then move it`, isLasting: true }
+    : { reason: 'WaitingForGuest', message: 'The move begins once the VM is running or stopped' };
+}

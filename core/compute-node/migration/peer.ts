@@ -1,0 +1,72 @@
+/** The other side of a move, in the form that the code for a VM's own pod and disk takes. */
+import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { isTerminal, isTerminating } from '../../pods/predicates.ts';
+import { instanceName, RECEIVER_ANNOTATION } from '../names.ts';
+import type { Instance, StoredVm } from '../observation.ts';
+import type { TransferReport } from '../transfer.ts';
+
+/**
+ * Only one pod can have a VM's data disks or its fixed address. The target of such a VM only receives the disk, and is
+ * replaced by a full pod once the source pod is gone.
+ */
+export const needsReceiver = ({ spec }: ComputeNode, { machine }: Allocation): boolean =>
+  machine?.dataDisks !== undefined || spec.network.podAnnotations !== undefined;
+
+export const isReceiver = (pod: Pod | undefined): boolean =>
+  pod?.metadata.annotations?.[RECEIVER_ANNOTATION] === 'true';
+
+export const isAlive = (pod: Pod | undefined): boolean => pod !== undefined && !isTerminating(pod) && !isTerminal(pod);
+
+/** Exchanges `status.placement` and `status.migration.peer`. Undefined if there is no peer. */
+export function swapSides<T extends StoredVm>(vm: T): T | undefined {
+  const { placement, migration } = vm.status;
+  if (migration?.peer === undefined) return undefined;
+  const swapped = { placement: migration.peer, migration: { ...migration, peer: placement } };
+  // A pending change is reserved on one node only.
+  return { ...vm, status: { ...vm.status, ...swapped, nextPlacement: undefined, refusedChange: undefined } };
+}
+
+export const isTarget = ({ status }: StoredVm): boolean =>
+  status.placement.instanceId === status.migration?.targetInstanceId;
+
+/** The VM as the peer's pod has it. */
+export function asPeer<T extends StoredVm>(vm: T): T | undefined {
+  const peer = swapSides(vm);
+  if (peer === undefined || !isTarget(peer) || !needsReceiver(peer, peer.status.placement)) return peer;
+  const { spec, status } = peer;
+  const machine = status.placement.machine && { ...status.placement.machine, dataDisks: undefined };
+  return {
+    ...peer,
+    spec: { ...spec, network: { ...spec.network, podAnnotations: { [RECEIVER_ANNOTATION]: 'true' } } },
+    status: { ...status, placement: { ...status.placement, machine } },
+  };
+}
+
+/** The observation that goes with `asPeer`. */
+export const peerInstance = (instance: Instance): Instance | undefined =>
+  instance.peer && { ...instance.peer, peer: { ...instance, peer: undefined } };
+
+/** What the agent of `instance` says about the current move. */
+export function reportOf({ status }: ComputeNode, instance?: Pick<Instance, 'agent'>): TransferReport | undefined {
+  const report = instance?.agent?.transfer;
+  return report?.id === status?.migration?.targetInstanceId ? report : undefined;
+}
+
+/** The target gets a new disk of the same kind as the source's, under a new name that no earlier cleanup can hit. */
+export function toTargetPlacement(
+  { metadata, status: { placement: source } }: StoredVm,
+  allocation: Allocation,
+  { instanceId, placedAt }: Pick<Placement, 'instanceId' | 'placedAt'>,
+): Placement {
+  return {
+    ...allocation,
+    diskId: source.diskId && instanceId,
+    claimName: source.claimName && instanceName(metadata.name, instanceId),
+    instanceId,
+    owner: `${metadata.namespace}/${metadata.name}`,
+    state: 'Reserved',
+    placedAt,
+  };
+}

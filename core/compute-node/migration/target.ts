@@ -1,0 +1,62 @@
+/** Chooses how a VM moves, and to which node. */
+import type { Allocation } from '../../../crds/compute/allocation.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Migration, MigrationMode } from '../../../crds/compute/migration.ts';
+import type { Cause, Instance, PlacedVm } from '../observation.ts';
+import { withoutChange } from '../placement/change.ts';
+import { place } from '../placement/place.ts';
+import { MAX_MOVES_PER_NODE } from '../placement/reservations.ts';
+import type { Move, PlacementInput } from '../placement/types.ts';
+import { findLiveBlocker } from './eligibility.ts';
+
+export const TOO_MANY_MOVES: Cause = {
+  reason: 'TooManyMigrations',
+  message: `Waiting for other moves: a node takes part in at most ${MAX_MOVES_PER_NODE} at a time`,
+};
+
+export interface Attempt {
+  mode: MigrationMode;
+  /** With the machine that the target gets. */
+  vm: ComputeNode;
+  move: Move;
+}
+
+/** In order of preference. A reboot applies a pending change of the spec, unless that fits nowhere. */
+function listAttempts(vm: PlacedVm, instance: Instance, { strategy, sourceNode }: Migration): Attempt[] {
+  const unchanged = withoutChange(vm);
+  const rebooting = (mode: MigrationMode): Attempt[] =>
+    [...new Set([vm, unchanged])].map((each) => ({ mode, vm: each, move: { sourceNode } }));
+  if (instance.agent?.state !== 'running') return rebooting('Stopped');
+  if (strategy === 'Restart' || (strategy === 'LiveOrRestart' && findLiveBlocker(vm, instance)))
+    return rebooting('Restart');
+  const { accelerator, cpuFingerprint } = instance.runtime ?? {};
+  const sameCpu = { accelerator, cpuFingerprint: unchanged.spec.cpuModel === undefined ? cpuFingerprint : undefined };
+  const live: Attempt = { mode: 'Live', vm: unchanged, move: { sourceNode, sameCpu } };
+  return strategy === 'Live' ? [live] : [live, ...rebooting('Restart')];
+}
+
+export function placeTarget(
+  vm: PlacedVm,
+  instance: Instance,
+  migration: Migration,
+  readInput: (attempt: Attempt) => PlacementInput,
+): { attempt: Attempt; allocation: Allocation } | Cause {
+  let failure = { reason: '', message: '' };
+  for (const attempt of listAttempts(vm, instance, migration)) {
+    const input = readInput(attempt);
+    const result = place(input);
+    if ('allocation' in result) return { attempt, allocation: result.allocation };
+    // A wait for a turn is no reason to reboot the guest.
+    const unlimited = place({ ...input, move: { ...attempt.move, ignoresLimit: true } });
+    if ('allocation' in unlimited) return TOO_MANY_MOVES;
+    const { reason, message } = unlimited.candidates[0] ?? unlimited;
+    const isUnknownNode = reason === 'NoNodes' && migration.requestedNode !== undefined;
+    failure = {
+      reason: unlimited.reason,
+      message: isUnknownNode ? 'it does not exist, or has no ready node agent' : message,
+    };
+  }
+  const { requestedNode } = migration;
+  const subject = requestedNode === undefined ? 'No node can' : `Node ${requestedNode} cannot`;
+  return { ...failure, message: `${subject} take the VM: ${failure.message}` };
+}
