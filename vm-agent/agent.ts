@@ -1,12 +1,12 @@
 /** The sidecar of a VM's pod. The guest does not depend on this process, which can be killed or replaced at any time. */
-import type { ListenOptions } from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { VmDirectories } from '../core/compute-node/pod/layout.ts';
 import type { NodeReport, PowerStatus } from '../core/compute-node/protocol.ts';
 import { BackgroundWriter } from './background-writer.ts';
 import { isAgentReplaced } from './inputs.ts';
 import { log } from './log.ts';
+import { PollTimer } from './poll-timer.ts';
 import { Reconciler } from './reconciler.ts';
+import { YIELD_PATH } from './transfer/presence.ts';
 
 // An import would evaluate the module's lazy exports, which load undici and cost several MiB.
 const { createServer } = process.getBuiltinModule('node:http');
@@ -14,8 +14,8 @@ const { createServer } = process.getBuiltinModule('node:http');
 export interface AgentOptions {
   directories: VmDirectories;
   accelerator: NodeReport['accelerator'];
-  /** Where to serve /readyz. */
-  listen: ListenOptions;
+  /** Where to serve /readyz, and the call of another agent. A transfer listens on the same host. */
+  listen: { host?: string; port: number };
   publishStatus: (json: string) => Promise<void>;
 }
 
@@ -41,7 +41,8 @@ export async function runAgent({ directories, accelerator, listen, publishStatus
   process.on('SIGTERM', () => {
     isTerminating = true;
   });
-  const reconciler = new Reconciler(directories, accelerator);
+  const timer = new PollTimer();
+  const reconciler = new Reconciler({ directories, accelerator, listen, wake: () => timer.wake() });
   const publisher = new BackgroundWriter('power status', publishStatus);
   let isReady = false;
   const step = async (): Promise<PowerStatus> => {
@@ -53,10 +54,11 @@ export async function runAgent({ directories, accelerator, listen, publishStatus
   let status = await step();
   createServer((request, response) => {
     if (request.url === '/readyz') response.writeHead(isReady ? 200 : 503).end(status.state);
+    else if (request.url === YIELD_PATH && reconciler.transfers) reconciler.transfers.answerCall(request, response);
     else response.writeHead(404).end();
   }).listen(listen);
   while (!isTerminating && !isAgentReplaced(directories.podInfo)) {
-    await delay(POLL_MS[status.state]);
+    await timer.wait(Math.min(POLL_MS[status.state], reconciler.transfers?.pollMs ?? Number.POSITIVE_INFINITY));
     status = await step();
   }
   // When the pod is deleted, qemu has just exited.

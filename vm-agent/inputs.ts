@@ -6,9 +6,12 @@ import {
   AGENT_IMAGE_FILE,
   AGENT_IMAGE_VARIABLE,
   DEFINITION_FILE,
+  isUuid,
   REQUEST_FILE,
 } from '../core/compute-node/pod/layout.ts';
 import type { DataDisk, GuestConfig, PowerRequest, VmDefinition } from '../core/compute-node/protocol.ts';
+import type { TransferRequest } from '../core/compute-node/transfer.ts';
+import { CPU_MODEL_PATTERN } from './qemu/arguments.ts';
 
 /** The file of an absent annotation is empty. */
 function readAnnotation<T>(path: string): T | undefined {
@@ -19,12 +22,13 @@ function readAnnotation<T>(path: string): T | undefined {
   }
 }
 
-const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
+export const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
 
 /** Undefined if absent or malformed. Anyone who can annotate the pod can bypass the CRD's validation. */
 export function readDefinition(podInfo: string): VmDefinition | undefined {
   const definition = readAnnotation<VmDefinition>(join(podInfo, DEFINITION_FILE));
   if (!definition?.image || !definition.network) return undefined;
+  if (definition.cpuModel !== undefined && !CPU_MODEL_PATTERN.test(definition.cpuModel)) return undefined;
   const { vcpus, memoryMiB, sizeGiB, growToGiB, numa, dataDisks = [] } = definition;
   const numbers = [vcpus, memoryMiB, sizeGiB ?? 0, growToGiB ?? 0, numa ? numa.node : 0, numa?.pinnedCPUs ?? []].flat();
   return numbers.every(isCount) && Array.isArray(dataDisks) && dataDisks.every(isDataDisk) ? definition : undefined;
@@ -38,9 +42,17 @@ const isDataDisk = (disk: DataDisk | null): boolean =>
 export function readRequest(podInfo: string): PowerRequest | undefined {
   const request = readAnnotation<PowerRequest>(join(podInfo, REQUEST_FILE));
   if (request?.state !== 'Running' && request?.state !== 'Stopped') return undefined;
+  if (request.transfer && !isTransfer(request.transfer)) return undefined;
   const parts = request.restart ? [request, request.restart] : [request];
   return parts.every((part) => isCount(part.sequence) && isCount(part.gracePeriodSeconds)) ? request : undefined;
 }
+
+/** The ID becomes part of file names. */
+const isTransfer = ({ id, role, mode }: TransferRequest): boolean =>
+  typeof id === 'string' &&
+  isUuid(id) &&
+  ['Source', 'Target'].includes(role) &&
+  ['Live', 'Restart', 'Stopped', 'Copy'].includes(mode);
 
 /** Whether the pod asks for another agent image than when this process started. The kubelet then has the new pod spec. */
 export function isAgentReplaced(podInfo: string): boolean {

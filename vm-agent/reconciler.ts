@@ -1,7 +1,6 @@
 /** One step of the agent's loop: observe, decide, save, act. */
-import type { VmDirectories } from '../core/compute-node/pod/layout.ts';
 import { probeOfAgent } from '../core/compute-node/pod/probes.ts';
-import type { NodeReport, PowerRequest, PowerStatus, VmDefinition } from '../core/compute-node/protocol.ts';
+import type { PowerRequest, PowerStatus, VmDefinition } from '../core/compute-node/protocol.ts';
 import { DiskProvisioner } from './disk/provisioner.ts';
 import { causeOf, messageOf, VmError } from './failure.ts';
 import { readDefinition, readRequest } from './inputs.ts';
@@ -11,11 +10,16 @@ import { type Summary, summarize } from './power/summarize.ts';
 import { INITIAL_STATE, type Observation, type PowerState } from './power/types.ts';
 import { Machine } from './qemu/machine.ts';
 import { StateStore } from './state-store.ts';
+import { hasTransferFiles } from './transfer/presence.ts';
+import type { Transfers } from './transfer/transfers.ts';
+import type { AgentSetup, InheritedStatus, TransferResult } from './transfer/types.ts';
 
 const MAX_MESSAGE_LENGTH = 1000;
 
 export class Reconciler {
-  readonly #podInfo: string;
+  /** Loaded when it is first needed, because most VMs never move. */
+  transfers?: Transfers;
+  readonly #setup: AgentSetup;
   readonly #store: StateStore;
   readonly #machine: Machine;
   readonly #disk: DiskProvisioner;
@@ -23,9 +27,11 @@ export class Reconciler {
   #request?: PowerRequest;
   #power?: PowerState;
   #status?: PowerStatus;
+  #transfer: TransferResult = {};
 
-  constructor(directories: VmDirectories, accelerator: NodeReport['accelerator']) {
-    this.#podInfo = directories.podInfo;
+  constructor(setup: AgentSetup) {
+    const { directories, accelerator } = setup;
+    this.#setup = setup;
     this.#store = new StateStore(directories);
     this.#machine = new Machine(directories, accelerator);
     this.#disk = new DiskProvisioner(directories);
@@ -33,12 +39,15 @@ export class Reconciler {
 
   /** Errors become the status. Exiting would hide the cause, and leave the guest without power control. */
   async reconcile(): Promise<PowerStatus> {
-    this.#definition = readDefinition(this.#podInfo) ?? this.#definition;
-    this.#request = readRequest(this.#podInfo) ?? this.#request;
+    const { podInfo } = this.#setup.directories;
+    this.#definition = readDefinition(podInfo) ?? this.#definition;
+    this.#request = readRequest(podInfo) ?? this.#request;
     try {
       if (!this.#definition) throw new VmError('InvalidDefinition', "The pod's VM definition is absent or malformed");
       this.#power ??= await this.#restore(this.#definition);
-      return await this.#step(this.#power, this.#definition);
+      this.#transfer = await this.#stepTransfer(this.#power, this.#definition);
+      const { hold } = this.#transfer;
+      return await (hold ? this.#hold(hold, this.#definition) : this.#step(this.#power, this.#definition));
     } catch (error) {
       return this.#updateStatus({ state: 'failed', ...causeOf(error, 'AgentError') });
     }
@@ -55,11 +64,40 @@ export class Reconciler {
   async #restore(definition: VmDefinition): Promise<PowerState> {
     const { power, status } = await this.#store.open(definition);
     this.#status = status;
+    this.#transfer = { report: status?.transfer };
+    if (hasTransferFiles(this.#setup.directories)) await this.#loadTransfers();
     // A guest that is already running needs its DHCP server back. The next launch retries and reports a failure.
     await this.#machine
       .openNetwork(definition)
       .catch((error) => log('could not open the guest network', { error: messageOf(error) }));
     return power;
+  }
+
+  async #loadTransfers(): Promise<void> {
+    const { Transfers } = await import('./transfer/transfers.ts');
+    this.transfers = new Transfers(this.#setup, this.#machine);
+  }
+
+  async #stepTransfer(power: PowerState, definition: VmDefinition): Promise<TransferResult> {
+    if (!this.transfers && this.#request?.transfer) await this.#loadTransfers();
+    const savePower = (changed: PowerState, inherited?: InheritedStatus): Promise<void> => {
+      this.#power = changed;
+      this.#status &&= { ...this.#status, ...inherited };
+      return this.#save(definition);
+    };
+    // The first status of a target is where it keeps what it inherits.
+    const status = this.#status ?? this.#updateStatus({ state: 'provisioning' });
+    return this.transfers?.step({ definition, request: this.#request, power, status, savePower }) ?? {};
+  }
+
+  async #hold(summary: Summary, definition: VmDefinition): Promise<PowerStatus> {
+    const status = this.#updateStatus(summary);
+    await this.#save(definition, 0);
+    return status;
+  }
+
+  #save({ adoptedBy }: VmDefinition, timeoutMs?: number): Promise<void> {
+    return this.#store.save({ adoptedBy, power: this.#power ?? INITIAL_STATE, status: this.#status }, timeoutMs);
   }
 
   async #step(previous: PowerState, definition: VmDefinition): Promise<PowerStatus> {
@@ -69,7 +107,8 @@ export class Reconciler {
     const summary = summarize(state, observation);
     const bootFailure = summary.state === 'running' && this.#machine.findBootFailure(definition);
     const status = this.#updateStatus(bootFailure ? { state: 'failed', ...bootFailure } : summary);
-    await this.#store.save({ adoptedBy: definition.adoptedBy, power: state, status });
+    // qemu can pause the guest for a live move at any moment, and then waits for this loop.
+    await this.#save(definition, this.#transfer.isActive && !action ? 0 : undefined);
     if (action && state.boot)
       await this.#machine
         .perform(action, state.boot.id, definition, state)
@@ -79,7 +118,10 @@ export class Reconciler {
 
   async #observe({ boot, bootCount }: PowerState, definition: VmDefinition): Promise<Observation> {
     const request = this.#request;
-    const qemu = boot && (await this.#machine.observe(boot.id, definition));
+    const { isActive, usesLauncher } = this.#transfer;
+    // A mirror needs disks of equal size.
+    const growToGiB = isActive ? undefined : definition.growToGiB;
+    const qemu = boot && (await this.#machine.observe(boot.id, { ...definition, growToGiB }));
     // The agent knows of the first boot before the controller does.
     const requireDisk = definition.requireDisk || bootCount > 0;
     const isDiskOpen = qemu !== undefined && qemu.state !== 'exited';
@@ -87,7 +129,7 @@ export class Reconciler {
       nowMs: Date.now(),
       request,
       policy: definition,
-      launcher: this.#machine.launcher.observe(),
+      launcher: usesLauncher ? 'absent' : this.#machine.launcher.observe(),
       disk: isDiskOpen ? { state: 'ready' } : this.#disk.ensure({ ...definition, requireDisk }, request),
       qemu,
     };
@@ -111,6 +153,9 @@ export class Reconciler {
       rootSizeGiB: rootSizeGiB ?? previous?.rootSizeGiB,
       growthError: growthError?.slice(0, MAX_MESSAGE_LENGTH),
       firmware: this.#machine.firmware ?? previous?.firmware,
+      canTransfer: true,
+      liveBlocker: this.#machine.liveBlocker,
+      transfer: this.#transfer.report,
     };
     return this.#status;
   }

@@ -55,11 +55,12 @@ export class StateStore {
     return stored && !isOfOtherVm(String(stored), definition) ? parseState(String(stored)) : { power: INITIAL_STATE };
   }
 
-  async save({ adoptedBy, power, status }: StoredState): Promise<void> {
+  /** Waits at most `timeoutMs` for the copy with the disk. */
+  async save({ adoptedBy, power, status }: StoredState, timeoutMs: number = FLUSH_TIMEOUT_MS): Promise<void> {
     const content = JSON.stringify({ version: VERSION, adoptedBy, power, status });
     if (!this.#writer.set(content)) return;
     writeAtomically(join(this.#directories.run, STATE_FILE), content);
-    await this.#writer.flush(FLUSH_TIMEOUT_MS);
+    if (timeoutMs > 0) await this.#writer.flush(timeoutMs);
   }
 }
 

@@ -5,7 +5,7 @@ import type { RootDisk } from '../disk/root-disk.ts';
 import type { BootFirmware } from './firmware.ts';
 
 export interface MachineInput {
-  definition: Pick<VmDefinition, 'uuid' | 'vcpus' | 'memoryMiB' | 'numa'>;
+  definition: Pick<VmDefinition, 'uuid' | 'vcpus' | 'memoryMiB' | 'numa' | 'cpuModel'>;
   accelerator: NodeReport['accelerator'];
   firmware: BootFirmware;
   disk: RootDisk;
@@ -19,10 +19,18 @@ export interface MachineInput {
 export const MACHINE_TYPE = 'pc-q35-7.2';
 
 const ACCELERATORS = {
-  kvm: ['-accel', 'kvm', '-cpu', 'host'],
+  kvm: { options: 'kvm', defaultCpu: 'host' },
   // The translation cache is part of the memory overhead. The flags make up x86-64-v2, which RHEL 9 requires.
-  tcg: ['-accel', 'tcg,tb-size=32', '-cpu', 'qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt'],
+  tcg: { options: 'tcg,tb-size=32', defaultCpu: 'qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt' },
 };
+
+/**
+ * Before 9.0, qemu with TCG misses writes to memory during a live migration, unless the size of the memory keeps it from
+ * reading its dirty bitmap in whole words.
+ */
+export const TCG_EXTRA_MEMORY_KIB = 8;
+
+export const CPU_MODEL_PATTERN = /^[A-Za-z0-9][-\w.]{0,62}$/;
 
 export const SANDBOX = ['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'];
 
@@ -41,26 +49,29 @@ export const controlArguments = (runDirectory: string): string[] =>
     ['-serial', `pipe:${join(runDirectory, 'console')}`],
   ].flat();
 
-/** The machine has a PS/2 keyboard and mouse. The tablet keeps the guest's pointer under the viewer's. */
-export const vncArguments = (runDirectory: string): string[] =>
-  [
-    ['-vnc', `unix:${vncSocket(runDirectory)}`],
-    ['-device', 'virtio-tablet-pci,addr=6'],
-  ].flat();
+export const vncArguments = (runDirectory: string): string[] => ['-vnc', `unix:${vncSocket(runDirectory)}`];
+
+/** The machine has a PS/2 keyboard and mouse. The tablet keeps the guest's pointer under a VNC viewer's. */
+export const TABLET = 'virtio-tablet-pci,addr=6';
+
+export const configDrivePath = (runDirectory: string): string => join(runDirectory, 'config-drive.img');
 
 /** Devices have fixed PCI slots, which leaves slot 2 to the network card. Guests name their interface after it. */
 export function machineArguments(input: MachineInput): string[] {
-  const { uuid, vcpus, memoryMiB, numa } = input.definition;
+  const { uuid, vcpus, memoryMiB, numa, cpuModel } = input.definition;
+  const { options, defaultCpu } = ACCELERATORS[input.accelerator];
+  const memoryKiB = memoryMiB * 1024 + (input.accelerator === 'tcg' ? TCG_EXTRA_MEMORY_KIB : 0);
   const binding = numa && { policy: 'bind', 'host-nodes': [numa.node] };
-  const memory = { 'qom-type': 'memory-backend-ram', id: 'ram', size: memoryMiB * 2 ** 20, ...binding };
+  const memory = { 'qom-type': 'memory-backend-ram', id: 'ram', size: memoryKiB * 1024, ...binding };
   return [
     ['-nodefaults', '-no-user-config', '-display', 'none'],
     ['-name', 'guest,debug-threads=on'],
     ['-machine', `${MACHINE_TYPE},memory-backend=ram,sata=off`],
     firmwareArguments(input.firmware),
-    ACCELERATORS[input.accelerator],
+    // Without `enforce`, qemu leaves out the features that the node lacks.
+    ['-accel', options, '-cpu', cpuModel ? `${cpuModel},enforce` : defaultCpu],
     ['-smp', `${vcpus},sockets=1`],
-    ['-m', String(memoryMiB), '-object', JSON.stringify(memory)],
+    ['-m', `${memoryKiB}k`, '-object', JSON.stringify(memory)],
     ['-uuid', uuid],
     // Nothing would wake a suspended guest.
     ['-global', 'ICH9-LPC.disable_s3=1', '-global', 'ICH9-LPC.disable_s4=1'],
@@ -73,21 +84,27 @@ export function machineArguments(input: MachineInput): string[] {
   ].flat();
 }
 
+export const variablesNode = (filename: string): object => ({
+  'node-name': 'uefi-variables',
+  driver: 'file',
+  filename,
+});
+
 const UEFI_FLASH = 'pflash0=uefi-code,pflash1=uefi-variables';
 
 function firmwareArguments(firmware: BootFirmware): string[] {
   // The option leaves the display adapter in place. OVMF always writes to the serial port.
   if (firmware.type === 'BIOS') return firmware.copiesScreenToSerial ? ['-machine', 'graphics=off'] : [];
   const code = { 'node-name': 'uefi-code', driver: 'file', filename: firmware.code, 'read-only': true };
-  const variables = { 'node-name': 'uefi-variables', driver: 'file', filename: firmware.variables };
+  const variables = variablesNode(firmware.variables);
   return ['-blockdev', JSON.stringify(code), '-blockdev', JSON.stringify(variables), '-machine', UEFI_FLASH];
 }
 
 export const firmwareOf = (qemuArguments: readonly string[]): Firmware =>
   qemuArguments.includes(UEFI_FLASH) ? 'UEFI' : 'BIOS';
 
-function diskArguments({ disk, useDirectIo, configDrive }: MachineInput): string[] {
-  const root = {
+export function rootNode(disk: RootDisk, useDirectIo: boolean): object {
+  return {
     'node-name': 'root',
     driver: disk.format,
     ...(disk.format === 'qcow2' && { backing: null }),
@@ -95,6 +112,10 @@ function diskArguments({ disk, useDirectIo, configDrive }: MachineInput): string
     cache: { direct: useDirectIo, 'no-flush': false },
     file: { driver: 'file', filename: disk.path, locking: 'on' },
   };
+}
+
+function diskArguments({ disk, useDirectIo, configDrive }: MachineInput): string[] {
+  const root = rootNode(disk, useDirectIo);
   const config = {
     'node-name': 'config',
     driver: 'raw',

@@ -23,6 +23,8 @@ export function exitCause(output: string): Cause {
   const details = errors.slice(-4).join('; ');
   if (/host NUMA nodes|taskset: /.test(details))
     return { reason: 'NumaNoFit', message: `spec.numa cannot be applied on this node: ${details}` };
+  if (/unable to find CPU model|doesn't support requested features|CPU model '.*' requires/.test(details))
+    return { reason: 'CpuModelUnsupported', message: `spec.cpuModel cannot be used on this node: ${details}` };
   return findDiskCause(errors) ?? { reason: 'Crashed', message: `qemu ended: ${details}` };
 }
 

@@ -34,14 +34,24 @@ export async function prepareFirmware(
     // GRUB in a cloud image writes to both the screen and the serial port, so each character would appear twice.
     return { type: 'BIOS', copiesScreenToSerial: layout.biosLoader !== 'GRUB' };
   if (definition.memoryMiB < MIN_UEFI_MEMORY_MIB) throw memoryTooSmall(definition.memoryMiB, 'the firmware');
-  const template = readShared(join(run, TEMPLATE_FILE));
+  await ensureVariables(variables, readTemplate(run));
+  return uefiFirmware({ run, state });
+}
+
+export const uefiFirmware = ({ run, state }: Pick<VmDirectories, 'run' | 'state'>): BootFirmware => ({
+  type: 'UEFI',
+  code: join(run, CODE_LINK),
+  variables: join(state, VARIABLES_FILE),
+});
+
+function readTemplate(runDirectory: string): Buffer {
+  const template = readShared(join(runDirectory, TEMPLATE_FILE));
   if (!template)
     throw new VmError(
       'FirmwareUnavailable',
       "spec.firmware: the VM needs UEFI, which its pod's qemu image lacks. Upgrade that image, then stop and start the VM",
     );
-  await ensureVariables(variables, template);
-  return { type: 'UEFI', code: join(run, CODE_LINK), variables };
+  return template;
 }
 
 /** @throws VmError if the disk cannot boot with `requested`. */

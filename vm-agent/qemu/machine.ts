@@ -1,7 +1,6 @@
 /** Observes qemu for the power state machine, and performs its actions. */
-import { join } from 'node:path';
 import type { VmDirectories } from '../../core/compute-node/pod/layout.ts';
-import type { Firmware, NodeReport, VmDefinition } from '../../core/compute-node/protocol.ts';
+import type { Firmware, NodeReport, PowerStatus, VmDefinition } from '../../core/compute-node/protocol.ts';
 import { writeConfigDrive } from '../config-drive/write.ts';
 import { checkDisk } from '../disk/check.ts';
 import { diskField, type PreparedDisk, prepareDataDisk } from '../disk/data-disks.ts';
@@ -12,11 +11,20 @@ import { type GuestNetwork, openGuestNetwork } from '../network/guest-network.ts
 import type { Action, PowerState, QemuObservation } from '../power/types.ts';
 import { attemptProbe } from '../probe/attempt.ts';
 import { Prober } from '../probe/prober.ts';
-import { controlArguments, firmwareOf, machineArguments, qmpSocket, vncArguments } from './arguments.ts';
+import {
+  configDrivePath,
+  controlArguments,
+  firmwareOf,
+  machineArguments,
+  qmpSocket,
+  TABLET,
+  vncArguments,
+} from './arguments.ts';
 import { BootLoaderWatch } from './boot-loader-watch.ts';
 import { dataDiskArguments, dataDiskOfNode } from './data-disks.ts';
 import { prepareFirmware } from './firmware.ts';
 import { Launcher } from './launcher.ts';
+import { findLiveBlocker } from './live-blocker.ts';
 import { hostCpus } from './numa.ts';
 import { type BlockDevice, QmpClient } from './qmp.ts';
 import { RootGrowth } from './root-growth.ts';
@@ -28,15 +36,17 @@ const DISK_OPEN_STATUSES = ['prelaunch', 'running', 'io-error'];
 
 export class Machine {
   readonly launcher: Launcher;
+  readonly qmp: QmpClient;
   readonly growth: RootGrowth;
   readonly prober: Prober;
   /** Of the latest boot that this agent launched. */
   configDriveSha256?: string;
   /** Of the latest qemu process, even if an earlier agent launched it. */
   firmware?: Firmware;
+  /** Of the current qemu process. */
+  liveBlocker?: PowerStatus['liveBlocker'];
   readonly #directories: VmDirectories;
   readonly #accelerator: NodeReport['accelerator'];
-  readonly #qmp: QmpClient;
   readonly #bootLoader: BootLoaderWatch;
   #network?: GuestNetwork;
   /** Why the agent gave up on the current boot. qemu's own output would not tell. */
@@ -47,9 +57,9 @@ export class Machine {
     this.#directories = directories;
     this.#bootLoader = new BootLoaderWatch(directories.run);
     this.#accelerator = accelerator;
-    this.#qmp = new QmpClient(qmpSocket(directories.run));
-    this.growth = new RootGrowth(this.#qmp);
-    this.prober = new Prober(directories.run, (probe) => attemptProbe(probe, this.#qmp));
+    this.qmp = new QmpClient(qmpSocket(directories.run));
+    this.growth = new RootGrowth(this.qmp);
+    this.prober = new Prober(directories.run, (probe) => attemptProbe(probe, this.qmp));
   }
 
   /** Why a guest that qemu runs has not started its operating system, if that is known. */
@@ -66,10 +76,15 @@ export class Machine {
     const observed = this.launcher.observeProcess(bootId);
     if (observed.state === 'exited') {
       this.growth.reset();
+      this.liveBlocker = undefined;
       return { ...observed, cause: this.#startFailure ?? observed.cause };
     }
     if (observed.state === 'queued') return observed;
-    this.firmware ??= firmwareOf(this.launcher.readArguments(bootId));
+    if (!this.firmware) {
+      const qemuArguments = this.launcher.readArguments(bootId);
+      this.firmware = firmwareOf(qemuArguments);
+      this.liveBlocker = findLiveBlocker(qemuArguments);
+    }
     // QMP is unavailable while qemu starts and exits.
     return this.#queryGuest(bootId, definition).catch(() => ({ state: 'unknown' }));
   }
@@ -83,13 +98,13 @@ export class Machine {
       case 'pin':
         return this.#pin(bootId, definition.numa?.pinnedCPUs ?? []);
       case 'resume':
-        return this.#qmp.execute('cont');
+        return this.qmp.execute('cont');
       case 'pressPowerButton':
-        return this.#qmp.execute('system_powerdown');
+        return this.qmp.execute('system_powerdown');
       case 'quit':
         this.launcher.cancel(bootId);
         // qemu can exit before it answers. If it does not exit, `kill` follows.
-        return this.#qmp.execute<void>('quit').catch(() => {});
+        return this.qmp.execute<void>('quit').catch(() => {});
       case 'kill':
         this.launcher.cancel(bootId);
         return this.launcher.kill(bootId);
@@ -97,7 +112,7 @@ export class Machine {
   }
 
   async #queryGuest(bootId: number, { numa, growToGiB }: VmDefinition): Promise<QemuObservation> {
-    const { status } = await this.#qmp.execute<{ status: string }>('query-status');
+    const { status } = await this.qmp.execute<{ status: string }>('query-status');
     if (status === 'internal-error') return { state: 'broken' };
     // In `prelaunch`, this precedes `cont`, so the guest boots with the whole disk.
     if (DISK_OPEN_STATUSES.includes(status)) await this.growth.ensure(growToGiB, Date.now());
@@ -105,7 +120,7 @@ export class Machine {
     if (status === 'prelaunch')
       return { state: numa?.pinnedCPUs && this.launcher.pinResult(bootId) !== 'pinned' ? 'unpinned' : 'prelaunch' };
     if (status !== 'io-error') return { state: 'unknown' };
-    const disks = await this.#qmp.execute<BlockDevice[]>('query-block');
+    const disks = await this.qmp.execute<BlockDevice[]>('query-block');
     const full = disks.find((disk) => disk['io-status'] === 'nospace');
     const node = (full ?? disks.find((disk) => disk['io-status'] === 'failed'))?.inserted?.['node-name'];
     return { state: 'paused', reason: full ? 'NoSpace' : 'IOError', dataDisk: dataDiskOfNode(node) };
@@ -122,7 +137,7 @@ export class Machine {
       await checkDisk(disk, diskField(undefined), history.bootCount > 0);
       const dataDisks = dataDiskArguments(await this.#prepareDataDisks(definition, history));
       const network = await this.openNetwork(definition);
-      const configDrive = join(run, 'config-drive.img');
+      const configDrive = configDrivePath(run);
       this.configDriveSha256 = await writeConfigDrive(configDrive, { ...readGuestData(secret), network });
       const machine = machineArguments({
         definition,
@@ -133,7 +148,7 @@ export class Machine {
         configDrive,
         networkArguments: network.qemuArguments,
       });
-      const vnc = this.launcher.hasVnc() ? vncArguments(run) : [];
+      const vnc = this.launcher.hasVnc() ? [...vncArguments(run), '-device', TABLET] : [];
       this.launcher.queue(bootId, [...machine, ...dataDisks, ...vnc, ...controlArguments(run)], cpus);
     } catch (error) {
       this.#startFailure = causeOf(error, 'StartFailed');
@@ -157,7 +172,7 @@ export class Machine {
       };
       return this.launcher.kill(bootId);
     }
-    const vcpus = await this.#qmp.execute<{ 'thread-id': number }[]>('query-cpus-fast');
+    const vcpus = await this.qmp.execute<{ 'thread-id': number }[]>('query-cpus-fast');
     const threads = vcpus.map((vcpu) => vcpu['thread-id']);
     this.launcher.pin(bootId, threads, cpus);
   }

@@ -7,9 +7,16 @@ const TIMEOUT_MS = 2000;
 
 interface Message {
   id?: number;
+  event?: string;
   return?: unknown;
-  error?: { desc: string };
+  error?: { class?: string; desc: string };
 }
+
+/** qemu has answered with an error. */
+export class QmpRefusal extends Error {}
+
+/** qemu has not answered. The command may still take effect. */
+export class QmpSilence extends Error {}
 
 /** An item of the result of `query-block`. */
 export interface BlockDevice {
@@ -18,6 +25,8 @@ export interface BlockDevice {
 }
 
 export class QmpClient {
+  /** Events are lost while there is no connection. */
+  onEvent?: (name: string) => void;
   readonly #path: string;
   readonly #pending = new Map<number, (reply: Message) => void>();
   #socket?: Socket;
@@ -28,18 +37,28 @@ export class QmpClient {
   }
 
   /** @throws Error if qemu refuses the command, is not there, or does not answer in time. */
-  execute<T>(command: string, args?: object): Promise<T> {
+  execute<T>(command: string, args?: object, timeoutMs: number = TIMEOUT_MS): Promise<T> {
+    return this.#send('execute', command, args, timeoutMs);
+  }
+
+  /** For the few commands that qemu answers even while its main loop is blocked. */
+  executeOutOfBand<T>(command: string, args?: object): Promise<T> {
+    return this.#send('exec-oob', command, args, TIMEOUT_MS);
+  }
+
+  #send<T>(kind: 'execute' | 'exec-oob', command: string, args: object | undefined, timeoutMs: number): Promise<T> {
     this.#socket ??= this.#connect();
     const id = ++this.#lastId;
-    this.#socket.write(`${JSON.stringify({ execute: command, arguments: args, id })}\n`);
+    this.#socket.write(`${JSON.stringify({ [kind]: command, arguments: args, id })}\n`);
     return new Promise((resolve, reject) => {
       const settle = (reply: Message): void => {
         clearTimeout(timer);
         this.#pending.delete(id);
-        if (reply.error) reject(new Error(`QMP ${command} failed: ${reply.error.desc}`));
+        const Failure = reply.error?.class ? QmpRefusal : QmpSilence;
+        if (reply.error) reject(new Failure(`QMP ${command} failed: ${reply.error.desc}`));
         else resolve(reply.return as T);
       };
-      const timer = setTimeout(settle, TIMEOUT_MS, { error: { desc: 'timed out' } });
+      const timer = setTimeout(settle, timeoutMs, { error: { desc: 'timed out' } });
       this.#pending.set(id, settle);
     });
   }
@@ -56,11 +75,12 @@ export class QmpClient {
       try {
         const message: Message = JSON.parse(line);
         if (message.id !== undefined) this.#pending.get(message.id)?.(message);
+        else if (message.event) this.onEvent?.(message.event);
       } catch {
         close();
       }
     });
-    socket.write('{"execute":"qmp_capabilities"}\n');
+    socket.write('{"execute":"qmp_capabilities","arguments":{"enable":["oob"]}}\n');
     return socket;
   }
 }

@@ -128,7 +128,7 @@ export class HostPod {
     if (!this.#containers.has('vm'))
       this.#spawn('vm', 'busybox', ['sh', join(SCRIPTS, 'launcher.sh'), this.directories.run]);
     if (this.#containers.has('agent')) return;
-    this.#port = (await findPorts(['agent'])).agent;
+    this.#port ||= (await findPorts(['agent'])).agent;
     const options = JSON.stringify({ directories: this.directories, port: this.#port });
     const agent = this.#spawn('agent', process.execPath, [join(import.meta.dirname, 'agent-process.ts'), options]);
     const lines = createInterface({ input: agent.stdout! });

@@ -1,0 +1,76 @@
+/** Stands in for the controller in a transfer between two host pods: it passes each side's report to the other. */
+import { randomUUID } from 'node:crypto';
+import { expect, onTestFinished } from 'vitest';
+import type { PowerRequest } from '../../../core/compute-node/protocol.ts';
+import type { TransferMode, TransferReport, TransferRequest } from '../../../core/compute-node/transfer.ts';
+import type { HostPod } from './host-pod.ts';
+
+type Role = TransferRequest['role'];
+
+export interface RelayOptions {
+  mode: TransferMode;
+  /** The power request of both pods. */
+  state: PowerRequest['state'];
+  targetState?: PowerRequest['state'];
+  /** Changes the report of `role` on its way. Undefined keeps the one that was passed on before. */
+  intercept?: (report: TransferReport, role: Role) => TransferReport | undefined;
+}
+
+export class Relay {
+  readonly id = randomUUID();
+  readonly pods: Record<Role, HostPod>;
+  readonly options: RelayOptions;
+  readonly orders: Partial<Record<Role, TransferRequest['order']>> = {};
+  /** Further fields of the source's request. */
+  sourceFields: Partial<PowerRequest> = {};
+  readonly #relayed: Partial<Record<Role, TransferReport>> = {};
+  readonly #timer = setInterval(() => this.#relay(), 20);
+
+  constructor(source: HostPod, target: HostPod, options: RelayOptions) {
+    this.pods = { Source: source, Target: target };
+    this.options = options;
+    target.sequence = source.sequence;
+    this.#relay();
+    onTestFinished(() => this.stop());
+  }
+
+  report(role: Role): TransferReport | undefined {
+    const report = this.pods[role].statuses.at(-1)?.transfer;
+    return report?.id === this.id ? report : undefined;
+  }
+
+  async expectReport(role: Role, expected: Partial<TransferReport>): Promise<TransferReport> {
+    await expect.poll(() => this.report(role), { timeout: 90_000, interval: 10 }).toMatchObject(expected);
+    return this.report(role)!;
+  }
+
+  /** Waits until both sides report the commit, and then removes the transfer from the target's request. */
+  async complete(): Promise<void> {
+    await this.expectReport('Target', { state: 'accepted' });
+    await this.expectReport('Source', { state: 'accepted' });
+    this.stop();
+    const { state, targetState = state } = this.options;
+    this.pods.Target.request(targetState, { sequence: this.pods.Target.sequence });
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  #relay(): void {
+    const { mode, state, targetState = state, intercept = (report) => report } = this.options;
+    for (const [role, other] of [
+      ['Source', 'Target'],
+      ['Target', 'Source'],
+    ] as const) {
+      const report = this.report(other);
+      this.#relayed[other] = (report && intercept(report, other)) ?? this.#relayed[other];
+      const relayed = this.#relayed[other];
+      const peer = relayed && { ...relayed, progress: undefined, address: '127.0.0.1' };
+      const transfer = { id: this.id, role, mode, order: this.orders[role], peer };
+      const pod = this.pods[role];
+      const fields = { sequence: pod.sequence, transfer, ...(role === 'Source' && this.sourceFields) };
+      pod.request(role === 'Source' ? state : targetState, fields);
+    }
+  }
+}

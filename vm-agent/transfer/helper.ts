@@ -1,0 +1,42 @@
+/** The qemu without a guest that sends or receives a disk, and what both sides do with qemu. */
+import type { RootDisk } from '../disk/root-disk.ts';
+import { supportsDirectIo } from '../disk/root-disk.ts';
+import { qmpSocket, rootNode, SANDBOX, variablesNode } from '../qemu/arguments.ts';
+import type { Launcher } from '../qemu/launcher.ts';
+import { QmpRefusal } from '../qemu/qmp.ts';
+
+/** The boots of a guest are numbered from 1. */
+export const HELPER_ID = 0;
+
+interface HelperInput {
+  runDirectory: string;
+  disk: RootDisk;
+  /** The file of the UEFI variables. */
+  variables?: string;
+  isReadOnly: boolean;
+}
+
+export function helperArguments({ runDirectory, disk, variables, isReadOnly }: HelperInput): string[] {
+  const nodes = [rootNode(disk, supportsDirectIo(disk)), ...(variables ? [variablesNode(variables)] : [])];
+  return [
+    ['-nodefaults', '-no-user-config', '-display', 'none', '-machine', 'none', '-S'],
+    SANDBOX,
+    nodes.flatMap((node) => ['-blockdev', JSON.stringify({ ...node, 'read-only': isReadOnly })]),
+    ['-qmp', 'stdio', '-qmp', `unix:${qmpSocket(runDirectory)},server=on,wait=off`],
+  ].flat();
+}
+
+/** Returns whether the process has ended. Call it until it has. */
+export function killProcess(launcher: Launcher, id: number): boolean {
+  launcher.cancel(id);
+  if (launcher.observeProcess(id).state === 'exited') return true;
+  launcher.kill(id);
+  return false;
+}
+
+/** For a command that an earlier agent may have run already. */
+export function ignoreRefusal(error: unknown): void {
+  if (!(error instanceof QmpRefusal)) throw error;
+}
+
+export const tcpUri = (host: string, port: number): string => `tcp:${host.includes(':') ? `[${host}]` : host}:${port}`;

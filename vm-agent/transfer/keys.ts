@@ -1,0 +1,51 @@
+/** The keys of one attempt. Only public keys leave a pod. */
+import {
+  createHmac,
+  createPrivateKey,
+  createPublicKey,
+  diffieHellman,
+  generateKeyPairSync,
+  hkdfSync,
+  type KeyObject,
+  timingSafeEqual,
+} from 'node:crypto';
+import { join } from 'node:path';
+import { writeAtomically } from '../files.ts';
+import type { Answer, Attempt } from './types.ts';
+
+type KeySource = Pick<Attempt, 'id' | 'privateKey' | 'peerKey'>;
+
+/** Each is said by only one side, so a signature cannot be reflected. */
+type Statement = 'listening' | 'yielded' | Answer;
+
+/** qemu looks for this name. */
+export const PSK_FILE = 'keys.psk';
+
+export const createKey = (): string =>
+  generateKeyPairSync('x25519').privateKey.export({ type: 'pkcs8', format: 'der' }).toString('base64');
+
+const parsePrivateKey = (key: string): KeyObject =>
+  createPrivateKey({ key: Buffer.from(key, 'base64'), type: 'pkcs8', format: 'der' });
+
+export const publicKeyOf = (privateKey: string): string =>
+  createPublicKey(parsePrivateKey(privateKey)).export({ format: 'jwk' }).x!;
+
+function derive({ id, privateKey, peerKey }: KeySource, purpose: 'tls-psk' | 'hmac'): Buffer {
+  const publicKey = createPublicKey({ key: { kty: 'OKP', crv: 'X25519', x: peerKey }, format: 'jwk' });
+  const secret = diffieHellman({ privateKey: parsePrivateKey(privateKey), publicKey });
+  return Buffer.from(hkdfSync('sha256', secret, id, `holdfast transfer ${purpose}`, 32));
+}
+
+export const sign = (keys: KeySource, statement: Statement): string =>
+  createHmac('sha256', derive(keys, 'hmac')).update(statement).digest('hex');
+
+export function isSigned(keys: KeySource, statement: Statement, signature: unknown): boolean {
+  if (keys.peerKey === undefined || typeof signature !== 'string' || !/^[0-9a-f]{64}$/.test(signature)) return false;
+  return timingSafeEqual(Buffer.from(sign(keys, statement)), Buffer.from(signature));
+}
+
+/** Returns the arguments of `object-add`. */
+export function writeTlsCredentials(keys: KeySource, dir: string, id: string, endpoint: 'client' | 'server'): object {
+  writeAtomically(join(dir, PSK_FILE), `qemu:${derive(keys, 'tls-psk').toString('hex')}\n`);
+  return { 'qom-type': 'tls-creds-psk', id, endpoint, dir };
+}

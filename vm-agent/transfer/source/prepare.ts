@@ -1,0 +1,99 @@
+/** The source's actions before it copies. */
+import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import { inspectImage } from '../../disk/inspect.ts';
+import { findRootDisk } from '../../disk/root-disk.ts';
+import { VmError } from '../../failure.ts';
+import { VARIABLES_FILE } from '../../qemu/firmware.ts';
+import { findLiveBlocker } from '../../qemu/live-blocker.ts';
+import { DRIVES, drivesOf, type Offer, parseEndpoint } from '../details.ts';
+import { queryCpuFeatures, readHardware } from '../hardware.ts';
+import { HELPER_ID, helperArguments, ignoreRefusal } from '../helper.ts';
+import { isSigned, publicKeyOf, writeTlsCredentials } from '../keys.ts';
+import { isNbdServerAlive } from '../peer-call.ts';
+import type { Context } from '../types.ts';
+import { enter } from './decide.ts';
+import { queryNodes, startMirrors, TLS_ID } from './qemu.ts';
+import type { SourceAttempt } from './types.ts';
+
+const MAX_CARRIED_MESSAGE_LENGTH = 1000;
+
+/** The guest's qemu, or a helper if the VM is off. */
+export async function chooseProcess(attempt: SourceAttempt, context: Context): Promise<SourceAttempt> {
+  const { power, machine, directories } = context;
+  if (power.boot) {
+    const blocker = attempt.mode === 'Live' && findLiveBlocker(machine.launcher.readArguments(power.boot.id));
+    if (blocker) throw new VmError(blocker.reason, blocker.message);
+    return { ...attempt, processId: power.boot.id };
+  }
+  const disk = findRootDisk(directories.state);
+  if (!disk) throw new Error('The root disk was removed');
+  // A disk from a claim may never have been checked, and qemu opens the files that a header names.
+  if (disk.format === 'qcow2') await inspectImage(disk.path, 'spec.root');
+  const path = join(directories.state, VARIABLES_FILE);
+  const variables = existsSync(path) ? path : undefined;
+  const input = { runDirectory: directories.run, disk, variables, isReadOnly: true };
+  machine.launcher.queue(HELPER_ID, helperArguments(input), []);
+  return { ...attempt, processId: HELPER_ID };
+}
+
+export async function makeOffer(attempt: SourceAttempt, context: Context): Promise<SourceAttempt> {
+  const nodes = await queryNodes(context.machine.qmp);
+  const isLive = attempt.mode === 'Live';
+  // Each boot writes its own config drive, so only a guest that keeps running needs the old one.
+  const drives: string[] = DRIVES.filter((drive) => drive !== 'config' || isLive);
+  const copied = nodes.filter((node) => drives.includes(node['node-name']));
+  const offer: Offer = {
+    publicKey: publicKeyOf(attempt.privateKey),
+    format: copied.find((node) => node['node-name'] === 'root')?.drv === 'qcow2' ? 'qcow2' : 'raw',
+    bytes: { root: 0, ...Object.fromEntries(copied.map((node) => [node['node-name'], node.image['virtual-size']])) },
+    move: attempt.mode === 'Copy' ? undefined : describeMove(context),
+    live: isLive ? await describeGuest(attempt.processId!, context) : undefined,
+  };
+  const offered = { ...attempt, details: JSON.stringify(offer), drives: drivesOf(offer), diskBytes: offer.bytes.root };
+  return enter(offered, 'offered', Date.now());
+}
+
+function describeMove({ power, status }: Context): Offer['move'] {
+  const { sequence, restart, bootCount, crashCount, isHalted, dataDisks } = power;
+  const { configDriveSha256, rootSizeGiB, firmware } = status;
+  const message = power.lastExit?.message?.slice(0, MAX_CARRIED_MESSAGE_LENGTH);
+  const lastExit = power.lastExit && { reason: power.lastExit.reason, message };
+  return {
+    power: { sequence, restart, bootCount, crashCount, isHalted, lastExit, dataDisks },
+    status: { configDriveSha256, rootSizeGiB, firmware },
+  };
+}
+
+async function describeGuest(bootId: number, { machine, power }: Context): Promise<Offer['live']> {
+  return {
+    hardware: readHardware(machine.launcher.readArguments(bootId)),
+    cpuFeatures: await queryCpuFeatures(machine.qmp),
+    uptimeMs: Math.max(0, Date.now() - (power.boot?.startedAtMs ?? Date.now())),
+  };
+}
+
+/** Remembers the target, once it has shown that it has this attempt's keys. */
+export function meetTarget(attempt: SourceAttempt, { request }: Context): SourceAttempt {
+  const { details, address = '' } = request?.transfer?.peer ?? {};
+  if (!isIP(address)) throw new VmError('InvalidPeer', "The target's pod has no IP address");
+  const target = { ...parseEndpoint(details), address };
+  const met = { ...attempt, target, peerKey: target.publicKey };
+  if (!isSigned(met, 'listening', target.signature))
+    throw new VmError(
+      'KeyMismatch',
+      'The target has other keys than the source, as after a restart of a node. Try again',
+    );
+  return enter(met, 'offered', Date.now());
+}
+
+/** qemu is only told to connect to a server that answers, because the guest's I/O waits meanwhile. */
+export async function connect(attempt: SourceAttempt, { machine, directories }: Context): Promise<SourceAttempt> {
+  const { address, nbdPort } = attempt.target!;
+  if (!(await isNbdServerAlive(address, nbdPort, 1000))) return attempt;
+  const credentials = writeTlsCredentials(attempt, directories.run, TLS_ID, 'client');
+  await machine.qmp.execute('object-add', credentials).catch(ignoreRefusal);
+  await startMirrors(machine.qmp, attempt.drives!, address, nbdPort);
+  return enter(attempt, 'mirroring', Date.now());
+}

@@ -1,0 +1,113 @@
+/** The QMP commands of the source. Each function can be repeated after it was cut short. */
+import type { QmpClient } from '../../qemu/qmp.ts';
+import { DRIVES, type Drive } from '../details.ts';
+import { ignoreRefusal, tcpUri } from '../helper.ts';
+import type { MirrorJob, SourceQemu } from './types.ts';
+
+export const TLS_ID = 'outgoing-tls';
+/** Of a drive's job, and of the block node that it writes to. */
+const outgoing = (drive: Drive): string => `outgoing-${drive}`;
+/** qemu's main loop waits while it connects, and with it the guest's I/O. */
+const CONNECT_SECONDS = 3;
+
+export const MIGRATION_CAPABILITIES: readonly string[] = ['pause-before-switchover', 'auto-converge', 'events'];
+/** qemu's default bandwidth of 128 MiB/s would keep many guests from converging. */
+export const MIGRATION_PARAMETERS = { 'downtime-limit': 100, 'max-bandwidth': 2 ** 34 };
+
+interface Job {
+  id: string;
+  status: string;
+  error?: string;
+  'current-progress': number;
+  'total-progress': number;
+}
+
+interface Migration {
+  status?: string;
+  'error-desc'?: string;
+  ram?: { transferred: number; remaining: number };
+}
+
+/** `standby` is a ready job that qemu has paused for a moment. */
+const JOB_STATES: Record<string, MirrorJob['state']> = { ready: 'ready', standby: 'ready', concluded: 'concluded' };
+
+async function queryJobs(qmp: QmpClient): Promise<MirrorJob[]> {
+  const jobs = await qmp.execute<Job[]>('query-jobs');
+  return DRIVES.flatMap((drive) => {
+    const job = jobs.find(({ id }) => id === outgoing(drive));
+    if (!job) return [];
+    const doneBytes = job['current-progress'];
+    const remainingBytes = job['total-progress'] - doneBytes;
+    return [{ drive, state: JOB_STATES[job.status] ?? 'copying', error: job.error, doneBytes, remainingBytes }];
+  });
+}
+
+/** One query at a time: qemu stops reading, even out-of-band commands, once eight are waiting. */
+export async function querySource(qmp: QmpClient): Promise<SourceQemu> {
+  const { status, 'error-desc': error, ram } = await qmp.execute<Migration>('query-migrate');
+  const jobs = await queryJobs(qmp);
+  const { status: runState } = await qmp.execute<{ status: string }>('query-status');
+  return { runState, jobs, migration: { status, error, doneBytes: ram?.transferred, remainingBytes: ram?.remaining } };
+}
+
+interface BlockNode {
+  'node-name': string;
+  drv: string;
+  image: { 'virtual-size': number };
+}
+
+export const queryNodes = (qmp: QmpClient): Promise<BlockNode[]> =>
+  qmp.execute('query-named-block-nodes', { flat: true });
+
+/** `write-blocking` and `blockdev-backup` would make the guest wait for the target. */
+export async function startMirrors(qmp: QmpClient, drives: Drive[], host: string, port: number): Promise<void> {
+  const nodes = await queryNodes(qmp);
+  const jobs = await queryJobs(qmp);
+  for (const drive of drives) {
+    const name = outgoing(drive);
+    const server = { type: 'inet', host, port: String(port) };
+    const node = { driver: 'nbd', 'node-name': name, server, export: drive, 'tls-creds': TLS_ID, discard: 'unmap' };
+    if (!nodes.some((other) => other['node-name'] === name))
+      await qmp.execute('blockdev-add', { ...node, 'open-timeout': CONNECT_SECONDS }, (CONNECT_SECONDS + 1) * 1000);
+    const job = { 'job-id': name, device: drive, target: name, sync: 'full', 'copy-mode': 'background' };
+    if (!jobs.some((other) => other.drive === drive))
+      await qmp.execute('blockdev-mirror', { ...job, 'auto-dismiss': false });
+  }
+}
+
+export async function startMigration(qmp: QmpClient, host: string, port: number): Promise<void> {
+  const capabilities = MIGRATION_CAPABILITIES.map((capability) => ({ capability, state: true }));
+  await qmp.execute('migrate-set-capabilities', { capabilities });
+  await qmp.execute('migrate-set-parameters', { 'tls-creds': TLS_ID, ...MIGRATION_PARAMETERS });
+  await qmp.execute('migrate', { uri: tcpUri(host, port) });
+}
+
+/** A ready mirror that is cancelled this way first makes the target equal to the source. */
+export async function finishMirrors(qmp: QmpClient, jobs: MirrorJob[]): Promise<void> {
+  for (const { drive, state } of jobs)
+    if (state === 'ready') await qmp.execute('block-job-cancel', { device: outgoing(drive) }).catch(ignoreRefusal);
+}
+
+/** Returns whether the jobs are gone. */
+export async function removeMirrors(qmp: QmpClient, drives: readonly Drive[]): Promise<boolean> {
+  const jobs = await queryJobs(qmp);
+  for (const { drive, state } of jobs)
+    await qmp
+      .execute(state === 'concluded' ? 'job-dismiss' : 'job-cancel', { id: outgoing(drive) })
+      .catch(ignoreRefusal);
+  if (jobs.some(({ state }) => state !== 'concluded')) return false;
+  for (const drive of drives) await qmp.execute('blockdev-del', { 'node-name': outgoing(drive) }).catch(ignoreRefusal);
+  return true;
+}
+
+export async function continueMigration(qmp: QmpClient, drives: readonly Drive[]): Promise<void> {
+  await removeMirrors(qmp, drives);
+  await qmp.execute('migrate-continue', { state: 'pre-switchover' });
+}
+
+/** Nothing else ends a job or a migration whose target hangs. */
+export async function cutConnections(qmp: QmpClient): Promise<void> {
+  const all = await qmp.executeOutOfBand<{ type: string }[]>('query-yank');
+  const instances = all.filter(({ type }) => type !== 'chardev');
+  if (instances.length > 0) await qmp.executeOutOfBand('yank', { instances });
+}

@@ -1,0 +1,49 @@
+/** Notices a copy that makes no progress, or that the guest outwrites. */
+import type { Cause } from '../../failure.ts';
+import type { SourceAttempt, SourceQemu } from './types.ts';
+
+const STALL_MS = 30_000;
+/** qemu holds a running guest's writes during a mirror's last flush. */
+const FINAL_STALL_MS = 5000;
+/** Long enough for qemu to have throttled the guest as far as it can. */
+const CONVERGE_MS = 300_000;
+
+const WATCHED_STAGES = ['mirroring', 'migrating', 'shuttingDown', 'finishing'];
+
+export class StallWatch {
+  #stage?: string;
+  #done = { bytes: 0, atMs: 0 };
+  #least = { bytes: 0, atMs: 0 };
+
+  observe(attempt: SourceAttempt, qemu: SourceQemu | undefined, nowMs: number): Cause | undefined {
+    const { id, stage, mode, processId } = attempt;
+    if (!WATCHED_STAGES.includes(stage)) return undefined;
+    if (this.#stage !== id + stage) {
+      this.#stage = id + stage;
+      this.#done = { bytes: -1, atMs: nowMs };
+      this.#least = { bytes: Number.POSITIVE_INFINITY, atMs: nowMs };
+    }
+    if (qemu) this.#record(attempt, qemu, nowMs);
+    const limitMs = mode === 'Copy' && stage === 'finishing' && processId ? FINAL_STALL_MS : STALL_MS;
+    if (nowMs - this.#done.atMs > limitMs)
+      return {
+        reason: 'CopyStalled',
+        message: `The target has taken no data for ${limitMs / 1000} s. Check its pod, its storage and the network`,
+      };
+    if (stage === 'shuttingDown' || nowMs - this.#least.atMs <= CONVERGE_MS) return undefined;
+    return {
+      reason: 'NotConverging',
+      message: 'The guest writes faster than its data can be copied. Try again when it is less busy, or stop it first',
+    };
+  }
+
+  #record({ stage }: SourceAttempt, { jobs, migration }: SourceQemu, nowMs: number): void {
+    const parts = stage === 'migrating' ? [migration] : jobs;
+    const done = parts.reduce((sum, part) => sum + (part.doneBytes ?? 0), 0);
+    const remaining = parts.reduce((sum, part) => sum + (part.remainingBytes ?? 0), 0);
+    const isIdle = stage === 'shuttingDown' && remaining === 0;
+    if (done !== this.#done.bytes || isIdle) this.#done = { bytes: done, atMs: nowMs };
+    // qemu reports nothing as remaining before it has measured the work.
+    if (remaining > 0 && remaining < this.#least.bytes) this.#least = { bytes: remaining, atMs: nowMs };
+  }
+}

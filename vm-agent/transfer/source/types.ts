@@ -1,0 +1,93 @@
+/** The state, the input and the output of the source's state machine. */
+import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
+import type { Cause } from '../../failure.ts';
+import type { Observation } from '../../power/types.ts';
+import type { ProcessState } from '../../qemu/launcher.ts';
+import type { Drive, Endpoint } from '../details.ts';
+import type { SourceRecord } from '../disk-record.ts';
+import type { Answer, Attempt } from '../types.ts';
+
+export type SourceStage =
+  | 'new'
+  /** Waits for the target to listen. */
+  | 'offered'
+  | 'mirroring'
+  /** The memory is being sent, in a live move. */
+  | 'migrating'
+  /** In a `Restart` move. */
+  | 'shuttingDown'
+  /** The mirrors are sending their last writes. */
+  | 'finishing'
+  /** Every mirror has concluded without an error. */
+  | 'mirrored'
+  /** The end of a `Copy`, which yields no file. */
+  | 'sent'
+  | 'accepted'
+  | 'rolledBack';
+
+export interface SourceAttempt extends Attempt {
+  role: 'Source';
+  stage: SourceStage;
+  /** When the stage began. */
+  sinceMs: number;
+  drives?: Drive[];
+  diskBytes?: number;
+  target?: Endpoint & { address: string };
+  pausedAtMs?: number;
+  pauseMs?: number;
+  pressedAtMs?: number;
+}
+
+export interface MirrorJob {
+  drive: Drive;
+  state: 'copying' | 'ready' | 'concluded';
+  error?: string;
+  doneBytes: number;
+  remainingBytes: number;
+}
+
+export interface SourceQemu {
+  /** Of `query-status`. */
+  runState: string;
+  jobs: MirrorJob[];
+  /** Of `query-migrate`. Until this attempt has started one, it describes an earlier migration, even an incoming one. */
+  migration: { status?: string; error?: string; doneBytes?: number; remainingBytes?: number };
+}
+
+export interface SourceObservation {
+  nowMs: number;
+  /** Absent unless it names this attempt. */
+  request?: Pick<TransferRequest, 'order' | 'peer'>;
+  gracePeriodSeconds: number;
+  disk: SourceRecord;
+  /** `changing` if the guest is starting or stopping, or has been asked to. */
+  guest: 'running' | 'off' | 'changing';
+  launcher: Observation['launcher'];
+  process?: ProcessState;
+  /** Absent while QMP does not answer. */
+  qemu?: SourceQemu;
+  /** When qemu last stopped the guest. */
+  stoppedAtMs?: number;
+  /** From the direct call. */
+  answer?: Answer;
+  /** Why the copy will not end by itself. */
+  stall?: Cause;
+}
+
+export type SourceAction =
+  | 'chooseProcess'
+  | 'startHelper'
+  | 'offer'
+  | 'startMirrors'
+  | 'migrate'
+  | 'pressPowerButton'
+  | 'cutPower'
+  | 'finishMirrors'
+  | 'continueMigration'
+  | 'yield'
+  | 'callTarget'
+  | 'takeBack'
+  /** Removes the attempt from qemu, and lets the guest run. */
+  | 'release'
+  /** Ends the qemu of a disk that was yielded. */
+  | 'endProcess';

@@ -1,0 +1,88 @@
+/** The target's state machine. It is pure. */
+import type { TransferRequest, TransferState } from '../../../core/compute-node/transfer.ts';
+import type { Cause } from '../../failure.ts';
+import type { Observation } from '../../power/types.ts';
+import type { ProcessState } from '../../qemu/launcher.ts';
+import type { Offer } from '../details.ts';
+import type { TargetRecord } from '../disk-record.ts';
+import type { Attempt, Decision } from '../types.ts';
+
+export interface TargetAttempt extends Attempt {
+  role: 'Target';
+  stage: 'new' | 'launched' | 'listening' | 'refusing';
+  offer?: Offer;
+  /** When the target learned that the source has yielded. */
+  yieldedAtMs?: number;
+}
+
+export interface TargetObservation {
+  nowMs: number;
+  /** Absent unless it names this attempt. */
+  request?: Pick<TransferRequest, 'order' | 'peer'>;
+  record: TargetRecord;
+  hasOwnDisk: boolean;
+  launcher: Observation['launcher'];
+  process?: ProcessState;
+  /** Whether the source has said directly that it has yielded. */
+  wasCalled: boolean;
+  /** Whether qemu has loaded the guest's whole state, in a live move. */
+  hasGuestArrived: boolean;
+}
+
+export type TargetAction = 'prepare' | 'start' | 'listen' | 'accept' | 'refuse' | 'activate' | 'discard';
+
+type TargetDecision = Decision<TargetAttempt, TargetAction>;
+
+/** The source's guest is paused meanwhile. */
+const ARRIVAL_TIMEOUT_MS = 10_000;
+
+export const refusing = (attempt: TargetAttempt, failure?: Cause): TargetAttempt => ({
+  ...attempt,
+  stage: 'refusing',
+  failure,
+});
+
+/** Without an `.incoming` file no source can have yielded, so storage that is too full for a record may refuse too. */
+export function targetState({ stage }: TargetAttempt, record: TargetRecord): TransferState {
+  if (record === 'accepted' || record === 'refused') return record;
+  if (stage === 'refusing' && record === 'none') return 'refused';
+  return stage === 'listening' ? 'copying' : 'preparing';
+}
+
+export function decideTarget(attempt: TargetAttempt, observation: TargetObservation): TargetDecision {
+  const { record, request } = observation;
+  if (record === 'accepted') return { attempt, action: attempt.isReleased ? undefined : 'activate' };
+  if (record === 'refused') return { attempt, action: attempt.isReleased ? undefined : 'discard' };
+  if (attempt.stage === 'refusing') return { attempt, action: 'refuse' };
+  const isCalledOff = !request || request.order !== undefined || request.peer?.state === 'rolledBack';
+  const failure = isCalledOff ? undefined : findFailure(attempt, observation);
+  if (isCalledOff || failure) return { attempt: refusing(attempt, failure), action: 'refuse' };
+  if (attempt.stage === 'listening') return decideWhileListening(attempt, observation);
+  if (attempt.stage === 'launched')
+    return { attempt, action: observation.process?.state === 'queued' ? 'start' : 'listen' };
+  const canBegin = request.peer?.details !== undefined && observation.launcher === 'ready';
+  return { attempt, action: canBegin ? 'prepare' : undefined };
+}
+
+function findFailure({ yieldedAtMs }: TargetAttempt, observation: TargetObservation): Cause | undefined {
+  const { hasOwnDisk, launcher, process, nowMs, hasGuestArrived } = observation;
+  if (hasOwnDisk)
+    return { reason: 'DiskExists', message: "The target's storage already has a root disk, which is never replaced" };
+  if (launcher === 'terminating') return { reason: 'TargetStopped', message: "The target's pod is being stopped" };
+  if (process?.state === 'exited') {
+    const { reason, message } = process.cause;
+    if (reason !== 'Crashed' && reason !== 'ContainerStopped') return process.cause;
+    return { reason: 'TargetFailed', message: `The target's qemu is gone: ${message ?? 'its container was stopped'}` };
+  }
+  if (yieldedAtMs !== undefined && !hasGuestArrived && nowMs - yieldedAtMs > ARRIVAL_TIMEOUT_MS)
+    return { reason: 'MigrationFailed', message: "The guest's last state did not arrive. Check the network" };
+  return undefined;
+}
+
+function decideWhileListening(previous: TargetAttempt, observation: TargetObservation): TargetDecision {
+  const { wasCalled, request, nowMs, hasGuestArrived } = observation;
+  if (previous.yieldedAtMs === undefined && !wasCalled && request?.peer?.state !== 'yielded')
+    return { attempt: previous };
+  if (previous.mode !== 'Live' || hasGuestArrived) return { attempt: previous, action: 'accept' };
+  return { attempt: { ...previous, yieldedAtMs: previous.yieldedAtMs ?? nowMs } };
+}

@@ -1,0 +1,87 @@
+/** Creates the target's files, and queues the qemu that receives into them. */
+import { rm, truncate, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type RootDisk, supportsDirectIo } from '../../disk/root-disk.ts';
+import { VmError } from '../../failure.ts';
+import { runProgram } from '../../network/run-program.ts';
+import { INITIAL_STATE } from '../../power/types.ts';
+import { configDrivePath, controlArguments, machineArguments, TABLET, vncArguments } from '../../qemu/arguments.ts';
+import { uefiFirmware, VARIABLES_FILE } from '../../qemu/firmware.ts';
+import { hostCpus } from '../../qemu/numa.ts';
+import { type Offer, parseOffer } from '../details.ts';
+import type { DiskRecord } from '../disk-record.ts';
+import type { Hardware } from '../hardware.ts';
+import { HELPER_ID, helperArguments } from '../helper.ts';
+import type { Context } from '../types.ts';
+import type { TargetAttempt } from './decide.ts';
+
+export async function prepare(attempt: TargetAttempt, record: DiskRecord, context: Context): Promise<TargetAttempt> {
+  const { directories, machine, definition, power, request } = context;
+  const offer = parseOffer(request?.transfer?.peer?.details);
+  const { bytes, live } = offer;
+  if ((attempt.mode === 'Live') !== (live !== undefined) || (attempt.mode === 'Copy') !== (offer.move === undefined))
+    throw new VmError('InvalidPeer', `The source is not in mode ${attempt.mode}`);
+  await record.createIncoming(attempt.id);
+  const disk = { path: record.incomingPath(attempt.id), format: offer.format };
+  if (disk.format === 'raw') await truncate(disk.path, bytes.root);
+  else await runProgram('qemu-img', ['create', '-q', '-f', 'qcow2', disk.path, String(bytes.root)]);
+  const variables = await replaceFile(join(directories.state, VARIABLES_FILE), bytes['uefi-variables']);
+  await replaceFile(configDrivePath(directories.run), bytes.config);
+  const processId = live ? power.lastBootId + 1 : HELPER_ID;
+  const qemuArguments = live
+    ? await guestArguments(live.hardware, disk, context)
+    : helperArguments({ runDirectory: directories.run, disk, variables, isReadOnly: false });
+  machine.launcher.queue(processId, qemuArguments, live ? hostCpus(definition) : []);
+  await inheritPower(offer, processId, context);
+  return { ...attempt, stage: 'launched', offer, peerKey: offer.publicKey, processId };
+}
+
+/** Leaves an empty sparse file of that size, or none. */
+async function replaceFile(path: string, bytes: number | undefined): Promise<string | undefined> {
+  await rm(path, { force: true });
+  if (bytes === undefined) return undefined;
+  await writeFile(path, '', { flag: 'wx' });
+  await truncate(path, bytes);
+  return path;
+}
+
+/** This precedes the commit, so an accepted disk always has its power state, and saving it is no part of the pause. */
+async function inheritPower({ move, live }: Offer, id: number, { power, savePower }: Context): Promise<void> {
+  if (!move) return;
+  const boot = live && { id, sequence: move.power.sequence, startedAtMs: Date.now() - live.uptimeMs };
+  await savePower({ ...INITIAL_STATE, ...move.power, lastBootId: Math.max(id, power.lastBootId), boot }, move.status);
+}
+
+/** The guest's devices are the source's. The NUMA binding and the network's backend are this pod's. */
+async function guestArguments(hardware: Hardware, disk: RootDisk, context: Context): Promise<string[]> {
+  const { directories, definition, accelerator, machine } = context;
+  const { vcpus, memoryMiB, mac, mtu, copiesScreenToSerial } = hardware;
+  if (hardware.accelerator !== accelerator)
+    throw mismatch('CpuMismatch', `The guest runs with ${hardware.accelerator}, but the target has ${accelerator}`);
+  if (vcpus !== definition.vcpus || memoryMiB > definition.memoryMiB)
+    throw mismatch('MachineMismatch', `The target's pod is not sized for ${vcpus} vCPUs and ${memoryMiB} MiB`);
+  const network = await machine.openNetwork(definition);
+  if (network.addresses.mtu < mtu)
+    throw mismatch('NetworkMismatch', `The guest has an MTU of ${mtu}, but the target only ${network.addresses.mtu}`);
+  const devices = machineArguments({
+    definition: { ...hardware, numa: definition.numa },
+    accelerator,
+    firmware: hardware.isUefi ? uefiFirmware(directories) : { type: 'BIOS', copiesScreenToSerial },
+    disk,
+    useDirectIo: supportsDirectIo(disk),
+    configDrive: configDrivePath(directories.run),
+    networkArguments: network.qemuArguments.map((argument) =>
+      argument.replace(/,mac=[^,]+/, `,mac=${mac}`).replace(/,host_mtu=\d+/, `,host_mtu=${mtu}`),
+    ),
+  });
+  return [
+    devices,
+    machine.launcher.hasVnc() ? vncArguments(directories.run) : [],
+    hardware.hasTablet ? ['-device', TABLET] : [],
+    controlArguments(directories.run),
+    ['-incoming', 'defer'],
+  ].flat();
+}
+
+export const mismatch = (reason: string, problem: string): VmError =>
+  new VmError(reason, `${problem}. Choose another node, or move the VM with a restart`);

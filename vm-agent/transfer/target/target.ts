@@ -1,0 +1,94 @@
+/** Observes the target for its state machine, and performs its actions. */
+import type { Cause } from '../../failure.ts';
+import type { Summary } from '../../power/summarize.ts';
+import type { DiskRecord } from '../disk-record.ts';
+import { HELPER_ID, killProcess } from '../helper.ts';
+import type { Context, Decision, TransferResult } from '../types.ts';
+import { decideTarget, refusing, type TargetAction, type TargetAttempt, targetState } from './decide.ts';
+import { prepare } from './prepare.ts';
+import { hasGuestArrived, listen, resumeGuest } from './qemu.ts';
+
+/** One for each attempt. */
+export class Target {
+  /** Whether the source has said directly that it has yielded. */
+  wasCalled = false;
+  readonly #record: DiskRecord;
+
+  constructor(record: DiskRecord) {
+    this.#record = record;
+  }
+
+  async decide(attempt: TargetAttempt, { machine, request }: Context): Promise<Decision<TargetAttempt, TargetAction>> {
+    const { launcher, qmp } = machine;
+    const { wasCalled } = this;
+    const record = this.#record.targetState(attempt.id);
+    const hasYielded = wasCalled || attempt.yieldedAtMs !== undefined || request?.transfer?.peer?.state === 'yielded';
+    const awaitsGuest = attempt.mode === 'Live' && record === 'incoming' && hasYielded;
+    return decideTarget(attempt, {
+      hasGuestArrived: awaitsGuest && (await hasGuestArrived(qmp).catch(() => false)),
+      nowMs: Date.now(),
+      request: request?.transfer,
+      record,
+      hasOwnDisk: this.#record.hasOwnDisk(),
+      launcher: launcher.observe(),
+      process: attempt.processId === undefined ? undefined : launcher.observeProcess(attempt.processId),
+      wasCalled,
+    });
+  }
+
+  async perform(action: TargetAction, attempt: TargetAttempt, context: Context): Promise<TargetAttempt> {
+    switch (action) {
+      case 'prepare':
+        return prepare(attempt, this.#record, context);
+      case 'start':
+        context.machine.launcher.start(attempt.processId!);
+        return attempt;
+      case 'listen':
+        return listen(attempt, context);
+      case 'accept':
+        await this.#record.accept(attempt.id, attempt.offer!.format);
+        return attempt;
+      case 'refuse':
+        await this.#record.refuse(attempt.id);
+        return attempt;
+      case 'activate':
+        return { ...attempt, isReleased: await this.#activate(attempt, context) };
+      case 'discard':
+        return { ...attempt, isReleased: await this.#discard(attempt, context) };
+    }
+  }
+
+  /** The caller has read the record again, because a failed action may have renamed the disk. */
+  fail(attempt: TargetAttempt, failure: Cause): TargetAttempt {
+    const isDecided =
+      attempt.stage === 'refusing' || ['accepted', 'refused'].includes(this.#record.targetState(attempt.id));
+    return isDecided ? attempt : refusing(attempt, failure);
+  }
+
+  describe(attempt: TargetAttempt): TransferResult {
+    const { id, failure, details, isReleased, processId } = attempt;
+    const state = targetState(attempt, this.#record.targetState(id));
+    if (state === 'refused')
+      return { report: { id, state, ...failure }, hold: { state: 'failed', reason: 'TransferRefused', ...failure } };
+    const report = { id, state, details };
+    // An accepted guest can be stopped even if its qemu hangs.
+    if (state === 'accepted' && (isReleased || processId !== HELPER_ID)) return { report, isActive: !isReleased };
+    const hold: Summary = { state: 'provisioning', reason: 'ReceivingDisk' };
+    return { report, hold, isActive: true };
+  }
+
+  /** The helper is killed, because the end of each mirror has flushed the disk. */
+  async #activate({ processId }: TargetAttempt, { machine: { launcher, qmp } }: Context): Promise<boolean> {
+    if (processId === undefined || launcher.observeProcess(processId).state === 'exited') return true;
+    if (processId === HELPER_ID) return killProcess(launcher, processId);
+    await resumeGuest(qmp);
+    return true;
+  }
+
+  async #discard({ id, processId }: TargetAttempt, { machine, power, savePower }: Context): Promise<boolean> {
+    if (processId !== undefined && !killProcess(machine.launcher, processId)) return false;
+    if (processId !== undefined && power.boot) await savePower({ ...power, boot: undefined });
+    await this.#record.emptyRefused(id);
+    return true;
+  }
+}

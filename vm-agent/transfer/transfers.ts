@@ -1,0 +1,177 @@
+/** Runs this agent's side of one transfer at a time, as a part of each step of the agent's loop. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { TransferRequest } from '../../core/compute-node/transfer.ts';
+import { type Cause, causeOf, hasCode, messageOf } from '../failure.ts';
+import { log } from '../log.ts';
+import type { Machine } from '../qemu/machine.ts';
+import { QmpSilence } from '../qemu/qmp.ts';
+import { type AnyAttempt, AttemptStore } from './attempt-store.ts';
+import { beginAttempt } from './begin.ts';
+import { DiskRecord } from './disk-record.ts';
+import { createKey, isSigned, sign } from './keys.ts';
+import { SIGNATURE_HEADER } from './peer-call.ts';
+import { holdWhileYielded } from './source/report.ts';
+import { Source } from './source/source.ts';
+import { Target } from './target/target.ts';
+import type { AgentSetup, Context, Decision, StepInput, TransferResult } from './types.ts';
+
+interface Side<State, Action> {
+  decide(attempt: State, context: Context): Promise<Decision<State, Action>>;
+  perform(action: Action, attempt: State, context: Context): Promise<State>;
+  fail(attempt: State, failure: Cause): State;
+  describe(attempt: State, context: Context): TransferResult;
+}
+
+/** Events of qemu and the peer's call start a step sooner. */
+const ACTIVE_POLL_MS = 100;
+const SWITCHING_POLL_MS = 10;
+/** Each is followed at once by the next, so that a live move's pause has no other work in it. */
+const MAX_ACTIONS_PER_STEP = 8;
+const RENAMES = ['yield', 'takeBack', 'accept', 'refuse'];
+
+export class Transfers {
+  pollMs?: number;
+  readonly #setup: AgentSetup;
+  readonly #machine: Machine;
+  readonly #record: DiskRecord;
+  readonly #store: AttemptStore;
+  #source: Source;
+  #target: Target;
+  /** The source's call, while it waits for the answer. */
+  #call?: ServerResponse;
+  #lastError?: string;
+
+  constructor(setup: AgentSetup, machine: Machine) {
+    this.#setup = setup;
+    this.#machine = machine;
+    this.#record = new DiskRecord(setup.directories.state);
+    this.#store = new AttemptStore(setup.directories.run);
+    this.#source = new Source(this.#record);
+    this.#target = new Target(this.#record);
+    machine.qmp.onEvent = (name): void => {
+      if (name === 'STOP' || name === 'RESUME') this.#source.stoppedAtMs = name === 'STOP' ? Date.now() : undefined;
+      if (this.pollMs !== undefined) setup.wake();
+    };
+  }
+
+  async step(input: StepInput): Promise<TransferResult> {
+    const wanted = input.request?.transfer;
+    await this.#record.read();
+    const attempt = this.#currentAttempt(wanted, input);
+    const isWanted = attempt?.id === wanted?.id;
+    const context = this.#contextOf(input, isWanted ? wanted : undefined);
+    let result: TransferResult = {};
+    if (attempt?.role === 'Source') result = await this.#advance(this.#source, attempt, context);
+    if (attempt?.role === 'Target') result = await this.#advance(this.#target, attempt, context);
+    this.#answerWaitingCall(result);
+    const isSwitching = attempt?.mode === 'Live' && result.report?.state === 'switching';
+    const activePollMs = isSwitching ? SWITCHING_POLL_MS : ACTIVE_POLL_MS;
+    this.pollMs = result.isActive ? activePollMs : undefined;
+    return {
+      ...result,
+      // A new pod has no request at first, and must not forget what it has reported.
+      report: input.request ? (isWanted ? result.report : undefined) : input.status.transfer,
+      hold: this.#record.yieldedTo === undefined ? result.hold : holdWhileYielded(context),
+    };
+  }
+
+  answerCall(request: IncomingMessage, response: ServerResponse): void {
+    const { attempt } = this.#store;
+    if (attempt?.role !== 'Target' || !isSigned(attempt, 'yielded', request.headers[SIGNATURE_HEADER]))
+      return void response.writeHead(403).end();
+    this.#call?.destroy();
+    this.#call = response;
+    this.#target.wasCalled = true;
+    this.#setup.wake();
+  }
+
+  #answerWaitingCall({ report }: TransferResult): void {
+    const { attempt } = this.#store;
+    if (!attempt || (report?.state !== 'accepted' && report?.state !== 'refused')) return;
+    this.#call?.writeHead(200, { [SIGNATURE_HEADER]: sign(attempt, report.state) }).end();
+    this.#call = undefined;
+  }
+
+  /** An attempt that is no longer requested is first brought to its end. */
+  #currentAttempt(wanted: TransferRequest | undefined, { status }: StepInput): AnyAttempt | undefined {
+    const { attempt } = this.#store;
+    if (attempt && attempt.id === wanted?.id) return attempt;
+    if (attempt) {
+      // The file remembers a yield. A target that has received nothing may have failed to record its refusal.
+      const isYielded = wanted !== undefined && this.#record.yieldedTo === attempt.id;
+      const isUnused = attempt.stage === 'refusing' && this.#record.targetState(attempt.id) === 'none';
+      if (!attempt.isReleased && !isYielded && !isUnused) return attempt;
+      this.#store.clear();
+      this.#source = new Source(this.#record);
+      this.#target = new Target(this.#record);
+      this.#call?.destroy();
+      this.#call = undefined;
+    }
+    if (!wanted) return undefined;
+    const record = this.#record.targetState(wanted.id);
+    const previous = status.transfer;
+    this.#store.save(beginAttempt({ request: wanted, previous, record, privateKey: createKey(), nowMs: Date.now() }));
+    return this.#store.attempt;
+  }
+
+  /** Hides a request, or a peer's report, that is about another attempt. */
+  #contextOf(input: StepInput, wanted: TransferRequest | undefined): Context {
+    const transfer = wanted && { ...wanted, peer: wanted.peer?.id === wanted.id ? wanted.peer : undefined };
+    const context: Context = {
+      ...this.#setup,
+      ...input,
+      request: input.request && { ...input.request, transfer },
+      machine: this.#machine,
+      savePower: (power, inherited) => {
+        context.power = power;
+        return input.savePower(power, inherited);
+      },
+    };
+    return context;
+  }
+
+  async #advance<State extends AnyAttempt, Action extends string>(
+    side: Side<State, Action>,
+    first: State,
+    context: Context,
+  ): Promise<TransferResult> {
+    let attempt = first;
+    let previousAction: Action | undefined;
+    for (let count = 0; count < MAX_ACTIONS_PER_STEP; count++) {
+      const { attempt: decided, action } = await side.decide(attempt, context);
+      attempt = this.#save(decided);
+      if (!action || action === previousAction) break;
+      previousAction = action;
+      try {
+        attempt = this.#save(await side.perform(action, attempt, context));
+        if (RENAMES.includes(action) || action === 'prepare') await this.#record.read();
+      } catch (error) {
+        this.#logError(action, error);
+        // The next step observes whether qemu has carried the command out.
+        if (error instanceof QmpSilence) break;
+        await this.#record.read();
+        attempt = this.#save(side.fail(attempt, failureOf(error, attempt)));
+      }
+    }
+    return side.describe(attempt, context);
+  }
+
+  #save<State extends AnyAttempt>(attempt: State): State {
+    const { id, role, stage, failure } = attempt;
+    if (stage !== this.#store.attempt?.stage) log('transfer stage changed', { id, role, stage, ...failure });
+    this.#store.save(attempt);
+    return attempt;
+  }
+
+  #logError(action: string, error: unknown): void {
+    const message = messageOf(error);
+    if (message !== this.#lastError) log('transfer action failed', { action, error: message });
+    this.#lastError = message;
+  }
+}
+
+function failureOf(error: unknown, { role }: AnyAttempt): Cause {
+  const isFull = hasCode(error, 'ENOSPC', 'EDQUOT') || messageOf(error).includes('No space left');
+  const { reason, message = '' } = causeOf(error, isFull ? `${role}Full` : `${role}Failed`);
+  return { reason, message: message.slice(0, 1000) };
+}
