@@ -1,11 +1,13 @@
 /** The entry point of the node agent, which runs on every node that offers VMs. */
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { DISK_ROOT, NODE_REPORT_ANNOTATION } from '../../core/compute-node/names.ts';
 import { log } from '../log.ts';
 import { annotateOwnPod } from '../own-pod.ts';
 import { parseAccelerator } from './accelerator.ts';
 import { readBridgeError } from './check/result.ts';
+import { cpuFingerprint } from './cpu-fingerprint.ts';
 import { DevicePlugin } from './device-plugin.ts';
 import { copyDevices, selectDevices } from './devices.ts';
 import { createDiskLister } from './disks.ts';
@@ -19,11 +21,18 @@ export async function runNodeAgent(args: string[]): Promise<void> {
   const devices = copyDevices(selectDevices(accelerator, HOST_DEV), HOST_DEV, DEVICE_DIRECTORY);
   log(`providing ${devices.map(({ containerPath }) => containerPath).join(', ')}`);
   const bridgeError = readBridgeError(CHECK_DIRECTORY);
-  if (bridgeError !== undefined) log(`this node gets no new VMs in Bridge mode: ${bridgeError}`);
+  if (bridgeError !== undefined) log(`this node gets new VMs only in User mode: ${bridgeError}`);
   const listDisks = createDiskLister(DISK_ROOT, log);
+  const cpu = accelerator === 'kvm' ? cpuFingerprint(readFileSync('/proc/cpuinfo', 'utf8')) : undefined;
   const agent = new NodeAgent({
     plugin: new DevicePlugin(PLUGIN_DIRECTORY, devices),
-    readReport: () => ({ accelerator, numaNodes: readSharedTopology(), disks: listDisks(), bridgeError }),
+    readReport: () => ({
+      accelerator,
+      numaNodes: readSharedTopology(),
+      disks: listDisks(),
+      cpuFingerprint: cpu,
+      bridgeError,
+    }),
     writeReport: (json) => annotateOwnPod(NODE_REPORT_ANNOTATION, json),
     log,
     intervalMs: 1000,
