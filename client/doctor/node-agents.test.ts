@@ -21,6 +21,6 @@ test('groups the nodes by their reason', () => {
   const agents = [agent('a', FAILED), agent('b', READY, { bridgeError: 'no TAP' }), agent('c', FAILED)];
   expect(judgeNodeAgents(agents)).toMatchObject([
     { status: 'warning', message: 'No VM can be placed on a, c: no KVM' },
-    { status: 'warning', message: 'No VM in Bridge mode can be placed on b: no TAP' },
+    { status: 'warning', message: 'Only VMs in User mode can be placed on b: no TAP' },
   ]);
 });

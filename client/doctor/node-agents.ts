@@ -26,7 +26,7 @@ export function judgeNodeAgents(agents: readonly Pod[]): Finding[] {
     ...warn(nodeAgentFailure, 'No VM can be placed', `Fix the nodes, ${EXCLUDE}`),
     ...warn(
       bridgeErrorOf,
-      'No VM in Bridge mode can be placed',
+      'Only VMs in User mode can be placed',
       `Fix the nodes and delete their agent pods, ${EXCLUDE}`,
     ),
   ];

@@ -2,6 +2,7 @@
 import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
+import { findAttachmentProblem } from './attachment.ts';
 import { isCopy } from './disks/disk.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
 import { summarizeHandover } from './migration/summary.ts';
@@ -81,6 +82,8 @@ function summarizeInstance(vm: Vm, { pod, agent, runtime, failedNodeAgent }: Ins
   const scheduled = conditionOf(pod, 'PodScheduled');
   if (scheduled?.status === 'False')
     return { phase: 'Provisioning', reason: 'Unschedulable', message: scheduled.message };
+  const noNetwork = findAttachmentProblem(vm, pod, nowMs);
+  if (noNetwork !== undefined) return { phase: 'Provisioning', ...noNetwork };
   const problem = findContainerProblem(pod, vm.spec.image?.containerDisk);
   // A failing agent does not stop the guest.
   if (problem !== undefined && agent?.state !== 'running') return failed(problem);

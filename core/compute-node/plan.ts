@@ -5,20 +5,14 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { isReady } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
+import { guestAddressOf } from './attachment.ts';
 import { listConditions } from './conditions.ts';
 import { isCopy } from './disks/disk.ts';
 import { importedSizeGiB } from './disks/growth.ts';
 import { recordChange } from './machine-change.ts';
 import { countsAsFailure } from './migration/abort.ts';
 import { advanceMigration } from './migration/advance.ts';
-import {
-  addressOf,
-  type InitializedStatus,
-  type Instance,
-  isPlaced,
-  type Observation,
-  type Vm,
-} from './observation.ts';
+import { type InitializedStatus, type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { applyObservation, applySpec } from './power.ts';
 import { nextStep, type Step } from './steps.ts';
@@ -99,7 +93,7 @@ function recordObservation(
     failedNodes: isGivenUp ? addFailedNode(status, failed) : status.failedNodes,
     power: applyObservation(power, observation, options.nowMs),
     podName: pod?.metadata.name,
-    address: addressOf(pod),
+    address: guestAddressOf(pod),
     // An agent that lost its directory reports 0, which must not make the VM look as if it never had a disk.
     bootCount: Math.max(status.bootCount, agent?.bootCount ?? provenBoots),
     crashCount: agent?.crashCount ?? status.crashCount,

@@ -3,23 +3,33 @@ import type { VmDefinition } from './protocol.ts';
 
 type Network = Pick<VmDefinition['network'], 'mode' | 'ports'>;
 
+/** A TAP device needs a privileged init container, and a node that has passed the check of Bridge mode. */
+export const usesTap = ({ mode }: Network): boolean => mode !== 'User';
+
+/** Whether the guest gets all traffic to the pod's address, apart from `RESERVED_PORTS`. */
+const getsPodTraffic = ({ mode }: Network): boolean => mode === 'Bridge' || mode === 'Nat';
+
 /** The TCP port of the agent's readiness endpoint. */
 export const AGENT_PORT = 29_800;
 
 /**
- * The TCP and UDP ports that do not reach the guest in Bridge mode: the agent's source ports, then `AGENT_PORT`. They
- * are below the ephemeral ports of Linux and Windows. A pod outlives agent upgrades, so they must not change.
+ * The TCP and UDP ports that do not reach the guest in Bridge and Nat mode: the agent's source ports, then
+ * `AGENT_PORT`. They are below the ephemeral ports of Linux and Windows. A pod outlives agent upgrades, so they must not
+ * change.
  */
 export const RESERVED_PORTS = { first: 29_700, last: AGENT_PORT } as const;
 
-/** The capabilities of the init container that creates the TAP device in Bridge mode. */
+/** The capabilities of the init container that creates the TAP device. */
 export const NETWORK_INIT_CAPABILITIES: readonly string[] = ['NET_ADMIN'];
+
+/** The pod's second interface in Attached mode. A pod outlives agent upgrades, so this must not change. */
+export const ATTACHED_INTERFACE = 'attached0';
 
 /** Every kubelet allows these sysctls: they are in the safe set. */
 export function podSysctls({ mode, ports = [] }: Network): { name: string; value: string }[] {
   // Without capabilities, the agent binds the DHCP port, and qemu binds forwarded ports such as 22.
   const sysctls = [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '0' }];
-  if (mode === 'Bridge') {
+  if (getsPodTraffic({ mode })) {
     sysctls.push({ name: 'net.ipv4.ip_local_port_range', value: `${RESERVED_PORTS.first} ${AGENT_PORT - 1}` });
   } else if (ports.length > 0) {
     // qemu would fail to start while a connection of the agent has a forwarded port as its source port.
@@ -32,9 +42,9 @@ export function podSysctls({ mode, ports = [] }: Network): { name: string; value
 export function findPortConflict({ mode, ports = [] }: Network): string | undefined {
   const { first, last } = RESERVED_PORTS;
   const index = ports.findIndex(({ port, protocol }) =>
-    mode === 'Bridge' ? port >= first && port <= last : port === AGENT_PORT && protocol === 'TCP',
+    getsPodTraffic({ mode }) ? port >= first && port <= last : port === AGENT_PORT && protocol === 'TCP',
   );
   if (index < 0) return undefined;
-  const reserved = mode === 'Bridge' ? `ports ${first} to ${last} are` : `TCP port ${AGENT_PORT} is`;
+  const reserved = getsPodTraffic({ mode }) ? `ports ${first} to ${last} are` : `TCP port ${AGENT_PORT} is`;
   return `spec.network.ports[${index}]: ${reserved} reserved for the VM agent`;
 }

@@ -77,7 +77,9 @@ export const computeNodeStatusSchema = z
     openstackStatus: name.optional().describe('The phase as a Nova server status, such as `ACTIVE` or `SHUTOFF`.'),
     uuid: name.optional().describe('SMBIOS UUID and cloud-init instance ID. Never changes once the VM is placed.'),
     mac: name.optional().describe('MAC address of the guest. Never changes once the VM is placed.'),
-    address: name.optional().describe('IP address at which the guest is reached: that of its pod.'),
+    address: name
+      .optional()
+      .describe('IP address at which the guest is reached: that of its pod. Absent in Attached mode.'),
     podName: name.optional().describe("Name of the pod, in the same namespace of the VM's cluster."),
     bootCount: count.optional().describe('Number of times that the VM has booted.'),
     crashCount: count.optional().describe('Number of consecutive crashes.'),

@@ -86,7 +86,6 @@ const immutableFields = {
   availabilityZone: dnsName
     .optional()
     .describe('Only ComputeClusters in this zone are considered. Defaults to all. Immutable.'),
-  network: networkSchema.default({ mode: 'Bridge', addressing: 'DHCP' }).describe('The network interface. Immutable.'),
   numa: numaSchema.default({ policy: 'None', pinCPUs: false }).describe('NUMA placement. Immutable.'),
   uuid: matching('^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$', 36, 'The value must be a lower case UUID.')
     .optional()
@@ -121,6 +120,11 @@ const computeNodeSpecSchema = withRules(
       .optional()
       .describe(
         "A CPU model of qemu, such as `EPYC-Rome`. Defaults to the node's CPU, with which the VM moves live only between equal CPUs. A change applies at the next start or restart.",
+      ),
+    network: networkSchema
+      .default({ mode: 'Bridge', addressing: 'DHCP' })
+      .describe(
+        'The network interface. Immutable, except that with DHCP `mode` can change between `Bridge` and `Nat`. That applies at the next start or restart.',
       ),
     ...immutableFields,
     migration: migrationPolicySchema.optional().describe('When the VM moves to another node by itself.'),
@@ -169,6 +173,13 @@ const computeNodeSpecSchema = withRules(
       reason: 'FieldValueRequired',
       fieldPath: '.image',
       isValid: ({ image, root }) => (image ?? root.disk ?? root.claimName) !== undefined,
+    },
+    {
+      cel: "!has(self.readinessProbe) || self.network.mode != 'Attached'",
+      message: 'A probe cannot reach a guest in network mode Attached.',
+      reason: 'FieldValueInvalid',
+      fieldPath: '.readinessProbe',
+      isValid: ({ readinessProbe, network }) => readinessProbe === undefined || network.mode !== 'Attached',
     },
   ],
 );

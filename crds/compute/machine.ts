@@ -1,7 +1,7 @@
 /** The parts of the ComputeNode spec that describe the virtual hardware. */
 import { z } from 'zod';
-import { withRules } from '../rule.ts';
-import { matching } from './rules.ts';
+import { type Rule, withRules } from '../rule.ts';
+import { dnsName, immutable, matching } from './rules.ts';
 
 export const resourcesSchema = z.object({
   vcpus: z.int32().min(1).max(255).describe('Number of virtual CPUs.'),
@@ -18,14 +18,18 @@ const portSchema = z.object({
 });
 
 export const NETWORK_MODES = ['Bridge', 'User', 'Nat', 'Attached'] as const;
+export type NetworkMode = (typeof NETWORK_MODES)[number];
 
-export const networkSchema = z.object({
+const networkFields = z.object({
   mode: z
     .enum(NETWORK_MODES)
     .default('Bridge')
     .describe(
-      "`Bridge` gives the guest the pod's address through a TAP device. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`.",
+      "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`.",
     ),
+  attachment: dnsName
+    .optional()
+    .describe("In Attached mode, the name of a NetworkAttachmentDefinition in the namespace of the VM's pod."),
   addressing: z
     .enum(['DHCP', 'Static'])
     .default('DHCP')
@@ -44,7 +48,7 @@ export const networkSchema = z.object({
     .max(64)
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['port', 'protocol'] })
     .optional()
-    .describe('Ports forwarded to the guest in User mode. Bridge mode needs no list.'),
+    .describe('Ports forwarded to the guest in User mode. Bridge and Nat mode need no list.'),
   podAnnotations: z
     .record(z.string(), z.string().max(1024))
     .meta({ maxProperties: 8 })
@@ -53,6 +57,45 @@ export const networkSchema = z.object({
       "Pod annotations that request a fixed address from the CNI plugin. The controller's `--vm-pod-annotations` lists the allowed keys.",
     ),
 });
+
+type Network = z.infer<typeof networkFields>;
+
+const notInAttachedMode = (field: 'ports' | 'podAnnotations'): Rule<Network> => ({
+  cel: `self.mode != 'Attached' || !has(self.${field})`,
+  message: `The field ${field} does not apply to mode Attached, in which the guest does not use the pod's address.`,
+  reason: 'FieldValueInvalid',
+  fieldPath: `.${field}`,
+  isValid: (network) => network.mode !== 'Attached' || network[field] === undefined,
+});
+
+export const networkSchema = withRules(networkFields, [
+  {
+    cel: "has(self.attachment) == (self.mode == 'Attached')",
+    message: 'Mode Attached requires an attachment, and no other mode has one.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.attachment',
+    isValid: ({ mode, attachment }) => (attachment !== undefined) === (mode === 'Attached'),
+  },
+  {
+    cel: "self.mode != 'Attached' || self.addressing == 'DHCP'",
+    message: "In mode Attached, the guest gets its address from the network's DHCP server or from its user data.",
+    reason: 'FieldValueInvalid',
+    fieldPath: '.addressing',
+    isValid: ({ mode, addressing }) => mode !== 'Attached' || addressing === 'DHCP',
+  },
+  notInAttachedMode('ports'),
+  notInAttachedMode('podAnnotations'),
+  {
+    // A guest with a static address would keep that of its first boot.
+    cel: "self.mode == oldSelf.mode || self.addressing == 'DHCP' && self.mode in ['Bridge', 'Nat'] && oldSelf.mode in ['Bridge', 'Nat']",
+    message: 'The mode can change only between Bridge and Nat, and only with addressing DHCP.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.mode',
+  },
+  ...Object.keys(networkFields.shape)
+    .filter((field) => field !== 'mode')
+    .map(immutable),
+]);
 
 export const numaSchema = withRules(
   z.object({

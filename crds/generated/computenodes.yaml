@@ -82,10 +82,6 @@ spec:
                   message: The field availabilityZone is immutable.
                   reason: FieldValueInvalid
                   fieldPath: .availabilityZone
-                - rule: "has(self.network) ? has(oldSelf.network) && self.network == oldSelf.network : !has(oldSelf.network)"
-                  message: The field network is immutable.
-                  reason: FieldValueInvalid
-                  fieldPath: .network
                 - rule: "has(self.numa) ? has(oldSelf.numa) && self.numa == oldSelf.numa : !has(oldSelf.numa)"
                   message: The field numa is immutable.
                   reason: FieldValueInvalid
@@ -114,6 +110,10 @@ spec:
                   message: An image is required, unless root.disk or root.claimName is set.
                   reason: FieldValueRequired
                   fieldPath: .image
+                - rule: "!has(self.readinessProbe) || self.network.mode != 'Attached'"
+                  message: A probe cannot reach a guest in network mode Attached.
+                  reason: FieldValueInvalid
+                  fieldPath: .readinessProbe
               properties:
                 resources:
                   type: object
@@ -324,6 +324,119 @@ spec:
                     - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*$')
                       message: The value must be the name of a qemu CPU model.
                       reason: FieldValueInvalid
+                network:
+                  default:
+                    mode: Bridge
+                    addressing: DHCP
+                  description: The network interface. Immutable, except that with DHCP `mode` can change between `Bridge` and `Nat`. That applies at the next start or restart.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: has(self.attachment) == (self.mode == 'Attached')
+                      message: Mode Attached requires an attachment, and no other mode has one.
+                      reason: FieldValueInvalid
+                      fieldPath: .attachment
+                    - rule: self.mode != 'Attached' || self.addressing == 'DHCP'
+                      message: In mode Attached, the guest gets its address from the network's DHCP server or from its user data.
+                      reason: FieldValueInvalid
+                      fieldPath: .addressing
+                    - rule: self.mode != 'Attached' || !has(self.ports)
+                      message: The field ports does not apply to mode Attached, in which the guest does not use the pod's address.
+                      reason: FieldValueInvalid
+                      fieldPath: .ports
+                    - rule: self.mode != 'Attached' || !has(self.podAnnotations)
+                      message: The field podAnnotations does not apply to mode Attached, in which the guest does not use the pod's address.
+                      reason: FieldValueInvalid
+                      fieldPath: .podAnnotations
+                    - rule: self.mode == oldSelf.mode || self.addressing == 'DHCP' && self.mode in ['Bridge', 'Nat'] && oldSelf.mode in ['Bridge', 'Nat']
+                      message: The mode can change only between Bridge and Nat, and only with addressing DHCP.
+                      reason: FieldValueInvalid
+                      fieldPath: .mode
+                    - rule: "has(self.attachment) ? has(oldSelf.attachment) && self.attachment == oldSelf.attachment : !has(oldSelf.attachment)"
+                      message: The field attachment is immutable.
+                      reason: FieldValueInvalid
+                      fieldPath: .attachment
+                    - rule: "has(self.addressing) ? has(oldSelf.addressing) && self.addressing == oldSelf.addressing : !has(oldSelf.addressing)"
+                      message: The field addressing is immutable.
+                      reason: FieldValueInvalid
+                      fieldPath: .addressing
+                    - rule: "has(self.mac) ? has(oldSelf.mac) && self.mac == oldSelf.mac : !has(oldSelf.mac)"
+                      message: The field mac is immutable.
+                      reason: FieldValueInvalid
+                      fieldPath: .mac
+                    - rule: "has(self.ports) ? has(oldSelf.ports) && self.ports == oldSelf.ports : !has(oldSelf.ports)"
+                      message: The field ports is immutable.
+                      reason: FieldValueInvalid
+                      fieldPath: .ports
+                    - rule: "has(self.podAnnotations) ? has(oldSelf.podAnnotations) && self.podAnnotations == oldSelf.podAnnotations : !has(oldSelf.podAnnotations)"
+                      message: The field podAnnotations is immutable.
+                      reason: FieldValueInvalid
+                      fieldPath: .podAnnotations
+                  properties:
+                    mode:
+                      default: Bridge
+                      description: "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`."
+                      type: string
+                      enum:
+                        - Bridge
+                        - User
+                        - Nat
+                        - Attached
+                    attachment:
+                      description: In Attached mode, the name of a NetworkAttachmentDefinition in the namespace of the VM's pod.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
+                          reason: FieldValueInvalid
+                    addressing:
+                      default: DHCP
+                      description: How the config drive configures the interface. cloud-init applies a `Static` address only at the first boot, so in Bridge mode it needs a fixed pod address.
+                      type: string
+                      enum:
+                        - DHCP
+                        - Static
+                    mac:
+                      description: MAC address of the guest. Defaults to a generated one.
+                      type: string
+                      maxLength: 17
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$')
+                          message: The address must be a lower case unicast MAC address, such as fa:16:3e:00:00:01.
+                          reason: FieldValueInvalid
+                    ports:
+                      description: Ports forwarded to the guest in User mode. Bridge and Nat mode need no list.
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - port
+                        - protocol
+                      items:
+                        type: object
+                        required:
+                          - port
+                        properties:
+                          port:
+                            type: integer
+                            description: Port number, the same on the pod and in the guest.
+                            minimum: 1
+                            maximum: 65535
+                            format: int32
+                          protocol:
+                            default: TCP
+                            description: "`TCP` or `UDP`."
+                            type: string
+                            enum:
+                              - TCP
+                              - UDP
+                    podAnnotations:
+                      description: Pod annotations that request a fixed address from the CNI plugin. The controller's `--vm-pod-annotations` lists the allowed keys.
+                      type: object
+                      maxProperties: 8
+                      additionalProperties:
+                        type: string
+                        maxLength: 1024
                 image:
                   description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable.
                   type: object
@@ -406,70 +519,6 @@ spec:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                       message: The name must contain only lower case letters, digits, - and dots.
                       reason: FieldValueInvalid
-                network:
-                  default:
-                    mode: Bridge
-                    addressing: DHCP
-                  description: The network interface. Immutable.
-                  type: object
-                  properties:
-                    mode:
-                      default: Bridge
-                      description: "`Bridge` gives the guest the pod's address through a TAP device. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`."
-                      type: string
-                      enum:
-                        - Bridge
-                        - User
-                        - Nat
-                        - Attached
-                    addressing:
-                      default: DHCP
-                      description: How the config drive configures the interface. cloud-init applies a `Static` address only at the first boot, so in Bridge mode it needs a fixed pod address.
-                      type: string
-                      enum:
-                        - DHCP
-                        - Static
-                    mac:
-                      description: MAC address of the guest. Defaults to a generated one.
-                      type: string
-                      maxLength: 17
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$')
-                          message: The address must be a lower case unicast MAC address, such as fa:16:3e:00:00:01.
-                          reason: FieldValueInvalid
-                    ports:
-                      description: Ports forwarded to the guest in User mode. Bridge mode needs no list.
-                      maxItems: 64
-                      type: array
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys:
-                        - port
-                        - protocol
-                      items:
-                        type: object
-                        required:
-                          - port
-                        properties:
-                          port:
-                            type: integer
-                            description: Port number, the same on the pod and in the guest.
-                            minimum: 1
-                            maximum: 65535
-                            format: int32
-                          protocol:
-                            default: TCP
-                            description: "`TCP` or `UDP`."
-                            type: string
-                            enum:
-                              - TCP
-                              - UDP
-                    podAnnotations:
-                      description: Pod annotations that request a fixed address from the CNI plugin. The controller's `--vm-pod-annotations` lists the allowed keys.
-                      type: object
-                      maxProperties: 8
-                      additionalProperties:
-                        type: string
-                        maxLength: 1024
                 numa:
                   default:
                     policy: None
@@ -834,7 +883,7 @@ spec:
                   type: string
                   maxLength: 253
                 address:
-                  description: "IP address at which the guest is reached: that of its pod."
+                  description: "IP address at which the guest is reached: that of its pod. Absent in Attached mode."
                   type: string
                   maxLength: 253
                 podName:

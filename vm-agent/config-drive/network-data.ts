@@ -9,7 +9,8 @@ import type { GuestInterface } from '../network/guest-network.ts';
 export function networkData({ mac, addressing, addresses }: GuestInterface, networkId: string): object {
   const link = { id: 'interface0', type: 'phy', ethernet_mac_address: mac };
   const network = { id: 'network0', link: link.id, network_id: networkId };
-  if (addressing === 'DHCP') return { links: [link], networks: [{ ...network, type: 'ipv4_dhcp' }], services: [] };
+  if (addressing === 'DHCP' || !addresses)
+    return { links: [link], networks: [{ ...network, type: 'ipv4_dhcp' }], services: [] };
   const services = addresses.nameservers.map((address) => ({ type: 'dns', address }));
   const staticNetwork = {
     ...network,
@@ -34,7 +35,7 @@ export function networkData({ mac, addressing, addresses }: GuestInterface, netw
 /** An /etc/network/interfaces file, for images that predate network_data.json. */
 export function interfacesFile({ mac, addressing, addresses }: GuestInterface): string {
   const header = 'auto lo\niface lo inet loopback\n\nauto eth0\n';
-  if (addressing === 'DHCP') return `${header}iface eth0 inet dhcp\n`;
+  if (addressing === 'DHCP' || !addresses) return `${header}iface eth0 inet dhcp\n`;
   const settings = {
     'hwaddress ether': mac,
     address: addresses.address,

@@ -44,3 +44,15 @@ export const defaultGateway = (routes: readonly Route[]): string | undefined =>
 
 /** Where the agent connects to probe a guest in User mode. No other client uses it, unlike 127.0.0.1. */
 export const PROBE_ADDRESS = '127.0.0.2';
+
+/**
+ * The guest's network in User and Nat mode. The guest cannot reach real hosts in this subnet. qemu's default,
+ * 10.0.2.0/24, is often a pod subnet.
+ */
+export const PRIVATE_NETWORK = { subnet: '192.0.2.0', prefixLength: 24, gateway: '192.0.2.2', guest: '192.0.2.15' };
+
+export function privateAddresses(mtu: number): InterfaceAddresses {
+  const { guest, prefixLength, gateway } = PRIVATE_NETWORK;
+  const routes = [{ destination: UNSPECIFIED_ADDRESS, prefixLength: 0, gateway }];
+  return { address: guest, prefixLength, mtu, routes };
+}

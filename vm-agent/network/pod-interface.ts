@@ -1,5 +1,6 @@
 /** Reads the interface that the CNI plugin created. */
 
+import type { NetworkMode } from '../../crds/compute/machine.ts';
 import { type InterfaceAddresses, type Route, subnetOf, UNSPECIFIED_ADDRESS } from './addresses.ts';
 import { runProgram } from './run-program.ts';
 
@@ -34,7 +35,7 @@ interface IpRoute {
   flags: string[];
 }
 
-export async function readPodInterface(): Promise<PodInterface> {
+export async function readPodInterface(mode: NetworkMode): Promise<PodInterface> {
   const [[link], ipRoutes, neighbors] = await Promise.all([
     queryIp<[IpLink]>('address', 'show'),
     queryIp<IpRoute[]>('-4', 'route', 'show'),
@@ -43,7 +44,7 @@ export async function readPodInterface(): Promise<PodInterface> {
   const ipv4 = link.addr_info.find(({ family, scope }) => family === 'inet' && scope === 'global');
   if (!ipv4) throw new Error(NO_IPV4_MESSAGE);
   if (link.address === undefined || link.flags.includes('NOARP')) {
-    throw new Error(`spec.network.mode: Bridge needs Ethernet with ARP on the pod's ${POD_INTERFACE}; use mode User`);
+    throw new Error(`spec.network.mode: ${mode} needs Ethernet with ARP on the pod's ${POD_INTERFACE}; use mode User`);
   }
   const routes = toRoutes(ipRoutes);
   const subnet = subnetOf(ipv4.local, ipv4.prefixlen);

@@ -1,22 +1,35 @@
-/** The privileged part of Bridge mode. It runs in an init container, as root with NET_ADMIN. */
+/** The privileged part of the modes with a TAP device. It runs in an init container, as root with NET_ADMIN. */
 import { VM_USER } from '../../core/compute-node/pod/layout.ts';
 import type { VmDefinition } from '../../core/compute-node/protocol.ts';
+import type { NetworkMode } from '../../crds/compute/machine.ts';
 import { messageOf } from '../failure.ts';
-import { forwardingRules } from './forwarding-rules.ts';
+import { attachedRules, readAttachedMtu, releaseAttachedInterface } from './attached.ts';
+import { bridgeRules } from './bridge-rules.ts';
+import { natRules } from './nat-rules.ts';
 import { readPodInterface } from './pod-interface.ts';
 import { runProgram } from './run-program.ts';
 import { DHCP_PEER_ADDRESS, DHCP_SERVER_ADDRESS, TAP_DEVICE } from './tap.ts';
 
 /** Creates the TAP device and connects it to the pod's interface. It may run again, even while the guest runs. */
-export async function setUpNetwork(network: VmDefinition['network']): Promise<void> {
-  if (network.mode !== 'Bridge') return;
-  const pod = await readPodInterface();
-  const rules = forwardingRules(pod, network.mac);
+export async function setUpNetwork({ mode, mac }: VmDefinition['network']): Promise<void> {
+  if (mode === 'User') return;
+  if (!/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/.test(mac)) throw new Error('spec.network.mac: not a MAC address');
+  const { mtu, rules } = await prepareInterface(mode, mac);
   try {
-    await connectTap(pod.addresses.mtu, rules);
+    await connectTap(mtu, rules);
   } catch (error) {
-    throw new Error(`spec.network.mode: Bridge does not work on this node: ${messageOf(error)}`, { cause: error });
+    throw new Error(`spec.network.mode: ${mode} does not work on this node: ${messageOf(error)}`, { cause: error });
   }
+}
+
+async function prepareInterface(mode: NetworkMode, mac: string): Promise<{ mtu: number; rules: string }> {
+  if (mode === 'Attached') {
+    const mtu = await readAttachedMtu();
+    await releaseAttachedInterface();
+    return { mtu, rules: attachedRules(mac) };
+  }
+  const pod = await readPodInterface(mode);
+  return { mtu: pod.addresses.mtu, rules: mode === 'Nat' ? natRules(pod, mac) : bridgeRules(pod, mac) };
 }
 
 /** @throws Error that says what the node lacks. */

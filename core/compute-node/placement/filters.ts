@@ -3,6 +3,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { DISK_REJECTIONS, usesExistingDisk } from '../disks/disk.ts';
+import { usesTap } from '../pod-network.ts';
 import { type NodeRejection, withNodeFailure } from './messages.ts';
 import type { ClusterInventory, NodeInventory } from './types.ts';
 
@@ -52,13 +53,14 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
   if (!matchesLabelSelector({ matchLabels: nodeSelector }, node.labels)) return 'nodeSelector';
   if (!node.isSchedulable) return 'unschedulable';
   if (node.taints.some((taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(vm, taint))) return 'taint';
-  if (node.bridgeError !== undefined && vm.spec.network.mode === 'Bridge') return 'bridge';
+  if (node.bridgeError !== undefined && usesTap(vm.spec.network)) return 'bridge';
   return node.hasOldAgents && needsNewAgents(vm) ? 'oldAgents' : undefined;
 }
 
 /** An old agent would ignore these fields, and boot the VM without them. */
 const needsNewAgents = (vm: ComputeNode): boolean =>
   usesExistingDisk(vm) ||
+  ['Nat', 'Attached'].includes(vm.spec.network.mode) ||
   (vm.spec.firmware ?? vm.spec.cpuModel ?? vm.spec.readinessProbe ?? vm.spec.dataDisks?.[0]) !== undefined;
 
 const tolerates = ({ spec }: ComputeNode, taint: { key: string; value?: string }): boolean =>

@@ -12,7 +12,7 @@ const describeRejections = ({ cpuMillis, memoryMiB }: Amount) => ({
   nodeSelector: 'did not match spec.placement.nodeSelector',
   unschedulable: 'not ready or cordoned',
   taint: 'had a taint that is not in spec.placement.tolerations',
-  bridge: 'failed the check of spec.network.mode Bridge',
+  bridge: 'passed the node check only for spec.network.mode User',
   oldAgents: 'had the images of Holdfast 0.2, which lack a feature that the spec uses',
   otherCpu: 'had another CPU or accelerator than the running guest (spec.cpuModel)',
   moves: 'had too many moves under way',

@@ -137,7 +137,8 @@ describe('nodes that failed their check', () => {
 
   test('without Bridge mode, a node gets only VMs in User mode', () => {
     const nodes = [{ bridgeError: 'no TAP' }];
-    expect(place(input({}, nodes))).toMatchObject(noCapacity('spec.network.mode Bridge. Node n1: no TAP'));
+    for (const network of [{}, { mode: 'Nat' }, { mode: 'Attached', attachment: 'lan' }])
+      expect(place(input({ network }, nodes))).toMatchObject(noCapacity('spec.network.mode User. Node n1: no TAP'));
     expect(place(input({ network: { mode: 'User' } }, nodes))).toMatchObject({ allocation: { node: 'n1' } });
   });
 

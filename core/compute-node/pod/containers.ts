@@ -1,7 +1,7 @@
 /** The containers of a VM's pod. */
 import type { Container } from '../../../crds/kubernetes.ts';
 import { AGENT_CONTAINER, AGENT_IMAGE_ANNOTATION, VM_CONTAINER } from '../names.ts';
-import { NETWORK_INIT_CAPABILITIES } from '../pod-network.ts';
+import { NETWORK_INIT_CAPABILITIES, usesTap } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { CONTAINER_DEFAULTS, restrictedContext, rootContext } from './container-defaults.ts';
 import { AGENT_IMAGE_VARIABLE } from './layout.ts';
@@ -23,7 +23,7 @@ export function initContainers(input: ContainerInput): Container[] {
   const { definition, isNodeLocal, resources } = input;
   const diskImage = definition.requireDisk ? undefined : definition.image.containerDisk;
   return [
-    ...(isNodeLocal || diskImage || definition.network.mode === 'Bridge' ? [prepareContainer(input)] : []),
+    ...(isNodeLocal || diskImage || usesTap(definition.network) ? [prepareContainer(input)] : []),
     ...(diskImage ? [containerDiskContainer(diskImage, resources)] : []),
     agentContainer(input),
   ];
@@ -36,8 +36,8 @@ export function initContainers(input: ContainerInput): Container[] {
  * have registered, and fails a pod in which a container that is not running has requested a device.
  */
 function prepareContainer({ runtime, resources, definition, isNodeLocal }: ContainerInput): Container {
-  const isBridge = definition.network.mode === 'Bridge';
-  const capabilities = [...(isNodeLocal ? ['CHOWN', 'FOWNER'] : []), ...(isBridge ? NETWORK_INIT_CAPABILITIES : [])];
+  const hasTap = usesTap(definition.network);
+  const capabilities = [...(isNodeLocal ? ['CHOWN', 'FOWNER'] : []), ...(hasTap ? NETWORK_INIT_CAPABILITIES : [])];
   return {
     ...CONTAINER_DEFAULTS,
     name: 'prepare',
@@ -49,7 +49,7 @@ function prepareContainer({ runtime, resources, definition, isNodeLocal }: Conta
       MOUNTS.podInfo,
       MOUNTS.tools,
       ...(isNodeLocal ? [MOUNTS.stateParent, MOUNTS.state] : []),
-      ...(isBridge ? [MOUNTS.tun] : []),
+      ...(hasTap ? [MOUNTS.tun] : []),
     ],
   };
 }
@@ -98,7 +98,7 @@ function agentContainer({ runtime, resources, definition }: ContainerInput): Con
 }
 
 export function vmContainer({ runtime, resources, definition }: ContainerInput): Container {
-  const needsDevices = definition.network.mode === 'Bridge' || runtime.accelerator === 'kvm';
+  const needsDevices = usesTap(definition.network) || runtime.accelerator === 'kvm';
   return {
     ...CONTAINER_DEFAULTS,
     name: VM_CONTAINER,

@@ -17,7 +17,7 @@ const READYZ_PROBE: GuestProbe = {
 
 /**
  * The probe that the agent runs, and includes in /readyz. In User mode qemu itself would accept the kubelet's
- * connections, and only on `network.ports`. In Bridge mode the agent has the guest's address, and cannot reach it.
+ * connections, and only on `network.ports`. The agent cannot reach a guest on a TAP device.
  */
 export const probeOfAgent = ({ network, readinessProbe }: ProbedVm): AgentProbe | undefined =>
   network.mode === 'User' ? readinessProbe : undefined;

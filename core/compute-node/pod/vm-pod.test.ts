@@ -54,19 +54,33 @@ test('only one short init container has privileges, and only the agent has the t
   expect(containersWith(render({ placement: { ...PLACEMENT, numaNode: 0 } }), 'SYS_NICE')).toEqual(['vm']);
 });
 
-test('qemu gets devices only for Bridge or KVM', () => {
+test('qemu gets devices only for a TAP device or KVM', () => {
   const kvm = { ...RUNTIME, accelerator: 'kvm' } as const;
   expect(containersWith(render(), DEVICES_RESOURCE)).toEqual(['vm']);
   expect(containersWith(render({ spec: UNPRIVILEGED, runtime: kvm }), DEVICES_RESOURCE)).toEqual(['vm']);
   expect(containersWith(render({ spec: UNPRIVILEGED }), DEVICES_RESOURCE)).toEqual([]);
 });
 
-test('only a pod in Bridge mode opts out of service meshes', () => {
+test('only a pod with a TAP device opts out of service meshes', () => {
   expect(render().metadata).toMatchObject({
     labels: { 'sidecar.istio.io/inject': 'false', 'istio.io/dataplane-mode': 'none' },
     annotations: { 'linkerd.io/inject': 'disabled' },
   });
   expect(JSON.stringify(render({ spec: UNPRIVILEGED }))).not.toMatch(/istio|linkerd/);
+});
+
+test('a pod in Nat mode is that of Bridge mode', () => {
+  expect(render({ spec: { network: { mode: 'Nat' } } }).spec).toEqual(render().spec);
+});
+
+test("a pod in Attached mode has a TAP device, and asks for a network of the VM's namespace", () => {
+  const pod = render({ spec: { network: { mode: 'Attached', attachment: 'lan' } } });
+  expect(JSON.parse(pod.metadata.annotations!['k8s.v1.cni.cncf.io/networks']!)).toEqual([
+    { name: 'lan', namespace: pod.metadata.namespace, interface: 'attached0' },
+  ]);
+  expect(containersWith(pod, 'NET_ADMIN')).toEqual(['prepare']);
+  expect(containersWith(pod, DEVICES_RESOURCE)).toEqual(['vm']);
+  expect(JSON.stringify(render())).not.toContain('k8s.v1.cni.cncf.io');
 });
 
 test('a VM that has booted no longer needs its image', () => {

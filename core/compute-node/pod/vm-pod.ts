@@ -4,6 +4,7 @@ import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
+import { attachmentAnnotations } from '../attachment.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { allocationAnnotation } from '../machine-change.ts';
 import { activeMigration } from '../migration/record.ts';
@@ -18,7 +19,7 @@ import {
   NAME_LABEL,
   VM_PRIORITY_CLASS,
 } from '../names.ts';
-import { podSysctls } from '../pod-network.ts';
+import { podSysctls, usesTap } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { initContainers, vmContainer } from './containers.ts';
 import { VM_USER } from './layout.ts';
@@ -35,8 +36,8 @@ export interface VmPodInput {
 }
 
 /**
- * In Bridge mode the guest gets the pod's ports, including those to which a mesh moves the probes. Istio reads the
- * label, or in older versions the annotation.
+ * The traffic of a TAP device bypasses a mesh's proxy, and the guest would get the ports to which a mesh moves the
+ * probes. Istio reads the label, or in older versions the annotation.
  */
 const MESH_OPT_OUT = {
   labels: { 'sidecar.istio.io/inject': 'false', 'istio.io/dataplane-mode': 'none' },
@@ -48,7 +49,7 @@ export function renderVmPod({ vm, placement, runtime, definition, limitRanges = 
   const root = rootDiskOf(vm, placement);
   const isNodeLocal = root.diskId !== undefined;
   const containers = { resources: { placement, limitRanges }, runtime, definition, isNodeLocal };
-  const mesh = definition.network.mode === 'Bridge' ? MESH_OPT_OUT : undefined;
+  const mesh = usesTap(definition.network) ? MESH_OPT_OUT : undefined;
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -58,6 +59,7 @@ export function renderVmPod({ vm, placement, runtime, definition, limitRanges = 
       labels: { ...mesh?.labels, [NAME_LABEL]: vm.metadata.name, [INSTANCE_LABEL]: placement.instanceId },
       annotations: {
         ...vm.spec.network.podAnnotations,
+        ...attachmentAnnotations(vm),
         ...mesh?.annotations,
         'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
         'karpenter.sh/do-not-disrupt': 'true',
@@ -83,7 +85,7 @@ export function renderVmPod({ vm, placement, runtime, definition, limitRanges = 
       volumes: [
         ...rootVolumes(root),
         ...dataDiskVolumes(placement.machine?.dataDisks),
-        ...(definition.network.mode === 'Bridge' ? [TUN_VOLUME] : []),
+        ...(usesTap(definition.network) ? [TUN_VOLUME] : []),
         ...commonVolumes(name),
       ],
     },

@@ -39,7 +39,6 @@ const IMAGE: Row = ['image', { containerDisk: 'guest:1' }, { containerDisk: 'gue
 const OPTIONAL: Row[] = [
   ['availabilityZone', 'east', 'west'],
   ['firmware', 'BIOS', 'UEFI'],
-  ['network', { ports: [{ port: 22 }] }, { ports: [{ port: 22, protocol: 'UDP' }] }],
   ['numa', { policy: 'SingleNode' }, { pinCPUs: true }],
   ['uuid', '00000000-0000-4000-8000-000000000001', '00000000-0000-4000-8000-000000000002'],
   ['hostname', 'db', 'web'],
@@ -55,6 +54,41 @@ test.each([IMAGE, ...OPTIONAL])('%s cannot be changed', async (field, value, oth
 test.each(OPTIONAL)('%s cannot be added or removed', async (field, value) => {
   expectRejection(await edit({}, { [field]: value }), `spec.${field}`, 'is immutable');
   expectRejection(await edit({ [field]: value }, { [field]: null }), `spec.${field}`, 'is immutable');
+});
+
+const ATTACHED = { mode: 'Attached', attachment: 'lan' };
+
+test.each([
+  ['addressing', {}, { addressing: 'Static' }],
+  ['attachment', ATTACHED, { attachment: 'other' }],
+  ['mac', {}, { mac: '02:00:00:00:00:01' }],
+  ['ports', { ports: [{ port: 22 }] }, { ports: [{ port: 22, protocol: 'UDP' }] }],
+  ['podAnnotations', { podAnnotations: { a: 'b' } }, { podAnnotations: null }],
+])('network.%s cannot be changed', async (field, network, patch) => {
+  expectRejection(await edit({ network }, { network: patch }), `spec.network.${field}`, 'is immutable');
+});
+
+test.each([
+  ['Bridge', 'Nat'],
+  ['Nat', 'Bridge'],
+])('network.mode can change from %s to %s, but not with a static address', async (from, to) => {
+  const patch = { network: { mode: to } };
+  expect(await edit({ network: { mode: from } }, patch)).toMatchObject({ status: 200, body: { spec: patch } });
+  expectRejection(await edit({ network: { mode: from, addressing: 'Static' } }, patch), 'spec.network.mode', 'DHCP');
+});
+
+test.each([
+  [{ mode: 'User' }, { mode: 'Nat' }],
+  [{ mode: 'User' }, null],
+  [{ mode: 'Nat' }, { mode: 'User' }],
+  [{ mode: 'Bridge' }, ATTACHED],
+])('the network %j cannot become %j', async (network, patch) => {
+  expectRejection(await edit({ network }, { network: patch }), 'spec.network.mode', 'only between Bridge and Nat');
+});
+
+test('a VM in Attached mode cannot get a probe', async () => {
+  const response = await edit({ network: ATTACHED }, { readinessProbe: { tcpSocket: { port: 22 } } });
+  expectRejection(response, 'spec.readinessProbe', 'cannot reach');
 });
 
 const CLAIM = { storage: 'PersistentVolumeClaim', sizeGiB: 1 };

@@ -12,6 +12,7 @@ const NAME = 'The name must contain only';
 const LABEL_KEY = 'The key of a label';
 const LABEL_VALUE = 'The value of a label';
 const claim = { storage: 'PersistentVolumeClaim' };
+const attached = { mode: 'Attached', attachment: 'lan' };
 const expression = (fields: object) => [{ key: 'tier', operator: 'In', values: ['gold'], ...fields }];
 const EXPRESSIONS = 'placement.clusterSelector.matchExpressions';
 
@@ -44,6 +45,12 @@ const MACHINE: Row[] = [
   ['a multicast MAC address', 'network.mac', '01:00:5e:00:00:01', 'unicast'],
   ['a port out of range', 'network.ports', [{ port: 65_536 }], '', '[0].port'],
   ['an unknown network mode', 'network.mode', 'Host'],
+  ['Attached without a network', 'network', { mode: 'Attached' }, 'requires an attachment', '.attachment'],
+  ['an attachment in Bridge mode', 'network.attachment', 'lan', 'no other mode'],
+  ['an attachment of another namespace', 'network', { ...attached, attachment: 'other/lan' }, NAME, '.attachment'],
+  ['a static address in Attached mode', 'network', { ...attached, addressing: 'Static' }, 'DHCP', '.addressing'],
+  ['ports in Attached mode', 'network', { ...attached, ports: [{ port: 22 }] }, 'does not apply', '.ports'],
+  ['annotations in Attached mode', 'network', { ...attached, podAnnotations: {} }, 'does not apply', '.podAnnotations'],
   ['pinning without a NUMA policy', 'numa.pinCPUs', true, 'requires policy SingleNode'],
 ];
 

@@ -1,28 +1,10 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
-import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
 import { GUEST_PORTS } from '../../../devstack/vm/guest.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import {
-  AWS_VPC,
-  BRIDGE,
-  CALICO,
-  CILIUM,
-  type CniPlugin,
-  GATEWAY,
-  LINK_GATEWAY,
-  POD_ADDRESS,
-  PTP,
-} from './cni-plugins.ts';
-import { httpGet, POD_MTU, SERVICE_ADDRESS, TEST_POD_PREREQUISITES, TestPod } from './test-pod.ts';
-
-async function createPod(plugin: CniPlugin, network?: Partial<VmDefinition['network']>): Promise<TestPod> {
-  const pod = new TestPod(network);
-  onTestFinished(() => pod.remove());
-  await pod.create(plugin);
-  return pod;
-}
+import { AWS_VPC, BRIDGE, CALICO, CILIUM, GATEWAY, LINK_GATEWAY, POD_ADDRESS, PTP } from './cni-plugins.ts';
+import { createPod, httpGet, POD_MTU, SERVICE_ADDRESS, TEST_POD_PREREQUISITES } from './test-pod.ts';
 
 describeWith(TEST_POD_PREREQUISITES, 'Bridge mode on routed pod networks', () => {
   it.each([
@@ -79,7 +61,7 @@ describeWith(TEST_POD_PREREQUISITES, 'User mode', () => {
 });
 
 describeWith(TEST_POD_PREREQUISITES, 'unsupported networks', () => {
-  it.each(['Bridge', 'User'] as const)('refuses an IPv6-only pod in %s mode', async (mode) => {
+  it.each(['Bridge', 'Nat', 'User'] as const)('refuses an IPv6-only pod in %s mode', async (mode) => {
     const pod = await createPod({ node: '', pod: 'ip address add fd00::5/64 dev eth0 nodad' }, { mode });
     await eventually('the link is up', () => pod.sandbox.shell('ip link show eth0 | grep "state UP"'));
     await expect(pod.boot()).rejects.toThrow('spec.network: the pod has no IPv4 address');

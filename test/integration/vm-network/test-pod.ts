@@ -5,6 +5,7 @@ import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { onTestFinished } from 'vitest';
 import { NETWORK_INIT_CAPABILITIES, podSysctls } from '../../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
 import { onPath, type Prerequisite } from '../../../devstack/prerequisites.ts';
@@ -121,18 +122,23 @@ export class TestPod {
     await once(this.#agent!, 'exit');
   }
 
-  /** Runs the init container, the agent and qemu, and waits for the guest. */
-  async boot(extraArguments: string[] = []): Promise<void> {
+  /** Runs the init container and the agent, and starts qemu. */
+  async launch(extraArguments: string[]): Promise<ChildProcessWithoutNullStreams> {
     await this.runInitContainer();
     const { qemuArguments } = await this.startAgent();
     const disk = join(this.directory, 'root.qcow2');
     copyFileSync(await buildGuestDisk(), disk);
     chmodSync(disk, 0o666);
-    const qemu = spawn(this.sandbox.enter, [
+    return spawn(this.sandbox.enter, [
       ...['setpriv', '--reuid=1000', '--regid=1000', '--clear-groups', 'qemu-system-x86_64', '-accel', 'tcg'],
       ...['-nodefaults', '-display', 'none', '-serial', 'stdio', '-m', String(GUEST_MEMORY_MIB)],
       ...['-drive', `file=${disk},if=virtio`, ...qemuArguments, ...extraArguments],
     ]);
+  }
+
+  /** Also waits for the guest. */
+  async boot(extraArguments: string[] = []): Promise<void> {
+    const qemu = await this.launch(extraArguments);
     let output = '';
     for (const stream of [qemu.stdout, qemu.stderr]) stream.on('data', (data) => (output += data));
     const until = () => output.includes(GUEST_READY) || qemu.exitCode !== null;
@@ -154,6 +160,14 @@ export class TestPod {
     const script = join(import.meta.dirname, 'pod-process.ts');
     return [process.execPath, script, role, JSON.stringify(this.#network), this.directory];
   }
+}
+
+/** The pod is removed when the test ends. */
+export async function createPod(plugin: CniPlugin, network?: Partial<VmDefinition['network']>): Promise<TestPod> {
+  const pod = new TestPod(network);
+  onTestFinished(() => pod.remove());
+  await pod.create(plugin);
+  return pod;
 }
 
 export const httpGet = (from: Namespaces, url: string): Promise<string> =>

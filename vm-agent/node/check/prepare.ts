@@ -3,8 +3,9 @@ import { copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import type { NodeReport } from '../../../core/compute-node/protocol.ts';
 import { messageOf } from '../../failure.ts';
-import { forwardingRules } from '../../network/forwarding-rules.ts';
-import { networkArguments, TAP_NETDEV, USER_NETWORK } from '../../network/guest-network.ts';
+import { PRIVATE_NETWORK } from '../../network/addresses.ts';
+import { bridgeRules } from '../../network/bridge-rules.ts';
+import { networkArguments, TAP_NETDEV } from '../../network/guest-network.ts';
 import { readPodInterface } from '../../network/pod-interface.ts';
 import { connectTap } from '../../network/setup.ts';
 import { TAP_DEVICE } from '../../network/tap.ts';
@@ -15,8 +16,8 @@ import { CHECK_DEVICES, CHECK_DIRECTORY, CHECK_SCRIPT, HOST_DEV } from '../setti
 import { checkDisk } from './boot-sector.ts';
 import { BRIDGE_ERROR_FILE } from './result.ts';
 
-const GUEST = { address: USER_NETWORK.guest, mac: '02:00:00:00:00:01' };
-const GATEWAY = { address: USER_NETWORK.gateway, mac: '02:00:00:00:00:02' };
+const GUEST = { address: PRIVATE_NETWORK.guest, mac: '02:00:00:00:00:01' };
+const GATEWAY = { address: PRIVATE_NETWORK.gateway, mac: '02:00:00:00:00:02' };
 const MTU = 1500;
 
 /** `args` are the arguments after `prepare-check`. @throws Error if the node lacks a device. */
@@ -54,7 +55,7 @@ async function writeCheck(directory: string, accelerator: NodeReport['accelerato
   writeFileSync(disk, checkDisk(GUEST, GATEWAY.address));
   writeFileSync(configDrive, Buffer.alloc(512));
   copyFileSync(join(import.meta.dirname, '../../scripts', CHECK_SCRIPT), join(directory, CHECK_SCRIPT));
-  writeArguments('user.arguments', ['user', 'ipv6=off', 'restrict=on', `net=${USER_NETWORK.subnet}/24`]);
+  writeArguments('user.arguments', ['user', 'ipv6=off', 'restrict=on', `net=${PRIVATE_NETWORK.subnet}/24`]);
   try {
     await setUpBridge();
     writeArguments('bridge.arguments', TAP_NETDEV);
@@ -68,7 +69,7 @@ async function writeCheck(directory: string, accelerator: NodeReport['accelerato
  * for it: the outbound rules answer the guest's ARP request, and forward the reply back.
  */
 async function setUpBridge(): Promise<void> {
-  const { mac } = await readPodInterface();
+  const { mac } = await readPodInterface('Bridge');
   const addresses = { address: GUEST.address, prefixLength: 24, mtu: MTU, routes: [] };
-  await connectTap(MTU, forwardingRules({ name: TAP_DEVICE, mac, addresses, neighbors: [GATEWAY] }, GUEST.mac));
+  await connectTap(MTU, bridgeRules({ name: TAP_DEVICE, mac, addresses, neighbors: [GATEWAY] }, GUEST.mac));
 }

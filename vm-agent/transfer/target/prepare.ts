@@ -61,8 +61,8 @@ async function guestArguments(hardware: Hardware, disk: RootDisk, context: Conte
   if (vcpus !== definition.vcpus || memoryMiB > definition.memoryMiB)
     throw mismatch('MachineMismatch', `The target's pod is not sized for ${vcpus} vCPUs and ${memoryMiB} MiB`);
   const network = await machine.openNetwork(definition);
-  if (network.addresses.mtu < mtu)
-    throw mismatch('NetworkMismatch', `The guest has an MTU of ${mtu}, but the target only ${network.addresses.mtu}`);
+  if (network.mtu < mtu)
+    throw mismatch('NetworkMismatch', `The guest has an MTU of ${mtu}, but the target only ${network.mtu}`);
   const devices = machineArguments({
     definition: { ...hardware, numa: definition.numa },
     accelerator,

@@ -201,7 +201,7 @@ metadata:
 spec:
   resources: { vcpus: 1, memoryMiB: 512 }
   root: { storage: NodeLocal, claimName: imported }
-  network: { mode: Bridge, addressing: DHCP }
+  network: { mode: Attached, attachment: lan, addressing: DHCP }
   numa: { policy: None, pinCPUs: false }
   powerState: Running
   onGuestShutdown: Stop

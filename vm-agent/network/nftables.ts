@@ -1,0 +1,37 @@
+/** What the nftables rules of the network modes share. */
+import { RESERVED_PORTS } from '../../core/compute-node/pod-network.ts';
+import type { Neighbor } from './pod-interface.ts';
+import { DHCP_CLIENT_PORT, DHCP_PEER_ADDRESS, DHCP_SERVER_ADDRESS, DHCP_SERVER_PORT, TAP_DEVICE } from './tap.ts';
+
+const TABLE = 'netdev holdfast';
+
+export const AGENT_PORTS = `${RESERVED_PORTS.first}-${RESERVED_PORTS.last}`;
+/** By number, so that the rules do not depend on /etc/protocols. */
+export const TCP_OR_UDP = 'ip protocol { 6, 17 }';
+
+/** An nft script that replaces any earlier rules in one transaction. */
+export const replaceTable = (...chains: string[]): string => `
+  add table ${TABLE}
+  delete table ${TABLE}
+  table ${TABLE} {
+    ${chains.join('\n')}
+  }
+`;
+
+/**
+ * Delivers the guest's DHCP requests to the agent. A renewal comes from the guest's address and is sent to the gateway,
+ * so the kernel would discard it as it is.
+ */
+export const DHCP_RULE: string = [
+  `udp sport ${DHCP_CLIENT_PORT} udp dport ${DHCP_SERVER_PORT}`,
+  `ip saddr set ${DHCP_PEER_ADDRESS} ip daddr set ${DHCP_SERVER_ADDRESS} meta pkttype set host accept`,
+].join(' ');
+
+/** Rewrites the guest's ARP request for `neighbor` into the reply. */
+export const arpReplyRule = (neighbor: Neighbor, guest: Neighbor): string =>
+  [
+    `arp daddr ip ${neighbor.address} arp operation set reply`,
+    `ether saddr set ${neighbor.mac} arp saddr ether set ${neighbor.mac} arp saddr ip set ${neighbor.address}`,
+    `ether daddr set ${guest.mac} arp daddr ether set ${guest.mac} arp daddr ip set ${guest.address}`,
+    `fwd to ${TAP_DEVICE}`,
+  ].join(' ');
