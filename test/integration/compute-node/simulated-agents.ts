@@ -7,6 +7,7 @@ import { pause } from '../../../kubernetes/deadline.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { nodes, pods } from '../../../kubernetes/resource-types.ts';
+import { BEHAVIOR_LABEL, simulateTransfer } from './simulated-transfer.ts';
 
 /** Two NUMA nodes with 4 CPUs each. */
 const REPORT: NodeReport = {
@@ -66,8 +67,12 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
   const read = (key: string) => JSON.parse(metadata.annotations?.[key] ?? 'null');
   const request: PowerRequest | null = read(names.POWER_REQUEST_ANNOTATION);
   const before: PowerStatus | null = read(names.POWER_STATUS_ANNOTATION);
-  if (request === null || request.sequence === before?.sequence) return;
-  const boots = request.state === 'Running' && (before?.state !== 'running' || request.restart !== undefined);
+  if (request === null) return;
+  const transfer =
+    request.transfer && simulateTransfer(request.transfer, before?.transfer, metadata.labels?.[BEHAVIOR_LABEL]);
+  const isNew = request.sequence !== before?.sequence;
+  if (!isNew && JSON.stringify(transfer) === JSON.stringify(before.transfer)) return;
+  const boots = isNew && request.state === 'Running' && (before?.state !== 'running' || request.restart !== undefined);
   const status: PowerStatus = {
     state: request.state === 'Running' ? 'running' : 'stopped',
     since: new Date().toISOString(),
@@ -75,6 +80,8 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
     restart: request.restart && { sequence: request.restart.sequence, result: 'Completed' },
     bootCount: (bootCounts.get(metadata.name) ?? 0) + (boots ? 1 : 0),
     crashCount: 0,
+    canTransfer: true,
+    transfer,
   };
   const annotations = { [names.POWER_STATUS_ANNOTATION]: JSON.stringify(status) };
   await client.patch(pods, metadata, mergePatch(metadata, { metadata: { annotations } }));

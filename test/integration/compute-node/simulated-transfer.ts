@@ -1,0 +1,22 @@
+/** The part of a simulated agent that takes part in a move. It learns of its peer only through the controller. */
+import type { TransferReport, TransferRequest, TransferState } from '../../../core/compute-node/transfer.ts';
+
+/** A label for `spec.podLabels`: `slow` copies forever, `fail-live` fails live moves, and `silent` never accepts. */
+export const BEHAVIOR_LABEL = 'test.holdfast.dev/transfer';
+
+export function simulateTransfer(request: TransferRequest, before?: TransferReport, behavior?: string): TransferReport {
+  const { id, role, mode, order, peer } = request;
+  const state = before?.id === id ? before.state : 'preparing';
+  if (before?.id === id && ['accepted', 'refused', 'rolledBack'].includes(state)) return before;
+  const report = (next: TransferState): TransferReport => ({ id, state: next });
+  if (role === 'Target') {
+    if (behavior === 'silent') return report(state);
+    if (order !== undefined) return report('refused');
+    return report(peer?.state === 'yielded' ? 'accepted' : state);
+  }
+  if (order === 'TakeBack' || (order === 'Abort' && state !== 'yielded')) return report('rolledBack');
+  if (peer === undefined || state === 'yielded') return report(state);
+  if (behavior === 'fail-live' && mode === 'Live')
+    return { id, state: 'rolledBack', reason: 'NotConverging', message: 'The guest writes too fast' };
+  return report(state === 'preparing' || behavior === 'slow' ? 'copying' : 'yielded');
+}
