@@ -36,8 +36,8 @@ export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: 
     });
     return;
   }
-  const { attempt, allocation } = result;
-  const vm = await writeStatus(ports, stored, { ...stored.status, proposedPlacement: allocation });
+  const { attempt, allocation, candidates } = result;
+  const vm = await writeStatus(ports, stored, { ...stored.status, candidates, proposedPlacement: allocation });
   if (!(await confirm(ports, vm, allocation, () => readInput(attempt)))) return;
   const nowMs = ports.nowMs();
   const peer = toTargetPlacement(stored, allocation, {

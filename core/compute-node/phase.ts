@@ -5,6 +5,7 @@ import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { findAttachmentProblem } from './attachment.ts';
 import { isCopy } from './disks/disk.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
+import { explainStuckPeer } from './migration/peer.ts';
 import { summarizeHandover } from './migration/summary.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
 import { type Cause, type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
@@ -22,7 +23,8 @@ const AGENT_GRACE_MS = 60_000;
 export function summarize(vm: Vm, observation: Observation, nowMs: number): Summary {
   const { phase = 'Pending', reason, message, stepError, power } = vm.status;
   const unreachable = findUnreachable(vm, observation);
-  if (isTerminating(vm)) return summarizeDeletion(unreachable ?? findUnreachablePeer(vm, observation), stepError);
+  const stuckPeer = observation.kind === 'instance' ? explainStuckPeer(vm, observation) : undefined;
+  if (isTerminating(vm)) return summarizeDeletion(unreachable ?? stuckPeer, stepError);
   if (isCopy(vm))
     return failed({
       reason: 'DiskLocked',
@@ -43,11 +45,6 @@ export function findUnreachable({ status }: Vm, observation: Observation): Cause
   if (observation.kind !== 'instance' || observation.node === 'Ready') return undefined;
   const problem = observation.node === 'Missing' ? 'does not exist' : 'is not ready';
   return { reason: 'NodeUnreachable', message: `Node ${status.placement?.node} ${problem}` };
-}
-
-function findUnreachablePeer({ status }: Vm, observation: Observation): Cause | undefined {
-  if (observation.kind !== 'instance' || observation.peer?.node !== 'NotReady') return undefined;
-  return { reason: 'NodeUnreachable', message: `Node ${status.migration?.peer?.node} is not ready` };
 }
 
 function summarizeDeletion(unreachable: Cause | undefined, stepError: Cause | undefined): Summary {

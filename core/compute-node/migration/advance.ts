@@ -19,7 +19,7 @@ import {
 } from './abort.ts';
 import { followCordon } from './cordon.ts';
 import { findLiveBlocker, findMoveBlocker, findObstacle } from './eligibility.ts';
-import { isAlive, isReceiver, needsReceiver, reportOf } from './peer.ts';
+import { explainStuckPeer, isAlive, isReceiver, needsReceiver, reportOf } from './peer.ts';
 import { ABORTED, enterPhase, hasEnded, MIGRATION_IN_DOUBT, msInPhase, TRANSFER_PHASES } from './record.ts';
 
 const DOUBT_AFTER_MS = 15_000;
@@ -55,7 +55,8 @@ function advance(vm: PlacedVm, instance: Instance, migration: Migration, clock: 
     const hasFullPod = !needsReceiver(vm, vm.status.placement) || (isAlive(instance.pod) && !isReceiver(instance.pod));
     const progress = reportOf(vm, instance.peer)?.progress ?? migration.progress;
     const isDone = migration.peer === undefined && (hasFullPod || isTerminating(vm));
-    return isDone ? enterPhase(migration, 'Completed', nowMs) : { ...migration, progress };
+    const accepted = { ...withCause(migration, explainStuckPeer(vm, instance)), progress };
+    return isDone ? enterPhase(accepted, 'Completed', nowMs) : accepted;
   }
   if (migration.phase !== 'Refused') return advanceTransfer(vm, instance, migration, clock);
   const cause = migration.reason === AGENT_GAVE_UP.reason && findReportedFailure(vm, instance);

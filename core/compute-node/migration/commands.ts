@@ -31,7 +31,7 @@ function migrate(vm: ComputeNode, { node, restart }: MigrationCommand, nowMs: nu
   if (node === placement.node) return `node: the VM is already on node ${node}`;
   const live = conditions?.find(({ type }) => type === 'LiveMigratable');
   if (!restart && phase === 'Running' && power?.state === 'Running' && live?.status === 'False')
-    return `The VM cannot move live. ${live.message}${live.reason === 'ExistingClaim' ? '' : '. To move it now, with one reboot, use restart'}`;
+    return `The VM cannot move live. ${live.message}${live.reason === 'ExistingClaim' ? '' : '. To move it now, with one reboot, add --restart, or {"restart":true} in a signal'}`;
   const strategy = restart ? 'Restart' : 'Live';
   const request = { cause: 'Command', strategy, sourceNode: placement.node, requestedNode: node } as const;
   return beginMigration(migration, request, nowMs);

@@ -3,6 +3,7 @@ import type { Migration } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { findLiveBlocker, findMoveBlocker, movesOnCordon } from './eligibility.ts';
+import { explainStuckPeer } from './peer.ts';
 import { ABORTED, activeMigration, beginMigration, msInPhase } from './record.ts';
 
 const MAX_FAILURES = 3;
@@ -38,7 +39,7 @@ function findRefusal(vm: PlacedVm, instance: Instance): Cause | undefined {
 export function explainBlockedDrain(vm: PlacedVm, instance: Instance): Cause | undefined {
   if (!mustLeave(vm, instance)) return undefined;
   const { phase, reason, message = '' } = activeMigration(vm) ?? {};
-  const waiting = phase === 'Pending' && reason !== undefined ? { reason, message } : undefined;
+  const waiting = phase === 'Pending' && reason !== undefined ? { reason, message } : explainStuckPeer(vm, instance);
   const cause = phase === undefined ? findRefusal(vm, instance) : waiting;
   return cause && { ...cause, message: `The VM cannot leave node ${vm.status.placement.node}. ${cause.message}` };
 }

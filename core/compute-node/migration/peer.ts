@@ -3,8 +3,8 @@ import type { Allocation, Placement } from '../../../crds/compute/allocation.ts'
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isTerminal, isTerminating } from '../../pods/predicates.ts';
-import { instanceName, RECEIVER_ANNOTATION } from '../names.ts';
-import type { Instance, StoredVm } from '../observation.ts';
+import { instanceName, OUT_OF_SERVICE_TAINT, RECEIVER_ANNOTATION } from '../names.ts';
+import type { Cause, Instance, StoredVm } from '../observation.ts';
 import type { TransferReport } from '../transfer.ts';
 
 /**
@@ -47,6 +47,15 @@ export function asPeer<T extends StoredVm>(vm: T): T | undefined {
 /** The observation that goes with `asPeer`. */
 export const peerInstance = (instance: Instance): Instance | undefined =>
   instance.peer && { ...instance.peer, peer: { ...instance, peer: undefined } };
+
+/** Only its kubelet can confirm that the peer's qemu is gone, unless an administrator has fenced the node. */
+export function explainStuckPeer({ status }: ComputeNode, { peer }: Instance): Cause | undefined {
+  if (peer?.node !== 'NotReady' || peer.isFenced) return undefined;
+  return {
+    reason: 'NodeUnreachable',
+    message: `The move cannot end while node ${status?.migration?.peer?.node} is not ready. If it is powered off, give it the taint ${OUT_OF_SERVICE_TAINT}`,
+  };
+}
 
 /** What the agent of `instance` says about the current move. */
 export function reportOf({ status }: ComputeNode, instance?: Pick<Instance, 'agent'>): TransferReport | undefined {

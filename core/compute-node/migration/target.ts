@@ -1,6 +1,7 @@
 /** Chooses how a VM moves, and to which node. */
 import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import type { Migration, MigrationMode } from '../../../crds/compute/migration.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { withoutChange } from '../placement/change.ts';
@@ -40,12 +41,12 @@ export function placeTarget(
   instance: Instance,
   migration: Migration,
   readInput: (attempt: Attempt) => PlacementInput,
-): { attempt: Attempt; allocation: Allocation } | Cause {
+): { attempt: Attempt; allocation: Allocation; candidates: Candidate[] } | Cause {
   let failure = { reason: '', message: '' };
   for (const attempt of listAttempts(vm, instance, migration)) {
     const input = readInput(attempt);
     const result = place(input);
-    if ('allocation' in result) return { attempt, allocation: result.allocation };
+    if ('allocation' in result) return { attempt, ...result };
     // A wait for a turn is no reason to reboot the guest.
     const unlimited = place({ ...input, move: { ...attempt.move, ignoresLimit: true } });
     if ('allocation' in unlimited) return TOO_MANY_MOVES;

@@ -1,0 +1,136 @@
+import { expect, test } from 'vitest';
+import { type MoveChanges, movingVm } from '../../../test/support/fixtures/moving-vm.ts';
+import { LONG_AGO, NOW, OPTIONS } from '../../../test/support/fixtures/vm-scenario.ts';
+import { planVm } from '../plan.ts';
+import { TRANSFER_STATES } from '../transfer.ts';
+import { asPeer, peerInstance } from './peer.ts';
+import { requestFor } from './requests.ts';
+
+function plan(changes: MoveChanges) {
+  const { vm, instance } = movingVm(changes);
+  const { status, step } = planVm(vm, instance, OPTIONS);
+  const planned = { ...vm, status } as typeof vm;
+  const target = asPeer(planned);
+  return {
+    ...status.migration,
+    step,
+    vmPhase: status.phase,
+    toSource: requestFor(planned, instance),
+    toTarget: target && requestFor(target, peerInstance(instance)!),
+  };
+}
+
+const NO_POD = { pod: undefined, agent: undefined };
+const DELETED = { metadata: { deletionTimestamp: NOW } };
+const since = (phase: 'Yielded' | 'Aborting' | 'Preparing') => ({ phase, transitions: [{ phase, at: LONG_AGO }] });
+
+test('the source gets its disk back, and the target is removed, only if the target can never run', () => {
+  const sources = [undefined, ...TRANSFER_STATES.filter((state) => state !== 'refused')];
+  const targets = [undefined, 'preparing', 'copying', 'accepted', 'refused'];
+  const peers = [{}, { node: 'NotReady' }, { node: 'NotReady', isFenced: true }, { node: 'Missing', isFenced: true }];
+  for (const source of sources)
+    for (const target of targets)
+      for (const peer of peers)
+        for (const migration of [since('Yielded'), since('Aborting'), { ...since('Aborting'), isForced: true }]) {
+          const result = plan({ source, target, peer, migration });
+          const isAccepted = source === 'accepted' || target === 'accepted';
+          const isRefused = !isAccepted && (source === 'rolledBack' || target === 'refused');
+          const what = JSON.stringify({ source, target, peer, migration });
+          expect(result.step === 'adoptVmTarget', what).toBe(isAccepted);
+          expect(result.toSource.transfer?.order === 'TakeBack', what).toBe(isRefused);
+        }
+});
+
+test.for<[string, MoveChanges, object]>([
+  ['runs', { source: 'copying' }, { phase: 'Copying', step: undefined, toSource: { transfer: { role: 'Source' } } }],
+  [
+    'is in doubt',
+    { source: 'yielded', migration: since('Yielded') },
+    { reason: 'MigrationInDoubt', vmPhase: 'Unknown' },
+  ],
+  ['has just yielded', { source: 'yielded', agent: { state: 'paused' } }, { phase: 'Yielded', vmPhase: 'Running' }],
+  ['loses its target', { source: 'copying', peer: NO_POD }, { phase: 'Aborting', reason: 'PodLost' }],
+  ['has a target node that is down', { source: 'copying', peer: { node: 'NotReady' } }, { reason: 'NodeUnreachable' }],
+  ['has a cordoned target', { source: 'copying', peer: { isCordoned: true } }, { reason: 'TargetCordoned' }],
+  ['prepares for too long', { migration: since('Preparing') }, { phase: 'Aborting', reason: 'TargetNotReady' }],
+  [
+    'has yielded on a node that then fails',
+    { source: 'yielded', instance: { node: 'NotReady' } },
+    { phase: 'Yielded' },
+  ],
+  [
+    'meets a stop',
+    { source: 'copying', spec: { powerState: 'Stopped' } },
+    {
+      reason: 'PowerChanged',
+      step: 'relayVmMigration',
+      toSource: { state: 'Running', sequence: 1, transfer: { order: 'Abort' } },
+      toTarget: { state: 'Running', sequence: 1, transfer: { order: 'Abort', role: 'Target' } },
+    },
+  ],
+  [
+    'has lost the pod of a target that may have accepted',
+    { source: 'yielded', migration: { phase: 'Aborting' }, peer: NO_POD },
+    { phase: 'Aborting', step: 'createVmTarget' },
+  ],
+  [
+    'is forced while the fenced target has a pod',
+    { source: 'yielded', migration: { phase: 'Aborting', isForced: true }, peer: { node: 'NotReady', isFenced: true } },
+    { phase: 'Aborting', step: 'releaseVmPeer' },
+  ],
+  [
+    'is forced once that pod is gone',
+    {
+      source: 'yielded',
+      migration: { phase: 'Aborting', isForced: true },
+      peer: { ...NO_POD, node: 'NotReady', isFenced: true },
+    },
+    { phase: 'Refused', step: 'updateVmPod' },
+  ],
+  [
+    'is refused, and the source has not confirmed it',
+    { source: 'yielded', migration: { phase: 'Refused', peer: undefined } },
+    { phase: 'Refused', toSource: { transfer: { order: 'TakeBack' } } },
+  ],
+  ['is rolled back', { source: 'rolledBack', migration: { phase: 'Refused', peer: undefined } }, { phase: 'Failed' }],
+  [
+    'cannot remove its source',
+    { migration: { phase: 'Accepted' }, peer: { ...NO_POD, node: 'NotReady' } },
+    { phase: 'Accepted', reason: 'NodeUnreachable', step: undefined, vmPhase: 'Running' },
+  ],
+  [
+    'loses both pods with its namespace',
+    { ...DELETED, migration: { phase: 'Aborting' }, instance: NO_POD, peer: NO_POD },
+    { step: 'releaseVmPeer' },
+  ],
+  [
+    'is deleted with a retained disk that still has the wrong name',
+    {
+      ...DELETED,
+      source: 'yielded',
+      spec: { deletionPolicy: 'Retain' },
+      migration: { phase: 'Refused', peer: undefined },
+    },
+    { phase: 'Refused', step: undefined },
+  ],
+  [
+    'is deleted while its peer holds a reservation',
+    { ...DELETED, migration: { phase: 'Accepted' }, instance: NO_POD, peer: NO_POD },
+    { step: 'releaseVmPeer' },
+  ],
+])('a move that %s', ([, changes, expected]) => {
+  expect(plan(changes)).toMatchObject(expected);
+});
+
+test('a report about an earlier attempt decides nothing', () => {
+  const result = plan({
+    agent: { transfer: { id: 'earlier', state: 'rolledBack' } },
+    migration: { phase: 'Aborting' },
+  });
+  expect(result.phase).toBe('Aborting');
+});
+
+test('phases that passed between two reports are recorded', () => {
+  const { transitions } = plan({ target: 'accepted', migration: { phase: 'Preparing' } });
+  expect(transitions?.map(({ phase }) => phase)).toEqual(['Preparing', 'Copying', 'Switching', 'Yielded']);
+});

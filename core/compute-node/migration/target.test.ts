@@ -1,0 +1,86 @@
+import { expect, test } from 'vitest';
+import { migrationRecord } from '../../../test/support/fixtures/migration-record.ts';
+import { type Changes, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import { parseMigrationCommandInput } from '../commands.ts';
+import { placeTarget } from './target.ts';
+
+const KVM = { accelerator: 'kvm', cpuFingerprint: 'a' };
+const NO_PODS = { cpuMillis: 0, memoryMiB: 0, pods: 0 };
+
+const node = (name: string, fields: object = {}) => ({
+  name,
+  labels: {},
+  taints: [],
+  isSchedulable: true,
+  allocatable: { cpuMillis: 4000, memoryMiB: 700, pods: 10 },
+  otherPods: NO_PODS,
+  numaNodes: [{ id: 0, cpus: [0, 1], memoryMiB: 1024 }],
+  ...KVM,
+  ...fields,
+});
+
+/** Another VM that is moving between two nodes. */
+function moving(from: string, to: string, memoryMiB = 0) {
+  const { vm } = scenario({ placement: { node: from, memoryMiB } });
+  vm.status.migration = migrationRecord({ phase: 'Copying', peer: { ...vm.status.placement, node: to } });
+  return vm;
+}
+
+function choose(strategy: string, target: object, { others = [], ...changes }: Changes & { others?: object[] } = {}) {
+  const machine = {
+    vcpus: 1,
+    memoryMiB: 128,
+    networkMode: 'Nat',
+    cpuModel: (changes.spec as { cpuModel?: string })?.cpuModel,
+  };
+  const spec = { network: { mode: 'Nat' }, ...changes.spec };
+  const { vm, instance } = scenario({ ...changes, spec, runtime: KVM, placement: { machine } });
+  const cluster = {
+    name: 'local',
+    uid: 'c',
+    labels: {},
+    isReachable: true,
+    weight: 50,
+    nodes: [node('n'), node('n2', target)],
+  };
+  const policy = { cpuOvercommit: 4, numaThresholdPercent: 100, tieBreak: 'pack' };
+  const migration = migrationRecord({ strategy: strategy as never, sourceNode: 'n' });
+  const result = placeTarget(
+    vm,
+    instance,
+    migration,
+    (attempt) => ({ ...attempt, others, policy, clusters: [cluster] }) as never,
+  );
+  if ('reason' in result) return `${result.reason}: ${result.message}`;
+  return `${result.attempt.mode} to ${result.allocation.node} with ${result.allocation.machine?.memoryMiB} MiB`;
+}
+
+const OTHER_CPU = { cpuFingerprint: 'b' };
+const resized = (memoryMiB: number) => ({ spec: { resources: { vcpus: 1, memoryMiB } } });
+
+test.for<[string, Parameters<typeof choose>, string | RegExp]>([
+  ['an equal node', ['Live', {}], 'Live to n2'],
+  ['another CPU', ['Live', OTHER_CPU], /1 had the VM already, 1 had another CPU/],
+  ['another CPU, with a named model', ['Live', OTHER_CPU, { spec: { cpuModel: 'EPYC' } }], 'Live to n2'],
+  ['another CPU, if a reboot is allowed', ['LiveOrRestart', OTHER_CPU], 'Restart to n2'],
+  ['another CPU, when stopped', ['Live', OTHER_CPU, { agent: { state: 'stopped' } }], 'Stopped to n2'],
+  ['another accelerator', ['Live', { accelerator: 'tcg' }, { spec: { cpuModel: 'EPYC' } }], /another CPU/],
+  ['a node with old agents', ['Restart', { hasOldAgents: true }], /images of Holdfast 0.2/],
+  ['a node that another target fills', ['Live', {}, { others: [moving('x', 'n2', 400)] }], /insufficient memory/],
+  ['a busy node', ['LiveOrRestart', {}, { others: [moving('x', 'n2'), moving('n2', 'y')] }], 'TooManyMigrations'],
+  ['a node, with a pending resize', ['Live', {}, resized(256)], 'Live to n2 with 128 MiB'],
+  ['a node, with a pending resize and a reboot', ['Restart', {}, resized(256)], 'Restart to n2 with 256 MiB'],
+  ['a node, with a resize that fits nowhere', ['Restart', {}, resized(9000)], 'Restart to n2 with 128 MiB'],
+])('a move to %s', ([, input, expected]) => {
+  expect(choose(...input)).toMatch(expected);
+});
+
+test.for<['migrate' | 'abortMigration', unknown, string]>([
+  ['migrate', 'n2', 'must be an object'],
+  ['migrate', { force: true }, 'Unknown field "force"'],
+  ['migrate', { node: 'N 2' }, 'node must be'],
+  ['migrate', { restart: 'false' }, 'restart must be true or false'],
+  ['abortMigration', { force: 'no' }, 'force must be true or false'],
+])('%s refuses %j', ([name, input, message]) => {
+  expect(parseMigrationCommandInput(name, input)).toContain(message);
+});
