@@ -41,7 +41,8 @@ Examples:
   holdfast get imageloaders                list ImageLoaders with their progress
   holdfast get computenodes                list VMs
   holdfast get vm/db-1                     show a VM with its placement and conditions
-  holdfast get disks                       list the retained and orphaned disks of VMs`;
+  holdfast get disks                       list the retained and orphaned disks of VMs
+  holdfast get backups                     list the backups of VMs with their progress`;
 
 export function addGetCommand(program: Command): void {
   const command = program
@@ -51,7 +52,7 @@ export function addGetCommand(program: Command): void {
     )
     .argument(
       '<kind[/name]>',
-      'gamedeployment (gd), gamestatefulset (gsts), deployment (deploy), hookrun (hook, hr), imageloader, computenode (vm) or computedisk (disk), optionally followed by /<name>',
+      'gamedeployment (gd), gamestatefulset (gsts), deployment (deploy), hookrun (hook, hr), imageloader, computenode (vm), computedisk (disk) or computenodebackup (backup), optionally followed by /<name>',
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-w, --watch', 'keep running and refresh the output when it changes')

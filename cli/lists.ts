@@ -1,14 +1,14 @@
 /** Lists the objects of one kind as a table. */
 
 import { listAppliedCommands } from '../client/commands/applied.ts';
-import { listDisks, listVms } from '../client/compute-node/read.ts';
+import { listBackups, listDisks, listVms } from '../client/compute-node/read.ts';
 import { listHookRuns, listImageLoaders, type ObjectQuery } from '../client/objects.ts';
 import { listWorkloads } from '../client/workload/adapters.ts';
 import { REPLICA_FAILURE } from '../client/workload/deployment-sets.ts';
 import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
-import { COMPUTE_DISK, COMPUTE_NODE, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
+import { COMPUTE_DISK, COMPUTE_NODE, COMPUTE_NODE_BACKUP, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
 import type { ComputeDisk } from '../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
 import type { HookRun } from '../crds/hook-run.ts';
@@ -16,6 +16,7 @@ import type { ImageLoader } from '../crds/image-loader.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { renderAppliedCommands } from './applied-commands.ts';
+import { backupColumns } from './compute-node/backup-columns.ts';
 import { diskColumns, renderDisk } from './compute-node/disk-page.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
 import { renderHookRun } from './hook-page.ts';
@@ -45,6 +46,8 @@ export async function readList(
       return await renderComputeNodes(client, await listVms(client, query), query);
     case COMPUTE_DISK.kind:
       return renderDisks(await listDisks(client, query), query);
+    case COMPUTE_NODE_BACKUP.kind:
+      return renderList(await listBackups(client, query), backupColumns, namespace);
     case IMAGE_LOADER.kind:
       return renderList(await listImageLoaders(client, query), imageLoaderColumns, namespace);
     case HOOK_RUN.kind:

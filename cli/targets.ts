@@ -4,7 +4,15 @@ import type { ObjectKind } from '../client/objects.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKind } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
-import { COMPUTE_DISK, COMPUTE_NODE, GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
+import {
+  COMPUTE_DISK,
+  COMPUTE_NODE,
+  COMPUTE_NODE_BACKUP,
+  GAME_DEPLOYMENT,
+  GAME_STATEFUL_SET,
+  HOOK_RUN,
+  IMAGE_LOADER,
+} from '../crds/api.ts';
 
 /** A target without a name means all objects of the kind. */
 export interface Target {
@@ -19,6 +27,10 @@ export const KIND_ALIASES: readonly { kind: ObjectKind; aliases: readonly string
   { kind: HOOK_RUN.kind, aliases: [HOOK_RUN.singular, HOOK_RUN.plural, 'hr', 'hook', 'hooks'] },
   { kind: COMPUTE_NODE.kind, aliases: [COMPUTE_NODE.singular, COMPUTE_NODE.plural, 'vm', 'vms'] },
   { kind: COMPUTE_DISK.kind, aliases: [COMPUTE_DISK.singular, COMPUTE_DISK.plural, 'disk', 'disks'] },
+  {
+    kind: COMPUTE_NODE_BACKUP.kind,
+    aliases: [COMPUTE_NODE_BACKUP.singular, COMPUTE_NODE_BACKUP.plural, 'backup', 'backups'],
+  },
   { kind: IMAGE_LOADER.kind, aliases: [IMAGE_LOADER.singular, IMAGE_LOADER.plural] },
 ];
 

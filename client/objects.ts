@@ -6,6 +6,7 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import {
   computeDisks,
+  computeNodeBackups,
   computeNodes,
   hookRuns,
   imageLoaders,
@@ -18,6 +19,7 @@ import type { WorkloadKind } from './workload/view.ts';
 const OTHER_TYPES = {
   HookRun: hookRuns,
   ComputeNode: computeNodes,
+  ComputeNodeBackup: computeNodeBackups,
   ComputeDisk: computeDisks,
   ImageLoader: imageLoaders,
 };

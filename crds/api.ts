@@ -22,6 +22,11 @@ export const IMAGE_LOADER = { kind: 'ImageLoader', plural: 'imageloaders', singu
 export const COMPUTE_GROUP = 'compute.holdfast.dev';
 export const COMPUTE_API_VERSION = `${COMPUTE_GROUP}/${API_VERSION_NAME}` as const;
 export const COMPUTE_NODE = { kind: 'ComputeNode', plural: 'computenodes', singular: 'computenode' } as const;
+export const COMPUTE_NODE_BACKUP = {
+  kind: 'ComputeNodeBackup',
+  plural: 'computenodebackups',
+  singular: 'computenodebackup',
+} as const;
 export const COMPUTE_DISK = { kind: 'ComputeDisk', plural: 'computedisks', singular: 'computedisk' } as const;
 export const COMPUTE_CLUSTER = {
   kind: 'ComputeCluster',

@@ -6,6 +6,7 @@ import { commandDefinition } from './command.ts';
 import { computeClusterDefinition } from './compute/compute-cluster.ts';
 import { computeDiskDefinition } from './compute/compute-disk.ts';
 import { computeNodeDefinition } from './compute/compute-node.ts';
+import { computeNodeBackupDefinition } from './compute/compute-node-backup.ts';
 import type { KindDefinition } from './custom-resource.ts';
 import { gameDeploymentDefinition } from './game-deployment.ts';
 import { gameStatefulSetDefinition } from './game-stateful-set.ts';
@@ -27,6 +28,7 @@ export const KIND_DEFINITIONS: readonly KindDefinition[] = [
   computeNodeDefinition,
   computeClusterDefinition,
   computeDiskDefinition,
+  computeNodeBackupDefinition,
   commandDefinition,
 ];
 

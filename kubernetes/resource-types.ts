@@ -1,4 +1,5 @@
 /** The API resources that Holdfast uses, and their URL paths. */
+
 import {
   API_GROUP,
   API_VERSION_NAME,
@@ -8,6 +9,7 @@ import {
   COMPUTE_DISK,
   COMPUTE_GROUP,
   COMPUTE_NODE,
+  COMPUTE_NODE_BACKUP,
   GAME_DEPLOYMENT,
   GAME_STATEFUL_SET,
   HOOK_RUN,
@@ -18,6 +20,7 @@ import type { Command } from '../crds/command.ts';
 import type { ComputeCluster } from '../crds/compute/compute-cluster.ts';
 import type { ComputeDisk } from '../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../crds/compute/compute-node-backup.ts';
 import type { Deployment, ReplicaSet } from '../crds/deployment.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
@@ -127,6 +130,12 @@ export const computeClusters: ResourceType<ComputeCluster> = {
 };
 export const computeDisks: ResourceType<ComputeDisk> = {
   ...COMPUTE_DISK,
+  group: COMPUTE_GROUP,
+  version: API_VERSION_NAME,
+  namespaced: true,
+};
+export const computeNodeBackups: ResourceType<ComputeNodeBackup> = {
+  ...COMPUTE_NODE_BACKUP,
   group: COMPUTE_GROUP,
   version: API_VERSION_NAME,
   namespaced: true,

@@ -8,6 +8,7 @@ import {
   COMPUTE_DISK,
   COMPUTE_GROUP,
   COMPUTE_NODE,
+  COMPUTE_NODE_BACKUP,
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
@@ -23,7 +24,7 @@ const SCALES = WORKLOADS.map((plural) => `${plural}/scale`);
 const VIEW_RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, ...HOOKS, IMAGE_LOADER.plural], WATCH),
   rule(API_GROUP, SCALES, ['get']),
-  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural, COMPUTE_DISK.plural], WATCH),
+  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural, COMPUTE_DISK.plural, COMPUTE_NODE_BACKUP.plural], WATCH),
   rule(COMMAND_GROUP, [COMMAND.plural], WATCH),
 ];
 

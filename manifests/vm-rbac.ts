@@ -1,6 +1,6 @@
 /** The permissions for virtual machines. They are granted only if VMs are enabled. */
 import { AGENT_ACCOUNT, SYSTEM_NAMESPACE, VM_PRIORITY_CLASS } from '../core/compute-node/names.ts';
-import { COMPUTE_CLUSTER, COMPUTE_DISK, COMPUTE_GROUP, COMPUTE_NODE } from '../crds/api.ts';
+import { COMPUTE_CLUSTER, COMPUTE_DISK, COMPUTE_GROUP, COMPUTE_NODE, COMPUTE_NODE_BACKUP } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { object } from './objects.ts';
 import { boundRole, type PolicyRule, RBAC_GROUP, rule, WATCH } from './rbac.ts';
@@ -29,9 +29,13 @@ const VM_CLUSTER_RULES: PolicyRule[] = [
 
 export const VM_CONTROLLER_RULES: PolicyRule[] = [
   // The patch adds and removes the finalizer.
-  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...WATCH, 'patch']),
+  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural, COMPUTE_NODE_BACKUP.plural], [...WATCH, 'patch']),
   rule(COMPUTE_GROUP, [COMPUTE_CLUSTER.plural], WATCH),
-  rule(COMPUTE_GROUP, [`${COMPUTE_NODE.plural}/status`, `${COMPUTE_CLUSTER.plural}/status`], ['update', 'patch']),
+  rule(
+    COMPUTE_GROUP,
+    [COMPUTE_NODE, COMPUTE_NODE_BACKUP, COMPUTE_CLUSTER].map(({ plural }) => `${plural}/status`),
+    ['update', 'patch'],
+  ),
   rule(COMPUTE_GROUP, [COMPUTE_DISK.plural], [...WATCH, 'create', 'patch', 'delete']),
   // A disk whose namespace is gone is listed in another one.
   rule('', ['namespaces'], WATCH),

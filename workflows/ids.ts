@@ -18,6 +18,9 @@ export const hookRunId = (namespace: string, name: string): string => objectWork
 /** `computenode/default/db-1` */
 export const computeNodeId = ({ namespace, name }: { namespace?: string; name: string }): string =>
   `computenode/${namespace}/${name}`;
+/** `computenodebackup/default/db-monday` */
+export const computeNodeBackupId = ({ namespace, name }: { namespace?: string; name: string }): string =>
+  `computenodebackup/${namespace}/${name}`;
 /** `deployment/default/web` */
 export const deploymentId = ({ namespace = '', name }: { namespace?: string; name: string }): string =>
   workloadId({ kind: 'Deployment', namespace, name });

@@ -2,6 +2,7 @@
 import { withoutPromiseStacks } from './promise-stacks.ts';
 
 export { clusterIdentity as doorbell } from './cluster-identity/cluster-identity.ts';
+export { computeNodeBackup } from './compute-node/backup/compute-node-backup.ts';
 export { computeNode } from './compute-node/compute-node.ts';
 export { deployment } from './deployment/deployment.ts';
 export { hookRun } from './hooks/hook-run.ts';

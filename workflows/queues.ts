@@ -12,7 +12,7 @@ export const HOOK_QUEUE = 'holdfast-hooks';
 export const PREWARM_QUEUE = 'holdfast-prewarm';
 /** Only release 0.1.0 polls it, to elect its leader. */
 export const CLUSTER_IDENTITY_QUEUE = 'holdfast-doorbell';
-/** The steps of ComputeNodes. */
+/** The steps of ComputeNodes and ComputeNodeBackups. */
 export const VM_QUEUE = 'holdfast-vm';
 /** Syncs of apps/v1 Deployments. */
 export const DEPLOYMENT_QUEUE = 'holdfast-deployments';

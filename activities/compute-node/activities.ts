@@ -45,7 +45,7 @@ async function runStep(ports: VmPorts, key: VmKey, step: Step, handler: StepHand
 }
 
 /** Returns undefined for a conflict or a missing response, which a user cannot act on. Rethrows unexpected errors. */
-function toCause(error: unknown): Cause | undefined {
+export function toCause(error: unknown): Cause | undefined {
   if (error instanceof StepError)
     return { reason: error.reason, message: truncateText(error.message, MAX_MESSAGE_LENGTH) };
   if (!isApiError(error)) throw error;

@@ -1,6 +1,8 @@
 /** Checks the parts of a spec that the CRD cannot validate. */
+
 import { findPortConflict } from '../../core/compute-node/pod-network.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { checkImageBackup } from './backup/vm-backups.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError } from './provider.ts';
 import { readSecretValue } from './secrets.ts';
@@ -33,4 +35,5 @@ export async function checkInputs(ports: VmPorts, vm: ComputeNode): Promise<void
   const conflict = findPortConflict(vm.spec.network);
   if (conflict !== undefined) throw new StepError({ reason: 'PortReserved', message: conflict });
   await readUserData(ports, vm);
+  checkImageBackup(ports, vm);
 }

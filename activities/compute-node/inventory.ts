@@ -1,11 +1,13 @@
 /** Reads from the caches what concerns a VM but is not its own: other VMs, free capacity and leftovers. */
+
 import { indexHolders, usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
-import { isPodOfOtherVm, type Leftovers, listInstanceIds } from '../../core/compute-node/observation.ts';
+import { isPlaced, isPodOfOtherVm, type Leftovers, listInstanceIds } from '../../core/compute-node/observation.ts';
 import { onOwnNode } from '../../core/compute-node/placement/change.ts';
 import type { ClusterStorage, PlacementInput } from '../../core/compute-node/placement/types.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
 import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { findImageBackup } from './backup/vm-backups.ts';
 import type { VmPorts } from './ports.ts';
 
 const NO_STORAGE: ClusterStorage = {
@@ -27,6 +29,7 @@ export function readPlacementInput(ports: VmPorts, vm: ComputeNode, onlyNode?: s
     vm,
     others,
     policy: ports.config.policy,
+    backupClusterUid: isPlaced(vm) ? undefined : findImageBackup(ports, vm)?.status?.clusterUid,
     clusters: ports.clusters.list().map(({ connection, ...cluster }) => ({
       ...cluster,
       uid: connection?.uid ?? '',

@@ -1,6 +1,8 @@
 /** The dependencies of the ComputeNode activities. */
+
 import type { PlacementPolicy } from '../../core/compute-node/placement/types.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { RecorderPorts } from '../ports.ts';
@@ -17,6 +19,8 @@ export interface VmConfig {
 export interface VmPorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'log' | 'nowMs'> {
   config: VmConfig;
   computeNodes: StoreReader<ComputeNode>;
+  /** Empty until the CRD is installed. */
+  backups: StoreReader<ComputeNodeBackup>;
   clusters: ClusterRegistry;
   onPlacement(durationMs: number): void;
   onStatusWritten(before: ComputeNodeStatus | undefined, after: ComputeNodeStatus): void;

@@ -4,6 +4,7 @@ import type { Cause } from '../../core/compute-node/observation.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Migration } from '../../crds/compute/migration.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -72,13 +73,13 @@ function recordMigration(ports: VmPorts, vm: ComputeNode, migration: Migration |
 
 export function recordEvent(
   { recorder }: VmPorts,
-  vm: ComputeNode,
+  { apiVersion, kind, metadata }: ComputeNode | ComputeNodeBackup,
   type: 'Normal' | 'Warning',
   { reason, message }: Cause,
 ): void {
-  const { namespace, name, uid } = vm.metadata;
+  const { namespace, name, uid } = metadata;
   recorder.record({
-    regarding: { apiVersion: vm.apiVersion, kind: vm.kind, namespace, name, uid },
+    regarding: { apiVersion, kind, namespace, name, uid },
     type,
     reason,
     action: 'Reconcile',

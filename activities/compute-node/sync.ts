@@ -1,4 +1,5 @@
 /** Observes a ComputeNode, stores its status and returns its next step. */
+
 import { matchesSpec } from '../../core/compute-node/machine-change.ts';
 import {
   type Instance,
@@ -16,6 +17,7 @@ import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.t
 import { ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
+import { readBackups, readCachedBackups } from './backup/vm-backups.ts';
 import { readChangeInput, readLeftovers } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
 import type { VmProvider } from './provider.ts';
@@ -40,7 +42,8 @@ export function sync(
     const stored = await findObject(ports.client, computeNodes, key);
     if (stored === undefined) return undefined;
     const observed = await observe(ports, stored);
-    const stepError = outcome === undefined ? stored.status?.stepError : stamp(ports, outcome.stepError, stored);
+    const stepError =
+      outcome === undefined ? stored.status?.stepError : stampStepError(ports, outcome.stepError, stored);
     const { status, step } = plan(ports, { ...stored, status: { ...stored.status, stepError } }, observed.observation);
     return { ...observed, step, vm: await writeStatus(ports, stored, status) };
   });
@@ -48,7 +51,11 @@ export function sync(
 
 type StepFailure = ComputeNodeStatus['stepError'];
 
-function stamp({ nowMs }: VmPorts, failure: StepFailure, { status }: ComputeNode): StepFailure {
+export function stampStepError(
+  { nowMs }: VmPorts,
+  failure: StepFailure,
+  { status }: { status?: { stepError?: StepFailure } },
+): StepFailure {
   const earlier = status?.stepError?.step === failure?.step ? status?.stepError?.since : undefined;
   return failure && { ...failure, since: earlier ?? new Date(nowMs()).toISOString() };
 }
@@ -71,7 +78,8 @@ async function observe(ports: VmPorts, vm: ComputeNode): Promise<Pick<Snapshot, 
   if (access.kind !== 'connected') return { observation: access };
   const { provider } = access.connection;
   try {
-    return { provider, observation: withInventory(ports, vm, await provider.observe(vm)) };
+    const backups = await readBackups(ports, vm, access.connection);
+    return { provider, observation: withInventory(ports, vm, { ...(await provider.observe(vm)), backups }) };
   } catch (error) {
     if (!isApiError(error)) throw error;
     log.warn({ cluster: placement.cluster, problem: error.message }, "failed to read a VM's pod");
@@ -88,7 +96,9 @@ export function needsSync(ports: VmPorts, vm: ComputeNode): boolean {
 export function observeCached(ports: VmPorts, vm: ComputeNode): Observation {
   if (!isPlaced(vm)) return { kind: 'unplaced', leftovers: readLeftovers(ports, vm) };
   const access = ports.clusters.find(vm.status.placement);
-  return access.kind === 'connected' ? withInventory(ports, vm, access.connection.provider.observeCached(vm)) : access;
+  if (access.kind !== 'connected') return access;
+  const backups = readCachedBackups(ports, vm, access.connection);
+  return withInventory(ports, vm, { ...access.connection.provider.observeCached(vm), backups });
 }
 
 /** Whether a change fits is observed and not retried, so a blocked one adds nothing to the history while it waits. */

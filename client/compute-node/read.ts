@@ -1,12 +1,20 @@
-/** Reads ComputeNodes and ComputeDisks. */
+/** Reads ComputeNodes, ComputeDisks and ComputeNodeBackups. */
+
 import { UserFacingError } from '../../core/errors.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
-import { computeDisks, computeNodes, type ObjectRef, type ResourceType } from '../../kubernetes/resource-types.ts';
+import {
+  computeDisks,
+  computeNodeBackups,
+  computeNodes,
+  type ObjectRef,
+  type ResourceType,
+} from '../../kubernetes/resource-types.ts';
 import { listObjects, type ObjectQuery } from '../objects.ts';
 
 /** @throws UserFacingError if the ComputeNode does not exist. */
@@ -21,6 +29,9 @@ export const listVms = (client: KubernetesClient, query: ObjectQuery): Promise<C
 
 export const listDisks = (client: KubernetesClient, query: ObjectQuery): Promise<ComputeDisk[]> =>
   listInstalled(client, computeDisks, query);
+
+export const listBackups = (client: KubernetesClient, query: ObjectQuery): Promise<ComputeNodeBackup[]> =>
+  listInstalled(client, computeNodeBackups, query);
 
 /** @throws UserFacingError if the CRD is not installed, or no object has the given name. */
 async function listInstalled<T extends KubernetesObject>(

@@ -7,6 +7,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {
+  computeNodeBackups,
   computeNodes,
   deployments,
   gameDeployments,
@@ -72,7 +73,7 @@ async function findManagedDeployments({ client, installation }: DoctorContext): 
 }
 
 async function findVms({ client }: DoctorContext): Promise<Finding[]> {
-  const findings = (await listAll(client, computeNodes))
+  const findings = [...(await listAll(client, computeNodes)), ...(await listAll(client, computeNodeBackups))]
     .map(argsOf)
     .map((target) =>
       problem(

@@ -12,7 +12,8 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   const { numaNode, pinnedCPUs, instanceId } = placement;
   const { vcpus, memoryMiB, cpuModel, dataDisks, readinessProbe }: Machine = placement.machine ?? spec.resources;
   const mode = placement.machine?.networkMode ?? spec.network.mode;
-  const requireDisk = status.bootCount > 0 || spec.image === undefined || spec.root.disk !== undefined;
+  const isImported = spec.image !== undefined && spec.image.backup === undefined;
+  const requireDisk = status.bootCount > 0 || !isImported || spec.root.disk !== undefined;
   return {
     name: metadata.name,
     uuid: status.uuid,
@@ -22,7 +23,8 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     image: spec.image ?? {},
     firmware: spec.firmware,
     sizeGiB: requireDisk ? undefined : importSizeGiB(vm, instance),
-    growToGiB: allowedSizeGiB(vm, instance),
+    // qemu cannot resize a disk that it is copying.
+    growToGiB: status.activeCopy?.role === 'Source' ? undefined : allowedSizeGiB(vm, instance),
     requireDisk,
     adoptedBy: usesExistingDisk(vm) ? instanceId : undefined,
     dataDisks,

@@ -4,6 +4,7 @@ import type { Allocation, Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { VmBackups } from './backup/side.ts';
 import type { Claim } from './disks/disk.ts';
 import { INSTANCE_LABEL, POWER_REQUEST_ANNOTATION } from './names.ts';
 import type { FailedNodeAgent } from './node-failure.ts';
@@ -37,6 +38,7 @@ export interface Instance {
   change?: Allocation | Cause;
   /** The observation of `status.migration.peer`. */
   peer?: Instance;
+  backups?: VmBackups;
 }
 
 /** What earlier ComputeNodes of the same namespace and name have left. */

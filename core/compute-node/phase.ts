@@ -1,8 +1,10 @@
 /** Derives the phase from the observation. No decision depends on the phase. */
+
 import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { findAttachmentProblem } from './attachment.ts';
+import { summarizeRestore } from './backup/restored-vm.ts';
 import { isCopy } from './disks/disk.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
 import { explainStuckPeer } from './migration/peer.ts';
@@ -31,6 +33,8 @@ export function summarize(vm: Vm, observation: Observation, nowMs: number): Summ
       message: `status.placement refers to the disk of ComputeNode ${vm.status.placement?.owner}`,
     });
   if (observation.kind === 'stale') return { phase, reason, message };
+  const restore = summarizeRestore(vm, observation);
+  if (restore !== undefined) return restore;
   const hasPod = observation.kind === 'instance' && observation.pod !== undefined;
   // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
   if (stepError !== undefined && !hasPod) return failed(stepError);

@@ -6,6 +6,7 @@ import { isReady } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { guestAddressOf } from './attachment.ts';
+import { recordActiveCopy } from './backup/active-copy.ts';
 import { listConditions } from './conditions.ts';
 import { isCopy } from './disks/disk.ts';
 import { importedSizeGiB } from './disks/growth.ts';
@@ -38,8 +39,9 @@ export function planVm(stored: ComputeNode, observation: Observation, options: P
   const change = isPlaced(observed) && observation.kind === 'instance' && recordChange(observed, observation, nowMs);
   const pod = observation.kind === 'instance' ? observation.pod : undefined;
   const rootSizeGiB = observed.status.rootSizeGiB ?? importedSizeGiB(observed, pod);
+  const activeCopy = recordActiveCopy(observed, observation);
   const status = recordMigration(
-    { ...stored, status: { ...observed.status, ...change, rootSizeGiB } },
+    { ...stored, status: { ...observed.status, ...change, rootSizeGiB, activeCopy } },
     observation,
     options,
   );

@@ -1,4 +1,5 @@
 /** The strategic merge patches that keep a VM's pod up to date. Each function returns undefined if nothing differs. */
+
 import type { Container, Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { restartsSidecars } from '../pods/kubelet-features.ts';
@@ -53,16 +54,16 @@ export function withInitialMetadata(vm: Vm, pod: Pod, { agentImage, vmImage }: N
 /** Sets the power request, the definition and the labels. This also repairs edits by others. */
 export function metadataPatch(
   vm: PlacedVm,
-  instance: Pick<Instance, 'pod' | 'agent' | 'claims' | 'peer'>,
+  instance: Pick<Instance, 'pod' | 'agent' | 'claims' | 'peer' | 'backups'>,
 ): PodPatch | undefined {
   const { pod, agent } = instance;
   // A guest that started during an upgrade would be shut down again by the kubelet.
   if (pod === undefined || isReplacingQemu(pod)) return undefined;
   const { labels: currentLabels = {}, annotations: current = {} } = pod.metadata;
   const staysOff = agent?.state === 'stopped' && agent.sequence === vm.status.power.sequence;
-  // A drain must not take the pod that a move needs to read the disk.
+  // A drain must not take the pod that a move or a backup needs to read the disk.
   const mayMove = activeMigration(vm) !== undefined || (movesOnCordon(vm) && findMoveBlocker(vm) === undefined);
-  const isEvictable = staysOff && !mayMove && findTerminatingClaim(vm, instance) === undefined;
+  const isEvictable = staysOff && !mayMove && !vm.status.activeCopy && findTerminatingClaim(vm, instance) === undefined;
   // After the restore of an older status, the pod may have no room or no volumes for the placement's machine.
   const definition = isPodOfPlacement(vm, pod) && {
     [DEFINITION_ANNOTATION]: canonicalJson(toDefinition(vm, vm.status.placement, instance)),

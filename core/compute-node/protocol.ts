@@ -31,7 +31,7 @@ export interface VmDefinition {
   firmware?: Firmware;
   dataDisks?: DataDisk[];
   readinessProbe?: GuestProbe;
-  /** True once the VM has booted, or if it has no image. A missing disk is then reported, and never replaced by a new one. */
+  /** True once the VM has booted, or if it has no image to import. A missing disk is then reported, and never replaced by a new one. */
   requireDisk: boolean;
   network: Pick<ComputeNodeSpec['network'], 'mode' | 'addressing' | 'ports'> & { mac: string };
   /** `pinnedCPUs` has one host CPU per vCPU. Without it, the VM may use every CPU of the NUMA node. */

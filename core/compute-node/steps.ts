@@ -2,6 +2,7 @@
 
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isTerminating } from '../pods/predicates.ts';
+import { isHeldByCopy } from './backup/active-copy.ts';
 import { isCopy, isNodeLocal } from './disks/disk.ts';
 import { claimExpansion } from './disks/growth.ts';
 import { findTerminatingClaim, listClaimPatches } from './disks/protection.ts';
@@ -102,7 +103,7 @@ function nextPodStep(vm: PlacedVm, instance: Instance): Step | undefined {
   // A request must not wait in the pod for a node that returns after the request has expired.
   if (node !== 'Ready') return undefined;
   const update = metadataPatch(vm, instance) && 'updateVmPod';
-  const upgrade = imagePatch(instance) && 'upgradeVmPod';
+  const upgrade = isHeldByCopy(vm, instance) ? undefined : imagePatch(instance) && 'upgradeVmPod';
   // An upgrade comes before a start, unless it keeps failing and would block the start.
   const failed = vm.status.stepError?.step;
   return failed === 'upgradeVmPod' || failed === 'updateVmPod' ? (update ?? upgrade) : (upgrade ?? update);
@@ -110,7 +111,7 @@ function nextPodStep(vm: PlacedVm, instance: Instance): Step | undefined {
 
 /** Runs before a new request is sent to the pod, so that a start or a restart applies a pending change. */
 function shouldReplacePod(vm: PlacedVm, pod: Pod, instance: Instance): boolean {
-  if (findTerminatingClaim(vm, instance) !== undefined) return false;
+  if (findTerminatingClaim(vm, instance) !== undefined || isHeldByCopy(vm, instance)) return false;
   const { node, runtime, agent, change } = instance;
   // A Pending pod has no qemu container, for example because its volume cannot be attached on this node.
   const isOff = isPoweredOff(instance) || pod.status?.phase === 'Pending';

@@ -47,7 +47,13 @@ const powerSchema = z.object({
   lastCommandAt: timestamp.optional().describe('Time of the latest command. Earlier commands are not applied again.'),
 });
 
-const stepErrorSchema = z.object({
+const activeCopySchema = z.object({
+  id: name.describe('The `status.transfer.id` of the backup.'),
+  backup: name.describe('Name of the ComputeNodeBackup.'),
+  role: z.enum(['Source', 'Target']).describe('`Source` while the VM is backed up, and `Target` while it is restored.'),
+});
+
+export const stepErrorSchema = z.object({
   step: name.describe('The step that is being retried.'),
   reason: name.describe('Machine-readable cause, in CamelCase.'),
   message: message.describe('Human-readable cause.'),
@@ -100,6 +106,9 @@ export const computeNodeStatusSchema = z
       .optional()
       .describe('A placement that is being checked against concurrent ones.'),
     migration: migrationSchema.optional().describe('The latest move to another node.'),
+    activeCopy: activeCopySchema
+      .optional()
+      .describe('The backup or restore that is under way. Others, and moves, wait for it.'),
     candidates: z
       .array(candidateSchema)
       .max(32)
@@ -127,6 +136,7 @@ export const computeNodeStatusSchema = z
 
 export type ComputeNodeStatus = z.infer<typeof computeNodeStatusSchema>;
 export type VmPhase = (typeof PHASES)[number];
+export type ActiveCopy = z.infer<typeof activeCopySchema>;
 export type Candidate = z.infer<typeof candidateSchema>;
 export type Power = z.infer<typeof powerSchema>;
 export type Restart = z.infer<typeof restartSchema>;

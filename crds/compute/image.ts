@@ -47,13 +47,17 @@ export const imageSchema = withRules(
     )
       .optional()
       .describe('Proxy for `url` and its redirects, such as `http://proxy.example.com:3128`.'),
+    backup: dnsName
+      .optional()
+      .describe('A ComputeNodeBackup in this namespace. The VM waits until it is complete, and runs in its cluster.'),
   }),
   [
     {
-      cel: 'has(self.containerDisk) != has(self.url)',
-      message: 'Exactly one of containerDisk and url must be set.',
+      cel: '[has(self.containerDisk), has(self.url), has(self.backup)].exists_one(isSet, isSet)',
+      message: 'Exactly one of containerDisk, url and backup must be set.',
       reason: 'FieldValueInvalid',
-      isValid: ({ containerDisk, url }) => (containerDisk === undefined) !== (url === undefined),
+      isValid: ({ containerDisk, url, backup }) =>
+        [containerDisk, url, backup].filter((each) => each !== undefined).length === 1,
     },
     {
       cel: '!has(self.url) || has(self.sha256)',

@@ -441,8 +441,8 @@ spec:
                   description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable.
                   type: object
                   x-kubernetes-validations:
-                    - rule: has(self.containerDisk) != has(self.url)
-                      message: Exactly one of containerDisk and url must be set.
+                    - rule: "[has(self.containerDisk), has(self.url), has(self.backup)].exists_one(isSet, isSet)"
+                      message: Exactly one of containerDisk, url and backup must be set.
                       reason: FieldValueInvalid
                     - rule: "!has(self.url) || has(self.sha256)"
                       message: An image from a URL must have a sha256.
@@ -504,6 +504,14 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https?://[^/?#\s]+/?$')
                           message: The proxy must be an http:// or https:// URL without a path or spaces.
+                          reason: FieldValueInvalid
+                    backup:
+                      description: A ComputeNodeBackup in this namespace. The VM waits until it is complete, and runs in its cluster.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
                           reason: FieldValueInvalid
                 firmware:
                   description: Defaults to `UEFI` for a disk that has booted with UEFI or can boot only with it, and otherwise to `BIOS`. Immutable.
@@ -2032,6 +2040,28 @@ spec:
                       type: string
                       maxLength: 64
                       format: date-time
+                activeCopy:
+                  description: The backup or restore that is under way. Others, and moves, wait for it.
+                  type: object
+                  required:
+                    - id
+                    - backup
+                    - role
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 253
+                      description: The `status.transfer.id` of the backup.
+                    backup:
+                      type: string
+                      maxLength: 253
+                      description: Name of the ComputeNodeBackup.
+                    role:
+                      type: string
+                      enum:
+                        - Source
+                        - Target
+                      description: "`Source` while the VM is backed up, and `Target` while it is restored."
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32

@@ -13,6 +13,7 @@ const HEALTH_CHECKS = {
   [`${API_GROUP}_HookTemplate`]: health.HOOK_TEMPLATE_HEALTH,
   [`${API_GROUP}_ImageLoader`]: health.IMAGE_LOADER_HEALTH,
   [`${COMPUTE_GROUP}_ComputeNode`]: health.COMPUTE_NODE_HEALTH,
+  [`${COMPUTE_GROUP}_ComputeNodeBackup`]: health.BACKUP_HEALTH,
   [`${COMPUTE_GROUP}_ComputeCluster`]: health.COMPUTE_CLUSTER_HEALTH,
   [`${COMMAND_GROUP}_Command`]: health.COMMAND_HEALTH,
 };

@@ -48,6 +48,8 @@ export const GAME_WORKLOAD_HEALTH: string = lua`
 
 export const IMAGE_LOADER_HEALTH: string = byReadyCondition('"Progressing"');
 
+export const BACKUP_HEALTH: string = byReadyCondition('"Progressing"');
+
 /** A new cluster has no nodes until its node agents have started. */
 export const COMPUTE_CLUSTER_HEALTH: string = byReadyCondition(
   'ready.reason == "NoNodes" and "Progressing" or "Degraded"',

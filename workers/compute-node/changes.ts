@@ -1,18 +1,23 @@
 /** Reduces the watch events of all clusters to the changes that can affect a ComputeNode. */
+
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
+import { BACKUP_LABEL } from '../../core/compute-node/backup/names.ts';
 import { isUndecided } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { Listeners, type Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { ObjectRef } from '../../kubernetes/resource-types.ts';
 import type { StoreChange, StoreReader } from '../../kubernetes/store-reader.ts';
 
 export type VmChange =
+  /** A ComputeNodeBackup or its pod has changed, or is gone. */
+  | { kind: 'backup'; backup: ObjectRef }
   /** The ComputeNode, its pod or its budget has changed, or the ComputeNode is gone. */
   | { kind: 'modified' | 'pods' | 'deleted'; vm: ObjectRef }
   /** A cluster, a node, a disk or the free capacity has changed, which can affect any VM. */
@@ -39,6 +44,12 @@ export class VmChanges {
     this.#followInventory(computeClusters, ({ metadata }) => [metadata.generation, metadata.labels]);
   }
 
+  followBackups(backups: StoreReader<ComputeNodeBackup>): void {
+    backups.onChange(({ object }) => this.#listeners.emit(TOPIC, { kind: 'backup', backup: object.metadata }));
+    // A VM that is not placed yet waits for the backup of its spec.image.
+    this.#followInventory(backups, ({ status }) => status?.phase);
+  }
+
   follow({ nodes, pods, budgets, storage }: ClusterCache): void {
     this.#followInventory(nodes, (node) => [isNodeReady(node), node.spec, node.metadata.labels]);
     this.#followInventory(pods, ({ runtime, failedNodeAgent }) => runtime ?? failedNodeAgent);
@@ -58,6 +69,8 @@ export class VmChanges {
   #emitForOwner({ metadata: { namespace, labels } }: KubernetesObject): void {
     const name = labels?.[NAME_LABEL];
     if (name !== undefined) this.#listeners.emit(TOPIC, { kind: 'pods', vm: { namespace, name } });
+    const backup = labels?.[BACKUP_LABEL];
+    if (backup !== undefined) this.#listeners.emit(TOPIC, { kind: 'backup', backup: { namespace, name: backup } });
   }
 
   listen(listener: (change: VmChange) => void): Unsubscribe {

@@ -1,7 +1,10 @@
 /** Enqueues the ComputeNodes whose status is out of date or that have a step to run. A settled VM is never enqueued. */
+
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import { listAffectedVms } from '../../activities/compute-node/backup/indexes.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { needsSync } from '../../activities/compute-node/sync.ts';
+import { BACKUP_REASONS } from '../../core/compute-node/backup/restored-vm.ts';
 import { DISK_REJECTIONS } from '../../core/compute-node/disks/disk.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -24,6 +27,7 @@ const INVENTORY_REASONS = new Set([
   'DiskLocked',
   'TooManyMigrations',
   ...DISK_REJECTIONS,
+  ...BACKUP_REASONS,
 ]);
 const CHECK_INTERVAL_MS = 1_000;
 /** A full scan finds timeouts, and repeats a request that a replica with a lagging cache had no use for. */
@@ -36,6 +40,8 @@ export function addVmEventHandlers(options: VmHandlerOptions): Unsubscribe {
   const unsubscribe = changes.listen((change) => {
     if (change.kind === 'inventory') inventoryVersion += 1;
     else if (change.kind === 'deleted') enqueue(change.vm, change.kind);
+    else if (change.kind === 'backup')
+      for (const vm of listAffectedVms(ports, change.backup)) enqueueIfNeeded(options, vm, change.kind);
     else enqueueIfNeeded(options, ports.computeNodes.get(change.vm), change.kind);
   });
   const describeInventory = (): string => {

@@ -1,15 +1,21 @@
-/** Registers ComputeNodes, ComputeClusters and ComputeDisks. */
+/** Registers ComputeNodes, ComputeClusters, ComputeDisks and ComputeNodeBackups. */
+
 import { createVmActivities } from '../../activities/compute-node/activities.ts';
+import { createBackupActivities } from '../../activities/compute-node/backup/activities.ts';
+import { BACKUP_INDEXES, VM_INDEXES } from '../../activities/compute-node/backup/indexes.ts';
 import { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { computeClusters, computeNodes } from '../../kubernetes/resource-types.ts';
+import { computeClusters, computeNodeBackups, computeNodes } from '../../kubernetes/resource-types.ts';
 import { VM_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
+import { waitUntilInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { readVersion } from '../version.ts';
+import { createBackupController } from './backup/controller.ts';
 import { VmChanges } from './changes.ts';
 import { setUpComputeDisks } from './compute-disks.ts';
 import { createVmController } from './controller.ts';
@@ -24,8 +30,10 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   if (config === undefined) return undefined;
   const { client, log, recorder, nowMs, metrics } = withRejectedStatusEvents(context.ports);
   await checkInstalled(client);
-  const [vms, members] = [caches.watch(computeNodes), caches.watch(computeClusters)];
+  const [vms, members] = [caches.watch(computeNodes, { indexes: VM_INDEXES }), caches.watch(computeClusters)];
   const changes = new VmChanges(vms, members, log);
+  const backups = caches.createStore<ComputeNodeBackup>({ indexes: BACKUP_INDEXES });
+  changes.followBackups(backups);
   const clusters = new ClusterRegistry({
     client,
     log,
@@ -49,13 +57,22 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     recorder,
     nowMs,
     config,
+    backups,
     ...sources,
     ...exposeVmMetrics(metrics.registry, sources),
   };
+  const { loops = [], leaderTasks } = setUpComputeDisks(context, { ...ports, computeClusters: members });
+  const watchBackups = (signal: AbortSignal): Promise<void> =>
+    waitUntilInstalled(context.ports, computeNodeBackups, signal).then(
+      () => caches.fill(computeNodeBackups, backups),
+      () => undefined,
+    );
+  const activities = { ...createVmActivities(ports), ...createBackupActivities(ports) };
   return {
-    ...setUpComputeDisks(context, { ...ports, computeClusters: members }),
-    workers: () => [{ taskQueue: VM_QUEUE, activities: createVmActivities(ports), shutdownGraceTime: '10 seconds' }],
-    controllers: () => [createVmController(ports, changes, members)],
+    loops: [...loops, watchBackups],
+    leaderTasks,
+    workers: () => [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }],
+    controllers: () => [createVmController(ports, changes, members), createBackupController(ports, changes)],
   };
 }
 

@@ -1,4 +1,5 @@
-/** What is kept of a pod in a cluster that runs VMs. Of other pods than VMs', that is the node, requests and disks. */
+/** What is kept of a pod in a cluster that runs VMs. Of other pods than those of VMs and backups, that is the node, requests and disks. */
+import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
 import { NAME_LABEL, NODE_AGENT_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts';
@@ -23,7 +24,7 @@ export function trimPod(pod: CachedPod): CachedPod {
   const { name, namespace, uid, resourceVersion, labels = {} } = pod.metadata;
   const requests = podRequests(pod);
   const mountedDisks = isTerminal(pod) ? undefined : listMountedDisks(pod);
-  if (labels[NAME_LABEL] !== undefined) return { ...pod, requests, mountedDisks };
+  if ((labels[NAME_LABEL] ?? labels[BACKUP_LABEL]) !== undefined) return { ...pod, requests, mountedDisks };
   const isNodeAgent = namespace === SYSTEM_NAMESPACE && labels[NODE_AGENT_LABEL] === 'true';
   return {
     metadata: { name, namespace, uid, resourceVersion },

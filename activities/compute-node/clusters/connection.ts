@@ -1,4 +1,5 @@
 /** A connection to one cluster that runs VMs: its identity, its caches and whether it responds. */
+
 import { INSTANCE_LABEL } from '../../../core/compute-node/names.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause } from '../../../kubernetes/deadline.ts';
@@ -12,6 +13,7 @@ import {
   pods,
 } from '../../../kubernetes/resource-types.ts';
 import { ApiServerProber } from '../../../kubernetes/server-health.ts';
+import { ClusterBackups } from '../backup/objects.ts';
 import type { VmProvider } from '../provider.ts';
 import { QemuProvider } from '../qemu/provider.ts';
 import { ClusterCache } from './cache.ts';
@@ -21,6 +23,7 @@ const CHECK_INTERVAL_MS = 1_000;
 export class ClusterConnection {
   readonly cache = new ClusterCache();
   readonly provider: VmProvider;
+  readonly backups: ClusterBackups;
   /** The UID of kube-system. Undefined until the cluster has responded. */
   uid: string | undefined;
   /** The first error of the current outage. */
@@ -31,6 +34,7 @@ export class ClusterConnection {
 
   constructor(client: KubernetesClient) {
     this.provider = new QemuProvider(client, this.cache);
+    this.backups = new ClusterBackups(client, this.cache);
     this.#running = this.#run(client);
   }
 

@@ -77,7 +77,7 @@ export class ClusterRegistry {
   }
 
   /** Matches by UID, so that a VM is never looked for, or created again, in another cluster that took the name. */
-  find({ cluster: name, clusterUid }: Allocation): ClusterAccess {
+  find({ cluster: name, clusterUid }: Pick<Allocation, 'cluster' | 'clusterUid'>): ClusterAccess {
     const matches = [this.#local, ...[...this.#members.values()].map(({ connection }) => connection)].filter(
       (each) => each?.uid === clusterUid,
     );

@@ -1,4 +1,5 @@
 /** The claims, volumes and node-local disks of one cluster that runs VMs. */
+import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
 import { type Claim, type Disk, type DiskRef, diskKey } from '../../../core/compute-node/disks/disk.ts';
 import {
   DISK_OWNER_ANNOTATION,
@@ -60,6 +61,7 @@ export class StorageCache implements ClusterStorage {
       capacityMiB: capacity === undefined ? undefined : toMiB(capacity),
       nodeTerms: volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms,
       usedBy: metadata.labels?.[USED_BY_LABEL],
+      backup: metadata.labels?.[BACKUP_LABEL],
       owner: readClaimOwner(claim),
     };
   }

@@ -11,6 +11,7 @@ export async function withLimitRanges(
   client: KubernetesClient,
   namespace: string,
   createPod: (limitRanges: readonly LimitRange[]) => Promise<unknown>,
+  subject = 'The pod for spec.resources',
 ): Promise<void> {
   const ranges = await listIfAllowed(client, namespace);
   try {
@@ -18,7 +19,7 @@ export async function withLimitRanges(
   } catch (error) {
     if (!isApiError(error, 'forbidden') || !isLimitRangeRefusal(error.message)) throw error;
     const hint = ranges === undefined ? ', which the controller may not list; upgrade Holdfast in that cluster' : '';
-    const message = `The pod for spec.resources does not fit a LimitRange of namespace ${namespace}${hint}: ${error.message}`;
+    const message = `${subject} does not fit a LimitRange of namespace ${namespace}${hint}: ${error.message}`;
     throw new StepError({ reason: 'RequestRejected', message });
   }
 }

@@ -28,6 +28,8 @@ export interface Claim {
   /** The nodes that can reach its volume. Absent if all can. */
   nodeTerms?: NodeSelectorTerm[];
   usedBy?: string;
+  /** The ComputeNodeBackup that it belongs to. */
+  backup?: string;
   owner?: DiskOwner;
 }
 

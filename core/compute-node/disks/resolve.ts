@@ -135,6 +135,11 @@ function resolveClaim(context: Context, field: string, claimName: string): Claim
   const claim = storage.findClaim(namespace, claimName);
   if (claim === undefined) return { reason: 'DiskNotFound', message: `${subject} does not exist` };
   if (claim.isTerminating) return { reason: 'InvalidClaim', message: `${subject} is being deleted` };
+  if (claim.backup !== undefined)
+    return {
+      reason: 'InvalidClaim',
+      message: `${subject} is a backup, which no VM may change. Use spec.image.backup: ${claim.backup}`,
+    };
   return findUser(context, subject, { namespace, claimName }) ?? claim;
 }
 

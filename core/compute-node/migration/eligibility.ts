@@ -56,7 +56,12 @@ export function findObstacle({ status }: PlacedVm, instance: Instance): Obstacle
       message: "The VM's pod still has the agent of Holdfast 0.2. See the condition RestartRequired, if there is one",
       isLasting: runtime.disks === undefined,
     };
-  const { power, phase } = status;
+  const { power, phase, activeCopy } = status;
+  if (activeCopy !== undefined)
+    return {
+      reason: 'WaitingForCopy',
+      message: `The move begins once the copy of ComputeNodeBackup ${activeCopy.backup} has ended`,
+    };
   const isCurrent = isAlive(pod) && agent?.sequence === power.sequence && power.restart?.result !== 'Pending';
   if (isCurrent && (agent.state === 'running' ? power.state === 'Running' : isPoweredOff(instance))) return undefined;
   const isBroken = (phase === 'Failed' || phase === 'Lost') && power.state === 'Running';

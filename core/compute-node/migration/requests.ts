@@ -1,5 +1,7 @@
-/** The power request for a pod, which also carries the messages of a move. */
+/** The power request for a pod, which also carries the messages of a move or a backup. */
+
 import type { Migration } from '../../../crds/compute/migration.ts';
+import { copyRequest } from '../backup/active-copy.ts';
 import { addressOf, type Instance, type PlacedVm } from '../observation.ts';
 import { toPowerRequest } from '../power.ts';
 import type { PowerRequest } from '../protocol.ts';
@@ -7,10 +9,12 @@ import type { TransferRequest } from '../transfer.ts';
 import { isReceiver, isTarget, reportOf } from './peer.ts';
 import { isUndecided } from './record.ts';
 
-type Sides = Pick<Instance, 'pod' | 'peer'>;
+type Sides = Pick<Instance, 'pod' | 'peer' | 'backups'>;
 
 export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
   const { migration, power } = vm.status;
+  const copy = copyRequest(vm, instance);
+  if (copy !== undefined) return { ...toPowerRequest(power), transfer: copy };
   const { targetInstanceId: id, mode, power: frozen } = migration ?? {};
   if (migration === undefined || id === undefined || mode === undefined || frozen === undefined)
     return toPowerRequest(power);

@@ -16,6 +16,7 @@ export const CLUSTER_REJECTIONS = [
   'Cordoned',
   'UntoleratedTaint',
   'SelectorMismatch',
+  'BackupElsewhere',
   'ZoneMismatch',
 ] as const;
 
@@ -47,6 +48,14 @@ function filterForNewVm(vm: ComputeNode, cluster: ClusterInventory): ClusterReje
   return cluster.cordoned ? { reason: 'Cordoned', message: 'the ComputeCluster has spec.cordoned set' } : undefined;
 }
 
+export function filterForBackup(
+  cluster: ClusterInventory,
+  backupClusterUid = cluster.uid,
+): ClusterRejection | undefined {
+  if (cluster.uid === backupClusterUid) return undefined;
+  return { reason: 'BackupElsewhere', message: 'the backup of spec.image.backup is in another cluster' };
+}
+
 export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection | undefined {
   const { nodeName, nodeSelector } = vm.spec.placement ?? {};
   if (nodeName !== undefined && nodeName !== node.name) return 'nodeName';
@@ -61,6 +70,7 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
 const needsNewAgents = (vm: ComputeNode): boolean =>
   usesExistingDisk(vm) ||
   ['Nat', 'Attached'].includes(vm.spec.network.mode) ||
+  vm.spec.image?.backup !== undefined ||
   (vm.spec.firmware ?? vm.spec.cpuModel ?? vm.spec.readinessProbe ?? vm.spec.dataDisks?.[0]) !== undefined;
 
 const tolerates = ({ spec }: ComputeNode, taint: { key: string; value?: string }): boolean =>

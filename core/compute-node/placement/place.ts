@@ -7,7 +7,7 @@ import { DISK_REJECTIONS, type FindHolder, indexHolders } from '../disks/disk.ts
 import { resolveDisks } from '../disks/resolve.ts';
 import { podMemoryMiB } from '../overhead.ts';
 import { type ClusterFit, compareNames, fitCluster } from './cluster-fit.ts';
-import { CLUSTER_REJECTIONS, type ClusterRejection, filterCluster } from './filters.ts';
+import { CLUSTER_REJECTIONS, type ClusterRejection, filterCluster, filterForBackup } from './filters.ts';
 import type { Amount } from './load.ts';
 import { type FitInput, fitNode } from './node-fit.ts';
 import { indexReservations } from './reservations.ts';
@@ -64,7 +64,9 @@ function prepareFit(
   };
   return (cluster) => {
     const disks =
-      filterCluster(vm, cluster) ?? resolveDisks({ vm, cluster, findHolder, copiesRoot: move !== undefined });
+      filterForBackup(cluster, input.backupClusterUid) ??
+      filterCluster(vm, cluster) ??
+      resolveDisks({ vm, cluster, findHolder, copiesRoot: move !== undefined });
     return 'reason' in disks ? disks : { vm, policy, move, request, disks, reservations: reservationsIn(cluster.uid) };
   };
 }

@@ -86,6 +86,8 @@ export interface PlacementInput {
   vm: ComputeNode;
   /** The rebuilt cluster that replaces the one of the placement. */
   restoreTo?: string;
+  /** The cluster that has the backup of `spec.image.backup`. */
+  backupClusterUid?: string;
   clusters: ClusterInventory[];
   /** All other ComputeNodes. `placement`, `nextPlacement`, `proposedPlacement` and `migration.peer` hold resources and disks. */
   others: readonly ComputeNode[];

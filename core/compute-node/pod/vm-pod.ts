@@ -24,7 +24,7 @@ import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { initContainers, vmContainer } from './containers.ts';
 import { VM_USER } from './layout.ts';
 import { affinityTo } from './node-affinity.ts';
-import { commonVolumes, dataDiskVolumes, rootVolumes, TUN_VOLUME } from './volumes.ts';
+import { commonVolumes, dataDiskVolumes, rootVolumes, secretVolume, TUN_VOLUME } from './volumes.ts';
 
 export interface VmPodInput {
   vm: ComputeNode;
@@ -39,7 +39,7 @@ export interface VmPodInput {
  * The traffic of a TAP device bypasses a mesh's proxy, and the guest would get the ports to which a mesh moves the
  * probes. Istio reads the label, or in older versions the annotation.
  */
-const MESH_OPT_OUT = {
+export const MESH_OPT_OUT = {
   labels: { 'sidecar.istio.io/inject': 'false', 'istio.io/dataplane-mode': 'none' },
   annotations: { 'sidecar.istio.io/inject': 'false', 'linkerd.io/inject': 'disabled' },
 };
@@ -86,7 +86,7 @@ export function renderVmPod({ vm, placement, runtime, definition, limitRanges = 
         ...rootVolumes(root),
         ...dataDiskVolumes(placement.machine?.dataDisks),
         ...(usesTap(definition.network) ? [TUN_VOLUME] : []),
-        ...commonVolumes(name),
+        ...commonVolumes(secretVolume(name)),
       ],
     },
   };
@@ -99,11 +99,14 @@ function tolerations(vm: ComputeNode): object[] {
     ...outages.map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' })),
     // A move off a cordoned node needs a pod there.
     ...(activeMigration(vm) ? [{ key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' }] : []),
-    ...(vm.spec.placement?.tolerations ?? []).map(({ key, value }) =>
-      value === undefined ? { key, operator: 'Exists' } : { key, operator: 'Equal', value },
-    ),
+    ...userTolerations(vm),
   ];
 }
+
+export const userTolerations = ({ spec }: ComputeNode): object[] =>
+  (spec.placement?.tolerations ?? []).map(({ key, value }) =>
+    value === undefined ? { key, operator: 'Exists' } : { key, operator: 'Equal', value },
+  );
 
 function pullSecrets({ image, requireDisk }: VmDefinition, runtime: NodeRuntime): object[] {
   const names = new Set(runtime.imagePullSecrets);
@@ -114,7 +117,7 @@ function pullSecrets({ image, requireDisk }: VmDefinition, runtime: NodeRuntime)
 /** Most container runtimes give a block device the owner and mode that it has on the node: root and `disk`. */
 const DISK_GROUP = 6;
 
-function securityContext({ network, dataDisks }: VmDefinition): object {
+export function securityContext({ network, dataDisks }: VmDefinition): object {
   return {
     runAsNonRoot: true,
     runAsUser: VM_USER,

@@ -52,15 +52,17 @@ export const dataDiskDevices = ({ dataDisks }: VmDefinition): object[] | undefin
 
 export const TUN_VOLUME = { name: MOUNTS.tun.name, hostPath: { path: MOUNTS.tun.mountPath, type: 'CharDevice' } };
 
-const annotationFile = (path: string, key: string): object => ({
+export const annotationFile = (path: string, key: string): object => ({
   path,
   fieldRef: { fieldPath: `metadata.annotations['${key}']` },
 });
 
-export const commonVolumes = (secretName: string): object[] => [
+export const secretVolume = (secretName: string): object => ({ name: MOUNTS.secret.name, secret: { secretName } });
+
+export const commonVolumes = (secret: object): object[] => [
   { name: MOUNTS.run.name, emptyDir: { medium: 'Memory' } },
   { name: MOUNTS.tools.name, emptyDir: { medium: 'Memory' } },
-  { name: MOUNTS.secret.name, secret: { secretName } },
+  secret,
   {
     name: MOUNTS.podInfo.name,
     downwardAPI: {

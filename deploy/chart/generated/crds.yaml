@@ -4414,8 +4414,8 @@ spec:
                   description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable.
                   type: object
                   x-kubernetes-validations:
-                    - rule: has(self.containerDisk) != has(self.url)
-                      message: Exactly one of containerDisk and url must be set.
+                    - rule: "[has(self.containerDisk), has(self.url), has(self.backup)].exists_one(isSet, isSet)"
+                      message: Exactly one of containerDisk, url and backup must be set.
                       reason: FieldValueInvalid
                     - rule: "!has(self.url) || has(self.sha256)"
                       message: An image from a URL must have a sha256.
@@ -4477,6 +4477,14 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches(r'^https?://[^/?#\s]+/?$')
                           message: The proxy must be an http:// or https:// URL without a path or spaces.
+                          reason: FieldValueInvalid
+                    backup:
+                      description: A ComputeNodeBackup in this namespace. The VM waits until it is complete, and runs in its cluster.
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
                           reason: FieldValueInvalid
                 firmware:
                   description: Defaults to `UEFI` for a disk that has booted with UEFI or can boot only with it, and otherwise to `BIOS`. Immutable.
@@ -6005,6 +6013,28 @@ spec:
                       type: string
                       maxLength: 64
                       format: date-time
+                activeCopy:
+                  description: The backup or restore that is under way. Others, and moves, wait for it.
+                  type: object
+                  required:
+                    - id
+                    - backup
+                    - role
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 253
+                      description: The `status.transfer.id` of the backup.
+                    backup:
+                      type: string
+                      maxLength: 253
+                      description: Name of the ComputeNodeBackup.
+                    role:
+                      type: string
+                      enum:
+                        - Source
+                        - Target
+                      description: "`Source` while the VM is backed up, and `Target` while it is restored."
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32
@@ -6433,6 +6463,358 @@ spec:
                   description: The disk's claim, in the namespace of `lastUsedBy` in that cluster.
                   type: string
                   maxLength: 253
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: computenodebackups.compute.holdfast.dev
+  annotations:
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: compute.holdfast.dev
+  names:
+    kind: ComputeNodeBackup
+    listKind: ComputeNodeBackupList
+    plural: computenodebackups
+    singular: computenodebackup
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: VM
+          type: string
+          jsonPath: .spec.computeNode
+        - name: PHASE
+          type: string
+          jsonPath: .status.phase
+        - name: REASON
+          type: string
+          jsonPath: .status.reason
+        - name: SIZE_GIB
+          type: integer
+          jsonPath: .status.sizeGiB
+        - name: CLUSTER
+          type: string
+          jsonPath: .status.cluster
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: MESSAGE
+          type: string
+          jsonPath: .status.message
+          priority: 1
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: ComputeNodeBackup is a full, crash-consistent copy of a ComputeNode's root disk in a claim of its own. Deleting it deletes that claim.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+              properties:
+                name:
+                  type: string
+                  maxLength: 63
+            spec:
+              description: Specification of the ComputeNodeBackup.
+              type: object
+              required:
+                - computeNode
+              x-kubernetes-validations:
+                - rule: "has(self.computeNode) ? has(oldSelf.computeNode) && self.computeNode == oldSelf.computeNode : !has(oldSelf.computeNode)"
+                  message: The field computeNode is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .computeNode
+                - rule: "has(self.storageClassName) ? has(oldSelf.storageClassName) && self.storageClassName == oldSelf.storageClassName : !has(oldSelf.storageClassName)"
+                  message: The field storageClassName is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .storageClassName
+              properties:
+                computeNode:
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+                  description: Name of the running or stopped ComputeNode in this namespace. Immutable.
+                storageClassName:
+                  description: StorageClass of the backup's claim, in the VM's cluster. Defaults to that cluster's default. Immutable.
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+            status:
+              description: Most recently observed state. Written by the controller.
+              default:
+                observedGeneration: -1
+                phase: Pending
+                reason: WaitingForController
+                message: Waiting for a controller that runs with --vms (chart value vm.enabled)
+              type: object
+              properties:
+                observedGeneration:
+                  description: The `metadata.generation` that this status reflects.
+                  type: integer
+                  minimum: -1
+                  format: int64
+                phase:
+                  description: "`Failed` is final. `Lost` means that the claim of a completed backup is gone."
+                  type: string
+                  enum:
+                    - Pending
+                    - Copying
+                    - Completed
+                    - Failed
+                    - Lost
+                    - Terminating
+                reason:
+                  description: Machine-readable cause of the phase, in CamelCase.
+                  type: string
+                  maxLength: 253
+                message:
+                  description: Human-readable cause of the phase.
+                  type: string
+                  maxLength: 4096
+                progress:
+                  description: How far the backup is, while it is being taken.
+                  type: object
+                  required:
+                    - diskBytes
+                    - diskTotalBytes
+                  properties:
+                    diskBytes:
+                      type: integer
+                      description: How much of the disk has been copied, including its holes.
+                      minimum: 0
+                      format: int64
+                    diskTotalBytes:
+                      type: integer
+                      description: The size of the disk, plus what the guest has written since the copy began.
+                      minimum: 0
+                      format: int64
+                startedAt:
+                  description: When the controller began to take the backup.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                completedAt:
+                  description: When it was complete. A backup with this field is never taken again.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                sizeGiB:
+                  description: Size of the root disk, rounded up. A restored VM has at least this size.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                firmware:
+                  description: The firmware of the VM's latest boot.
+                  type: string
+                  enum:
+                    - BIOS
+                    - UEFI
+                source:
+                  description: The VM at the time of the backup.
+                  type: object
+                  required:
+                    - uuid
+                    - mac
+                  properties:
+                    uuid:
+                      type: string
+                      maxLength: 253
+                      description: Its UUID. As `spec.uuid` of a new VM, it makes cloud-init see the same instance.
+                    mac:
+                      type: string
+                      maxLength: 253
+                      description: Its MAC address, for `spec.network.mac`.
+                    skippedDataDisks:
+                      description: The names of its data disks, which are not part of the backup.
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
+                cluster:
+                  description: Name of the ComputeCluster that has the claim, or `local`.
+                  type: string
+                  maxLength: 253
+                clusterUid:
+                  description: UID of that cluster's `kube-system` namespace.
+                  type: string
+                  maxLength: 253
+                claimName:
+                  description: The claim that has the backup, in the same namespace of that cluster.
+                  type: string
+                  maxLength: 253
+                transfer:
+                  description: The copy that is under way, to or from the claim.
+                  type: object
+                  required:
+                    - id
+                    - computeNode
+                    - computeNodeUid
+                    - stage
+                    - since
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 253
+                      description: Identifies this attempt.
+                    computeNode:
+                      type: string
+                      maxLength: 253
+                      description: The ComputeNode that is backed up, or that is restored if the backup is complete.
+                    computeNodeUid:
+                      type: string
+                      maxLength: 253
+                      description: Its UID.
+                    stage:
+                      type: string
+                      enum:
+                        - Creating
+                        - Starting
+                        - Offered
+                        - Admitted
+                        - Copying
+                        - Sent
+                      description: "`Offered` once the backup's pod is ready, and `Admitted` once the VM has taken up the offer."
+                    since:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: When the stage began.
+                    podUid:
+                      description: UID of the VM's pod, from `Admitted` on.
+                      type: string
+                      maxLength: 253
+                    reason:
+                      description: Why the copy waits, in CamelCase.
+                      type: string
+                      maxLength: 253
+                    message:
+                      description: Human-readable form of `reason`.
+                      type: string
+                      maxLength: 4096
+                failedRestores:
+                  description: The restores that are being retried.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - computeNodeUid
+                      - attempts
+                      - at
+                      - reason
+                      - message
+                    properties:
+                      computeNodeUid:
+                        type: string
+                        maxLength: 253
+                        description: UID of the ComputeNode.
+                      attempts:
+                        type: integer
+                        description: The number of failed attempts.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      at:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: When the latest failed.
+                      reason:
+                        type: string
+                        maxLength: 253
+                        description: Machine-readable cause, in CamelCase.
+                      message:
+                        type: string
+                        maxLength: 4096
+                        description: Human-readable cause.
+                stepError:
+                  description: Why the next step cannot complete.
+                  type: object
+                  required:
+                    - step
+                    - reason
+                    - message
+                  properties:
+                    step:
+                      type: string
+                      maxLength: 253
+                      description: The step that is being retried.
+                    reason:
+                      type: string
+                      maxLength: 253
+                      description: Machine-readable cause, in CamelCase.
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: Human-readable cause.
+                    since:
+                      description: Time of the first of these failures.
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                conditions:
+                  description: "`Ready` while a VM can be restored from the backup, and `Stalled` if it has failed or is lost."
+                  maxItems: 8
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        type: string
+                        minLength: 1
+                        maxLength: 316
+                        description: Type of the condition, such as `Ready`.
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        description: "`True`, `False` or `Unknown`."
+                      reason:
+                        description: Machine-readable reason for the status, in CamelCase.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: Human-readable explanation of the status.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: Time at which the condition last changed its status.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition was computed from.
+                        type: integer
+                        minimum: 0
+                        format: int64
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

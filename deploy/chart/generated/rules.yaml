@@ -319,6 +319,7 @@ vms:
       - compute.holdfast.dev
     resources:
       - computenodes
+      - computenodebackups
     verbs:
       - get
       - list
@@ -336,6 +337,7 @@ vms:
       - compute.holdfast.dev
     resources:
       - computenodes/status
+      - computenodebackups/status
       - computeclusters/status
     verbs:
       - update

@@ -32,6 +32,7 @@ rules:
     resources:
       - computenodes
       - computedisks
+      - computenodebackups
     verbs:
       - get
       - list

@@ -1,9 +1,11 @@
 /** The life of a VM in the controller's own cluster, with simulated agents. test/e2e/vm runs real guests. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ABANDON_ANNOTATION, DEFINITION_ANNOTATION, FINALIZER } from '../../../core/compute-node/names.ts';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
+import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
 import { type ControlPlane, historyText, startControlPlane, WAIT } from './fixture.ts';
 import { setDevices } from './simulated-agents.ts';
 
@@ -36,6 +38,18 @@ test('a minimal VM runs, and deleting it leaves nothing', async () => {
   await plane.deleteVms('minimal');
   expect(await objectsOf('minimal')).toEqual([]);
   expect(await plane.workflow('minimal').result()).toEqual({ phase: 'Deleted' });
+});
+
+test('a VM starts from the backup of another, and deleting the backup leaves nothing', async () => {
+  await Promise.all([plane.createVm('original', SIZED), createVolume(plane, 'monday')]);
+  await plane.createVm('restored', { image: { backup: 'monday' } });
+  await createBackup(plane, 'monday', 'original');
+  await plane.whenStatus('restored', RUNNING);
+  await plane.deleteVms('original', 'restored');
+  await whenBackup(plane, 'monday', { phase: 'Completed' });
+  await whenBackupHas(plane, 'monday', ['PersistentVolumeClaim']);
+  await plane.kubectl('delete', 'computenodebackup', 'monday');
+  await whenBackupHas(plane, 'monday', []);
 });
 
 describe.concurrent('power', () => {

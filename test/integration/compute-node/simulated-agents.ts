@@ -1,6 +1,11 @@
 /** Stands in for the node agents, the VM agents and the cleanup pods on kwok's nodes, where no container runs. */
 import * as names from '../../../core/compute-node/names.ts';
-import type { NodeReport, PowerRequest, PowerStatus } from '../../../core/compute-node/protocol.ts';
+import {
+  DISK_MISSING,
+  type NodeReport,
+  type PowerRequest,
+  type PowerStatus,
+} from '../../../core/compute-node/protocol.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause } from '../../../kubernetes/deadline.ts';
@@ -72,7 +77,10 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
     request.transfer && simulateTransfer(request.transfer, before?.transfer, metadata.labels?.[BEHAVIOR_LABEL]);
   const isNew = request.sequence !== before?.sequence;
   if (!isNew && JSON.stringify(transfer) === JSON.stringify(before.transfer)) return;
-  const boots = isNew && request.state === 'Running' && (before?.state !== 'running' || request.restart !== undefined);
+  const isRestored = read(names.DEFINITION_ANNOTATION)?.image.backup !== undefined;
+  const lacksDisk = isRestored && !bootCounts.get(metadata.name) && transfer?.state !== 'accepted';
+  const mayBoot = request.state === 'Running' && !lacksDisk && (isNew || before.state === 'failed');
+  const boots = mayBoot && (before?.state !== 'running' || request.restart !== undefined);
   const status: PowerStatus = {
     state: request.state === 'Running' ? 'running' : 'stopped',
     since: new Date().toISOString(),
@@ -82,6 +90,7 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
     crashCount: 0,
     canTransfer: true,
     transfer,
+    ...(lacksDisk && { state: 'failed', reason: DISK_MISSING }),
   };
   const annotations = { [names.POWER_STATUS_ANNOTATION]: JSON.stringify(status) };
   await client.patch(pods, metadata, mergePatch(metadata, { metadata: { annotations } }));

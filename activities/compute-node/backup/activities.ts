@@ -1,0 +1,82 @@
+/** The activities of the computeNodeBackup workflow. Each reads the current state, so a retry or a duplicate is harmless. */
+import { BACKUP_FINALIZER } from '../../../core/compute-node/backup/names.ts';
+import { type Backup, findTransferVm, isComplete } from '../../../core/compute-node/backup/observation.ts';
+import { isSettled } from '../../../core/compute-node/backup/plan.ts';
+import { requestPatch } from '../../../core/compute-node/backup/pod.ts';
+import { BACKUP_STEPS, type BackupStep, listUnwantedClaims } from '../../../core/compute-node/backup/steps.ts';
+import { isPlaced } from '../../../core/compute-node/observation.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { mergePatch } from '../../../kubernetes/patches.ts';
+import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
+import { currentAttempt, withHeartbeat } from '../../attempt.ts';
+import { toCause } from '../activities.ts';
+import type { VmPorts } from '../ports.ts';
+import { StepError } from '../provider.ts';
+import { retryOnConflict } from '../status.ts';
+import { type BackupSnapshot, syncBackup } from './sync.ts';
+import type { BackupActivities, BackupKey, BackupProgress } from './types.ts';
+
+const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) => Promise<void>> = {
+  addBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, [BACKUP_FINALIZER]),
+  async createBackupPod({ backup, observation, connection }) {
+    const { vm, instance } = findTransferVm(backup, observation.vms) ?? {};
+    if (vm === undefined || !isPlaced(vm) || instance?.runtime === undefined)
+      throw new StepError({ reason: 'NodeAgentNotReady', message: "The node agent on the VM's node is not ready" });
+    await connection?.backups.create({ backup, vm, runtime: instance.runtime });
+  },
+  async updateBackupPod(snapshot) {
+    const pod = podOf(snapshot);
+    const patch = pod && requestPatch(snapshot.backup, pod, snapshot.observation.vms);
+    if (pod && patch) await snapshot.connection?.backups.patchPod(pod, patch);
+  },
+  async deleteBackupPod(snapshot) {
+    const pod = podOf(snapshot);
+    if (pod !== undefined) await snapshot.connection?.backups.deletePod(pod);
+  },
+  async deleteBackupClaim({ backup, observation, connection }) {
+    for (const name of listUnwantedClaims(backup, observation))
+      await connection?.backups.deleteClaim({ namespace: backup.metadata.namespace, name });
+  },
+  removeBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, []),
+};
+
+const podOf = ({ observation: { cluster } }: BackupSnapshot): Pod | undefined =>
+  cluster.kind === 'objects' ? cluster.pod : undefined;
+
+/** Keeps the finalizers of others. */
+async function setFinalizers({ client }: VmPorts, { metadata }: Backup, own: string[]): Promise<void> {
+  const finalizers = [...(metadata.finalizers ?? []).filter((name) => name !== BACKUP_FINALIZER), ...own];
+  await client.patch(computeNodeBackups, metadata, mergePatch(metadata, { metadata: { finalizers } }));
+}
+
+export function createBackupActivities(ports: VmPorts): BackupActivities {
+  const heartbeating = <T>(work: () => Promise<T>): Promise<T> => withHeartbeat(currentAttempt(), work);
+  const steps = BACKUP_STEPS.map((step) => [step, (key: BackupKey) => heartbeating(() => runStep(ports, key, step))]);
+  return {
+    ...(Object.fromEntries(steps) as Pick<BackupActivities, BackupStep>),
+    syncBackup: (key) => heartbeating(async () => toProgress(await syncBackup(ports, key))),
+  };
+}
+
+/** Runs the step if it is still the next one. A failure is stored in the status, and the workflow retries the step. */
+async function runStep(ports: VmPorts, key: BackupKey, step: BackupStep): Promise<BackupProgress> {
+  try {
+    await retryOnConflict(async () => {
+      const snapshot = await syncBackup(ports, key);
+      if (snapshot?.step === step) await HANDLERS[step](snapshot, ports);
+    });
+  } catch (error) {
+    const cause = toCause(error);
+    if (cause === undefined) ports.log.warn({ ...key, step, problem: String(error) }, 'a backup step failed; retrying');
+    return toProgress(await syncBackup(ports, key, cause && { stepError: { step, ...cause } }));
+  }
+  return toProgress(await syncBackup(ports, key, { stepError: undefined }));
+}
+
+function toProgress(snapshot: BackupSnapshot | undefined): BackupProgress {
+  if (snapshot === undefined) return { phase: 'Deleted', isSettled: true };
+  const { backup, step } = snapshot;
+  const { phase = 'Pending', reason, transfer } = backup.status;
+  const restoring = isComplete(backup) ? transfer?.computeNode : undefined;
+  return { phase, reason, restoring, isSettled: step === undefined && isSettled(backup), next: step };
+}

@@ -1,0 +1,33 @@
+/** Finds the backups of a VM, and the VMs of a backup, in the caches. */
+import { backupToRestore } from '../../../core/compute-node/backup/restored-vm.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { ObjectRef } from '../../../kubernetes/resource-types.ts';
+import type { VmPorts } from '../ports.ts';
+
+const keysOf = (namespace: string | undefined, name: string | undefined): string[] =>
+  name === undefined ? [] : [`${namespace}/${name}`];
+
+export const VM_INDEXES = {
+  backup: (vm: ComputeNode): string[] =>
+    keysOf(vm.metadata.namespace, backupToRestore(vm) ?? vm.status?.activeCopy?.backup),
+};
+
+export const BACKUP_INDEXES = {
+  computeNode: ({ metadata, spec, status }: ComputeNodeBackup): string[] =>
+    keysOf(metadata.namespace, status?.completedAt === undefined ? spec.computeNode : status.transfer?.computeNode),
+};
+
+/** Those that still wait for the backup's disk, and the one that has admitted its copy. */
+export const listVmsOf = ({ computeNodes }: VmPorts, backup: ObjectRef): readonly ComputeNode[] =>
+  computeNodes.byIndex('backup', `${backup.namespace}/${backup.name}`);
+
+/** The VMs whose status or pod can depend on the backup or its pod. */
+export function listAffectedVms(ports: VmPorts, backup: ObjectRef): ComputeNode[] {
+  const name = ports.backups.get(backup)?.spec.computeNode ?? '';
+  return [ports.computeNodes.get({ namespace: backup.namespace, name }) ?? [], listVmsOf(ports, backup)].flat();
+}
+
+/** The incomplete backups of the VM, and the one that is being sent to it. */
+export const listBackupsFor = ({ backups }: VmPorts, vm: ObjectRef): readonly ComputeNodeBackup[] =>
+  backups.byIndex('computeNode', `${vm.namespace}/${vm.name}`);

@@ -1,0 +1,107 @@
+/** Reads and writes the pods and claims of backups in one cluster. Every write is idempotent. */
+import { BACKUP_LABEL, backupPodName, newClaimName } from '../../../core/compute-node/backup/names.ts';
+import { type Backup, type BackupObjects, isComplete } from '../../../core/compute-node/backup/observation.ts';
+import { type BackupPodInput, renderBackupClaim, renderBackupPod } from '../../../core/compute-node/backup/pod.ts';
+import type { Side } from '../../../core/compute-node/backup/side.ts';
+import type { PodPatch } from '../../../core/compute-node/pod-updates.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
+import { strategicPatch } from '../../../kubernetes/patches.ts';
+import { type ObjectRef, persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
+import type { ClusterCache } from '../clusters/cache.ts';
+import { StepError } from '../provider.ts';
+import { withLimitRanges } from '../qemu/limit-ranges.ts';
+import { readPowerStatus } from '../qemu/reports.ts';
+import { ensure, remove } from '../qemu/writes.ts';
+
+type Objects = Omit<BackupObjects, 'clusterUid'>;
+
+export class ClusterBackups {
+  readonly #client: KubernetesClient;
+  readonly #cache: ClusterCache;
+
+  constructor(client: KubernetesClient, cache: ClusterCache) {
+    this.#client = client;
+    this.#cache = cache;
+  }
+
+  readCachedPod(backup: ObjectRef): Side {
+    return toSide(backup, this.#cache.pods.get(podRefOf(backup)));
+  }
+
+  observeCached(backup: ComputeNodeBackup): Objects {
+    const claims = claimRefsOf(backup).map((ref) => this.#cache.storage.claims.get(ref));
+    return toObjects(backup, this.#cache.pods.get(podRefOf(backup.metadata)), claims);
+  }
+
+  async observe(backup: ComputeNodeBackup): Promise<Objects> {
+    const claims = claimRefsOf(backup).map((ref) => findObject(this.#client, persistentVolumeClaims, ref));
+    const pod = findObject(this.#client, pods, podRefOf(backup.metadata));
+    return toObjects(backup, ...(await Promise.all([pod, Promise.all(claims)])));
+  }
+
+  /** The VM's pod is in the same namespace, so the agent's ServiceAccount exists. */
+  async create(input: Omit<BackupPodInput, 'limitRanges'>): Promise<void> {
+    const { backup, vm } = input;
+    if (!isComplete(backup)) await this.#ensureOwn(backup, persistentVolumeClaims, renderBackupClaim(backup, vm));
+    await withLimitRanges(
+      this.#client,
+      backup.metadata.namespace ?? '',
+      (limitRanges) => this.#ensureOwn(backup, pods, renderBackupPod({ ...input, limitRanges })),
+      "The backup's pod",
+    );
+  }
+
+  async #ensureOwn(
+    { metadata }: Backup,
+    type: typeof pods | typeof persistentVolumeClaims,
+    object: KubernetesObject,
+  ): Promise<void> {
+    const stored =
+      (await ensure<KubernetesObject>(this.#client, type, object)) ??
+      (await this.#client.get<KubernetesObject>(type, object.metadata));
+    if (!isOwn(metadata, stored))
+      throw new StepError({
+        reason: 'NameTaken',
+        message: `${type.kind} ${object.metadata.name} exists, and does not belong to the backup`,
+      });
+  }
+
+  /** The preconditions keep a delayed request from overwriting a newer one. */
+  async patchPod({ metadata }: Pod, body: PodPatch): Promise<void> {
+    await this.#client.patch(pods, metadata, strategicPatch(metadata, body));
+  }
+
+  deletePod({ metadata }: Pod): Promise<void> {
+    return remove(this.#client, pods, metadata, { uid: metadata.uid });
+  }
+
+  deleteClaim(ref: ObjectRef): Promise<void> {
+    return remove(this.#client, persistentVolumeClaims, ref);
+  }
+}
+
+const podRefOf = ({ namespace, name }: ObjectRef): ObjectRef => ({ namespace, name: backupPodName(name) });
+
+function claimRefsOf({ metadata, status }: ComputeNodeBackup): ObjectRef[] {
+  const names = new Set([newClaimName(metadata), status?.claimName ?? []].flat());
+  return [...names].map((name) => ({ namespace: metadata.namespace, name }));
+}
+
+const isOwn = (backup: ObjectRef, object: KubernetesObject | undefined): object is KubernetesObject =>
+  object?.metadata.labels?.[BACKUP_LABEL] === backup.name;
+
+const toSide = (backup: ObjectRef, pod: Pod | undefined): Side =>
+  isOwn(backup, pod) ? { pod, agent: readPowerStatus(pod) } : {};
+
+function toObjects(
+  { metadata }: ComputeNodeBackup,
+  pod: Pod | undefined,
+  claims: (KubernetesObject | undefined)[],
+): Objects {
+  const names = claims.flatMap((claim) => (isOwn(metadata, claim) && !isTerminating(claim) ? claim.metadata.name : []));
+  return { kind: 'objects', ...toSide(metadata, pod), claims: names };
+}

@@ -1,0 +1,78 @@
+/** Observes a ComputeNodeBackup's objects and VMs. */
+import { type BackupObservation, isComplete, type ObservedVm } from '../../../core/compute-node/backup/observation.ts';
+import { isPlaced } from '../../../core/compute-node/observation.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
+import { computeNodes } from '../../../kubernetes/resource-types.ts';
+import type { ClusterConnection } from '../clusters/connection.ts';
+import type { ClusterAccess } from '../clusters/registry.ts';
+import type { VmPorts } from '../ports.ts';
+import { listVmsOf } from './indexes.ts';
+
+export interface ObservedBackup {
+  observation: BackupObservation;
+  /** Set if the backup has a cluster, and that responds. */
+  connection?: ClusterConnection;
+}
+
+/** Enough to decide whether to reconcile. */
+export function observeCached(ports: VmPorts, backup: ComputeNodeBackup): BackupObservation {
+  const vms = listCachedVms(ports, backup).map((vm) => observeVm(ports, vm));
+  const access = findCluster(ports, backup);
+  if (access.kind !== 'connected') return { cluster: access, vms };
+  const { backups, uid = '' } = access.connection;
+  return { cluster: { ...backups.observeCached(backup), clusterUid: uid }, vms };
+}
+
+/** Reads from the API server whatever would end a copy if a lagging cache did not have it yet. */
+export async function observe(ports: VmPorts, backup: ComputeNodeBackup): Promise<ObservedBackup> {
+  const vms = (await listCurrentVms(ports, backup)).map((vm) => observeVm(ports, vm));
+  const access = findCluster(ports, backup);
+  if (access.kind !== 'connected') return { observation: { cluster: access, vms } };
+  const { connection } = access;
+  try {
+    const cluster = { ...(await connection.backups.observe(backup)), clusterUid: connection.uid ?? '' };
+    return { connection, observation: { cluster, vms } };
+  } catch (error) {
+    if (!isApiError(error)) throw error;
+    ports.log.warn({ cluster: backup.status?.cluster, problem: error.message }, "failed to read a backup's objects");
+    return { observation: { cluster: { kind: 'stale' }, vms } };
+  }
+}
+
+function listCachedVms(ports: VmPorts, backup: ComputeNodeBackup): readonly ComputeNode[] {
+  if (isComplete(backup)) return listVmsOf(ports, backup.metadata);
+  return [ports.computeNodes.get({ namespace: backup.metadata.namespace, name: backup.spec.computeNode }) ?? []].flat();
+}
+
+async function listCurrentVms(ports: VmPorts, backup: ComputeNodeBackup): Promise<readonly ComputeNode[]> {
+  const cached = listCachedVms(ports, backup);
+  const name = backup.status?.transfer?.computeNode;
+  if (name === undefined) return cached;
+  const current = await findObject(ports.client, computeNodes, { namespace: backup.metadata.namespace, name });
+  return [...cached.filter(({ metadata }) => metadata.name !== name), ...(current === undefined ? [] : [current])];
+}
+
+function observeVm({ clusters }: VmPorts, vm: ComputeNode): ObservedVm {
+  if (!isPlaced(vm)) return { vm };
+  const access = clusters.find(vm.status.placement);
+  return { vm, instance: access.kind === 'connected' ? access.connection.provider.observeCached(vm) : undefined };
+}
+
+/** A completed backup follows its claim into a rebuilt cluster. Unlike a VM, it does no harm by existing twice. */
+function findCluster({ clusters }: VmPorts, backup: ComputeNodeBackup): ClusterAccess | { kind: 'none' } {
+  const { cluster, clusterUid, claimName = '' } = backup.status ?? {};
+  if (cluster === undefined || clusterUid === undefined) return { kind: 'none' };
+  const access = clusters.find({ cluster, clusterUid });
+  if (access.kind === 'connected') return access.connection.cache.storage.isKnown ? access : { kind: 'stale' };
+  if (access.kind === 'stale' || access.successorUid === undefined) return access;
+  const successor = clusters.find({ cluster, clusterUid: access.successorUid });
+  const claims = successor.kind === 'connected' ? successor.connection.backups.observeCached(backup).claims : [];
+  if (isComplete(backup) && claims.includes(claimName)) return successor;
+  return {
+    ...access,
+    message: `The name ${cluster} now refers to a different cluster, which does not have the backup`,
+  };
+}

@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import { backupObjects, backupWith, reportIn, transferAt } from '../../../test/support/fixtures/backups.ts';
+import { type Changes, LONG_AGO, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import { findObstacle } from '../migration/eligibility.ts';
+import { POWER_REQUEST_ANNOTATION, PROTECTED_LABEL } from '../names.ts';
+import { planVm } from '../plan.ts';
+import { metadataPatch } from '../pod-updates.ts';
+import { recordActiveCopy } from './active-copy.ts';
+
+const activeCopy = { id: 't', backup: 'monday', role: 'Source' };
+const offer = backupWith({ transfer: transferAt('Offered') });
+const older = backupWith({ transfer: transferAt('Offered', { id: 'older', since: LONG_AGO }) }, { name: 'sunday' });
+
+function offered(offering = [offer], status: object = {}, changes: Changes = {}) {
+  const { vm, instance } = scenario({ ...changes, agent: { canTransfer: true, ...changes.agent } });
+  Object.assign(vm.status, status);
+  const peer = backupObjects({ transfer: reportIn('preparing', { details: 'key' }) });
+  return [vm, { ...instance, backups: { offering, peer } }] as const;
+}
+
+test.each([
+  ['the oldest offer', offered([offer, older]), 'older'],
+  ['no other offer during a copy', offered([offer, older], { activeCopy }), 't'],
+  ['a copy before a move that has not begun', offered([offer], { migration: { phase: 'Pending' } }), 't'],
+  ['nothing during a move', offered([offer], { migration: { phase: 'Preparing' } }), undefined],
+  [
+    'nothing while the pod of the backup starts',
+    offered([backupWith({ transfer: transferAt('Starting') })]),
+    undefined,
+  ],
+  ['nothing for an earlier VM of its name', offered([offer], {}, { metadata: { uid: 'new' } }), undefined],
+  ['nothing once the offer is withdrawn', offered([], { activeCopy }), undefined],
+])('a VM admits %s', (_, [vm, instance], id) => {
+  expect(recordActiveCopy(vm, instance)?.id).toBe(id);
+});
+
+test("the VM's pod gets the receiver's report, and a stopped VM refuses eviction", () => {
+  const { metadata } = metadataPatch(...offered([offer], { activeCopy }, { agent: { state: 'stopped' } })) ?? {};
+  expect(metadata?.labels).toEqual({ [PROTECTED_LABEL]: 'true' });
+  expect(JSON.parse(metadata?.annotations?.[POWER_REQUEST_ANNOTATION] ?? '').transfer).toEqual({
+    id: 't',
+    role: 'Source',
+    mode: 'Copy',
+    peer: { id: 't', state: 'preparing', details: 'key', address: '192.0.2.2' },
+  });
+});
+
+test('a move waits for a copy', () => {
+  expect(findObstacle(...offered())).toBeUndefined();
+  expect(findObstacle(...offered([offer], { activeCopy }))?.reason).toBe('WaitingForCopy');
+});
+
+test.each([
+  ['upgradeVmPod', { runtime: { vmImage: 'qemu:2' } }],
+  ['deleteVmPod', { spec: { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 }, placement: { nodeName: 'm' } } }],
+])('%s of a stopped VM waits for its copy', (step, changes) => {
+  const stopped = { ...changes, agent: { state: 'stopped' } };
+  expect(planVm(...offered([], {}, stopped), OPTIONS).step).toBe(step);
+  expect(planVm(...offered([offer], { activeCopy }, stopped), OPTIONS).step).toBe('updateVmPod');
+});

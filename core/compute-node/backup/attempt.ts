@@ -1,0 +1,137 @@
+/** Follows one copy between a backup's pod and a VM's pod, in either direction. */
+
+import type { BackupTransfer } from '../../../crds/compute/compute-node-backup.ts';
+import { conditionOf, isTerminating } from '../../pods/predicates.ts';
+import { isAlive } from '../migration/peer.ts';
+import type { Cause } from '../observation.ts';
+import { findContainerProblem } from '../pod-problems.ts';
+import type { TransferReport } from '../transfer.ts';
+import { findCopyObstacle } from './active-copy.ts';
+import { backupPodName } from './names.ts';
+import { type Backup, type BackupPlanOptions, isComplete, isPodOfTransfer, type ObservedVm } from './observation.ts';
+import { reportOf } from './reports.ts';
+import type { Side } from './side.ts';
+
+export interface Attempt {
+  backup: Backup;
+  transfer: BackupTransfer;
+  /** The backup's pod. */
+  own: Side;
+  other: ObservedVm | undefined;
+  options: BackupPlanOptions;
+}
+
+export type Outcome =
+  | { kind: 'succeeded' }
+  | { kind: 'failed'; cause: Cause }
+  | { kind: 'open'; transfer: BackupTransfer };
+
+export const newTransfer = ({ vm: { metadata } }: ObservedVm, { newId, nowMs }: BackupPlanOptions): BackupTransfer => ({
+  id: newId,
+  computeNode: metadata.name,
+  computeNodeUid: metadata.uid ?? '',
+  stage: 'Creating',
+  since: new Date(nowMs).toISOString(),
+});
+
+const failed = (reason: string, message: string): Outcome => ({ kind: 'failed', cause: { reason, message } });
+
+export function advanceAttempt(attempt: Attempt): Outcome {
+  const { backup, transfer, own, other } = attempt;
+  const reports = listReports(attempt);
+  if (reports.some(({ state }) => state === 'accepted')) return { kind: 'succeeded' };
+  if (other === undefined || isTerminating(other.vm))
+    return failed('ComputeNodeDeleted', `ComputeNode ${transfer.computeNode} was deleted`);
+  const pod = own.pod !== undefined && isPodOfTransfer(backup, own.pod) ? own.pod : undefined;
+  if (transfer.stage === 'Creating') return pod === undefined ? awaitPod(attempt) : enter(attempt, 'Starting');
+  if (!isAlive(pod)) return failed('PodLost', `Pod ${backupPodName(backup.metadata.name)} was deleted or has failed`);
+  const ended =
+    reports.find(({ reason }) => reason !== undefined) ??
+    reports.find(({ state }) => state === 'refused' || state === 'rolledBack');
+  if (ended !== undefined) return failed(ended.reason ?? 'CopyFailed', ended.message ?? 'An agent gave up the copy');
+  if (transfer.stage === 'Starting') return awaitAgent(attempt);
+  return transfer.stage === 'Offered' ? awaitAdmission(attempt, other) : followCopy(attempt, other);
+}
+
+/** The receiver's is first, because it knows more about a failed write. */
+function listReports({ backup, transfer, own, other }: Attempt): TransferReport[] {
+  const sides = isComplete(backup) ? [other?.instance, own] : [own, other?.instance];
+  return sides.flatMap((side) => reportOf(side, transfer.id) ?? []);
+}
+
+function enter({ transfer, options }: Attempt, stage: BackupTransfer['stage'], podUid?: string): Outcome {
+  const since = new Date(options.nowMs).toISOString();
+  return { kind: 'open', transfer: { ...transfer, stage, since, podUid, reason: undefined, message: undefined } };
+}
+
+/** Fails with `cause` once the timeout has passed since `since`. Without that, it waits for as long as it takes. */
+function wait({ transfer, options }: Attempt, cause: Cause | undefined, since?: string): Outcome {
+  if (cause !== undefined && options.nowMs - Date.parse(since ?? '') > options.timeoutMs)
+    return failed(cause.reason, cause.message);
+  return { kind: 'open', transfer: { ...transfer, reason: cause?.reason, message: cause?.message } };
+}
+
+function awaitPod(attempt: Attempt): Outcome {
+  const { backup, transfer, own } = attempt;
+  const { stepError } = backup.status;
+  if (own.pod === undefined) return wait(attempt, stepError, stepError?.since);
+  const message = `Waiting until the earlier pod ${own.pod.metadata.name} is gone`;
+  return wait(attempt, { reason: 'PodTerminating', message }, transfer.since);
+}
+
+function awaitAgent(attempt: Attempt): Outcome {
+  const { agent } = attempt.own;
+  if (agent?.state !== 'stopped') return wait(attempt, explainStart(attempt), attempt.transfer.since);
+  if (agent.canTransfer) return enter(attempt, 'Offered');
+  return failed('AgentOutdated', "The VM's node has the images of Holdfast 0.2, which cannot copy a disk");
+}
+
+function explainStart({ backup, own: { pod, agent } }: Attempt): Cause {
+  const subject = `Pod ${backupPodName(backup.metadata.name)}`;
+  const scheduled = pod && conditionOf(pod, 'PodScheduled');
+  if (scheduled?.status === 'False' && scheduled.message?.includes('unbound immediate PersistentVolumeClaims')) {
+    const { storageClassName } = backup.spec;
+    const advice =
+      storageClassName === undefined
+        ? 'the cluster has a default StorageClass, or set spec.storageClassName'
+        : `StorageClass ${storageClassName} (spec.storageClassName) exists and can provision it`;
+    const message = `PersistentVolumeClaim ${backup.status.claimName} has no volume. Check that ${advice}`;
+    return { reason: 'ClaimNotBound', message };
+  }
+  if (scheduled?.status === 'False')
+    return { reason: 'Unschedulable', message: `${subject} cannot be scheduled: ${scheduled.message}` };
+  if (agent?.state === 'failed')
+    return { reason: agent.reason ?? 'AgentError', message: `${subject}: ${agent.message}` };
+  const message = `${subject} has not reported. If this lasts, see its events, and check that NetworkPolicies let it reach the API server`;
+  return (pod && findContainerProblem(pod)) ?? { reason: 'WaitingForPod', message };
+}
+
+function awaitAdmission(attempt: Attempt, { vm, instance }: ObservedVm): Outcome {
+  if (vm.status?.activeCopy?.id === attempt.transfer.id) return enter(attempt, 'Admitted', instance?.pod?.metadata.uid);
+  return wait(attempt, findCopyObstacle(vm, instance, isComplete(attempt.backup) ? 'Target' : 'Source'));
+}
+
+/** While data flows, it is the sending agent that gives up on a receiver that makes no progress. */
+function followCopy(attempt: Attempt, { vm, instance }: ObservedVm): Outcome {
+  const { backup, transfer, own } = attempt;
+  const pod = instance?.pod;
+  if (
+    pod === undefined ||
+    pod.metadata.uid !== transfer.podUid ||
+    !isAlive(pod) ||
+    vm.status?.activeCopy?.id !== transfer.id
+  )
+    return failed('Interrupted', `The pod of ComputeNode ${vm.metadata.name} was deleted or has failed`);
+  if (instance?.node !== 'Ready') return failed('NodeUnreachable', `Node ${pod.spec.nodeName} is not ready`);
+  const ownPod = backupPodName(backup.metadata.name);
+  const sender = reportOf(isComplete(backup) ? own : instance, transfer.id)?.state;
+  if (transfer.stage === 'Sent') {
+    const message = `The receiving agent has not confirmed the disk. If this lasts, see the logs of the pods ${pod.metadata.name} and ${ownPod}`;
+    return wait(attempt, { reason: 'AwaitingConfirmation', message }, transfer.since);
+  }
+  if (sender === 'yielded') return enter(attempt, 'Sent', transfer.podUid);
+  if (transfer.stage === 'Copying') return { kind: 'open', transfer };
+  if (sender === 'copying') return enter(attempt, 'Copying', transfer.podUid);
+  const message = `The agents have not connected. If this lasts, check that NetworkPolicies allow traffic between the pods ${pod.metadata.name} and ${ownPod}`;
+  return wait(attempt, { reason: 'Connecting', message }, transfer.since);
+}

@@ -1,0 +1,18 @@
+/** The two ends of a copy, and what the VM's end sees of the other. */
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { PowerStatus } from '../protocol.ts';
+
+export interface Side {
+  pod?: Pod;
+  agent?: PowerStatus;
+}
+
+export interface VmBackups {
+  /** The backups whose `status.transfer` names the VM. */
+  offering: ComputeNodeBackup[];
+  /** The one that `spec.image.backup` names. */
+  image?: ComputeNodeBackup;
+  /** The pod of the backup in `status.activeCopy`. */
+  peer?: Side;
+}

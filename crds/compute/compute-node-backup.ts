@@ -1,0 +1,130 @@
+/** The ComputeNodeBackup schema. The status is also the controller's durable record of the backup. */
+import { z } from 'zod';
+import { type COMPUTE_API_VERSION, COMPUTE_GROUP, COMPUTE_NODE_BACKUP } from '../api.ts';
+import { conditionSchema } from '../condition.ts';
+import type { CustomResource, KindDefinition } from '../custom-resource.ts';
+import { count, listByKey, timestamp } from '../primitives.ts';
+import { withRules } from '../rule.ts';
+import { stepErrorSchema } from './compute-node-status.ts';
+import { MAX_DATA_DISKS } from './disks.ts';
+import { transferProgressSchema } from './migration.ts';
+import { dnsName, immutable } from './rules.ts';
+
+const name = z.string().max(253);
+const message = z.string().max(4096);
+
+export const MAX_FAILED_RESTORES = 32;
+
+const specFields = {
+  computeNode: dnsName.describe('Name of the running or stopped ComputeNode in this namespace. Immutable.'),
+  storageClassName: dnsName
+    .optional()
+    .describe(
+      "StorageClass of the backup's claim, in the VM's cluster. Defaults to that cluster's default. Immutable.",
+    ),
+};
+
+const specSchema = withRules(z.object(specFields), Object.keys(specFields).map(immutable));
+
+const sourceSchema = z.object({
+  uuid: name.describe('Its UUID. As `spec.uuid` of a new VM, it makes cloud-init see the same instance.'),
+  mac: name.describe('Its MAC address, for `spec.network.mac`.'),
+  skippedDataDisks: z
+    .array(name)
+    .max(MAX_DATA_DISKS)
+    .optional()
+    .describe('The names of its data disks, which are not part of the backup.'),
+});
+
+const transferSchema = z.object({
+  id: name.describe('Identifies this attempt.'),
+  computeNode: name.describe('The ComputeNode that is backed up, or that is restored if the backup is complete.'),
+  computeNodeUid: name.describe('Its UID.'),
+  stage: z
+    .enum(['Creating', 'Starting', 'Offered', 'Admitted', 'Copying', 'Sent'])
+    .describe("`Offered` once the backup's pod is ready, and `Admitted` once the VM has taken up the offer."),
+  since: timestamp.describe('When the stage began.'),
+  podUid: name.optional().describe("UID of the VM's pod, from `Admitted` on."),
+  reason: name.optional().describe('Why the copy waits, in CamelCase.'),
+  message: message.optional().describe('Human-readable form of `reason`.'),
+});
+
+const failedRestoreSchema = z.object({
+  computeNodeUid: name.describe('UID of the ComputeNode.'),
+  attempts: count.describe('The number of failed attempts.'),
+  at: timestamp.describe('When the latest failed.'),
+  reason: name.describe('Machine-readable cause, in CamelCase.'),
+  message: message.describe('Human-readable cause.'),
+});
+
+const statusSchema = z
+  .object({
+    observedGeneration: z.int().min(-1).optional().describe('The `metadata.generation` that this status reflects.'),
+    phase: z
+      .enum(['Pending', 'Copying', 'Completed', 'Failed', 'Lost', 'Terminating'])
+      .optional()
+      .describe('`Failed` is final. `Lost` means that the claim of a completed backup is gone.'),
+    reason: name.optional().describe('Machine-readable cause of the phase, in CamelCase.'),
+    message: message.optional().describe('Human-readable cause of the phase.'),
+    progress: transferProgressSchema
+      .pick({ diskBytes: true, diskTotalBytes: true })
+      .optional()
+      .describe('How far the backup is, while it is being taken.'),
+    startedAt: timestamp.optional().describe('When the controller began to take the backup.'),
+    completedAt: timestamp.optional().describe('When it was complete. A backup with this field is never taken again.'),
+    sizeGiB: count.optional().describe('Size of the root disk, rounded up. A restored VM has at least this size.'),
+    firmware: z.enum(['BIOS', 'UEFI']).optional().describe("The firmware of the VM's latest boot."),
+    source: sourceSchema.optional().describe('The VM at the time of the backup.'),
+    cluster: name.optional().describe('Name of the ComputeCluster that has the claim, or `local`.'),
+    clusterUid: name.optional().describe("UID of that cluster's `kube-system` namespace."),
+    claimName: name.optional().describe('The claim that has the backup, in the same namespace of that cluster.'),
+    transfer: transferSchema.optional().describe('The copy that is under way, to or from the claim.'),
+    failedRestores: z
+      .array(failedRestoreSchema)
+      .max(MAX_FAILED_RESTORES)
+      .optional()
+      .describe('The restores that are being retried.'),
+    stepError: stepErrorSchema.optional().describe('Why the next step cannot complete.'),
+    conditions: listByKey(conditionSchema, 'type')
+      .max(8)
+      .optional()
+      .describe('`Ready` while a VM can be restored from the backup, and `Stalled` if it has failed or is lost.'),
+  })
+  .default({
+    observedGeneration: -1,
+    phase: 'Pending',
+    reason: 'WaitingForController',
+    message: 'Waiting for a controller that runs with --vms (chart value vm.enabled)',
+  });
+
+export type BackupStatus = z.infer<typeof statusSchema>;
+export type BackupPhase = NonNullable<BackupStatus['phase']>;
+export type BackupTransfer = z.infer<typeof transferSchema>;
+export type FailedRestore = z.infer<typeof failedRestoreSchema>;
+export type ComputeNodeBackup = CustomResource<
+  typeof COMPUTE_NODE_BACKUP.kind,
+  z.infer<typeof specSchema>,
+  BackupStatus,
+  typeof COMPUTE_API_VERSION
+>;
+
+export const computeNodeBackupDefinition: KindDefinition = {
+  ...COMPUTE_NODE_BACKUP,
+  group: COMPUTE_GROUP,
+  description:
+    "ComputeNodeBackup is a full, crash-consistent copy of a ComputeNode's root disk in a claim of its own. Deleting it deletes that claim.",
+  // The name is the value of a label.
+  maxNameLength: 63,
+  spec: specSchema,
+  status: statusSchema,
+  hasScale: false,
+  columns: [
+    { name: 'VM', type: 'string', jsonPath: '.spec.computeNode' },
+    { name: 'PHASE', type: 'string', jsonPath: '.status.phase' },
+    { name: 'REASON', type: 'string', jsonPath: '.status.reason' },
+    { name: 'SIZE_GIB', type: 'integer', jsonPath: '.status.sizeGiB' },
+    { name: 'CLUSTER', type: 'string', jsonPath: '.status.cluster' },
+    { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+    { name: 'MESSAGE', type: 'string', jsonPath: '.status.message', priority: 1 },
+  ],
+};

@@ -1,0 +1,46 @@
+/** Backups on simulated nodes. */
+import { expect, vi } from 'vitest';
+import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
+import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
+import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
+import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
+import { type VmCluster, WAIT } from './fixture.ts';
+
+const POLL = { timeout: WAIT.timeoutMs, interval: WAIT.intervalMs };
+
+/** Simulated agents report no size, so a VM needs this in its spec to be backed up. */
+export const SIZED = { root: { sizeGiB: 2 } };
+
+/** A volume for one claim of the StorageClass `name`. */
+export const createVolume = (cluster: VmCluster, name: string) =>
+  cluster.apply({
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name },
+    spec: {
+      storageClassName: name,
+      capacity: { storage: '3Gi' },
+      accessModes: ['ReadWriteOnce'],
+      hostPath: { path: '/unused' },
+    },
+  });
+
+export const createBackup = (cluster: VmCluster, name: string, computeNode: string) =>
+  cluster.apply({
+    apiVersion: COMPUTE_API_VERSION,
+    kind: 'ComputeNodeBackup',
+    metadata: { name },
+    spec: { computeNode, storageClassName: name },
+  });
+
+export const whenBackup = ({ client }: VmCluster, name: string, expected: object): Promise<BackupStatus> =>
+  vi.waitFor(async () => {
+    const { status = {} } = await client.get(computeNodeBackups, { namespace: 'default', name });
+    expect(status, `${name}: ${status.reason} ${status.message}`).toMatchObject(expected);
+    return status;
+  }, POLL);
+
+export const whenBackupHas = (cluster: VmCluster, name: string, kinds: string[]) =>
+  expect
+    .poll(async () => (await cluster.get('pods,pvc', `--selector=${BACKUP_LABEL}=${name}`)).items, POLL)
+    .toMatchObject(kinds.map((kind) => ({ kind })));

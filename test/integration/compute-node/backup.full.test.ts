@@ -1,0 +1,106 @@
+/** Backups in a member cluster, with two controller replicas and simulated agents. The tests depend on their order. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ABANDON_ANNOTATION } from '../../../core/compute-node/names.ts';
+import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
+import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
+import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
+import { type ControlPlane, startControlPlane, startVmCluster, type VmCluster } from './fixture.ts';
+import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
+
+let east: ControlPlane;
+let west: VmCluster;
+
+const RUNNING = { phase: 'Running' };
+const FROM_BACKUP = { image: { backup: 'monday' } };
+const failed = (reason: string, text: string) => ({ phase: 'Failed', reason, message: expect.stringContaining(text) });
+
+beforeAll(async () => {
+  [east, west] = await Promise.all([startControlPlane({ flags: ['--vm-scheduling-seconds=15'] }), startVmCluster(1)]);
+  await east.startController();
+  const stringData = { kubeconfig: JSON.stringify(await west.memberKubeconfig()) };
+  await east.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'west' }, stringData });
+  const kubeconfigSecretRef = { namespace: 'default', name: 'west', key: 'kubeconfig' };
+  for (const [name, spec] of Object.entries({ east: { weight: 100 }, west: { kubeconfigSecretRef } }))
+    await east.apply({
+      apiVersion: COMPUTE_API_VERSION,
+      kind: 'ComputeCluster',
+      metadata: { name, labels: { site: name } },
+      spec: { availabilityZone: 'az1', ...spec },
+    });
+}, 400_000);
+afterAll(() => Promise.all([east?.stop(), west?.stop()]));
+
+test('a backup waits for its VM, and survives the end of its workflow and of a controller', async () => {
+  await createVolume(west, 'monday');
+  await createBackup(east, 'monday', 'db');
+  await whenBackup(east, 'monday', { phase: 'Pending', reason: 'ComputeNodeNotFound' });
+  const placement = { clusterSelector: { matchLabels: { site: 'west' } } };
+  await east.createVm('db', { ...SIZED, placement, podLabels: { [BEHAVIOR_LABEL]: 'slow' } });
+  await whenBackup(east, 'monday', { phase: 'Copying', cluster: 'west' });
+  const { conditions } = await east.whenStatus('db', { ...RUNNING, activeCopy: { backup: 'monday', role: 'Source' } });
+  expect(conditions?.map(({ type }) => type)).not.toContain('DuplicatePod');
+  expect(await west.vmPods('db')).toHaveLength(1);
+
+  await createBackup(east, 'no-class', 'db');
+  await whenBackup(east, 'no-class', { phase: 'Pending', reason: 'WaitingForCopy' });
+  await east.exec('temporal', ['workflow', 'terminate', '--workflow-id', 'computenodebackup/default/monday']);
+  await east.controllers[1]?.kill();
+  await east.patchVm('db', { podLabels: null });
+  await whenBackup(east, 'monday', { phase: 'Completed', sizeGiB: 2 });
+  await whenBackupHas(west, 'monday', ['PersistentVolumeClaim']);
+  expect(await east.holdfast('get', 'backups')).toMatch(/monday +db +Completed +2Gi +west/);
+  await expect(
+    east.kubectl('patch', 'computenodebackup/monday', '--type=merge', '-p={"spec":{"computeNode":"web"}}'),
+  ).rejects.toThrow('immutable');
+});
+
+test('a backup without storage or quota fails, says why, and leaves nothing', async () => {
+  await whenBackup(east, 'no-class', failed('ClaimNotBound', 'spec.storageClassName'));
+  await whenBackupHas(west, 'no-class', []);
+  await west.kubectl('create', 'quota', 'pods', '--hard=pods=1');
+  await west.kubectl('wait', 'quota/pods', '--for=jsonpath={.status.used.pods}=1', '--timeout=90s');
+  await createBackup(east, 'no-quota', 'db');
+  await whenBackup(east, 'no-quota', failed('RequestRejected', 'exceeded quota'));
+  await whenBackupHas(west, 'no-quota', []);
+  await west.kubectl('delete', 'quota/pods');
+});
+
+test('no VM can open the claim, or have a smaller disk', async () => {
+  const { claimName } = await whenBackup(east, 'monday', { phase: 'Completed' });
+  const placement = { clusterSelector: { matchLabels: { site: 'west' } } };
+  await east.createVm('opens', { root: { claimName }, placement });
+  await east.createVm('small', { ...FROM_BACKUP, root: { sizeGiB: 1 } });
+  await east.whenStatus('opens', failed('InvalidClaim', 'spec.image.backup: monday'));
+  await east.whenStatus('small', failed('DiskTooSmall', 'spec.root.sizeGiB is 1'));
+  await east.deleteVms('opens', 'small');
+});
+
+test('an object that is restored with its status keeps its claim, and is not taken again', async () => {
+  const ref = { namespace: 'default', name: 'monday' };
+  const { status } = await east.client.get(computeNodeBackups, ref);
+  await east.kubectl('annotate', 'computenodebackup/monday', `${ABANDON_ANNOTATION}=true`);
+  await east.kubectl('delete', 'computenodebackup/monday');
+  await createBackup(east, 'monday', 'db');
+  await whenBackupHas(west, 'monday', ['Pod', 'PersistentVolumeClaim', 'PersistentVolumeClaim']);
+  const patch = JSON.stringify([{ op: 'replace', path: '/status', value: status }]);
+  await east.kubectl('patch', 'computenodebackup/monday', '--subresource=status', '--type=json', '-p', patch);
+  await whenBackupHas(west, 'monday', ['PersistentVolumeClaim']);
+  await whenBackup(east, 'monday', {
+    phase: 'Completed',
+    completedAt: status?.completedAt,
+    claimName: status?.claimName,
+  });
+});
+
+test("a VM is restored in the backup's cluster, also after a failure, and the deletion waits for it", async () => {
+  await east.deleteVms('db');
+  await east.createVm('next', { ...FROM_BACKUP, podLabels: { [BEHAVIOR_LABEL]: 'silent' } });
+  await east.whenStatus('next', { reason: 'RestoringBackup', placement: { cluster: 'west' } });
+  await east.kubectl('delete', 'computenodebackup/monday', '--wait=false');
+  await east.whenStatus('next', failed('RestoreFailed', 'AwaitingConfirmation'));
+  await whenBackup(east, 'monday', { phase: 'Terminating', reason: 'InUse' });
+  await east.patchVm('next', { podLabels: null });
+  await east.whenStatus('next', { ...RUNNING, bootCount: 1 });
+  await east.kubectl('delete', 'computenodebackups', '--all');
+  await whenBackupHas(west, 'monday', []);
+});

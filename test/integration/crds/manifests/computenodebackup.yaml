@@ -1,0 +1,67 @@
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNodeBackup
+metadata:
+  name: monday
+spec: { computeNode: database, storageClassName: nfs }
+status:
+  observedGeneration: 1
+  phase: Completed
+  reason: DataDisksSkipped
+  message: The backup has only the root disk
+  progress: { diskBytes: 21474836480, diskTotalBytes: 21474836480 }
+  startedAt: "2026-01-01T00:00:00Z"
+  completedAt: "2026-01-01T00:01:00Z"
+  sizeGiB: 20
+  firmware: UEFI
+  source: { uuid: 7b1e0c52-93d4-4a6f-8c21-5e0f3a9d1b47, mac: "fa:16:3e:00:00:01", skippedDataDisks: [logs] }
+  cluster: east
+  clusterUid: east-uid
+  claimName: backup-monday-5c1d9a42
+  transfer:
+    id: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13
+    computeNode: restored
+    computeNodeUid: restored-uid
+    stage: Admitted
+    since: "2026-01-02T00:01:00Z"
+    podUid: pod-uid
+    reason: Connecting
+    message: The agents have not connected
+  failedRestores:
+    - {
+        computeNodeUid: restored-uid,
+        attempts: 1,
+        at: "2026-01-02T00:00:00Z",
+        reason: PodLost,
+        message: It was deleted,
+      }
+  stepError: { step: updateBackupPod, reason: RequestRejected, message: denied, since: "2026-01-02T00:01:00Z" }
+  conditions:
+    - type: Ready
+      status: "True"
+      reason: DataDisksSkipped
+      message: The backup has only the root disk
+      observedGeneration: 1
+      lastTransitionTime: "2026-01-01T00:01:00Z"
+---
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNode
+metadata:
+  name: restored
+spec:
+  image: { backup: monday }
+  resources: { vcpus: 2, memoryMiB: 4096 }
+  root: { storage: NodeLocal }
+  network: { mode: Bridge, addressing: DHCP }
+  numa: { policy: None, pinCPUs: false }
+  powerState: Running
+  onGuestShutdown: Stop
+  onCrash: Restart
+  recoveryPolicy: Reattach
+  deletionPolicy: Delete
+  terminationGracePeriodSeconds: 60
+status:
+  observedGeneration: 1
+  phase: Provisioning
+  reason: RestoringBackup
+  message: Copying the disk
+  activeCopy: { id: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13, backup: monday, role: Target }
