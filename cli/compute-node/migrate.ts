@@ -4,7 +4,7 @@ import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/
 import { migrationOutcome } from '../../client/compute-node/migration-outcome.ts';
 import { readVm } from '../../client/compute-node/read.ts';
 import { describePhase } from '../../client/compute-node/status-text.ts';
-import type { MigrationCommandInput, MigrationCommandName } from '../../core/compute-node/commands.ts';
+import { type MigrationCommandInput, type MigrationCommandName, parseMigrationCommandInput } from '../../core/compute-node/commands.ts';
 import { activeMigration } from '../../core/compute-node/migration/record.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -29,7 +29,6 @@ interface MigrateFlags extends RequestFlags {
 }
 
 const MOVE_TIMEOUT_SECONDS = 3600;
-const NODE_NAME = /^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/;
 
 const HELP = `
 Ctrl-C and --timeout end only the waiting: the move continues.
@@ -73,7 +72,7 @@ async function runMigrateCommand(vmName: string, flags: MigrateFlags): Promise<v
 
 function readInput({ node, restart, abort, force, reason }: MigrateFlags): Omit<MigrationCommandInput, 'by'> {
   if (force && !abort) throw new UserFacingError('--force applies only with --abort', { exitCode: 2 });
-  if (node !== undefined && !NODE_NAME.test(node))
+  if (typeof parseMigrationCommandInput('migrate', { node }) === 'string')
     throw new UserFacingError(`--node is "${node}": must be the name of a node`, { exitCode: 2 });
   return abort ? { force, reason } : { node, restart, reason };
 }

@@ -65,6 +65,11 @@ test.each<[MigrationCommandName, string, CommandOutcome]>([
   expect(outcomeOf(name, { sequence: 2, sourceNode }, 'Running', lastSeen)).toEqual(want);
 });
 
+test('a waiting move that was redirected does not fail for the reason that it waited for', () => {
+  const lastSeen = migrationRecord({ phase: 'Pending', reason: 'NoCapacity' });
+  expect(outcomeOf('migrate', { sequence: 2 }, 'Running', lastSeen)).toEqual(failure('a later move'));
+});
+
 test('a new VM with the same name does not count', () => {
   const vm = computeNode('db', {}, { migration: migrationRecord({ phase: 'Completed' }) });
   expect(migrationOutcome(vm, { name: 'migrate', uid: 'earlier', sequence: 1 }, undefined)).toEqual(failure('deleted'));

@@ -7,6 +7,7 @@ import type { Migration } from '../../crds/compute/migration.ts';
 import type { AcceptedCommand, CommandOutcome } from './commands.ts';
 import { describeCause, describePhase } from './status-text.ts';
 
+const REPLACED: CommandOutcome = { failure: 'a later move replaced this one' };
 const UNSETTLED_PHASES: readonly ComputeNodeStatus['phase'][] = ['Provisioning', 'Starting', 'Restarting'];
 
 /** `lastSeen` is the latest state of the command's move, or of an earlier one if that has not been seen. */
@@ -20,7 +21,7 @@ export function migrationOutcome(
   if (migration === undefined || migration.sequence < command.sequence) return 'pending';
   const isReplaced = migration.sequence > command.sequence;
   const move = isReplaced ? lastSeen : migration;
-  if (move?.sequence !== command.sequence) return { failure: 'a later move replaced this one' };
+  if (move?.sequence !== command.sequence) return REPLACED;
   // A cordon can start the next move between two reads. That one starts from where this one has left the VM.
   const hasMoved = isReplaced ? migration.sourceNode !== move.sourceNode : isCommitted(move);
   const isOver = isReplaced || hasEnded(move);
@@ -30,6 +31,8 @@ export function migrationOutcome(
   }
   if (!isOver) return 'pending';
   if (hasMoved) return bootOutcome(status);
+  // A command can redirect a move that waits.
+  if (move.phase === 'Pending') return REPLACED;
   return { failure: `${describeCause(move) || 'the move was given up'}. It is still on node ${move.sourceNode}` };
 }
 
