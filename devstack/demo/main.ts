@@ -1,14 +1,15 @@
-/** npm run demo: runs a complete canary rollout on a devstack, with a pause that the user resumes, or boots a VM. */
+/** npm run demo: runs a complete canary rollout on a devstack, with a pause that the user resumes, or boots or moves a VM. */
 import { parseArgs } from 'node:util';
 import { abortOnInterrupt } from '../interruption.ts';
 import { type OperatorFlags, withOperator } from '../operator.ts';
 import { withVmOperator } from '../vm/operator.ts';
 import { runDeploymentDemo } from './deployment.ts';
 import { withDemoEnvironment } from './environment.ts';
+import { runMigrationDemo } from './migration.ts';
 import { runDemoScenario } from './scenario.ts';
 import { runVmDemo } from './vm.ts';
 
-const HELP = `Usage: npm run demo -- [deployment | vm] [options]
+const HELP = `Usage: npm run demo -- [deployment | vm | migration] [options]
 
 Starts real servers and the operator, deploys a lobby of 20 pods, changes its image and shows the rollout. At the pause it
 prints the resume commands and waits for you. The first run downloads or builds the servers, which takes a few minutes.
@@ -17,6 +18,9 @@ With "deployment", the canary is that of a plain apps/v1 Deployment, next to the
 
 With "vm", it boots a virtual machine on a real node instead, writes to its disk, stops and starts it, and reads the file
 back. That needs root, Debian on x86-64 and some packages, which it lists if they are missing.
+
+With "migration", it drains one of two real nodes while a guest there writes to its local disk, and checks that the guest
+has not rebooted and has lost no write. That has the same needs.
 
   --yes    do not wait for you, and exit with 0 when the demo completes
   --help   show this text
@@ -32,11 +36,15 @@ async function main(): Promise<void> {
     return;
   }
   const name = positionals.join(' ');
-  if (name === 'vm') {
-    return withVmOperator({ log, signal: abortOnInterrupt(), userAgent: 'holdfast-demo' }, async ({ stack }) => {
-      await runVmDemo(stack, values.yes);
-      log('stopping the servers');
-    });
+  if (name === 'vm' || name === 'migration') {
+    const [runDemo, realNodes] = name === 'vm' ? [runVmDemo, 1] : [runMigrationDemo, 2];
+    return withVmOperator(
+      { log, signal: abortOnInterrupt(), userAgent: 'holdfast-demo', realNodes },
+      async ({ stack }) => {
+        await runDemo(stack, values.yes);
+        log('stopping the servers');
+      },
+    );
   }
   if (name === 'deployment') {
     const flags = ['--deployments=opt-in'];
@@ -47,7 +55,7 @@ async function main(): Promise<void> {
     });
   }
   if (name !== '')
-    throw new Error(`there is no demo "${name}": use "deployment", "vm", or no name for the rollout demo`);
+    throw new Error(`there is no demo "${name}": use "deployment", "vm", "migration", or no name for the rollout demo`);
   await withDemoEnvironment(log, abortOnInterrupt(), async (demo) => {
     await runDemoScenario(demo, values.yes);
     log('stopping the servers');
