@@ -15,6 +15,7 @@ export const PARTS = [
   'planner',
   'placement',
   'vm',
+  'migration',
   'downtime',
 ] as const;
 export type Part = (typeof PARTS)[number];
@@ -45,6 +46,8 @@ export interface BenchArguments extends SpeedOptions {
   idleDeployments: number;
   /** How often the `vm` part repeats each measurement. */
   vmRounds: number;
+  /** How many live moves the `migration` part makes on each side. */
+  migrationRounds: number;
   /** How often the `downtime` part repeats each update. */
   downtimeRounds: number;
   json: boolean;
@@ -66,6 +69,7 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
+                       migration  a move of a VM against bare qemu; needs root too          4 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
   --contenders A,B   speed, growth: native, rolling, in-place (default: all for speed, rolling for growth)
   --rows A,B         speed: what to measure (default: all)
@@ -93,6 +97,8 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
   --idle-deployments N
                      deployments: number of Deployments without pods for the idle measurement (default 1000)
   --vm-rounds N      vm: repetitions of each measurement (default 5)
+  --migration-rounds N
+                     migration: live moves on each side (default 3)
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)
   --json             print the results as JSON instead of tables
@@ -120,6 +126,7 @@ const OPTIONS = {
   'deployment-rounds': { type: 'string', default: '3' },
   'idle-deployments': { type: 'string', default: '1000' },
   'vm-rounds': { type: 'string', default: '5' },
+  'migration-rounds': { type: 'string', default: '3' },
   'downtime-rounds': { type: 'string', default: '3' },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -150,6 +157,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     deploymentRounds: readCount('--deployment-rounds', values['deployment-rounds'], 1),
     idleDeployments: readCount('--idle-deployments', values['idle-deployments'], 1),
     vmRounds: readCount('--vm-rounds', values['vm-rounds'], 1),
+    migrationRounds: readCount('--migration-rounds', values['migration-rounds'], 1),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
     json: values.json,
     help: values.help,

@@ -15,6 +15,8 @@ import { formatDowntimeReport } from './downtime/report.ts';
 import { type GrowthResult, type GrowthSize, measureGrowth } from './growth/measure.ts';
 import { formatGrowthLine } from './growth/report.ts';
 import { type HookLoad, measureHooks } from './hooks.ts';
+import { type MigrationResult, measureMigration } from './migration/measure.ts';
+import { formatMigrationReport } from './migration/report.ts';
 import { formatPlacementTime, measurePlacement } from './placement.ts';
 import { measurePlanner } from './planner.ts';
 import { formatHookLoad, formatPlannerTime, formatSlowRollout, PLANNED_PODS } from './report.ts';
@@ -86,6 +88,13 @@ async function runVmPart(options: BenchArguments, signal: AbortSignal): Promise<
   );
 }
 
+async function runMigrationPart(options: BenchArguments, signal: AbortSignal): Promise<MigrationResult | undefined> {
+  if (!shouldRun('migration', VM_BENCH_PREREQUISITES, options)) return undefined;
+  return withVmOperator({ log, signal, userAgent: 'bench', audit: 'metadata', realNodes: 2 }, (operator) =>
+    measureMigration(operator, options.migrationRounds, log),
+  );
+}
+
 async function runDowntimePart(options: BenchArguments, signal: AbortSignal): Promise<DowntimeResult | undefined> {
   if (!shouldRun('downtime', [...REAL_NODE_PREREQUISITES, go('the game server')], options)) return undefined;
   const setup = { components: ['temporal'], realNodes: 1, audit: 'metadata', useClusterNetwork: true } as const;
@@ -120,9 +129,11 @@ async function main(): Promise<void> {
   if (placement) print(formatPlacementTime(placement));
   const vm = await runVmPart(options, signal);
   if (vm) print(formatVmReport(vm));
+  const migration = await runMigrationPart(options, signal);
+  if (migration) print(formatMigrationReport(migration));
   const downtime = await runDowntimePart(options, signal);
   if (downtime) print(formatDowntimeReport(downtime));
-  const results = { speed, slow, hooks, growth, deployments, planner, placement, vm, downtime };
+  const results = { speed, slow, hooks, growth, deployments, planner, placement, vm, migration, downtime };
   if (json) console.log(JSON.stringify({ processors: availableParallelism(), ...results }, undefined, 2));
 }
 

@@ -21,7 +21,7 @@ export const BARE_GUEST_ADDRESS = '10.202.0.2';
 /** The options, each with a value, through which a pod controls and confines qemu. */
 const POD_OPTIONS = new Set(['-pidfile', '-qmp', '-serial', '-vnc', '-sandbox']);
 
-export const enterNode = ({ dir }: Devstack): string => join(dir, 'bin', 'on-real-1');
+export const enterNode = ({ dir }: Devstack, node = 'real-1'): string => join(dir, 'bin', `on-${node}`);
 
 /** Each `start` boots the guest and waits until it is ready. `model` must be running in Bridge mode. */
 export async function createBareQemu(stack: Devstack, model: GuestVm, watchdog: Watchdog): Promise<ServerProcess> {
@@ -39,7 +39,7 @@ export async function createBareQemu(stack: Devstack, model: GuestVm, watchdog: 
 }
 
 /** The DHCP server goes to the background, and ends with the node. */
-async function setUpTap(stack: Devstack, mac: string): Promise<void> {
+export async function setUpTap(stack: Devstack, mac: string, node?: string): Promise<void> {
   const config = [
     `interface ${TAP_DEVICE}`,
     `static_lease ${mac} ${BARE_GUEST_ADDRESS}`,
@@ -52,21 +52,38 @@ async function setUpTap(stack: Devstack, mac: string): Promise<void> {
     ip link set ${TAP_DEVICE} up
     cat >/run/udhcpd.conf
     busybox udhcpd /run/udhcpd.conf`;
-  await run(enterNode(stack), ['sh', '-ec', script], { input: `${config.join('\n')}\n` });
+  await run(enterNode(stack, node), ['sh', '-ec', script], { input: `${config.join('\n')}\n` });
 }
 
 /** Returns the command line, with its own root disk and config drive in `folder`. */
-function copyMachine({ pid, args }: ContainerProcess, guestDisk: string, folder: string): string[] {
-  const copyBlockDevice = (json: string): string => {
-    const device: { 'node-name': string; file: { filename: string } } = JSON.parse(json);
-    const name = device['node-name'];
+function copyMachine(model: ContainerProcess, guestDisk: string, folder: string): string[] {
+  return bareArguments(model, (name) => {
     const filename = join(folder, `bare-${name}.img`);
-    copyFileSync(name === 'root' ? guestDisk : `/proc/${pid}/root${device.file.filename}`, filename);
-    return JSON.stringify({ ...device, file: { ...device.file, filename } });
-  };
+    copyFileSync(name === 'root' ? guestDisk : findBlockFile(model, name), filename);
+    return filename;
+  });
+}
+
+interface BlockDevice {
+  'node-name': string;
+  file: { filename: string };
+}
+
+/** The path on the host of a file that the qemu of a pod has open. */
+export function findBlockFile({ pid, args }: ContainerProcess, name: string): string {
+  const devices = args
+    .filter((_, index) => args[index - 1] === '-blockdev')
+    .map((json): BlockDevice => JSON.parse(json));
+  return `/proc/${pid}/root${devices.find((device) => device['node-name'] === name)?.file.filename}`;
+}
+
+/** The command line of a pod's qemu, for use outside the pod. `fileOf` gives the file of each block device. */
+export function bareArguments({ args }: ContainerProcess, fileOf: (name: string) => string): string[] {
   return args.flatMap((arg, index) => {
     const option = args[index - 1] ?? '';
     if (arg === '-S' || POD_OPTIONS.has(arg) || POD_OPTIONS.has(option)) return [];
-    return option === '-blockdev' ? copyBlockDevice(arg) : arg;
+    if (option !== '-blockdev') return arg;
+    const device: BlockDevice = JSON.parse(arg);
+    return JSON.stringify({ ...device, file: { ...device.file, filename: fileOf(device['node-name']) } });
   });
 }

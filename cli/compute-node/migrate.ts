@@ -4,7 +4,11 @@ import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/
 import { migrationOutcome } from '../../client/compute-node/migration-outcome.ts';
 import { readVm } from '../../client/compute-node/read.ts';
 import { describePhase } from '../../client/compute-node/status-text.ts';
-import { type MigrationCommandInput, type MigrationCommandName, parseMigrationCommandInput } from '../../core/compute-node/commands.ts';
+import {
+  type MigrationCommandInput,
+  type MigrationCommandName,
+  parseMigrationCommandInput,
+} from '../../core/compute-node/commands.ts';
 import { activeMigration } from '../../core/compute-node/migration/record.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';

@@ -1,5 +1,6 @@
-/** Checks that the VM demo and the VM benchmark run. It asserts no speed. */
+/** Checks that the VM demos and the VM benchmarks run. It asserts no speed. */
 import { expect, test, vi } from 'vitest';
+import type { MigrationResult } from '../../../bench/migration/measure.ts';
 import { VM_BENCH_PREREQUISITES, type VmResult } from '../../../bench/vm/measure.ts';
 import { run } from '../../../devstack/run.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
@@ -19,12 +20,32 @@ describeWith(VM_PREREQUISITES, 'the VM demo', () => {
   });
 });
 
+describeWith(VM_PREREQUISITES, 'the migration demo', () => {
+  test('drains a node without a reboot or a lost write', async () => {
+    const output = await node(['devstack/demo/main.ts', 'migration', '--yes'], { DEVSTACK_KUBERNETES: '' });
+    expect(output).toMatch(/\$ kubectl drain real-\d.*db: Copying.*node\/real-\d drained/s);
+    expect(output).toMatch(
+      /^Boot ID: +(\S+) before\n +\1 after\nPause: +\d+ ms\nWrites: +(\d+) acknowledged, \2 on the disk$/m,
+    );
+  });
+});
+
 describeWith(VM_BENCH_PREREQUISITES, 'the VM benchmark', () => {
   test('measures both sides, and an idle VM adds no history', async () => {
     const { vm }: { vm: VmResult } = JSON.parse(await node(['bench/main.ts', '--parts=vm', '--vm-rounds=1', '--json']));
     const rates = vm.throughput.flatMap((each) => [each.bare, each.vm]);
     expect(Math.min(vm.boot.bareSeconds, vm.boot.create.seconds, vm.boot.start.seconds, ...rates)).toBeGreaterThan(0);
     expect(vm.idle.events).toBe(0);
+  });
+});
+
+describeWith(VM_BENCH_PREREQUISITES, 'the migration benchmark', () => {
+  test('measures both sides, and the holes of a disk are not sent', async () => {
+    const output = await node(['bench/main.ts', '--parts=migration', '--migration-rounds=1', '--json']);
+    const { bare, vm, stoppedBytes, dataBytes }: MigrationResult = JSON.parse(output).migration;
+    const { phaseSeconds, ...figures } = vm;
+    expect(Math.min(...Object.values(bare), ...Object.values(figures), phaseSeconds.Preparing ?? 0)).toBeGreaterThan(0);
+    for (const sentBytes of Object.values(stoppedBytes)) expect(Math.abs(sentBytes / dataBytes - 1)).toBeLessThan(0.1);
   });
 });
 
