@@ -13,8 +13,6 @@ import { dnsName, immutable } from './rules.ts';
 const name = z.string().max(253);
 const message = z.string().max(4096);
 
-export const MAX_FAILED_RESTORES = 32;
-
 const specFields = {
   computeNode: dnsName.describe('Name of the running or stopped ComputeNode in this namespace. Immutable.'),
   storageClassName: dnsName
@@ -79,11 +77,7 @@ const statusSchema = z
     clusterUid: name.optional().describe("UID of that cluster's `kube-system` namespace."),
     claimName: name.optional().describe('The claim that has the backup, in the same namespace of that cluster.'),
     transfer: transferSchema.optional().describe('The copy that is under way, to or from the claim.'),
-    failedRestores: z
-      .array(failedRestoreSchema)
-      .max(MAX_FAILED_RESTORES)
-      .optional()
-      .describe('The restores that are being retried.'),
+    failedRestores: z.array(failedRestoreSchema).max(32).optional().describe('The restores that are being retried.'),
     stepError: stepErrorSchema.optional().describe('Why the next step cannot complete.'),
     conditions: listByKey(conditionSchema, 'type')
       .max(8)

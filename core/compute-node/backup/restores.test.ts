@@ -9,8 +9,11 @@ import {
   transferAt,
 } from '../../../test/support/fixtures/backups.ts';
 import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
+import { clusterInventory, nodeInventory, placementInput } from '../../../test/support/fixtures/placement.ts';
 import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { toDefinition } from '../definition.ts';
+import { place } from '../placement/place.ts';
+import type { NodeInventory } from '../placement/types.ts';
 import { planVm } from '../plan.ts';
 import type { Backup, ObservedVm } from './observation.ts';
 import { planBackup } from './plan.ts';
@@ -95,6 +98,20 @@ describe('a VM from a backup', () => {
     [undefined, completed(), undefined],
   ])('is refused a placement with the reason %s', (reason, backup, sizeGiB) => {
     expect(findBackupProblem(computeNode('db', { image, root: { sizeGiB } }), backup)?.reason).toBe(reason);
+  });
+
+  test("is placed only in the backup's cluster, and not on a node with old agents", () => {
+    const placeOn = (node: NodeInventory) => {
+      const clusters = [clusterInventory('a', { weight: 100 }), clusterInventory('b', { nodes: [node] })];
+      return place(placementInput(computeNode('db', { image }), { clusters, backupClusterUid: 'uid-b' }));
+    };
+    expect(placeOn(nodeInventory('n1'))).toMatchObject({
+      allocation: { cluster: 'b' },
+      candidates: [{ reason: 'Selected' }, { reason: 'BackupElsewhere' }],
+    });
+    expect(placeOn({ ...nodeInventory('n1'), hasOldAgents: true })).toMatchObject({
+      message: expect.stringContaining('Holdfast 0.2'),
+    });
   });
 
   test('imports nothing, and grows to its size', () => {

@@ -1,9 +1,5 @@
 /** Sends a completed backup to the VMs that wait for it. They take turns, because one pod at a time can mount the claim. */
-import {
-  type BackupStatus,
-  type FailedRestore,
-  MAX_FAILED_RESTORES,
-} from '../../../crds/compute/compute-node-backup.ts';
+import type { BackupStatus, FailedRestore } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import type { Cause } from '../observation.ts';
@@ -20,6 +16,8 @@ import { backupToRestore, findBackupProblem, lacksDisk } from './restored-vm.ts'
 
 const FIRST_RETRY_MS = 5_000;
 const MAX_RETRY_MS = 300_000;
+/** The limit of `status.failedRestores` in the schema. */
+const MAX_FAILED_RESTORES = 32;
 const MAX_MESSAGE_LENGTH = 1024;
 
 /** The placed VMs that are being restored, or may ask for it without another request of a user. */

@@ -10,6 +10,7 @@ import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
 let east: ControlPlane;
 let west: VmCluster;
 
+const POD_SECURITY = 'pod-security.kubernetes.io/enforce';
 const RUNNING = { phase: 'Running' };
 const FROM_BACKUP = { image: { backup: 'monday' } };
 const failed = (reason: string, text: string) => ({ phase: 'Failed', reason, message: expect.stringContaining(text) });
@@ -41,6 +42,8 @@ test('a backup waits for its VM, and survives the end of its workflow and of a c
   expect(conditions?.map(({ type }) => type)).not.toContain('DuplicatePod');
   expect(await west.vmPods('db')).toHaveLength(1);
 
+  // The pods of the next two backups must meet this level.
+  await west.kubectl('label', 'namespace/default', `${POD_SECURITY}=restricted`);
   await createBackup(east, 'no-class', 'db');
   await whenBackup(east, 'no-class', { phase: 'Pending', reason: 'WaitingForCopy' });
   await east.exec('temporal', ['workflow', 'terminate', '--workflow-id', 'computenodebackup/default/monday']);
@@ -63,6 +66,7 @@ test('a backup without storage or quota fails, says why, and leaves nothing', as
   await whenBackup(east, 'no-quota', failed('RequestRejected', 'exceeded quota'));
   await whenBackupHas(west, 'no-quota', []);
   await west.kubectl('delete', 'quota/pods');
+  await west.kubectl('label', 'namespace/default', `${POD_SECURITY}-`);
 });
 
 test('no VM can open the claim, or have a smaller disk', async () => {
