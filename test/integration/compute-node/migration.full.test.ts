@@ -177,5 +177,5 @@ test('a move in doubt ends only by force, once the target is fenced and its pod 
   const migration = { phase: 'Failed', reason: 'Aborted' };
   await plane.whenStatus('db', { phase: 'Running', placement: { node: 'node-1' }, migration });
   expect(await plane.vmPods('db')).toHaveLength(1);
-  expect((await plane.whenEvent('db', 'DiskLeftBehind'))?.message).toContain('node-2');
+  expect(await plane.whenEvent('db', 'DiskLeftBehind')).toMatchObject({ message: expect.stringContaining('node-2') });
 });
