@@ -58,7 +58,7 @@ function renderFields(vm: ComputeNode, nowMs: number): string {
     Firmware: status.firmware ?? firmware,
     Disk: describeRoot(vm),
     'Data disks': describeDataDisks(vm),
-    Network: joinParts(network.mode, status.address, status.mac),
+    Network: joinParts(placement?.machine?.networkMode ?? network.mode, network.attachment, status.address, status.mac),
     UUID: status.uuid,
     Power: describePower(vm),
     Restart: power?.restart && `${power.restart.mode}, ${power.restart.result}`,

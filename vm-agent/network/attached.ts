@@ -1,8 +1,8 @@
 /**
  * Attached mode, which joins the TAP device to the pod's second interface.
  *
- * The pod itself sends nothing on that network, and no device of the pod has the guest's MAC address. Switches therefore
- * learn that address only from the frames of a running guest, and never from the other pod of a move.
+ * No device of the pod has the guest's MAC address. Switches therefore learn it only from the frames of a running guest,
+ * and never from the other pod of a move.
  */
 import { ATTACHED_INTERFACE } from '../../core/compute-node/pod-network.ts';
 import { replaceTable } from './nftables.ts';

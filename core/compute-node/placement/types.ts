@@ -29,7 +29,7 @@ export interface NodeInventory extends NodeCpu {
   numaNodes: NumaNode[];
   /** The node still has the agents of 0.2. */
   hasOldAgents?: boolean;
-  /** Why Bridge mode failed the node agent's check. */
+  /** Why the TAP device failed the node agent's check. Every mode but User needs it. */
   bridgeError?: string;
 }
 
