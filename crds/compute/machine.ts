@@ -18,7 +18,6 @@ const portSchema = z.object({
 });
 
 export const NETWORK_MODES = ['Bridge', 'User', 'Nat', 'Attached'] as const;
-export type NetworkMode = (typeof NETWORK_MODES)[number];
 
 const networkFields = z.object({
   mode: z

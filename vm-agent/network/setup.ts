@@ -1,7 +1,7 @@
 /** The privileged part of the modes with a TAP device. It runs in an init container, as root with NET_ADMIN. */
 import { VM_USER } from '../../core/compute-node/pod/layout.ts';
+import type { NetworkMode } from '../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../core/compute-node/protocol.ts';
-import type { NetworkMode } from '../../crds/compute/machine.ts';
 import { messageOf } from '../failure.ts';
 import { attachedRules, readAttachedMtu, releaseAttachedInterface } from './attached.ts';
 import { bridgeRules } from './bridge-rules.ts';
