@@ -102,7 +102,8 @@ export async function removeMirrors(qmp: QmpClient, drives: readonly Drive[]): P
 
 export async function continueMigration(qmp: QmpClient, drives: readonly Drive[]): Promise<void> {
   await removeMirrors(qmp, drives);
-  await qmp.execute('migrate-continue', { state: 'pre-switchover' });
+  // qemu changes its status some time after it has accepted this command, so an observation can ask for it again.
+  await qmp.execute('migrate-continue', { state: 'pre-switchover' }).catch(ignoreRefusal);
 }
 
 /** Nothing else ends a job or a migration whose target hangs. */
