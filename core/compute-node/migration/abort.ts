@@ -32,9 +32,14 @@ export function findWithdrawal(vm: PlacedVm, instance: Instance, { cause }: Migr
   return cause === 'Cordon' && !mustLeave(vm, instance) ? UNCORDONED : undefined;
 }
 
+/** What one side sees when the other fails. The report with the cause can arrive later. */
+export const isSymptom = ({ reason }: { reason?: string }): boolean =>
+  reason === AGENT_GAVE_UP.reason || reason === 'CopyFailed' || reason === 'MigrationFailed';
+
 export function findReportedFailure(vm: PlacedVm, instance: Instance): Cause | undefined {
   const reports = [reportOf(vm, instance.peer), reportOf(vm, instance)];
-  const { reason, message = '' } = reports.find((report) => report?.reason !== undefined) ?? {};
+  const failures = reports.filter((report) => report?.reason !== undefined);
+  const { reason, message = '' } = failures.find((report) => report && !isSymptom(report)) ?? failures[0] ?? {};
   if (reason !== undefined) return { reason, message };
   return reports.some((each) => each?.state === 'refused' || each?.state === 'rolledBack') ? AGENT_GAVE_UP : undefined;
 }

@@ -134,3 +134,16 @@ test('phases that passed between two reports are recorded', () => {
   const { transitions } = plan({ target: 'accepted', migration: { phase: 'Preparing' } });
   expect(transitions?.map(({ phase }) => phase)).toEqual(['Preparing', 'Copying', 'Switching', 'Yielded']);
 });
+
+test.for([
+  { phase: 'Copying' },
+  { phase: 'Aborting', reason: 'MigrationFailed' },
+  { phase: 'Refused', reason: 'CopyFailed' },
+] as const)(
+  'the reason is the failure of the source, and not the broken stream that the target saw, from $phase',
+  (migration) => {
+    const agent = { transfer: { id: 't', state: 'rolledBack', reason: 'SourceFailed' } };
+    const peer = { agent: { transfer: { id: 't', state: 'refused', reason: 'MigrationFailed' } } };
+    expect(plan({ agent, peer, migration } as MoveChanges)).toMatchObject({ phase: 'Refused', reason: 'SourceFailed' });
+  },
+);

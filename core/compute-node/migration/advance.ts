@@ -16,6 +16,7 @@ import {
   findAbortCause,
   findReportedFailure,
   findWithdrawal,
+  isSymptom,
 } from './abort.ts';
 import { followCordon } from './cordon.ts';
 import { findLiveBlocker, findMoveBlocker, findObstacle } from './eligibility.ts';
@@ -59,9 +60,13 @@ function advance(vm: PlacedVm, instance: Instance, migration: Migration, clock: 
     return isDone ? enterPhase(accepted, 'Completed', nowMs) : accepted;
   }
   if (migration.phase !== 'Refused') return advanceTransfer(vm, instance, migration, clock);
-  const cause = migration.reason === AGENT_GAVE_UP.reason && findReportedFailure(vm, instance);
-  const refused = { ...migration, ...cause };
+  const refused = withBestCause(vm, instance, migration);
   return migration.peer === undefined && !awaitsRollBack(vm, instance) ? fail(refused, instance, nowMs) : refused;
+}
+
+function withBestCause(vm: PlacedVm, source: Instance, migration: Migration): Migration {
+  const cause = isSymptom(migration) ? findReportedFailure(vm, source) : undefined;
+  return cause === undefined || cause === AGENT_GAVE_UP ? migration : withCause(migration, cause);
 }
 
 /** True until the source has confirmed that its disk has its name back. */
@@ -112,7 +117,9 @@ function advanceTransfer(vm: PlacedVm, source: Instance, before: Migration, cloc
   if (cause !== undefined) migration = enterPhase(withCause(migration, cause), 'Aborting', nowMs);
   if (migration.phase === 'Aborting' && isRefused(vm, source, migration)) {
     const wasInDoubt = migration.reason === MIGRATION_IN_DOUBT;
-    const refused = wasInDoubt ? withCause(migration, explainEndOfDoubt(vm, source, migration)) : migration;
+    const refused = wasInDoubt
+      ? withCause(migration, explainEndOfDoubt(vm, source, migration))
+      : withBestCause(vm, source, migration);
     return enterPhase(refused, 'Refused', nowMs);
   }
   const isInDoubt =

@@ -72,6 +72,9 @@ function findFailure({ yieldedAtMs }: TargetAttempt, observation: TargetObservat
   if (process?.state === 'exited') {
     const { reason, message } = process.cause;
     if (reason !== 'Crashed' && reason !== 'ContainerStopped') return process.cause;
+    // qemu exits when the stream breaks, as when the source fails or rolls back.
+    if (message?.includes('load of migration failed'))
+      return { reason: 'MigrationFailed', message: `The memory did not arrive: ${message}` };
     return { reason: 'TargetFailed', message: `The target's qemu is gone: ${message ?? 'its container was stopped'}` };
   }
   if (yieldedAtMs !== undefined && !hasGuestArrived && nowMs - yieldedAtMs > ARRIVAL_TIMEOUT_MS)
