@@ -56,7 +56,7 @@ export class Reconciler {
   /** Whether the pod should be ready, as of the last `reconcile`. This also starts a probe of the guest that is due. */
   checkReadiness(): boolean {
     const boot = this.#power?.boot;
-    if (this.#status?.state !== 'running' || !boot || !this.#definition) return false;
+    if (this.#status?.state !== 'running' || !boot || !this.#definition || this.#transfer.isGuestPaused) return false;
     const probe = probeOfAgent(this.#definition);
     return probe === undefined || this.#machine.prober.check(probe, boot.id, Date.now());
   }

@@ -10,6 +10,7 @@ import type { Watchdog } from '../../devstack/watchdog.ts';
 import type { Drive } from '../../vm-agent/transfer/details.ts';
 import { PSK_FILE } from '../../vm-agent/transfer/keys.ts';
 import {
+  connectDrives,
   finishMirrors,
   querySource,
   removeMirrors,
@@ -128,7 +129,8 @@ const addTls = ({ stack }: Baseline, { qmp }: BareProcess, endpoint: 'client' | 
   qmp.execute('object-add', { 'qom-type': 'tls-creds-psk', id: TLS_ID, endpoint, dir: stack.dir });
 
 async function mirror(source: BareProcess, drives: Drive[]): Promise<void> {
-  await startMirrors(source.qmp, drives, TARGET.ip, PORTS.nbd);
+  await connectDrives(source.qmp, drives, TARGET.ip, PORTS.nbd);
+  await startMirrors(source.qmp, drives);
   await untilMirrors(source, 'ready');
 }
 

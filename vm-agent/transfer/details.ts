@@ -22,6 +22,8 @@ export interface Offer {
   publicKey: string;
   format: DiskFormat;
   bytes: { root: number } & Partial<Record<Drive, number>>;
+  /** What the root disk takes on the source's storage. */
+  allocatedBytes: number;
   /** Absent in a `Copy`. */
   move?: { power: CarriedPower; status: InheritedStatus };
   live?: { hardware: Hardware; cpuFeatures: CpuFeatures; uptimeMs: number };
@@ -77,6 +79,7 @@ const OFFER = object({
   publicKey,
   format: oneOf('qcow2', 'raw'),
   bytes: object({ root: upTo(2 ** 50), 'uefi-variables': optional(upTo(2 ** 24)), config: optional(upTo(2 ** 26)) }),
+  allocatedBytes: count,
   move: optional(
     object({
       power: object({

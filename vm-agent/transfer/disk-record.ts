@@ -39,6 +39,10 @@ export class DiskRecord {
     this.#names = names;
   }
 
+  get isKnown(): boolean {
+    return this.#synced !== undefined;
+  }
+
   /** The attempt to which this directory's disk was yielded. */
   get yieldedTo(): string | undefined {
     return this.#findYielded()?.[2];

@@ -1,9 +1,8 @@
 /** The qemu without a guest that sends or receives a disk, and what both sides do with qemu. */
-import type { RootDisk } from '../disk/root-disk.ts';
-import { supportsDirectIo } from '../disk/root-disk.ts';
+import { type RootDisk, supportsDirectIo } from '../disk/root-disk.ts';
 import { qmpSocket, rootNode, SANDBOX, variablesNode } from '../qemu/arguments.ts';
-import type { Launcher } from '../qemu/launcher.ts';
-import { QmpRefusal } from '../qemu/qmp.ts';
+import type { Machine } from '../qemu/machine.ts';
+import { type QmpClient, QmpRefusal } from '../qemu/qmp.ts';
 
 /** The boots of a guest are numbered from 1. */
 export const HELPER_ID = 0;
@@ -26,11 +25,20 @@ export function helperArguments({ runDirectory, disk, variables, isReadOnly }: H
   ].flat();
 }
 
+/** Nothing else ends a job or a migration whose target hangs. */
+export async function cutConnections(qmp: QmpClient): Promise<void> {
+  const all = await qmp.executeOutOfBand<{ type: string }[]>('query-yank');
+  const instances = all.filter(({ type }) => type !== 'chardev');
+  if (instances.length > 0) await qmp.executeOutOfBand('yank', { instances });
+}
+
 /** Returns whether the process has ended. Call it until it has. */
-export function killProcess(launcher: Launcher, id: number): boolean {
+export async function killProcess({ launcher, qmp }: Machine, id: number): Promise<boolean> {
   launcher.cancel(id);
   if (launcher.observeProcess(id).state === 'exited') return true;
   launcher.kill(id);
+  // A launcher that is terminating takes no commands, and waits for qemu. That can exit before it answers.
+  if (launcher.observe() === 'terminating') await Promise.allSettled([cutConnections(qmp), qmp.execute('quit')]);
   return false;
 }
 

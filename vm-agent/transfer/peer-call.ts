@@ -9,7 +9,7 @@ import type { Answer, Attempt } from './types.ts';
 const { request } = process.getBuiltinModule('node:http');
 
 export const SIGNATURE_HEADER = 'holdfast-signature';
-export const CALL_TIMEOUT_MS = 3000;
+const CALL_TIMEOUT_MS = 3000;
 
 /** Tells the target that the source has yielded. Resolves with undefined unless the target proves its answer. */
 export function callTarget(attempt: Attempt, host: string, port: number): Promise<Answer | undefined> {
@@ -27,15 +27,18 @@ export function callTarget(attempt: Attempt, host: string, port: number): Promis
   });
 }
 
+/** The client's flags, and the option NBD_OPT_ABORT. qemu would log an error for a client that just disconnects. */
+const NBD_GOODBYE = Buffer.from('\0\0\0\x03IHAVEOPT\0\0\0\x02\0\0\0\0', 'latin1');
+
 /** An NBD server speaks first, from qemu's main loop. So this also notices a process that hangs. */
 export function isNbdServerAlive(host: string, port: number, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: timeoutMs });
-    const end = (isAlive: boolean): void => {
-      socket.destroy();
-      resolve(isAlive);
-    };
-    socket.on('data', () => end(true));
-    for (const event of ['timeout', 'error', 'close']) socket.on(event, () => end(false));
+    socket.once('data', () => {
+      socket.end(NBD_GOODBYE);
+      resolve(true);
+    });
+    for (const event of ['timeout', 'error']) socket.on(event, () => socket.destroy());
+    socket.on('close', () => resolve(false));
   });
 }

@@ -8,6 +8,7 @@ import { QmpSilence } from '../qemu/qmp.ts';
 import { type AnyAttempt, AttemptStore } from './attempt-store.ts';
 import { beginAttempt } from './begin.ts';
 import { DiskRecord } from './disk-record.ts';
+import { cutConnections } from './helper.ts';
 import { createKey, isSigned, sign } from './keys.ts';
 import { SIGNATURE_HEADER } from './peer-call.ts';
 import { holdWhileYielded } from './source/report.ts';
@@ -48,15 +49,13 @@ export class Transfers {
     this.#store = new AttemptStore(setup.directories.run);
     this.#source = new Source(this.#record);
     this.#target = new Target(this.#record);
-    machine.qmp.onEvent = (name): void => {
-      if (name === 'STOP' || name === 'RESUME') this.#source.stoppedAtMs = name === 'STOP' ? Date.now() : undefined;
-      if (this.pollMs !== undefined) setup.wake();
-    };
+    machine.qmp.onEvent = (name): void => this.#onEvent(name);
   }
 
   async step(input: StepInput): Promise<TransferResult> {
     const wanted = input.request?.transfer;
-    await this.#record.read();
+    // The power of a running guest does not depend on its storage, which can hang.
+    if (wanted || this.#store.attempt || !this.#record.isKnown) await this.#record.read();
     const attempt = this.#currentAttempt(wanted, input);
     const isWanted = attempt?.id === wanted?.id;
     const context = this.#contextOf(input, isWanted ? wanted : undefined);
@@ -82,6 +81,16 @@ export class Transfers {
     this.#call?.destroy();
     this.#call = response;
     this.#target.wasCalled = true;
+    this.#setup.wake();
+  }
+
+  #onEvent(name: string): void {
+    if (this.pollMs === undefined) return;
+    const { attempt } = this.#store;
+    if (name === 'STOP' || name === 'RESUME') this.#source.stoppedAtMs = name === 'STOP' ? Date.now() : undefined;
+    // Before it exits, qemu waits for its mirrors. Only a Restart move expects the guest to shut down.
+    if (name === 'SHUTDOWN' && attempt?.role === 'Source' && attempt.mode !== 'Restart')
+      cutConnections(this.#machine.qmp).catch((error) => this.#logError('cutConnections', error));
     this.#setup.wake();
   }
 

@@ -33,6 +33,8 @@ export interface TransferResult {
   /** Suspends the power state machine, and is reported in its place. */
   hold?: Summary;
   isActive?: boolean;
+  /** The guest has arrived, but does not run yet. */
+  isGuestPaused?: boolean;
   /** The launcher runs one qemu at a time, so no guest can boot. */
   usesLauncher?: boolean;
 }

@@ -1,6 +1,5 @@
 /** The agent with a guest that panics, floods its console or fills its storage. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
@@ -12,18 +11,7 @@ import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { runCommand, typeCommand, waitForShell } from './guest-shell.ts';
 import { HOST_POD_PREREQUISITES, HostPod } from './host-pod.ts';
-
-const ROOT = { name: 'root', neededFor: 'mounting a small file system', isMet: () => process.getuid?.() === 0 };
-
-async function mountSmallStorage(): Promise<string> {
-  const storage = mkdtempSync(join(tmpdir(), 'holdfast-storage-'));
-  await run('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', storage]);
-  onTestFinished(async () => {
-    await run('umount', ['--lazy', storage]);
-    rmSync(storage, { recursive: true });
-  });
-  return storage;
-}
+import { mountSmallStorage, ROOT } from './small-storage.ts';
 
 const fill = (storage: string): void =>
   expect(() => writeFileSync(join(storage, 'filler'), Buffer.alloc(64 * 2 ** 20))).toThrow('ENOSPC');

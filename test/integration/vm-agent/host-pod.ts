@@ -51,6 +51,9 @@ const DEFINITION: VmDefinition = {
   onCrash: 'Restart',
 };
 
+// Each container has an exit listener, and a test of moves has many pods.
+process.setMaxListeners(50);
+
 type ContainerName = 'agent' | 'vm';
 
 /** It is removed when the current test ends. */
@@ -142,6 +145,19 @@ export class HostPod {
     if (!child) return;
     this.#containers.delete(name);
     if (child.kill(signal)) await once(child, 'close');
+  }
+
+  /** With SIGSTOP, the agent hangs while its qemu runs. */
+  signalAgent(signal: NodeJS.Signals): void {
+    this.#containers.get('agent')?.kill(signal);
+  }
+
+  /** Kills both containers, and starts them without the pod's memory, as after a reboot of the node. */
+  async reboot(): Promise<void> {
+    await Promise.all([this.stop('agent'), this.stop('vm')]);
+    rmSync(this.directories.run, { recursive: true, maxRetries: 5 });
+    mkdirSync(this.directories.run);
+    await this.start();
   }
 
   /** Waits for a status that reflects the latest request. */

@@ -1,9 +1,10 @@
 /** Stands in for the controller in a transfer between two host pods: it passes each side's report to the other. */
 import { randomUUID } from 'node:crypto';
+import { readdirSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
-import type { PowerRequest } from '../../../core/compute-node/protocol.ts';
+import type { PowerRequest, VmDefinition } from '../../../core/compute-node/protocol.ts';
 import type { TransferMode, TransferReport, TransferRequest } from '../../../core/compute-node/transfer.ts';
-import type { HostPod } from './host-pod.ts';
+import { HostPod } from './host-pod.ts';
 
 type Role = TransferRequest['role'];
 
@@ -12,17 +13,38 @@ export interface RelayOptions {
   /** The power request of both pods. */
   state: PowerRequest['state'];
   targetState?: PowerRequest['state'];
+  gracePeriodSeconds?: number;
   /** Changes the report of `role` on its way. Undefined keeps the one that was passed on before. */
   intercept?: (report: TransferReport, role: Role) => TransferReport | undefined;
 }
+
+export async function startTarget(definition: Partial<VmDefinition> = {}, state?: string): Promise<HostPod> {
+  const pod = new HostPod({ requireDisk: true, ...definition }, state);
+  await pod.start();
+  return pod;
+}
+
+/** The files of a pod's root disk and of its transfers, with `ID` in place of each attempt's ID. */
+export const diskFiles = ({ directories }: HostPod): string[] =>
+  readdirSync(directories.state)
+    .filter((name) => /^(root|disk|transfer)\./.test(name))
+    .map((name) => name.replace(/[0-9a-f-]{36}/, 'ID'))
+    .toSorted();
+
+/** An `intercept` that changes fields in the details of one side. */
+export const changeDetails =
+  (sender: Role, change: (details: Record<string, unknown>) => object): RelayOptions['intercept'] =>
+  (report, role) => {
+    if (role !== sender || report.details === undefined) return report;
+    const details = JSON.parse(report.details);
+    return { ...report, details: JSON.stringify({ ...details, ...change(details) }) };
+  };
 
 export class Relay {
   readonly id = randomUUID();
   readonly pods: Record<Role, HostPod>;
   readonly options: RelayOptions;
   readonly orders: Partial<Record<Role, TransferRequest['order']>> = {};
-  /** Further fields of the source's request. */
-  sourceFields: Partial<PowerRequest> = {};
   readonly #relayed: Partial<Record<Role, TransferReport>> = {};
   readonly #timer = setInterval(() => this.#relay(), 20);
 
@@ -53,12 +75,25 @@ export class Relay {
     this.pods.Target.request(targetState, { sequence: this.pods.Target.sequence });
   }
 
+  /** Returns once the source has yielded to a target whose agent hangs. */
+  static async untilInDoubt(source: HostPod, target: HostPod, options: RelayOptions): Promise<Relay> {
+    const relay = new Relay(source, target, {
+      ...options,
+      intercept: (report, role) => (role === 'Source' ? report : undefined),
+    });
+    await relay.expectReport('Target', { state: 'copying' });
+    target.signalAgent('SIGSTOP');
+    relay.options.intercept = options.intercept;
+    await relay.expectReport('Source', { state: 'yielded' });
+    return relay;
+  }
+
   stop(): void {
     clearInterval(this.#timer);
   }
 
   #relay(): void {
-    const { mode, state, targetState = state, intercept = (report) => report } = this.options;
+    const { mode, state, targetState = state, gracePeriodSeconds = 600, intercept = (report) => report } = this.options;
     for (const [role, other] of [
       ['Source', 'Target'],
       ['Target', 'Source'],
@@ -69,7 +104,7 @@ export class Relay {
       const peer = relayed && { ...relayed, progress: undefined, address: '127.0.0.1' };
       const transfer = { id: this.id, role, mode, order: this.orders[role], peer };
       const pod = this.pods[role];
-      const fields = { sequence: pod.sequence, transfer, ...(role === 'Source' && this.sourceFields) };
+      const fields = { sequence: pod.sequence, transfer, gracePeriodSeconds };
       pod.request(role === 'Source' ? state : targetState, fields);
     }
   }

@@ -10,6 +10,11 @@ const SETTLE_MS = 300_000;
 
 const cause = (reason: string, message: string): Cause => ({ reason, message });
 
+export const unreachable = ({ target }: SourceAttempt): Cause => ({
+  reason: 'TargetUnreachable',
+  message: `The target does not answer at ${target?.address}, port ${target?.nbdPort}. Check its pod, and that NetworkPolicies allow TCP ports 29700 to 29800 between the pods`,
+});
+
 export const isMigrationActive = ({ migration }: Pick<SourceQemu, 'migration'>): boolean =>
   ['setup', 'active', 'pre-switchover', 'device', 'cancelling'].includes(migration.status ?? '');
 

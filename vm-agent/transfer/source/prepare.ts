@@ -7,6 +7,7 @@ import { findRootDisk } from '../../disk/root-disk.ts';
 import { VmError } from '../../failure.ts';
 import { VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { findLiveBlocker } from '../../qemu/live-blocker.ts';
+import { QmpRefusal } from '../../qemu/qmp.ts';
 import { DRIVES, drivesOf, type Offer, parseEndpoint } from '../details.ts';
 import { queryCpuFeatures, readHardware } from '../hardware.ts';
 import { HELPER_ID, helperArguments, ignoreRefusal } from '../helper.ts';
@@ -14,7 +15,8 @@ import { isSigned, publicKeyOf, writeTlsCredentials } from '../keys.ts';
 import { isNbdServerAlive } from '../peer-call.ts';
 import type { Context } from '../types.ts';
 import { enter } from './decide.ts';
-import { queryNodes, startMirrors, TLS_ID } from './qemu.ts';
+import { unreachable } from './failures.ts';
+import { connectDrives, queryNodes, startMirrors, TLS_ID } from './qemu.ts';
 import type { SourceAttempt } from './types.ts';
 
 const MAX_CARRIED_MESSAGE_LENGTH = 1000;
@@ -44,10 +46,13 @@ export async function makeOffer(attempt: SourceAttempt, context: Context): Promi
   // Each boot writes its own config drive, so only a guest that keeps running needs the old one.
   const drives: string[] = DRIVES.filter((drive) => drive !== 'config' || isLive);
   const copied = nodes.filter((node) => drives.includes(node['node-name']));
+  const root = copied.find((node) => node['node-name'] === 'root');
   const offer: Offer = {
     publicKey: publicKeyOf(attempt.privateKey),
-    format: copied.find((node) => node['node-name'] === 'root')?.drv === 'qcow2' ? 'qcow2' : 'raw',
+    format: root?.drv === 'qcow2' ? 'qcow2' : 'raw',
     bytes: { root: 0, ...Object.fromEntries(copied.map((node) => [node['node-name'], node.image['virtual-size']])) },
+    // Snapshots in a qcow2 file are not copied.
+    allocatedBytes: Math.min(root?.image['actual-size'] ?? 0, root?.image['virtual-size'] ?? 0),
     move: attempt.mode === 'Copy' ? undefined : describeMove(context),
     live: isLive ? await describeGuest(attempt.processId!, context) : undefined,
   };
@@ -94,6 +99,11 @@ export async function connect(attempt: SourceAttempt, { machine, directories }: 
   if (!(await isNbdServerAlive(address, nbdPort, 1000))) return attempt;
   const credentials = writeTlsCredentials(attempt, directories.run, TLS_ID, 'client');
   await machine.qmp.execute('object-add', credentials).catch(ignoreRefusal);
-  await startMirrors(machine.qmp, attempt.drives!, address, nbdPort);
+  await connectDrives(machine.qmp, attempt.drives!, address, nbdPort).catch((error) => {
+    if (!(error instanceof QmpRefusal)) throw error;
+    const { reason, message } = unreachable(attempt);
+    throw new VmError(reason, `${message} (${error.message})`);
+  });
+  await startMirrors(machine.qmp, attempt.drives!);
   return enter(attempt, 'mirroring', Date.now());
 }

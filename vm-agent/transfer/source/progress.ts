@@ -1,6 +1,8 @@
 /** The source's progress, thinned out because each change costs API writes and workflow events. */
-import type { TransferProgress } from '../../../crds/compute/migration.ts';
+import type { TransferReport } from '../../../core/compute-node/transfer.ts';
 import type { SourceAttempt, SourceQemu } from './types.ts';
+
+export type TransferProgress = NonNullable<TransferReport['progress']>;
 
 const MIN_INTERVAL_MS = 2000;
 const MAX_INTERVAL_MS = 30_000;

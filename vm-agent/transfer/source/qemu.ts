@@ -53,25 +53,39 @@ export async function querySource(qmp: QmpClient): Promise<SourceQemu> {
 interface BlockNode {
   'node-name': string;
   drv: string;
-  image: { 'virtual-size': number };
+  image: { 'virtual-size': number; 'actual-size'?: number };
 }
 
 export const queryNodes = (qmp: QmpClient): Promise<BlockNode[]> =>
   qmp.execute('query-named-block-nodes', { flat: true });
 
-/** `write-blocking` and `blockdev-backup` would make the guest wait for the target. */
-export async function startMirrors(qmp: QmpClient, drives: Drive[], host: string, port: number): Promise<void> {
+/** This precedes the mirrors, whose data would slow the handshakes down. */
+export async function connectDrives(qmp: QmpClient, drives: Drive[], host: string, port: number): Promise<void> {
   const nodes = await queryNodes(qmp);
-  const jobs = await queryJobs(qmp);
+  const server = { type: 'inet', host, port: String(port) };
+  const options = { driver: 'nbd', server, 'tls-creds': TLS_ID, discard: 'unmap', 'open-timeout': CONNECT_SECONDS };
   for (const drive of drives) {
-    const name = outgoing(drive);
-    const server = { type: 'inet', host, port: String(port) };
-    const node = { driver: 'nbd', 'node-name': name, server, export: drive, 'tls-creds': TLS_ID, discard: 'unmap' };
-    if (!nodes.some((other) => other['node-name'] === name))
-      await qmp.execute('blockdev-add', { ...node, 'open-timeout': CONNECT_SECONDS }, (CONNECT_SECONDS + 1) * 1000);
-    const job = { 'job-id': name, device: drive, target: name, sync: 'full', 'copy-mode': 'background' };
-    if (!jobs.some((other) => other.drive === drive))
-      await qmp.execute('blockdev-mirror', { ...job, 'auto-dismiss': false });
+    if (nodes.some((node) => node['node-name'] === outgoing(drive))) continue;
+    const node = { ...options, 'node-name': outgoing(drive), export: drive };
+    await qmp.execute('blockdev-add', node, (CONNECT_SECONDS + 1) * 1000);
+  }
+}
+
+/**
+ * `write-blocking` and `blockdev-backup` would make the guest wait for the target. A disk has no backing file, so `top`
+ * copies all of it. `full` would first write zeros over the whole target, which is new, and report no progress meanwhile.
+ */
+export async function startMirrors(qmp: QmpClient, drives: Drive[]): Promise<void> {
+  const jobs = await queryJobs(qmp);
+  const options = { sync: 'top', 'copy-mode': 'background', 'auto-dismiss': false };
+  for (const drive of drives) {
+    if (jobs.some((job) => job.drive === drive)) continue;
+    await qmp.execute('blockdev-mirror', {
+      ...options,
+      'job-id': outgoing(drive),
+      device: drive,
+      target: outgoing(drive),
+    });
   }
 }
 
@@ -104,11 +118,4 @@ export async function continueMigration(qmp: QmpClient, drives: readonly Drive[]
   await removeMirrors(qmp, drives);
   // qemu changes its status some time after it has accepted this command, so an observation can ask for it again.
   await qmp.execute('migrate-continue', { state: 'pre-switchover' }).catch(ignoreRefusal);
-}
-
-/** Nothing else ends a job or a migration whose target hangs. */
-export async function cutConnections(qmp: QmpClient): Promise<void> {
-  const all = await qmp.executeOutOfBand<{ type: string }[]>('query-yank');
-  const instances = all.filter(({ type }) => type !== 'chardev');
-  if (instances.length > 0) await qmp.executeOutOfBand('yank', { instances });
 }

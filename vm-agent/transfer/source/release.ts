@@ -1,16 +1,17 @@
 /** Ends an attempt in the source's qemu. Both functions return whether they are done, and are called until they are. */
 import { DRIVES } from '../details.ts';
-import { HELPER_ID, ignoreRefusal, killProcess } from '../helper.ts';
+import { cutConnections, HELPER_ID, ignoreRefusal, killProcess } from '../helper.ts';
 import type { Context } from '../types.ts';
 import { isGuestDown } from './decide.ts';
 import { isMigrationActive } from './failures.ts';
-import { cutConnections, querySource, removeMirrors, TLS_ID } from './qemu.ts';
+import { querySource, removeMirrors, TLS_ID } from './qemu.ts';
 
 /** The source must have its disk, because this lets the guest run. */
-export async function release({ machine: { launcher, qmp }, power, savePower }: Context): Promise<boolean> {
+export async function release({ machine, power, savePower }: Context): Promise<boolean> {
+  const { launcher, qmp } = machine;
   const { boot } = power;
   // The helper has only read the disk.
-  if (!boot) return killProcess(launcher, HELPER_ID);
+  if (!boot) return killProcess(machine, HELPER_ID);
   if (boot.startedAtMs === undefined || launcher.observeProcess(boot.id).state !== 'started') return true;
   // A new connection refuses out-of-band commands until its first command has run.
   await cutConnections(qmp).catch(ignoreRefusal);
@@ -34,7 +35,7 @@ export async function release({ machine: { launcher, qmp }, power, savePower }: 
 
 /** qemu flushed the disk when it stopped the guest. */
 export async function endProcess({ machine, power, savePower }: Context): Promise<boolean> {
-  if (!killProcess(machine.launcher, power.boot?.id ?? HELPER_ID)) return false;
+  if (!(await killProcess(machine, power.boot?.id ?? HELPER_ID))) return false;
   if (power.boot) await savePower({ ...power, boot: undefined });
   return true;
 }

@@ -1,16 +1,17 @@
 /** Observes the source for its state machine, and performs its actions. */
 import type { PowerRequest } from '../../../core/compute-node/protocol.ts';
-import type { TransferProgress } from '../../../crds/compute/migration.ts';
 import type { Cause } from '../../failure.ts';
 import { pendingRestart } from '../../power/decide.ts';
 import type { PowerState } from '../../power/types.ts';
+import type { ProcessState } from '../../qemu/launcher.ts';
 import type { DiskRecord } from '../disk-record.ts';
 import { HELPER_ID } from '../helper.ts';
 import { callTarget, isNbdServerAlive } from '../peer-call.ts';
 import type { Answer, Context, Decision, TransferResult } from '../types.ts';
 import { decideSource, enter, hasEnded, rollBack } from './decide.ts';
+import { unreachable } from './failures.ts';
 import { chooseProcess, connect, makeOffer, meetTarget } from './prepare.ts';
-import { finalProgress, isWorthReporting, measureProgress } from './progress.ts';
+import { finalProgress, isWorthReporting, measureProgress, type TransferProgress } from './progress.ts';
 import { continueMigration, finishMirrors, querySource, startMigration } from './qemu.ts';
 import { endProcess, release } from './release.ts';
 import { holdWhileSwitching, sourceState } from './report.ts';
@@ -19,11 +20,6 @@ import type { SourceAction, SourceAttempt, SourceObservation, SourceQemu } from 
 
 const CALL_INTERVAL_MS = 500;
 const CONNECT_TIMEOUT_MS = 30_000;
-
-const unreachable = ({ target }: SourceAttempt): Cause => ({
-  reason: 'TargetUnreachable',
-  message: `The target does not answer at ${target?.address}, port ${target?.nbdPort}. Check its pod, and that NetworkPolicies allow TCP ports 29700 to 29800 between the pods`,
-});
 
 function observeGuest(power: PowerState, request: PowerRequest | undefined): SourceObservation['guest'] {
   const { boot, isHalted, sequence } = power;
@@ -52,8 +48,10 @@ export class Source {
   async decide(attempt: SourceAttempt, context: Context): Promise<Decision<SourceAttempt, SourceAction>> {
     const { machine, request, power } = context;
     const { yieldedTo } = this.#record;
-    const process = attempt.processId === undefined ? undefined : machine.launcher.observeProcess(attempt.processId);
-    const isCopying = process?.state === 'started' && !hasEnded(attempt) && yieldedTo === undefined;
+    const { processId } = attempt;
+    const observeProcess = (): ProcessState | undefined =>
+      processId === undefined ? undefined : machine.launcher.observeProcess(processId);
+    const isCopying = observeProcess()?.state === 'started' && !hasEnded(attempt) && yieldedTo === undefined;
     const qemu = isCopying ? await querySource(machine.qmp).catch(() => undefined) : undefined;
     this.#qemu = qemu;
     const stall = isCopying ? await this.#findStall(attempt, qemu) : undefined;
@@ -64,7 +62,8 @@ export class Source {
       disk: this.#record.sourceState(attempt.id),
       guest: observeGuest(power, request),
       launcher: machine.launcher.observe(),
-      process,
+      // Again, because an exit explains why qemu has not answered.
+      process: observeProcess(),
       qemu,
       stoppedAtMs: this.stoppedAtMs,
       answer: this.#answer,

@@ -21,6 +21,8 @@ export interface TargetObservation {
   request?: Pick<TransferRequest, 'order' | 'peer'>;
   record: TargetRecord;
   hasOwnDisk: boolean;
+  /** Why the storage cannot take more. */
+  shortage?: Cause;
   launcher: Observation['launcher'];
   process?: ProcessState;
   /** Whether the source has said directly that it has yielded. */
@@ -79,7 +81,7 @@ function findFailure({ yieldedAtMs }: TargetAttempt, observation: TargetObservat
   }
   if (yieldedAtMs !== undefined && !hasGuestArrived && nowMs - yieldedAtMs > ARRIVAL_TIMEOUT_MS)
     return { reason: 'MigrationFailed', message: "The guest's last state did not arrive. Check the network" };
-  return undefined;
+  return observation.shortage;
 }
 
 function decideWhileListening(previous: TargetAttempt, observation: TargetObservation): TargetDecision {

@@ -14,6 +14,7 @@ import type { Hardware } from '../hardware.ts';
 import { HELPER_ID, helperArguments } from '../helper.ts';
 import type { Context } from '../types.ts';
 import type { TargetAttempt } from './decide.ts';
+import { findShortage, measureSpace } from './space.ts';
 
 export async function prepare(attempt: TargetAttempt, record: DiskRecord, context: Context): Promise<TargetAttempt> {
   const { directories, machine, definition, power, request } = context;
@@ -22,6 +23,8 @@ export async function prepare(attempt: TargetAttempt, record: DiskRecord, contex
   if ((attempt.mode === 'Live') !== (live !== undefined) || (attempt.mode === 'Copy') !== (offer.move === undefined))
     throw new VmError('InvalidPeer', `The source is not in mode ${attempt.mode}`);
   await record.createIncoming(attempt.id);
+  const shortage = findShortage(measureSpace(directories.state), offer.allocatedBytes);
+  if (shortage) throw new VmError(shortage.reason, shortage.message!);
   const disk = { path: record.incomingPath(attempt.id), format: offer.format };
   if (disk.format === 'raw') await truncate(disk.path, bytes.root);
   else await runProgram('qemu-img', ['create', '-q', '-f', 'qcow2', disk.path, String(bytes.root)]);

@@ -7,6 +7,7 @@ import type { Context, Decision, TransferResult } from '../types.ts';
 import { decideTarget, refusing, type TargetAction, type TargetAttempt, targetState } from './decide.ts';
 import { prepare } from './prepare.ts';
 import { hasGuestArrived, listen, resumeGuest } from './qemu.ts';
+import { findShortage, measureSpace } from './space.ts';
 
 /** One for each attempt. */
 export class Target {
@@ -18,7 +19,10 @@ export class Target {
     this.#record = record;
   }
 
-  async decide(attempt: TargetAttempt, { machine, request }: Context): Promise<Decision<TargetAttempt, TargetAction>> {
+  async decide(
+    attempt: TargetAttempt,
+    { machine, request, directories }: Context,
+  ): Promise<Decision<TargetAttempt, TargetAction>> {
     const { launcher, qmp } = machine;
     const { wasCalled } = this;
     const record = this.#record.targetState(attempt.id);
@@ -29,6 +33,7 @@ export class Target {
       nowMs: Date.now(),
       request: request?.transfer,
       record,
+      shortage: record === 'incoming' && !hasYielded ? findShortage(measureSpace(directories.state), 0) : undefined,
       hasOwnDisk: this.#record.hasOwnDisk(),
       launcher: launcher.observe(),
       process: attempt.processId === undefined ? undefined : launcher.observeProcess(attempt.processId),
@@ -72,22 +77,23 @@ export class Target {
       return { report: { id, state, ...failure }, hold: { state: 'failed', reason: 'TransferRefused', ...failure } };
     const report = { id, state, details };
     // An accepted guest can be stopped even if its qemu hangs.
-    if (state === 'accepted' && (isReleased || processId !== HELPER_ID)) return { report, isActive: !isReleased };
+    if (state === 'accepted' && (isReleased || processId !== HELPER_ID))
+      return { report, isActive: !isReleased, isGuestPaused: !isReleased };
     const hold: Summary = { state: 'provisioning', reason: 'ReceivingDisk' };
     return { report, hold, isActive: true };
   }
 
   /** The helper is killed, because the end of each mirror has flushed the disk. */
-  async #activate({ processId }: TargetAttempt, { machine: { launcher, qmp } }: Context): Promise<boolean> {
-    if (processId === undefined || launcher.observeProcess(processId).state === 'exited') return true;
-    if (processId === HELPER_ID) return killProcess(launcher, processId);
-    await resumeGuest(qmp);
+  async #activate({ processId }: TargetAttempt, { machine }: Context): Promise<boolean> {
+    if (processId === undefined || machine.launcher.observeProcess(processId).state === 'exited') return true;
+    if (processId === HELPER_ID) return killProcess(machine, processId);
+    await resumeGuest(machine.qmp);
     return true;
   }
 
   async #discard({ id, processId }: TargetAttempt, { machine, power, savePower }: Context): Promise<boolean> {
-    if (processId !== undefined && !killProcess(machine.launcher, processId)) return false;
-    if (processId !== undefined && power.boot) await savePower({ ...power, boot: undefined });
+    if (processId !== undefined && !(await killProcess(machine, processId))) return false;
+    if (power.boot && !this.#record.hasOwnDisk()) await savePower({ ...power, boot: undefined });
     await this.#record.emptyRefused(id);
     return true;
   }

@@ -1,0 +1,105 @@
+/** Random moves in which any process can end at any point, and every message is late. */
+import { expect, test } from 'vitest';
+import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
+import type { MigrationMode } from '../../../crds/compute/migration.ts';
+import { Random } from '../random.ts';
+import { SourcePod } from './source.ts';
+import { TargetPod } from './target.ts';
+
+const SEEDS = 2000;
+const FAULTY_STEPS = 250;
+const CALM_STEPS = 600;
+
+class Move {
+  readonly target = new TargetPod();
+  readonly source: SourcePod;
+  readonly #random: Random;
+  readonly #requests: Record<TransferRequest['role'], TransferRequest>;
+  #order: TransferRequest['order'];
+  #nowMs = 0;
+  #acknowledged = 0;
+  #wasGivenUp = false;
+
+  constructor(mode: MigrationMode, random: Random) {
+    this.source = new SourcePod(mode !== 'Stopped', this.target);
+    this.#random = random;
+    this.#requests = { Source: { id: 'id', role: 'Source', mode }, Target: { id: 'id', role: 'Target', mode } };
+    this.target.isReachable = random.chance(0.5);
+  }
+
+  step(faultRate: number): void {
+    const { source, target } = this;
+    const random = this.#random;
+    const isKilled = (): boolean => random.chance(faultRate * 10);
+    this.#nowMs += 10;
+    random.pick([
+      () => source.step(this.#requests.Source, this.#nowMs, isKilled),
+      () => target.step(this.#requests.Target, this.#nowMs, isKilled),
+      () => source.advanceQemu(random),
+      () => this.#write(),
+      () => this.#relay(),
+    ])!();
+    if (random.chance(faultRate)) this.#injectFault();
+  }
+
+  findViolation(): string | undefined {
+    const { source, target } = this;
+    const isAccepted = target.record === 'accepted';
+    this.#wasGivenUp ||= source.report?.state === 'rolledBack' || target.report?.state === 'refused';
+    if (isAccepted && source.disk === 'present') return 'both sides have the disk';
+    if (source.isGuestRunning && source.disk === 'yielded') return 'the source runs without its disk';
+    if (target.qemu === 'running' && !isAccepted) return 'the target runs without the disk';
+    if (isAccepted && this.#wasGivenUp) return 'a move that was given up was accepted';
+    if (target.hasLostMemory) return "the target has accepted without the guest's memory";
+    if (source.report?.state === 'accepted' && !isAccepted) return 'the source reports a commit that did not happen';
+    return (isAccepted ? target : source).writes === this.#acknowledged ? undefined : 'a write is lost';
+  }
+
+  #write(): void {
+    if (this.source.isGuestRunning) this.#acknowledged = ++this.source.writes;
+    if (this.target.qemu === 'running') this.#acknowledged = ++this.target.writes;
+  }
+
+  /** As the controller does. Each pod gets its request at another time. */
+  #relay(): void {
+    const { source, target } = this;
+    if (source.report?.state === 'rolledBack' || target.report?.state === 'refused') this.#order = 'TakeBack';
+    const role = this.#random.chance(0.5) ? 'Source' : 'Target';
+    const { report } = role === 'Source' ? target : source;
+    const order = role === 'Target' && this.#order ? 'Abort' : this.#order;
+    this.#requests[role] = { ...this.#requests[role], order, peer: report && { ...report, address: '' } };
+  }
+
+  #injectFault(): void {
+    const { source, target } = this;
+    this.#random.pick<() => unknown>([
+      () => (source.qemu = undefined),
+      () => (target.qemu = undefined),
+      () => source.losePod(),
+      () => target.losePod(),
+      () => source.failMirror(),
+      () => source.breakMigration(),
+      () => (this.#order ??= 'Abort'),
+      () => (this.#nowMs += 60_000),
+    ])!();
+  }
+}
+
+/** Returns the last states that both sides have reported. */
+function simulate(mode: MigrationMode, seed: number, faultRate: number): string {
+  const move = new Move(mode, new Random(seed));
+  for (let step = 0; step < FAULTY_STEPS + CALM_STEPS; step++) {
+    move.step(step < FAULTY_STEPS ? faultRate : 0);
+    const violation = move.findViolation();
+    if (violation) throw new Error(`seed ${seed}, step ${step}: ${violation}`);
+  }
+  return `${move.source.report?.state} ${move.target.report?.state}`;
+}
+
+const outcomes = (mode: MigrationMode, seeds: number, faultRate: number): Set<string> =>
+  new Set(Array.from({ length: seeds }, (_, seed) => simulate(mode, seed, faultRate)));
+
+test.each(['Stopped', 'Restart', 'Live'] as const)('a %s move loses no write, and ends on one side', (mode) => {
+  expect(outcomes(mode, 100, 0)).toEqual(new Set(['accepted accepted']));
+  expect(outcomes(mode, SEEDS, 0.02)).toEqual(new Set(['accepted accepted', 'rolledBack refused']));
+});

@@ -1,0 +1,156 @@
+/** The source's pod in the model of a move: the real state machine, with a model of qemu and of the actions. */
+import type { TransferReport, TransferRequest } from '../../../core/compute-node/transfer.ts';
+import { beginAttempt } from '../../../vm-agent/transfer/begin.ts';
+import { HELPER_ID } from '../../../vm-agent/transfer/helper.ts';
+import { decideSource, enter } from '../../../vm-agent/transfer/source/decide.ts';
+import { holdWhileSwitching, sourceState } from '../../../vm-agent/transfer/source/report.ts';
+import type { MirrorJob, SourceAction, SourceAttempt, SourceQemu } from '../../../vm-agent/transfer/source/types.ts';
+import type { Answer } from '../../../vm-agent/transfer/types.ts';
+import type { Random } from '../random.ts';
+import type { TargetPod } from './target.ts';
+
+interface Qemu extends SourceQemu {
+  id: number;
+  isFinishing?: boolean;
+  isPressed?: boolean;
+}
+
+export class SourcePod {
+  disk: 'present' | 'yielded' = 'present';
+  /** The number of writes on the disk. */
+  writes = 0;
+  qemu?: Qemu;
+  /** Stored with the disk. */
+  report?: TransferReport;
+  #attempt?: SourceAttempt;
+  #answer?: Answer;
+  #boots = 0;
+  readonly #isOn: boolean;
+  readonly #target: TargetPod;
+
+  constructor(isOn: boolean, target: TargetPod) {
+    this.#isOn = isOn;
+    this.#target = target;
+    this.#boot();
+  }
+
+  get isGuestRunning(): boolean {
+    return this.qemu?.runState === 'running';
+  }
+
+  losePod(): void {
+    this.qemu = undefined;
+    this.#attempt = undefined;
+    this.#answer = undefined;
+  }
+
+  /** The agent is killed at each point at which `isKilled` returns true. */
+  step(request: TransferRequest, nowMs: number, isKilled: () => boolean): void {
+    const input = { request, previous: this.report, record: 'none' as const, privateKey: '', nowMs };
+    const previous = this.#attempt ?? (beginAttempt(input) as SourceAttempt);
+    const qemu = this.qemu?.id === previous.processId ? this.qemu : undefined;
+    const process = qemu ? { state: 'started' as const } : { state: 'exited' as const, cause: { reason: 'Crashed' } };
+    const guestIfOn = this.qemu ? 'running' : 'changing';
+    const { attempt, action } = decideSource(previous, {
+      nowMs,
+      request,
+      gracePeriodSeconds: 30,
+      disk: this.disk,
+      guest: this.#isOn ? guestIfOn : 'off',
+      launcher: 'ready',
+      process: previous.processId === undefined ? undefined : process,
+      qemu,
+      answer: this.#answer,
+    });
+    this.#attempt = attempt;
+    if (!this.#survives(isKilled)) return;
+    const result = action ? this.#perform(action, attempt, nowMs) : attempt;
+    if (!this.#survives(isKilled)) return;
+    this.#attempt = result;
+    this.report = { id: request.id, state: sourceState(result, this.disk, request.order), details: result.details };
+    if (this.disk === 'present' && !holdWhileSwitching(result)) this.#boot();
+  }
+
+  /** One thing that qemu does by itself. */
+  advanceQemu(random: Random): void {
+    const { qemu } = this;
+    if (!qemu) return;
+    const [job] = qemu.jobs;
+    if (job && job.state !== 'concluded' && random.chance(0.5)) this.#advanceMirror(qemu, job);
+    else if (qemu.isPressed && this.isGuestRunning) qemu.runState = 'shutdown';
+    else if (qemu.migration.status === 'active') this.#setMigration('pre-switchover', 'finish-migrate');
+    else if (qemu.migration.status === 'device') {
+      this.#setMigration('completed', 'postmigrate');
+      this.#target.receiveGuest();
+    }
+  }
+
+  /** The migration goes on, and can complete. */
+  failMirror(): void {
+    const job = this.qemu?.jobs.find(({ state }) => state !== 'concluded');
+    if (job) Object.assign(job, { state: 'concluded', error: 'Input/output error' });
+  }
+
+  /** qemu resumes the guest by itself. */
+  breakMigration(): void {
+    if (['active', 'pre-switchover', 'device'].includes(this.qemu?.migration.status ?? ''))
+      this.#setMigration('failed', 'running');
+  }
+
+  #survives(isKilled: () => boolean): boolean {
+    if (!isKilled()) return true;
+    this.#answer = undefined;
+    return false;
+  }
+
+  /** The guest has itself arrived by a migration, which qemu still reports. */
+  #boot(): void {
+    if (this.#isOn)
+      this.qemu ??= { id: ++this.#boots, runState: 'running', jobs: [], migration: { status: 'completed' } };
+  }
+
+  #setMigration(status: string, runState: string): void {
+    Object.assign(this.qemu!, { migration: { status }, runState });
+  }
+
+  #advanceMirror({ isFinishing }: Qemu, job: MirrorJob): void {
+    if (this.#target.receiveWrites(this.writes)) job.state = isFinishing ? 'concluded' : 'ready';
+    else this.failMirror();
+  }
+
+  #perform(action: SourceAction, attempt: SourceAttempt, nowMs: number): SourceAttempt {
+    if (action === 'chooseProcess') {
+      this.qemu ??= { id: HELPER_ID, runState: 'prelaunch', jobs: [], migration: {} };
+      return { ...attempt, processId: this.qemu.id };
+    }
+    if (action === 'offer') return enter({ ...attempt, details: 'offer', drives: ['root'] }, 'offered', nowMs);
+    if (action === 'yield' || action === 'takeBack') this.disk = action === 'yield' ? 'yielded' : 'present';
+    if (action === 'callTarget' && attempt.details) this.#answer ??= this.#target.call();
+    if (action === 'endProcess') this.qemu = undefined;
+    if (action === 'release') this.#release();
+    if (action === 'endProcess' || action === 'release') return { ...attempt, isReleased: true };
+    return this.qemu ? this.#command(this.qemu, action, attempt, nowMs) : attempt;
+  }
+
+  #command(qemu: Qemu, action: SourceAction, attempt: SourceAttempt, nowMs: number): SourceAttempt {
+    if (action === 'startMirrors') {
+      qemu.jobs[0] ??= { drive: 'root', state: 'copying', doneBytes: 0, remainingBytes: 0 };
+      return enter(attempt, 'mirroring', nowMs);
+    }
+    if (action === 'migrate') {
+      qemu.migration = { status: 'active' };
+      return enter(attempt, 'migrating', nowMs);
+    }
+    if (action === 'pressPowerButton') qemu.isPressed = true;
+    if (action === 'cutPower') qemu.runState = 'paused';
+    if (action === 'finishMirrors') qemu.isFinishing = true;
+    if (action === 'continueMigration') Object.assign(qemu, { jobs: [], migration: { status: 'device' } });
+    return attempt;
+  }
+
+  #release(): void {
+    const { qemu } = this;
+    const isOver = !qemu || qemu.id === HELPER_ID || qemu.runState === 'shutdown';
+    this.qemu = isOver ? undefined : { id: qemu.id, runState: 'running', jobs: [], migration: { status: 'cancelled' } };
+  }
+}

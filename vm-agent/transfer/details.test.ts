@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest';
+import { machineArguments, TABLET } from '../qemu/arguments.ts';
+import { findLiveBlocker } from '../qemu/live-blocker.ts';
+import { parseEndpoint, parseOffer } from './details.ts';
+import { differingFeatures, readHardware } from './hardware.ts';
+import { createKey, isSigned, publicKeyOf, sign } from './keys.ts';
+
+const uuid = '6f1f1c0e-5b0a-4c57-9a53-0d5d3f6c1a11';
+const CARD = ['-device', 'virtio-net-pci,netdev=net0,mac=02:00:00:00:00:01,host_mtu=1450,romfile='];
+const COMMON = { vcpus: 2, memoryMiB: 512, uuid, mac: '02:00:00:00:00:01', mtu: 1450 };
+
+const current = [
+  ...machineArguments({
+    definition: { uuid, vcpus: 2, memoryMiB: 512, cpuModel: 'EPYC-Rome' },
+    accelerator: 'tcg',
+    firmware: { type: 'BIOS', copiesScreenToSerial: true },
+    disk: { path: 'root.raw', format: 'raw' },
+    useDirectIo: false,
+    configDrive: 'config',
+    networkArguments: CARD,
+  }),
+  ...['-device', TABLET],
+];
+
+const ofRelease02 = (accelerator: string, cpu: string): string[] => [
+  ...['-machine', 'pc-q35-7.2,memory-backend=ram,sata=off', '-accel', accelerator, '-cpu', cpu],
+  ...['-smp', '2,sockets=1', '-m', '512', '-uuid', uuid, ...CARD],
+];
+
+test('the hardware is read from the arguments of this agent and of 0.2', () => {
+  const plain = { ...COMMON, isUefi: false, copiesScreenToSerial: false, hasTablet: false };
+  expect(readHardware(ofRelease02('kvm', 'host'))).toEqual({ ...plain, accelerator: 'kvm' });
+  expect(readHardware(current)).toEqual({
+    ...plain,
+    accelerator: 'tcg',
+    cpuModel: 'EPYC-Rome',
+    copiesScreenToSerial: true,
+    hasTablet: true,
+  });
+});
+
+test('an emulated guest of 0.2 and a guest with data disks cannot move live', () => {
+  expect(findLiveBlocker(current)).toBeUndefined();
+  expect(findLiveBlocker(ofRelease02('kvm', 'host'))).toBeUndefined();
+  expect(findLiveBlocker(ofRelease02('tcg,tb-size=32', 'qemu64'))?.reason).toBe('RestartRequired');
+  expect(findLiveBlocker([...current, '-device', 'virtio-blk-pci,addr=0x8,drive=data-a'])?.reason).toBe('DataDisks');
+});
+
+test('CPUs differ if either has a feature that the other lacks', () => {
+  expect(differingFeatures({ a: 1, b: 3, c: 1 }, { a: 1, b: 1, d: 1 })).toEqual(['b', 'c', 'd']);
+});
+
+const offerWith = (hardware: object): string =>
+  JSON.stringify({
+    publicKey: publicKeyOf(createKey()),
+    format: 'raw',
+    bytes: { root: 512 },
+    allocatedBytes: 0,
+    live: { hardware: { ...readHardware(current), ...hardware }, cpuFeatures: {}, uptimeMs: 0 },
+  });
+
+test('an offer keeps only known fields', () => {
+  expect(parseOffer(offerWith({ numa: { node: 7 } })).live?.hardware).toEqual(readHardware(current));
+});
+
+test.each([
+  { cpuModel: 'host,+vmx' },
+  { mac: '02:00:00:00:00:01,romfile=x' },
+  { uuid: 'x' },
+  { vcpus: '2,x' },
+  { mtu: 0 },
+])('an offer with %o is refused', (hardware) => {
+  expect(() => parseOffer(offerWith(hardware))).toThrow(`offer.live.hardware.${Object.keys(hardware)[0]}`);
+});
+
+test('details that are not JSON are refused', () => {
+  expect(() => parseEndpoint('{')).toThrow('invalid endpoint');
+});
+
+test('a signature holds for one statement in one attempt between two keys', () => {
+  const [first, second] = [createKey(), createKey()];
+  const signature = sign({ id: 'a', privateKey: first, peerKey: publicKeyOf(second) }, 'refused');
+  const keys = { id: 'a', privateKey: second, peerKey: publicKeyOf(first) };
+  expect(isSigned(keys, 'refused', signature)).toBe(true);
+  expect(isSigned(keys, 'accepted', signature)).toBe(false);
+  expect(isSigned({ ...keys, id: 'b' }, 'refused', signature)).toBe(false);
+  expect(isSigned({ ...keys, privateKey: createKey() }, 'refused', signature)).toBe(false);
+  expect(isSigned({ ...keys, peerKey: undefined }, 'refused', signature)).toBe(false);
+  expect(isSigned(keys, 'refused', 'é'.repeat(64))).toBe(false);
+});

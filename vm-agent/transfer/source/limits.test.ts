@@ -1,0 +1,64 @@
+import { expect, test } from 'vitest';
+import { findFailure } from './failures.ts';
+import { isWorthReporting, measureProgress } from './progress.ts';
+import { StallWatch } from './stall-watch.ts';
+import type { SourceAttempt, SourceQemu } from './types.ts';
+
+const attemptIn = (stage: SourceAttempt['stage'], fields: Partial<SourceAttempt> = {}): SourceAttempt => ({
+  ...{ id: 'id', role: 'Source', mode: 'Live', privateKey: '', processId: 1, drives: ['root'], diskBytes: 1000 },
+  ...{ stage, sinceMs: 0, ...fields },
+});
+
+const qemuWith = (doneBytes: number, remainingBytes: number): SourceQemu => ({
+  runState: 'running',
+  jobs: [{ drive: 'root', state: 'copying', doneBytes, remainingBytes }],
+  migration: { doneBytes, remainingBytes },
+});
+
+/** The second at which the watch gives up within ten minutes, and why. */
+function watch(attempt: SourceAttempt, qemuAt: (second: number) => SourceQemu | undefined): string | undefined {
+  const stallWatch = new StallWatch();
+  for (let second = 0; second < 600; second++) {
+    const cause = stallWatch.observe(attempt, qemuAt(second), second * 1000);
+    if (cause) return `${second} ${cause.reason}`;
+  }
+  return undefined;
+}
+
+test('a slow copy goes on, and one that stands still or is outwritten ends', () => {
+  for (const attempt of [attemptIn('mirroring'), attemptIn('migrating')]) {
+    expect(watch(attempt, (second) => qemuWith(second, 1000 - second))).toBeUndefined();
+    expect(watch(attempt, () => qemuWith(1, 1))).toBe('31 CopyStalled');
+    expect(watch(attempt, () => undefined)).toBe('31 CopyStalled');
+    expect(watch(attempt, (second) => qemuWith(second, 100 + (second % 7)))).toBe('301 NotConverging');
+  }
+});
+
+test('a guest may take long to shut down, but the end of a backup may not hold its writes', () => {
+  expect(watch(attemptIn('shuttingDown'), () => qemuWith(1, 0))).toBeUndefined();
+  expect(watch(attemptIn('finishing', { mode: 'Copy' }), () => qemuWith(1, 0))).toBe('6 CopyStalled');
+});
+
+test('a live pause ends after five seconds, even if qemu does not answer', () => {
+  const reasonAt = (nowMs: number): string | undefined =>
+    findFailure(attemptIn('finishing', { pausedAtMs: 1000 }), {
+      ...{ nowMs, gracePeriodSeconds: 0, disk: 'present', guest: 'running', launcher: 'ready' },
+      process: { state: 'started' },
+    })?.reason;
+  expect([reasonAt(6000), reasonAt(6001)]).toEqual([undefined, 'PauseTooLong']);
+});
+
+test('holes count as copied once qemu has found them', () => {
+  expect(measureProgress(attemptIn('mirroring'), qemuWith(0, 0))).toEqual({ diskBytes: 0, diskTotalBytes: 1000 });
+  expect(measureProgress(attemptIn('mirroring'), qemuWith(10, 90))).toEqual({ diskBytes: 910, diskTotalBytes: 1000 });
+});
+
+test.each([
+  [500, 1999, false],
+  [19, 29_999, false],
+  [20, 2000, true],
+  [1, 30_000, true],
+])('%i more of 1000 bytes after %i ms are reported: %s', (diskBytes, ageMs, expected) => {
+  const last = { diskBytes: 0, diskTotalBytes: 1000 };
+  expect(isWorthReporting(last, { ...last, diskBytes }, ageMs)).toBe(expected);
+});
