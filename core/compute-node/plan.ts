@@ -7,6 +7,7 @@ import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { guestAddressOf } from './attachment.ts';
 import { recordActiveCopy } from './backup/active-copy.ts';
+import { backupToRestore } from './backup/restored-vm.ts';
 import { listConditions } from './conditions.ts';
 import { isCopy } from './disks/disk.ts';
 import { importedSizeGiB } from './disks/growth.ts';
@@ -35,7 +36,10 @@ const PLACING_STEPS = new Set<Step | undefined>(['placeVm', 'reserveVmChange', '
 
 export function planVm(stored: ComputeNode, observation: Observation, options: PlanOptions): VmPlan {
   const { nowMs } = options;
-  const observed: Vm = { ...stored, status: recordObservation(initialize(stored, nowMs), observation, options) };
+  const observed: Vm = {
+    ...stored,
+    status: recordObservation({ ...stored, status: initialize(stored, nowMs) }, observation, options),
+  };
   const change = isPlaced(observed) && observation.kind === 'instance' && recordChange(observed, observation, nowMs);
   const pod = observation.kind === 'instance' ? observation.pod : undefined;
   const rootSizeGiB = observed.status.rootSizeGiB ?? importedSizeGiB(observed, pod);
@@ -73,11 +77,8 @@ function initialize(vm: ComputeNode, nowMs: number): InitializedStatus {
 /** A locally administered unicast address, from the last 40 bits of a random UUID. */
 const generateMac = (uid: string): string => `02${uid.slice(-10).replace(/../g, ':$&')}`;
 
-function recordObservation(
-  status: InitializedStatus,
-  observation: Observation,
-  options: PlanOptions,
-): InitializedStatus {
+function recordObservation(vm: Vm, observation: Observation, options: PlanOptions): InitializedStatus {
+  const { status } = vm;
   const { power, placement } = status;
   if (placement === undefined) return { ...status, power: { ...power, observedSequence: power.sequence } };
   if (observation.kind !== 'instance') return status;
@@ -87,8 +88,8 @@ function recordObservation(
   const isGivenUp = state === 'Releasing' && placement.state === 'Reserved';
   // A quota or an admission policy would refuse the pod on every node of the cluster.
   const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
-  // A ready pod proves a boot, even if its agent cannot reach the API server.
-  const provenBoots = pod !== undefined && isReady(pod) ? 1 : 0;
+  // A ready pod proves a boot, even if its agent cannot reach the API server. Only the agent can end a restore.
+  const provenBoots = pod !== undefined && isReady(pod) && backupToRestore(vm) === undefined ? 1 : 0;
   return {
     ...status,
     placement: { ...placement, state },

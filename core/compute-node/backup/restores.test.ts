@@ -129,6 +129,11 @@ describe('a VM from a backup', () => {
     expect(status).toMatchObject({ phase, reason });
   });
 
+  test('has not booted just because its pod is ready', () => {
+    const { vm, instance } = scenario({ spec: { image }, instance: { agent: undefined } });
+    expect(planVm({ ...vm, status: { ...vm.status, bootCount: 0 } }, instance, OPTIONS).status.bootCount).toBe(0);
+  });
+
   test('is Lost, and not restored again, if it loses its disk after a boot', () => {
     const { vm, instance } = target('db', { bootCount: 1 });
     expect(planVm(vm, instance, OPTIONS).status.phase).toBe('Lost');
