@@ -46,8 +46,9 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
   for (const condition of status.conditions?.filter(deservesWarningEvent) ?? []) {
     const { type, reason: cause = type, message: text = '' } = condition;
     const isNew = !before.conditions?.some((each) => each.type === type && each.reason === cause);
-    // A step error has its own event.
-    if (isNew && cause !== stepError?.reason) recordEvent(ports, vm, 'Warning', { reason: type, message: text });
+    // A step error has its own event, but whoever drains a node looks for one reason.
+    if (isNew && (cause !== stepError?.reason || type === 'DrainBlocked'))
+      recordEvent(ports, vm, 'Warning', { reason: type, message: text });
   }
   recordMigration(ports, vm, status.migration);
   const result = power?.restart?.result ?? 'Pending';

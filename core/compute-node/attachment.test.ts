@@ -31,7 +31,7 @@ test('a pod that stays without a sandbox points to the attachment', () => {
   const [soon, later] = [Date.parse(SINCE) + 5000, Date.parse(SINCE) + 60_000];
   expect(findAttachmentProblem(vm, podIn('Attached', 'False'), later)).toEqual({
     reason: 'NetworkNotReady',
-    message: expect.stringMatching(/^spec.network.attachment: .* games\/lan .* pod vm-db$/),
+    message: expect.stringMatching(/^spec.network.attachment: .* games\/lan, .* pod vm-db, /),
   });
   expect(findAttachmentProblem(vm, podIn('Attached', 'False'), soon)).toBeUndefined();
   expect(findAttachmentProblem(vm, podIn('Attached'), later)).toBeUndefined();

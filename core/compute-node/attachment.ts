@@ -23,7 +23,7 @@ export function findAttachmentProblem({ spec }: ComputeNode, pod: Pod, nowMs: nu
   const sandbox = conditionOf(pod, 'PodReadyToStartContainers');
   if (attachment === undefined || sandbox?.status !== 'False') return undefined;
   const { name, namespace } = pod.metadata;
-  const message = `spec.network.attachment: the pod has no network yet. Check NetworkAttachmentDefinition ${namespace}/${attachment} and the events of pod ${name}`;
+  const message = `spec.network.attachment: the pod has no network yet. Check NetworkAttachmentDefinition ${namespace}/${attachment}, and the events of pod ${name}, which may also be waiting for a volume`;
   const isOverdue = nowMs - Date.parse(sandbox.lastTransitionTime ?? '') > SANDBOX_GRACE_MS;
   return isOverdue ? { reason: 'NetworkNotReady', message } : undefined;
 }

@@ -13,7 +13,7 @@ import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
 import { type Cause, type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
-import { awaitsRecovery } from './steps.ts';
+import { awaitsRecovery } from './recovery.ts';
 
 export interface Summary extends Partial<Cause> {
   phase: VmPhase;

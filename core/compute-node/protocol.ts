@@ -144,7 +144,7 @@ export interface NodeReport {
   numaNodes: NumaNode[];
   /** Absent for the agents of 0.2, which also ignore the firmware, data disks, existing disks, growth and probes. */
   disks?: LocalDisk[];
-  /** Equal on nodes whose CPUs a guest cannot tell apart. Only with KVM. */
+  /** Equal on nodes with the same kind of CPU. Only with KVM. */
   cpuFingerprint?: string;
   /** Why Bridge mode failed the node check. The node can still run VMs in User mode. */
   bridgeError?: string;

@@ -8,16 +8,9 @@ import { claimExpansion } from './disks/growth.ts';
 import { findTerminatingClaim, listClaimPatches } from './disks/protection.ts';
 import { isPodOutdated, needsReservation } from './machine-change.ts';
 import { awaitsRollBack } from './migration/advance.ts';
-import { isAlive, isReceiver } from './migration/peer.ts';
+import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
 import { activeMigration, isUndecided } from './migration/record.ts';
-import {
-  isHeldByCordon,
-  isReplacingReceiver,
-  MIGRATION_STEPS,
-  needsTarget,
-  nextReleaseStep,
-  nextTransferStep,
-} from './migration/steps.ts';
+import { isHeldByCordon, MIGRATION_STEPS, needsTarget, nextReleaseStep, nextTransferStep } from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
 import {
   deliveredSequence,
@@ -30,6 +23,7 @@ import {
 } from './observation.ts';
 import { imagePatch, metadataPatch } from './pod-updates.ts';
 import { cutsPower } from './power.ts';
+import { awaitsRecovery, isTooYoungToReplace } from './recovery.ts';
 
 /** Each step is an activity type, so the names must not change. */
 export const STEPS = [
@@ -48,9 +42,6 @@ export const STEPS = [
 ] as const;
 export type Step = (typeof STEPS)[number];
 
-/** A pod that has ended is kept until this age, so that a kubelet that rejects every pod causes no hot loop. */
-const MIN_POD_AGE_MS = 20_000;
-
 export function nextStep(vm: Vm, observation: Observation, nowMs: number): Step | undefined {
   const hasFinalizer = vm.metadata.finalizers?.includes(FINALIZER) === true;
   if (!hasFinalizer) return isTerminating(vm) ? undefined : 'addVmFinalizer';
@@ -63,7 +54,7 @@ export function nextStep(vm: Vm, observation: Observation, nowMs: number): Step 
 
 function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {
   const { pod, peer } = instance;
-  if (isUndecided(vm.status.migration)) return nextTransferStep(vm, instance);
+  if (isUndecided(vm.status.migration)) return nextTransferStep(vm, instance, nowMs);
   const isLeaving = isTerminating(vm) || vm.status.placement.state === 'Releasing';
   const isSettled = !isLeaving && (pod === undefined || isAlive(pod));
   // The upkeep comes last, because a step that keeps failing blocks those after it.
@@ -78,8 +69,7 @@ function nextRemovalStep(vm: PlacedVm, instance: Instance, isLeaving: boolean, n
   // Only the kubelet can confirm that qemu has exited, so a pod is never force deleted.
   if (isTerminating(pod))
     return cutsPower(vm, pod) && (pod.metadata.deletionGracePeriodSeconds ?? 0) > 1 ? 'deleteVmPod' : undefined;
-  if (!isLeaving)
-    return nowMs - Date.parse(pod.metadata.creationTimestamp ?? '') < MIN_POD_AGE_MS ? undefined : 'deleteVmPod';
+  if (!isLeaving) return isTooYoungToReplace(pod, nowMs) ? undefined : 'deleteVmPod';
   if (migration?.phase === 'Refused' && awaitsRollBack(vm, instance))
     return metadataPatch(vm, instance) && 'updateVmPod';
   return 'deleteVmPod';
@@ -151,17 +141,6 @@ const isAbandoned = ({ metadata }: Vm): boolean => metadata.annotations?.[ABANDO
 export const wantsOtherNode = ({ spec, status: { placement } }: PlacedVm): boolean =>
   (spec.placement?.nodeName ?? placement.node) !== placement.node;
 
+/** A VM on a claim follows `nodeName` without a copy. A migration that has no second pod must not keep it on a dead node. */
 const isMoving = (vm: PlacedVm): boolean =>
-  wantsOtherNode(vm) && !isNodeLocal(vm, vm.status.placement) && activeMigration(vm) === undefined;
-
-/** With recovery policy Manual, a lost pod is replaced only for a request that it never saw. */
-export function awaitsRecovery(vm: Vm): boolean {
-  const { bootCount, power } = vm.status;
-  const isNeededForMove = isReplacingReceiver(vm) || (activeMigration(vm) !== undefined && power.state === 'Stopped');
-  return (
-    vm.spec.recoveryPolicy === 'Manual' &&
-    bootCount > 0 &&
-    power.observedSequence === power.sequence &&
-    !isNeededForMove
-  );
-}
+  wantsOtherNode(vm) && !isNodeLocal(vm, vm.status.placement) && vm.status.migration?.peer === undefined;

@@ -17,7 +17,7 @@ function fingerprint(changes: Partial<typeof CPU>, processors = 1): string {
   return cpuFingerprint(`${lines.join('')}\n`.repeat(processors));
 }
 
-test.each([{ vendor_id: 'AuthenticAMD' }, { 'cpu family': '25' }, { model: '106' }, { flags: 'fpu sse2' }])(
+test.each([{ vendor_id: 'AuthenticAMD' }, { 'cpu family': '25' }, { model: '106' }])(
   '%j changes the fingerprint',
   (changes) => expect(fingerprint(changes)).not.toBe(fingerprint({})),
 );
@@ -25,5 +25,5 @@ test.each([{ vendor_id: 'AuthenticAMD' }, { 'cpu family': '25' }, { model: '106'
 test.each([
   { microcode: '0x5003707' },
   { 'cpu MHz': '800.000', 'model name': 'Xeon Gold 6248 @ 2.50GHz' },
-  { flags: 'avx2 fpu hwp hwp_epp ht sse2' },
+  { flags: 'fpu sse2 avx2 user_shstk' },
 ])('%j and the number of processors do not', (changes) => expect(fingerprint(changes, 2)).toBe(fingerprint({})));

@@ -17,6 +17,10 @@ const REFUSAL_GRACE_MS = 20_000;
 
 const DELETED: Cause = { reason: 'Deleted', message: 'The ComputeNode is being deleted' };
 const UNCORDONED: Cause = { reason: 'Uncordoned', message: 'The VM no longer has to leave its node' };
+const REBOOT_FORBIDDEN: Cause = {
+  reason: 'PolicyChanged',
+  message: 'spec.migration.onCordon no longer allows a reboot',
+};
 const POWER_CHANGED: Cause = { reason: 'PowerChanged', message: 'A start, stop or restart came first' };
 const TARGET_CORDONED: Cause = { reason: 'TargetCordoned', message: 'The target node was cordoned' };
 /** One side has given up, and the report with the reason has not arrived. */
@@ -24,12 +28,14 @@ export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An age
 
 /** False if the move was only called off, which says nothing about the next one. */
 export const countsAsFailure = ({ reason }: Migration): boolean =>
-  ![DELETED, UNCORDONED, POWER_CHANGED, TARGET_CORDONED].some((cause) => cause.reason === reason);
+  ![DELETED, UNCORDONED, REBOOT_FORBIDDEN, POWER_CHANGED, TARGET_CORDONED].some((cause) => cause.reason === reason);
 
 /** Applies before there is a target too. */
-export function findWithdrawal(vm: PlacedVm, instance: Instance, { cause }: Migration): Cause | undefined {
+export function findWithdrawal(vm: PlacedVm, instance: Instance, { cause, mode }: Migration): Cause | undefined {
   if (isTerminating(vm)) return DELETED;
-  return cause === 'Cordon' && !mustLeave(vm, instance) ? UNCORDONED : undefined;
+  if (cause !== 'Cordon') return undefined;
+  if (!mustLeave(vm, instance)) return UNCORDONED;
+  return mode === 'Restart' && vm.spec.migration?.onCordon === 'Live' ? REBOOT_FORBIDDEN : undefined;
 }
 
 /** What one side sees when the other fails. The report with the cause can arrive later. */

@@ -22,6 +22,9 @@ function plan(changes: MoveChanges) {
 
 const NO_POD = { pod: undefined, agent: undefined };
 const DELETED = { metadata: { deletionTimestamp: NOW } };
+const DEAD_NODE = { ...NO_POD, node: 'NotReady', isFenced: true };
+const ON_CLAIM = { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 }, placement: { nodeName: 'other' } };
+const WAITING = { phase: 'Pending', peer: undefined, mode: undefined } as const;
 const since = (phase: 'Yielded' | 'Aborting' | 'Preparing') => ({ phase, transitions: [{ phase, at: LONG_AGO }] });
 
 test('the source gets its disk back, and the target is removed, only if the target can never run', () => {
@@ -118,6 +121,63 @@ test.for<[string, MoveChanges, object]>([
     { ...DELETED, migration: { phase: 'Accepted' }, instance: NO_POD, peer: NO_POD },
     { step: 'releaseVmPeer' },
   ],
+  [
+    'waits on a dead node, from which nodeName takes the claim',
+    {
+      spec: { ...ON_CLAIM, migration: { onCordon: 'Live' } },
+      migration: { ...WAITING, cause: 'Cordon' },
+      instance: { ...DEAD_NODE, isCordoned: true },
+    },
+    { step: 'placeVm' },
+  ],
+  [
+    'is refused on a dead node, from which nodeName takes the claim',
+    { spec: ON_CLAIM, migration: { phase: 'Refused', peer: undefined }, instance: DEAD_NODE },
+    { step: 'placeVm', toSource: { transfer: { order: 'TakeBack' } } },
+  ],
+  [
+    'waits while its owner forbids a reboot',
+    {
+      spec: { migration: { onCordon: 'Live' } },
+      migration: { ...WAITING, cause: 'Cordon', strategy: 'LiveOrRestart' },
+      instance: { isCordoned: true },
+    },
+    { strategy: 'Live', phase: 'Failed', reason: 'NetworkMode' },
+  ],
+  [
+    'copies while its owner forbids a reboot',
+    {
+      spec: { migration: { onCordon: 'Live' } },
+      migration: { cause: 'Cordon', mode: 'Restart' },
+      instance: { isCordoned: true },
+    },
+    { phase: 'Aborting', reason: 'PolicyChanged' },
+  ],
+  [
+    'was commanded over an hour ago',
+    { migration: { ...WAITING, strategy: 'Restart', transitions: [{ phase: 'Pending', at: '2025-12-31T23:00:00Z' }] } },
+    { phase: 'Failed', reason: 'Expired' },
+  ],
+  [
+    'was commanded for an old agent that its kubelet keeps',
+    {
+      migration: WAITING,
+      agent: { canTransfer: undefined },
+      runtime: { disks: [] },
+      instance: { kubeletVersion: 'v1.30.0' },
+    },
+    { phase: 'Failed', reason: 'AgentOutdated' },
+  ],
+  [
+    'loses its source pod with recoveryPolicy Manual',
+    { spec: { recoveryPolicy: 'Manual' }, migration: { phase: 'Aborting' }, instance: NO_POD },
+    { step: undefined, vmPhase: 'Lost' },
+  ],
+  [
+    'has a source pod that the kubelet has just rejected',
+    { migration: { phase: 'Aborting' }, podStatus: { phase: 'Failed' }, podMetadata: { creationTimestamp: NOW } },
+    { step: undefined },
+  ],
 ])('a move that %s', ([, changes, expected]) => {
   expect(plan(changes)).toMatchObject(expected);
 });
@@ -147,3 +207,9 @@ test.for([
     expect(plan({ agent, peer, migration } as MoveChanges)).toMatchObject({ phase: 'Refused', reason: 'SourceFailed' });
   },
 );
+
+test('a waiting move shows the step that fails before it', () => {
+  const { vm, instance } = movingVm({ migration: { ...WAITING, strategy: 'Restart' }, runtime: { agentImage: 'new' } });
+  vm.status.stepError = { step: 'upgradeVmPod', reason: 'RequestRejected', message: 'denied' };
+  expect(planVm(vm, instance, OPTIONS).status.migration).toMatchObject({ phase: 'Pending', reason: 'RequestRejected' });
+});

@@ -19,11 +19,12 @@ import {
   isSymptom,
 } from './abort.ts';
 import { followCordon } from './cordon.ts';
-import { findLiveBlocker, findMoveBlocker, findObstacle } from './eligibility.ts';
+import { findLiveBlocker, findMoveBlocker, findObstacle, type Obstacle } from './eligibility.ts';
 import { explainStuckPeer, isAlive, isReceiver, needsReceiver, reportOf } from './peer.ts';
 import { ABORTED, enterPhase, hasEnded, MIGRATION_IN_DOUBT, msInPhase, TRANSFER_PHASES } from './record.ts';
 
 const DOUBT_AFTER_MS = 15_000;
+const COMMAND_EXPIRY_MS = 3_600_000;
 const MAX_MESSAGE_LENGTH = 2048;
 
 const PHASE_OF_SOURCE: Partial<Record<TransferState, MigrationPhase>> = {
@@ -85,15 +86,22 @@ export function fail(migration: Migration, { isCordoned }: Pick<Instance, 'isCor
 function advancePending(vm: PlacedVm, instance: Instance, migration: Migration, nowMs: number): Migration {
   const obstacle = findObstacle(vm, instance);
   const mustStayUp = obstacle === undefined && instance.agent?.state === 'running' && migration.strategy === 'Live';
-  // A drain waits, but a user would not expect a command to take effect hours later.
   const end =
     findWithdrawal(vm, instance, migration) ??
     findMoveBlocker(vm) ??
     (mustStayUp ? findLiveBlocker(vm, instance) : undefined) ??
-    (obstacle?.isLasting && migration.cause === 'Command' ? obstacle : undefined);
+    (migration.cause === 'Command' ? findEndOfWait(migration, obstacle, nowMs) : undefined);
   if (end !== undefined) return fail(withCause(migration, end), instance, nowMs);
-  const { stepError } = vm.status;
-  return withCause(migration, obstacle ?? (stepError?.step === 'placeVmTarget' ? stepError : undefined));
+  // Any step that keeps failing comes before the placement of the target.
+  const { stepError, placement } = vm.status;
+  return { ...withCause(migration, obstacle ?? stepError), sourceNode: placement.node };
+}
+
+/** A drain waits, but a user would not expect a command to take effect hours later. */
+function findEndOfWait(migration: Migration, obstacle: Obstacle | undefined, nowMs: number): Cause | undefined {
+  if (obstacle?.isLasting) return obstacle;
+  if (msInPhase(migration, nowMs) <= COMMAND_EXPIRY_MS) return undefined;
+  return { reason: 'Expired', message: `The move did not begin within an hour. ${migration.message ?? ''}`.trim() };
 }
 
 export const withCause = (migration: Migration, cause: Cause | undefined): Migration => ({

@@ -16,10 +16,13 @@ export const mustLeave = (vm: PlacedVm, { isCordoned }: Instance): boolean =>
 export function followCordon(vm: PlacedVm, instance: Instance, nowMs: number): Migration | undefined {
   const { migration: last, placement } = vm.status;
   if (!instance.isCordoned) return last && { ...last, failures: undefined };
+  const mayRestart = vm.spec.migration?.onCordon === 'LiveOrRestart';
+  const fallback = (last?.failures ?? 0) < MAX_FAILURES ? 'LiveOrRestart' : 'Restart';
+  const strategy = mayRestart ? fallback : 'Live';
+  // A move can wait for long, and its owner may allow or forbid a reboot meanwhile.
+  if (last?.phase === 'Pending' && last.cause === 'Cordon') return { ...last, strategy };
   if (activeMigration(vm) !== undefined || !mustLeave(vm, instance) || findRefusal(vm, instance)) return last;
   if (last?.failures !== undefined && msInPhase(last, nowMs) < RETRY_DELAY_MS) return last;
-  const policy = vm.spec.migration?.onCordon === 'Live' ? 'Live' : 'LiveOrRestart';
-  const strategy = (last?.failures ?? 0) < MAX_FAILURES ? policy : 'Restart';
   return beginMigration(last, { cause: 'Cordon', strategy, sourceNode: placement.node }, nowMs);
 }
 

@@ -1,4 +1,5 @@
 /** Why a VM cannot move at all, cannot move live, or cannot move yet. */
+import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { usesExistingDisk } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { isAlive } from './peer.ts';
@@ -23,7 +24,7 @@ export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undef
   if ((machine?.networkMode ?? network.mode) === 'Bridge')
     return {
       reason: 'NetworkMode',
-      message: "In spec.network.mode Bridge the guest would keep its old pod's address. Change to Nat, and restart",
+      message: `In spec.network.mode Bridge the guest would keep its old pod's address${network.addressing === 'DHCP' ? '. Change to Nat, and restart' : ''}`,
     };
   if (network.podAnnotations !== undefined)
     return { reason: 'FixedAddress', message: 'Two pods cannot both have the address of spec.network.podAnnotations' };
@@ -54,7 +55,7 @@ export function findObstacle({ status }: PlacedVm, instance: Instance): Obstacle
     return {
       reason: 'AgentOutdated',
       message: "The VM's pod still has the agent of Holdfast 0.2. See the condition RestartRequired, if there is one",
-      isLasting: runtime.disks === undefined,
+      isLasting: runtime.disks === undefined || !restartsSidecars(instance.kubeletVersion),
     };
   const { power, phase, activeCopy } = status;
   if (activeCopy !== undefined)

@@ -6,6 +6,7 @@ import { isTerminal, isTerminating } from '../../pods/predicates.ts';
 import { instanceName, OUT_OF_SERVICE_TAINT, RECEIVER_ANNOTATION } from '../names.ts';
 import type { Cause, Instance, StoredVm } from '../observation.ts';
 import type { TransferReport } from '../transfer.ts';
+import { activeMigration } from './record.ts';
 
 /**
  * Only one pod can have a VM's data disks or its fixed address. The target of such a VM only receives the disk, and is
@@ -16,6 +17,12 @@ export const needsReceiver = ({ spec }: ComputeNode, { machine }: Allocation): b
 
 export const isReceiver = (pod: Pod | undefined): boolean =>
   pod?.metadata.annotations?.[RECEIVER_ANNOTATION] === 'true';
+
+/** True between the commit and the full pod that replaces a receiver. */
+export function isReplacingReceiver(vm: ComputeNode): boolean {
+  const placement = vm.status?.placement;
+  return activeMigration(vm)?.phase === 'Accepted' && placement !== undefined && needsReceiver(vm, placement);
+}
 
 export const isAlive = (pod: Pod | undefined): boolean => pod !== undefined && !isTerminating(pod) && !isTerminal(pod);
 

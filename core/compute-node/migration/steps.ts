@@ -2,11 +2,12 @@
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isTerminal, isTerminating } from '../../pods/predicates.ts';
 import { CORDON_TAINT } from '../names.ts';
-import type { Instance, PlacedVm, Vm } from '../observation.ts';
+import type { Instance, PlacedVm } from '../observation.ts';
 import { metadataPatch } from '../pod-updates.ts';
+import { awaitsRecovery, isTooYoungToReplace } from '../recovery.ts';
 import { isAccepted } from './advance.ts';
 import { findObstacle } from './eligibility.ts';
-import { asPeer, isAlive, needsReceiver, peerInstance } from './peer.ts';
+import { asPeer, isAlive, peerInstance } from './peer.ts';
 import { activeMigration } from './record.ts';
 
 export const MIGRATION_STEPS = [
@@ -20,7 +21,7 @@ type MigrationStep = (typeof MIGRATION_STEPS)[number];
 type PodStep = 'createVmPod' | 'deleteVmPod';
 
 /** While the move is undecided, nothing else may change either pod. */
-export function nextTransferStep(vm: PlacedVm, source: Instance): MigrationStep | PodStep | undefined {
+export function nextTransferStep(vm: PlacedVm, source: Instance, nowMs: number): MigrationStep | PodStep | undefined {
   const target = source.peer;
   if (target === undefined) return undefined;
   if (isAccepted(vm, source)) return 'adoptVmTarget';
@@ -29,10 +30,12 @@ export function nextTransferStep(vm: PlacedVm, source: Instance): MigrationStep 
     return isDeletable(source.pod) ? 'deleteVmPod' : nextReleaseStep(target);
   if (listRelays(vm, source).length > 0) return 'relayVmMigration';
   const isForcedOut = vm.status.migration?.isForced && target.isFenced;
-  if (isDeletable(target.pod) && (isForcedOut || !isAlive(target.pod))) return 'releaseVmPeer';
-  if (isDeletable(source.pod) && !isAlive(source.pod)) return 'deleteVmPod';
+  const isDead = ({ pod }: Instance): boolean =>
+    pod !== undefined && isTerminal(pod) && !isTooYoungToReplace(pod, nowMs);
+  if (isDeletable(target.pod) && (isForcedOut || isDead(target))) return 'releaseVmPeer';
+  if (isDeletable(source.pod) && isDead(source)) return 'deleteVmPod';
   // A lost pod is created again, because only its agent can tell what happened to the disk.
-  if (needsPod(source)) return 'createVmPod';
+  if (needsPod(source) && !awaitsRecovery(vm)) return 'createVmPod';
   return needsPod(target) ? 'createVmTarget' : undefined;
 }
 
@@ -65,12 +68,6 @@ export function nextReleaseStep(peer: Instance | undefined): 'releaseVmPeer' | u
 
 export const needsTarget = (vm: PlacedVm, instance: Instance): boolean =>
   activeMigration(vm)?.phase === 'Pending' && findObstacle(vm, instance) === undefined;
-
-/** True between the commit and the full pod that replaces a receiver. */
-export function isReplacingReceiver(vm: Vm): boolean {
-  const { placement } = vm.status;
-  return activeMigration(vm)?.phase === 'Accepted' && placement !== undefined && needsReceiver(vm, placement);
-}
 
 /** True for a pod that replaced an evicted one before the move began, and that the cordon keeps from the disk. */
 export const isHeldByCordon = (vm: PlacedVm, { pod, isCordoned }: Instance): boolean =>

@@ -4,9 +4,8 @@ import type { MigrationMode } from '../../../crds/compute/migration.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { findLiveBlocker, findMoveBlocker, findObstacle } from './eligibility.ts';
-import { isReceiver, reportOf } from './peer.ts';
+import { isReceiver, isReplacingReceiver, reportOf } from './peer.ts';
 import { activeMigration, isUndecided, MIGRATION_IN_DOUBT } from './record.ts';
-import { isReplacingReceiver } from './steps.ts';
 
 const HANDOVER_PHASES: Record<MigrationMode, VmPhase> = { Live: 'Running', Restart: 'Restarting', Stopped: 'Stopped' };
 

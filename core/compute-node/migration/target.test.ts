@@ -26,7 +26,11 @@ function moving(from: string, to: string, memoryMiB = 0) {
   return vm;
 }
 
-function choose(strategy: string, target: object, { others = [], ...changes }: Changes & { others?: object[] } = {}) {
+function choose(
+  strategy: string,
+  target: object,
+  { others = [], failures, ...changes }: Changes & { others?: object[]; failures?: number } = {},
+) {
   const machine = {
     vcpus: 1,
     memoryMiB: 128,
@@ -44,7 +48,7 @@ function choose(strategy: string, target: object, { others = [], ...changes }: C
     nodes: [node('n'), node('n2', target)],
   };
   const policy = { cpuOvercommit: 4, numaThresholdPercent: 100, tieBreak: 'pack' };
-  const migration = migrationRecord({ strategy: strategy as never, sourceNode: 'n' });
+  const migration = migrationRecord({ strategy: strategy as never, sourceNode: 'n', failures });
   const result = placeTarget(
     vm,
     instance,
@@ -71,6 +75,11 @@ test.for<[string, Parameters<typeof choose>, string | RegExp]>([
   ['a node, with a pending resize', ['Live', {}, resized(256)], 'Live to n2 with 128 MiB'],
   ['a node, with a pending resize and a reboot', ['Restart', {}, resized(256)], 'Restart to n2 with 256 MiB'],
   ['a node, with a resize that fits nowhere', ['Restart', {}, resized(9000)], 'Restart to n2 with 128 MiB'],
+  [
+    'a node, with a resize after a failure',
+    ['Restart', {}, { ...resized(256), failures: 1 }],
+    'Restart to n2 with 128 MiB',
+  ],
 ])('a move to %s', ([, input, expected]) => {
   expect(choose(...input)).toMatch(expected);
 });

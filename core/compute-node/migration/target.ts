@@ -22,11 +22,12 @@ export interface Attempt {
   move: Move;
 }
 
-/** In order of preference. A reboot applies a pending change of the spec, unless that fits nowhere. */
-function listAttempts(vm: PlacedVm, instance: Instance, { strategy, sourceNode }: Migration): Attempt[] {
+/** In order of preference. A reboot applies a pending change of the spec, unless that may be what fails. */
+function listAttempts(vm: PlacedVm, instance: Instance, { strategy, sourceNode, failures }: Migration): Attempt[] {
   const unchanged = withoutChange(vm);
+  const machines = (vm.status.refusedChange ?? failures) === undefined ? [vm, unchanged] : [unchanged, vm];
   const rebooting = (mode: MigrationMode): Attempt[] =>
-    [...new Set([vm, unchanged])].map((each) => ({ mode, vm: each, move: { sourceNode } }));
+    [...new Set(machines)].map((each) => ({ mode, vm: each, move: { sourceNode } }));
   if (instance.agent?.state !== 'running') return rebooting('Stopped');
   if (strategy === 'Restart' || (strategy === 'LiveOrRestart' && findLiveBlocker(vm, instance)))
     return rebooting('Restart');

@@ -124,6 +124,14 @@ test('a move that finds no node, or no quota, says why', async () => {
   await command('db', 'migrate');
   await whenMove('db', { phase: 'Failed', reason: 'PodRefused', message: expect.stringContaining('exceeded quota') });
   await plane.kubectl('delete', 'quota', 'pods');
+  await plane.patchVm('db', { migration: { onCordon: 'Live' } });
+  await plane.kubectl('cordon', 'node-2', 'node-1');
+  await poll(() => plane.kubectl('get', 'events', '--field-selector=reason=DrainBlocked')).toContain(
+    'No node can take',
+  );
+  await plane.whenStatus('db', having('DrainBlocked', 'NoCapacity'));
+  await plane.kubectl('uncordon', 'node-2');
+  await whenMove('db', { phase: 'Completed' });
 });
 
 test('a stopped VM whose pod was evicted still leaves the cordoned node', async () => {
