@@ -140,7 +140,7 @@ export class Source {
   async #findStall(attempt: SourceAttempt, qemu: SourceQemu | undefined): Promise<Cause | undefined> {
     const { target, stage, sinceMs } = attempt;
     if (!target) return undefined;
-    if (stage === 'offered' && Date.now() - sinceMs > CONNECT_TIMEOUT_MS) return unreachable(attempt);
+    if (stage === 'offered') return Date.now() - sinceMs > CONNECT_TIMEOUT_MS ? unreachable(attempt) : undefined;
     // qemu waits for its mirrors whenever the guest stops, resets a disk or exits.
     if (!qemu && !(await isNbdServerAlive(target.address, target.nbdPort, 1000))) return unreachable(attempt);
     return this.#stallWatch.observe(attempt, qemu, Date.now());
