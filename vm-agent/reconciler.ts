@@ -85,7 +85,7 @@ export class Reconciler {
       this.#status &&= { ...this.#status, ...inherited };
       return this.#save(definition);
     };
-    // The first status of a target is where it keeps what it inherits.
+    // A new target needs a status to keep what it inherits from the source.
     const status = this.#status ?? this.#updateStatus({ state: 'provisioning' });
     return this.transfers?.step({ definition, request: this.#request, power, status, savePower }) ?? {};
   }

@@ -1,13 +1,15 @@
 /** The source's state machine. It is pure. */
 import type { Cause } from '../../failure.ts';
 import type { Answer, Decision } from '../types.ts';
-import { findFailure, isMigrationActive } from './failures.ts';
+import { findFailure, isMigrationActive, unreachable } from './failures.ts';
 import type { SourceAction, SourceAttempt, SourceObservation, SourceQemu, SourceStage } from './types.ts';
 
 type SourceDecision = Decision<SourceAttempt, SourceAction>;
 
 /** A guest that is still booting misses the power button. */
 const PRESS_INTERVAL_MS = 2000;
+/** Unlike a move, a `Copy` can be given up after its last byte, because the source has kept its disk. */
+const COPY_ANSWER_MS = 120_000;
 
 export const enter = (attempt: SourceAttempt, stage: SourceStage, nowMs: number): SourceAttempt => ({
   ...attempt,
@@ -60,8 +62,10 @@ function decideWhileYielded(attempt: SourceAttempt, observation: SourceObservati
 function decideWhileSent(attempt: SourceAttempt, observation: SourceObservation): SourceDecision {
   if (!attempt.isReleased) return { attempt, action: 'release' };
   const answer = answerOf(observation);
-  if (!answer) return { attempt, action: 'callTarget' };
-  return { attempt: enter(attempt, answer === 'accepted' ? 'accepted' : 'rolledBack', observation.nowMs) };
+  const { nowMs } = observation;
+  if (answer) return { attempt: enter(attempt, answer === 'accepted' ? 'accepted' : 'rolledBack', nowMs) };
+  if (nowMs - attempt.sinceMs <= COPY_ANSWER_MS) return { attempt, action: 'callTarget' };
+  return { attempt: rollBack(attempt, unreachable(attempt), nowMs) };
 }
 
 function prepare(attempt: SourceAttempt, observation: SourceObservation): SourceAction | undefined {

@@ -12,7 +12,7 @@ const cause = (reason: string, message: string): Cause => ({ reason, message });
 
 export const unreachable = ({ target }: SourceAttempt): Cause => ({
   reason: 'TargetUnreachable',
-  message: `The target does not answer at ${target?.address}, port ${target?.nbdPort}. Check its pod, and that NetworkPolicies allow TCP ports 29700 to 29800 between the pods`,
+  message: `The target does not answer at ${target?.address}. Check its pod, and that NetworkPolicies allow TCP ports 29700 to 29800 between the pods`,
 });
 
 export const isMigrationActive = ({ migration }: Pick<SourceQemu, 'migration'>): boolean =>

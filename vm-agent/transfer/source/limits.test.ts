@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { decideSource } from './decide.ts';
 import { findFailure } from './failures.ts';
 import { isWorthReporting, measureProgress } from './progress.ts';
 import { StallWatch } from './stall-watch.ts';
@@ -46,6 +47,14 @@ test('a live pause ends after five seconds, even if qemu does not answer', () =>
       process: { state: 'started' },
     })?.reason;
   expect([reasonAt(6000), reasonAt(6001)]).toEqual([undefined, 'PauseTooLong']);
+});
+
+test('time ends the wait for the answer to a copy, but never to a move', () => {
+  const later = { nowMs: 3_600_000, request: {}, gracePeriodSeconds: 0, guest: 'off', launcher: 'ready' } as const;
+  const copy = decideSource(attemptIn('sent', { mode: 'Copy', isReleased: true }), { ...later, disk: 'present' });
+  expect(copy.attempt).toMatchObject({ stage: 'rolledBack', failure: { reason: 'TargetUnreachable' } });
+  const move = attemptIn('mirrored', { pausedAtMs: 1 });
+  expect(decideSource(move, { ...later, disk: 'yielded' })).toEqual({ attempt: move, action: 'callTarget' });
 });
 
 test('holes count as copied once qemu has found them', () => {

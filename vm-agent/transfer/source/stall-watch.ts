@@ -1,5 +1,6 @@
 /** Notices a copy that makes no progress, or that the guest outwrites. */
 import type { Cause } from '../../failure.ts';
+import { HELPER_ID } from '../helper.ts';
 import type { SourceAttempt, SourceQemu } from './types.ts';
 
 const STALL_MS = 30_000;
@@ -24,7 +25,7 @@ export class StallWatch {
       this.#least = { bytes: Number.POSITIVE_INFINITY, atMs: nowMs };
     }
     if (qemu) this.#record(attempt, qemu, nowMs);
-    const limitMs = mode === 'Copy' && stage === 'finishing' && processId ? FINAL_STALL_MS : STALL_MS;
+    const limitMs = mode === 'Copy' && stage === 'finishing' && processId !== HELPER_ID ? FINAL_STALL_MS : STALL_MS;
     if (nowMs - this.#done.atMs > limitMs)
       return {
         reason: 'CopyStalled',
