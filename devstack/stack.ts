@@ -79,8 +79,8 @@ export interface Devstack {
   running(): ServerProcess[];
   /** Simulates a power cycle of a real node. It keeps `/var/lib`, `/var/log` and its volumes. */
   rebootNode(name: string): Promise<void>;
-  /** The network and the registry of the real nodes. @throws Error if the stack has none. */
-  realCluster(): Pick<RealCluster, 'network' | 'sockets' | 'registry'>;
+  /** The real nodes, with their network and registry. @throws Error if the stack has none. */
+  realCluster(): Pick<RealCluster, 'network' | 'sockets' | 'registry' | 'node' | 'powerOff' | 'powerOn'>;
   /** Stops every server and removes the temporary directory. */
   stop(): Promise<void>;
 }

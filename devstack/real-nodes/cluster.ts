@@ -68,14 +68,28 @@ export class RealCluster {
 
   /** Kills every process of the node and starts it in new namespaces. Returns when the new kubelet reports Ready. */
   async rebootNode(name: string): Promise<void> {
-    const node = this.#nodes.get(name);
-    if (node === undefined) throw new Error(`there is no real node ${name}`);
+    await this.powerOff(name);
+    await this.powerOn(name);
+  }
+
+  async powerOff(name: string): Promise<void> {
+    const { machine } = this.node(name);
     // The kernel removes the links of an ended namespace some time later, and the name is needed at once.
     await this.network.shell('ip link delete "$1"', name);
     const servers = this.#servers.filter((server) => server.name.startsWith(`${name}-`));
     await Promise.all(servers.map((server) => server.kill()));
-    await node.machine.close();
-    await this.#startNode(node.addresses);
+    await machine.close();
+  }
+
+  powerOn(name: string): Promise<void> {
+    return this.#startNode(this.node(name).addresses);
+  }
+
+  /** `machine` is replaced by each boot. */
+  node(name: string): { addresses: NodeAddresses; machine: Namespaces } {
+    const node = this.#nodes.get(name);
+    if (node === undefined) throw new Error(`there is no real node ${name}`);
+    return node;
   }
 
   async stop(): Promise<void> {

@@ -12,6 +12,7 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus, VmPhase } from '../../crds/compute/compute-node-status.ts';
 import type { Migration, MigrationPhase } from '../../crds/compute/migration.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { computeNodeId } from '../../workflows/ids.ts';
 import type { ApiCall } from '../api.ts';
 import { type ContainerProcess, findContainerProcess } from '../real-nodes/processes.ts';
 import type { Devstack } from '../stack.ts';
@@ -53,6 +54,14 @@ export class GuestVm {
     return vm;
   }
 
+  get workflowId(): string {
+    return computeNodeId({ namespace: 'default', name: this.name });
+  }
+
+  async exists(): Promise<boolean> {
+    return (await this.#stack.api('GET', this.#path)).status !== 404;
+  }
+
   async status(): Promise<ComputeNodeStatus> {
     return (await this.#request<ComputeNode>('GET', this.#path)).status ?? {};
   }
@@ -76,7 +85,7 @@ export class GuestVm {
   /** Returns when the ComputeNode is gone. */
   async delete(): Promise<void> {
     await this.#request('DELETE', this.#path);
-    const isGone = async () => (await this.#stack.api('GET', this.#path)).status === 404;
+    const isGone = async () => !(await this.exists());
     await waitFor(isGone, { what: `deletion of ${this.name}`, ...WAIT });
   }
 
@@ -133,7 +142,7 @@ export class GuestVm {
   }
 
   async #command(temporal: Client, name: MigrationCommandName, input: MigrationCommandInput): Promise<number> {
-    const workflow = temporal.workflow.getHandle(`computenode/default/${this.name}`);
+    const workflow = temporal.workflow.getHandle(this.workflowId);
     const result = await workflow.executeUpdate<PowerCommandResult, [MigrationCommandInput]>(name, { args: [input] });
     if (!result.accepted) throw new Error(result.message);
     return result.sequence;

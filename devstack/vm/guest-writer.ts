@@ -17,7 +17,7 @@ import { curlCommand, type GuestEndpoint, runInGuest } from './guest.ts';
 /** A connection that is silent for this long is replaced, because the guest may have a new address. */
 const SILENCE_MS = 3_000;
 const RECONNECT_MS = 500;
-const WAIT = { timeoutMs: 180_000, intervalMs: 50 };
+const WAIT = { timeoutMs: 60_000, intervalMs: 50 };
 
 type FindEndpoint = () => GuestEndpoint | Promise<GuestEndpoint>;
 
@@ -34,6 +34,7 @@ export class GuestWriter {
   readonly #records: string[] = [];
   readonly #stopped = new AbortController();
   readonly #ended: Promise<void>;
+  #lastProblem = 'no error';
 
   private constructor(findEndpoint: FindEndpoint, intervalMs: number) {
     this.#findEndpoint = findEndpoint;
@@ -60,7 +61,11 @@ export class GuestWriter {
   /** Waits until the guest has acknowledged `count` more writes. */
   async waitForWrites(count = 5): Promise<void> {
     const wanted = this.acknowledged + count;
-    await waitFor(async () => this.acknowledged >= wanted, { what: `write ${wanted} of the guest`, ...WAIT });
+    const check = async (): Promise<true> => {
+      if (this.acknowledged < wanted) throw new Error(`${this.acknowledged} writes; ${this.#lastProblem}`);
+      return true;
+    };
+    await waitFor(check, { what: `write ${wanted} of the guest`, ...WAIT });
   }
 
   /**
@@ -92,8 +97,8 @@ export class GuestWriter {
     for (let connection = 1; !signal.aborted; connection++) {
       try {
         await this.#write(await this.#findEndpoint(), `${this.#id}-${connection}`);
-      } catch {
-        // The guest has no address yet, or the writer was stopped.
+      } catch (error) {
+        this.#lastProblem = String(error);
       }
       await delay(RECONNECT_MS, undefined, { signal }).catch(() => {});
     }
@@ -113,7 +118,8 @@ export class GuestWriter {
       silence.refresh();
     });
     try {
-      await once(client, 'close', { signal: this.#stopped.signal });
+      const [code] = await once(client, 'close', { signal: this.#stopped.signal });
+      this.#lastProblem = `${endpoint.host} ${code === null ? 'was silent' : `ended curl with code ${code}`}`;
     } finally {
       clearTimeout(silence);
       disconnect();

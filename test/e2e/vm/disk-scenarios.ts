@@ -40,13 +40,10 @@ async function deleteAndRetain(vm: GuestVm) {
 }
 
 /** Returns the new VM. */
-export async function expectReuse({ stack, holdfast }: Fixture, vm: GuestVm, name: string) {
+export async function expectReuse(fixture: Fixture, vm: GuestVm, name: string) {
   const { records, status } = await deleteAndRetain(vm);
-  const { instanceId = '' } = status.placement ?? {};
-  const findDisk = async () =>
-    (await holdfast('get', 'disks')).split(/\s+/).find((word) => word.includes(instanceId.slice(0, 8)));
-  const disk = await eventually('the disk is listed', findDisk, WAIT);
-  const next = await GuestVm.create(stack, name, { image: undefined, root: { disk } });
+  const disk = await findDisk(fixture, status.placement?.instanceId ?? '');
+  const next = await GuestVm.create(fixture.stack, name, { image: undefined, root: { disk } });
   await next.waitForBoot();
   expect(await next.run('cat /data/records')).toBe(records);
   expect(await next.run('cat /sys/class/dmi/id/product_uuid')).toBe(status.uuid);
@@ -68,4 +65,11 @@ export async function expectRestore({ controller, kubectl, get, apply }: Fixture
   await kubectl('annotate', 'computenode', vm.name, message.slice(message.indexOf(RESTORE_ANNOTATION)));
   await vm.waitForBoot();
   expect(await vm.run('cat /data/records')).toBe(records);
+}
+
+/** Returns the name under which `holdfast get disks` lists the disk of an instance. */
+export function findDisk({ holdfast }: Fixture, instanceId: string): Promise<string> {
+  const find = async () =>
+    (await holdfast('get', 'disks')).split(/\s+/).find((word) => word.includes(instanceId.slice(0, 8)));
+  return eventually('the disk is listed', find, WAIT);
 }

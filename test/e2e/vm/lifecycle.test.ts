@@ -1,7 +1,10 @@
-/** One VM on a real node, from creation to deletion. The tests depend on their order. */
+/**
+ * One VM from creation to deletion, and then a drain with a sample of the faults in migration/. They share two real
+ * nodes, which are slow to start. The tests depend on their order.
+ */
 
 import { existsSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -13,15 +16,18 @@ import {
   expectDataToSurvive,
   expectNoForbiddenWrites,
   expectServiceToReach,
-  NODE,
   qcow2FilesIn,
   useVmFixture,
   WAIT,
   waitForAgent,
 } from './fixture.ts';
+import { ABORT } from './migration/commands.ts';
+import { TARGET_QEMU_KILLED } from './migration/crashes.ts';
+import { MOVES, STAYS, sharedVm, testFault } from './migration/matrix.ts';
+import { Move } from './migration/move.ts';
 
-describeWith(VM_PREREQUISITES, 'a ComputeNode on a real node', () => {
-  const fixture = useVmFixture();
+describeWith(VM_PREREQUISITES, 'a ComputeNode on real nodes', () => {
+  const fixture = useVmFixture({ realNodes: 2 });
   let vm: GuestVm;
 
   const signal = (name: string, input: object = {}) =>
@@ -110,7 +116,8 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on a real node', () => {
     });
 
     test('a node reboot keeps the data', async () => {
-      expect(await expectDataToSurvive(vm, () => fixture.stack.rebootNode(NODE))).toEqual({ wasClean: false });
+      const { node } = (await vm.status()).placement!;
+      expect(await expectDataToSurvive(vm, () => fixture.stack.rebootNode(node))).toEqual({ wasClean: false });
     });
   }
 
@@ -120,6 +127,20 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on a real node', () => {
     await vm.delete();
     expect(existsSync(directory)).toBe(false);
     expect(await fixture.kubectl('get', 'pods,secrets,pdb', '--output=name')).toBe('secret/db\n');
+  });
+
+  describe('a live move', () => {
+    test('lets kubectl drain finish without a reboot or a lost write, and a Service reaches the guest', async () => {
+      vm = await sharedVm(fixture);
+      await vm.patchSpec({ migration: { onCordon: 'Live' } });
+      const move = await Move.prepare(fixture, vm);
+      await move.drain();
+      expect(await move.expectOutcome(MOVES)).toMatchObject({ cause: 'Cordon', mode: 'Live' });
+      await expectServiceToReach(fixture, vm);
+    });
+
+    testFault(fixture, { ...TARGET_QEMU_KILLED, outcomes: { Yielded: [STAYS] } });
+    testFault(fixture, { ...ABORT, outcomes: { Copying: [STAYS] } });
   });
 
   test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));

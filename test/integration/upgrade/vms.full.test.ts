@@ -9,6 +9,8 @@ import { VM_PREREQUISITES, vmInstallFlags, waitForNodeAgent } from '../../../dev
 import { computeNodeId } from '../../../workflows/ids.ts';
 import { expectResize, expectRestore, expectReuse } from '../../e2e/vm/disk-scenarios.ts';
 import { bootVm, expectDataToSurvive, expectNoForbiddenWrites, waitForAgent } from '../../e2e/vm/fixture.ts';
+import { MOVES, MOVES_AND_BOOTS } from '../../e2e/vm/migration/matrix.ts';
+import { Move } from '../../e2e/vm/migration/move.ts';
 import { releasesWith } from '../../replay/releases.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -31,6 +33,12 @@ async function publishReleasedImages(checkout: string, { env }: Devstack) {
     const flags = ['--label=released=true', `--tag=${registry}/${RELEASED_IMAGES[name]}`];
     await commandsFor(env).exec('crane', ['mutate', `${registry}/${VM_IMAGES[name]}`, ...flags]);
   }
+}
+
+async function prepareRelease(checkout: string, stack: Devstack) {
+  await publishReleasedImages(checkout, stack);
+  await publishVmImages(stack);
+  return { install: vmInstallFlags(RELEASED_IMAGES), controller: ['--vms'] };
 }
 
 async function bootWithData(installation: Installation, name: string, spec?: object) {
@@ -61,11 +69,7 @@ describeWith(VM_PREREQUISITES, 'an upgrade on a real node', () => {
 
   test.each(releasesWith('computeNode'))('a VM of $version keeps running, and keeps its data', async (release) => {
     const checkout = await checkOut(release);
-    const prepare = async (stack: Devstack) => {
-      await publishReleasedImages(checkout, stack);
-      await publishVmImages(stack);
-      return { install: vmInstallFlags(RELEASED_IMAGES), controller: ['--vms'] };
-    };
+    const prepare = (stack: Devstack) => prepareRelease(checkout, stack);
     await withRelease(checkout, { realNodes: 1, components: ['temporal'], prepare }, async (installation) => {
       const { stack, temporal, holdfast } = installation;
       await waitForNodeAgent(stack);
@@ -117,6 +121,34 @@ describeWith(VM_PREREQUISITES, 'an upgrade on a real node', () => {
       await expectRestore(installation, running);
       await running.delete();
       await expectReuse(installation, stopped, 'stopped-next');
+      expectNoForbiddenWrites(stack);
+    });
+  });
+});
+
+describeWith(VM_PREREQUISITES, 'an upgrade on two real nodes', () => {
+  vi.setConfig({ testTimeout: 1_200_000 });
+
+  test.each(releasesWith('computeNode'))('a VM of $version moves with a reboot, and then live', async (release) => {
+    const checkout = await checkOut(release);
+    const prepare = (stack: Devstack) => prepareRelease(checkout, stack);
+    await withRelease(checkout, { realNodes: 2, components: ['temporal'], prepare }, async (installation) => {
+      const { stack, temporal } = installation;
+      await waitForNodeAgent(stack, 2);
+      const vm = await bootVm(installation, 'db');
+      await installation.upgrade(vmInstallFlags(VM_IMAGES));
+      await waitForImages(vm, VM_IMAGES.agent, RELEASED_IMAGES.runtime);
+      await waitForAgent(installation, vm, 200);
+
+      const first = await Move.prepare(installation, vm);
+      await vm.patchSpec({ network: { mode: 'Nat' } });
+      await vm.migrate(temporal, { restart: true });
+      await first.expectOutcome(MOVES_AND_BOOTS);
+      await waitForImages(vm, VM_IMAGES.agent, VM_IMAGES.runtime);
+
+      const second = await Move.prepare(installation, vm);
+      await vm.migrate(temporal);
+      await second.expectOutcome(MOVES);
       expectNoForbiddenWrites(stack);
     });
   });

@@ -1,0 +1,134 @@
+/** Each kind of move between two real nodes, without a fault. */
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { GuestVm } from '../../../../devstack/vm/guest-vm.ts';
+import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
+import { describeWith } from '../../../support/prerequisites.ts';
+import { expectNoForbiddenWrites, useVmFixture } from '../fixture.ts';
+import { Hold } from './holds.ts';
+import { MOVES, MOVES_AND_BOOTS } from './matrix.ts';
+import { Move, NODES } from './move.ts';
+import { RUN_DIRECTORIES, type Side } from './side.ts';
+
+const NAT = { network: { mode: 'Nat' } };
+const PHASES = ['Preparing', 'Copying', 'Switching', 'Yielded', 'Accepted', 'Completed'];
+
+/** The agent's private key and the key of the streams, in the encodings that a leak could have. */
+function readKeys(side: Side): string[] {
+  const read = (name: string) => readFileSync(side.path(side.glob(`${RUN_DIRECTORIES}/${name}`)[0]!), 'utf8');
+  const privateKey = Buffer.from(JSON.parse(read('transfer.json')).privateKey, 'base64');
+  const streamKey = Buffer.from(read('keys.psk').trim().replace('qemu:', ''), 'hex');
+  return [privateKey, privateKey.subarray(-32), streamKey].flatMap((key) =>
+    (['hex', 'base64', 'base64url'] as const).map((encoding) => key.toString(encoding)),
+  );
+}
+
+describeWith(VM_PREREQUISITES, 'a move between real nodes', () => {
+  const fixture = useVmFixture({ realNodes: 2 });
+
+  async function createVm(name: string, spec: object = {}): Promise<GuestVm> {
+    const vm = await GuestVm.create(fixture.stack, name, spec);
+    onTestFinished(() => vm.delete(), 180_000);
+    return vm;
+  }
+
+  const temporalCli = ({ workflowId }: GuestVm, command: string, ...args: string[]) =>
+    fixture.exec('temporal', ['workflow', command, `--workflow-id=${workflowId}`, ...args]);
+
+  test('goes there by a signal and back by holdfast vm migrate, and is in the workflow history', async () => {
+    const vm = await createVm('twice', NAT);
+    const there = await Move.prepare(fixture, vm);
+    await temporalCli(vm, 'signal', '--name=migrate', `--input=${JSON.stringify({ node: there.target.node })}`);
+    const { transitions, progress } = await there.expectOutcome(MOVES);
+    expect(transitions.map(({ phase }) => phase)).toEqual(['Pending', ...PHASES]);
+    expect(progress?.pauseMs).toBeGreaterThan(0);
+    const history = await temporalCli(vm, 'show', '--detailed');
+    for (const phase of PHASES) expect(history).toContain(phase);
+
+    const back = await Move.prepare(fixture, vm);
+    await fixture.holdfast('vm', 'migrate', vm.name);
+    await back.expectOutcome(MOVES);
+    expect((await there.writer.verify(() => vm.endpoint())).lost).toEqual([]);
+  });
+
+  test('puts no key in the API, a log or the workflow history', async () => {
+    const move = await Move.prepare(fixture, await createVm('keys', NAT));
+    const hold = await Hold.at(move, 'Copying');
+    const keys = [move.source, move.target].flatMap(readKeys);
+    const { publicKey } = JSON.parse((await move.target.report())!.details!);
+    const pods = await fixture.kubectl('get', 'computenodes,pods,secrets,events', '--output=json');
+    await hold.release();
+    await move.expectOutcome(MOVES);
+    const texts = [
+      pods,
+      await temporalCli(move.vm, 'show', '--detailed'),
+      await fixture.kubectl('logs', (await move.vm.status()).podName!, '--all-containers'),
+      readFileSync(fixture.stack.auditLogPath, 'utf8'),
+      readFileSync(fixture.controller.spec.logPath, 'utf8'),
+    ];
+    expect(pods).toContain(publicKey);
+    expect(keys.filter((key) => texts.some((text) => text.includes(key)))).toEqual([]);
+  });
+
+  test('copies a stopped VM, which stays stopped', async () => {
+    const vm = await createVm('stopped');
+    const move = await Move.prepare(fixture, vm);
+    await vm.patchSpec({ powerState: 'Stopped' });
+    await vm.waitForPhase('Stopped');
+    expect(await vm.waitForMigration(await vm.migrate(fixture.temporal))).toMatchObject({ mode: 'Stopped' });
+    expect(await vm.waitForPhase('Stopped')).toMatchObject({ placement: { node: move.target.node }, bootCount: 1 });
+    expect(move.watch.nodes).toEqual([move.source.node]);
+    await vm.patchSpec({ powerState: 'Running' });
+    await move.expectOutcome(MOVES_AND_BOOTS);
+  });
+
+  test('reboots a guest in Bridge mode once, by a command and by a drain with LiveOrRestart', async () => {
+    const vm = await createVm('bridge', { migration: { onCordon: 'LiveOrRestart' } });
+    const there = await Move.prepare(fixture, vm);
+    await expect(vm.migrate(fixture.temporal)).rejects.toThrow('spec.network.mode');
+    await vm.migrate(fixture.temporal, { restart: true });
+    expect(await there.expectOutcome(MOVES_AND_BOOTS)).toMatchObject({ mode: 'Restart' });
+    expect(await vm.run('cat /data/clean-shutdowns')).toContain(there.bootId);
+
+    const back = await Move.prepare(fixture, vm);
+    await back.drain();
+    expect(await back.expectOutcome(MOVES_AND_BOOTS)).toMatchObject({ cause: 'Cordon', mode: 'Restart' });
+  });
+
+  test('copies a root disk on a claim into a new claim', async () => {
+    const vm = await createVm('claim', { ...NAT, root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } });
+    const move = await Move.prepare(fixture, vm);
+    await vm.migrate(fixture.temporal);
+    await move.expectOutcome(MOVES);
+    const { items } = await fixture.get('pvc');
+    expect(items).toMatchObject([{ spec: { volumeName: expect.stringContaining(move.target.node) } }]);
+  });
+
+  test('takes a data disk along, with a reboot', async () => {
+    await createSharedClaim('logs');
+    const device = '/dev/$(grep -lx logs /sys/block/*/serial | cut -d/ -f4)';
+    const vm = await createVm('data', { ...NAT, dataDisks: [{ name: 'logs', claimName: 'logs' }] });
+    const move = await Move.prepare(fixture, vm);
+    await vm.run(`echo written | dd of=${device} conv=fsync`);
+    await expect(vm.migrate(fixture.temporal)).rejects.toThrow('spec.dataDisks');
+    await vm.migrate(fixture.temporal, { restart: true });
+    await move.expectOutcome(MOVES_AND_BOOTS);
+    expect(await vm.run(`head -c 7 ${device}`)).toBe('written');
+  });
+
+  /** The nodes share the host's file system, so one directory can stand for network storage. */
+  async function createSharedClaim(name: string): Promise<void> {
+    const path = join(fixture.stack.dir, name);
+    mkdirSync(path);
+    const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: NODES }];
+    const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
+    const shared = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
+    const volume = { ...shared, capacity: { storage: '1Gi' }, local: { path }, nodeAffinity };
+    const claim = { ...shared, resources: { requests: { storage: '1Gi' } }, volumeName: name };
+    await fixture.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec: volume });
+    await fixture.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name }, spec: claim });
+  }
+
+  test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));
+});

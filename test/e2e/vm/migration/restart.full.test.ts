@@ -1,0 +1,23 @@
+/** Faults during a move with a reboot. Select cases with -t. */
+import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
+import { describeWith } from '../../../support/prerequisites.ts';
+import { useVmFixture } from '../fixture.ts';
+import { ABORT } from './commands.ts';
+import { SOURCE_AGENT_KILLED, SOURCE_QEMU_KILLED, TARGET_POD_DELETED, TARGET_QEMU_KILLED } from './crashes.ts';
+import { type Fault, MOVES_AND_BOOTS, STAYS, STAYS_AND_BOOTS, testFault } from './matrix.ts';
+import { NETWORK_CUT, TARGET_FULL } from './outages.ts';
+
+const FAULTS: Fault[] = [
+  { ...SOURCE_QEMU_KILLED, outcomes: { Switching: [STAYS_AND_BOOTS], Yielded: [MOVES_AND_BOOTS] } },
+  { ...TARGET_QEMU_KILLED, outcomes: { Copying: [STAYS], Yielded: [STAYS_AND_BOOTS] } },
+  { ...SOURCE_AGENT_KILLED, outcomes: { Switching: [MOVES_AND_BOOTS] } },
+  { ...TARGET_POD_DELETED, outcomes: { Yielded: [STAYS_AND_BOOTS] } },
+  { ...ABORT, outcomes: { Copying: [STAYS], Accepted: [MOVES_AND_BOOTS] } },
+  { ...NETWORK_CUT, outcomes: { Yielded: [MOVES_AND_BOOTS] } },
+  { ...TARGET_FULL, outcomes: { Copying: [STAYS] } },
+];
+
+describeWith(VM_PREREQUISITES, 'a move with a reboot', () => {
+  const fixture = useVmFixture({ realNodes: 2 });
+  for (const fault of FAULTS) testFault(fixture, fault, { restart: true });
+});
