@@ -31,8 +31,16 @@ test('a slow copy goes on, and one that stands still or is outwritten ends', () 
     expect(watch(attempt, (second) => qemuWith(second, 1000 - second))).toBeUndefined();
     expect(watch(attempt, () => qemuWith(1, 1))).toBe('31 CopyStalled');
     expect(watch(attempt, () => undefined)).toBe('31 CopyStalled');
-    expect(watch(attempt, (second) => qemuWith(second, 100 + (second % 7)))).toBe('301 NotConverging');
+    expect(watch(attempt, (second) => qemuWith(second + 1, 100 + (second % 7)))).toBe('301 NotConverging');
   }
+});
+
+test('a small drive that is measured before the root disk does not end a long copy', () => {
+  const early = qemuWith(0, 0);
+  early.jobs.push({ drive: 'config', state: 'copying', doneBytes: 1, remainingBytes: 5 });
+  expect(
+    watch(attemptIn('mirroring'), (second) => (second === 0 ? early : qemuWith(second, 1000 - second))),
+  ).toBeUndefined();
 });
 
 test('a guest may take long to shut down, but the end of a backup may not hold its writes', () => {

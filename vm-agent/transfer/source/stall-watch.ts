@@ -44,7 +44,9 @@ export class StallWatch {
     const remaining = parts.reduce((sum, part) => sum + (part.remainingBytes ?? 0), 0);
     const isIdle = stage === 'shuttingDown' && remaining === 0;
     if (done !== this.#done.bytes || isIdle) this.#done = { bytes: done, atMs: nowMs };
-    // qemu reports nothing as remaining before it has measured the work.
-    if (remaining > 0 && remaining < this.#least.bytes) this.#least = { bytes: remaining, atMs: nowMs };
+    // The other drives are small. Until qemu has measured the root disk, their rest would pass for the least.
+    const main = stage === 'migrating' ? migration : jobs.find(({ drive }) => drive === 'root');
+    const bytes = main?.doneBytes ? (main.remainingBytes ?? 0) : 0;
+    if (bytes > 0 && bytes < this.#least.bytes) this.#least = { bytes, atMs: nowMs };
   }
 }
