@@ -1,6 +1,7 @@
 /** VMs on a real node that a release's controller and images created go on under this checkout's. */
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { run } from '../../../devstack/run.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
@@ -137,6 +138,7 @@ describeWith(VM_PREREQUISITES, 'an upgrade on two real nodes', () => {
       await waitForNodeAgent(stack, 2);
       const vm = await bootVm(installation, 'db');
       await installation.upgrade(vmInstallFlags(VM_IMAGES));
+      await installation.kubectl('rollout', 'status', 'daemonset', `--namespace=${SYSTEM_NAMESPACE}`, '--timeout=180s');
       await waitForImages(vm, VM_IMAGES.agent, RELEASED_IMAGES.runtime);
       await waitForAgent(installation, vm, 200);
 
