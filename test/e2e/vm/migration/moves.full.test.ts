@@ -119,7 +119,7 @@ describeWith(VM_PREREQUISITES, 'a move between real nodes', () => {
 
   /** The nodes share the host's file system, so one directory can stand for network storage. */
   async function createSharedClaim(name: string): Promise<void> {
-    const path = join(fixture.stack.dir, name);
+    const path = join(fixture.stack.dir, `volume-${name}`);
     mkdirSync(path);
     const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: NODES }];
     const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions }] } };
