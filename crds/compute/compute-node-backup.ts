@@ -59,9 +59,11 @@ const statusSchema = z
   .object({
     observedGeneration: z.int().min(-1).optional().describe('The `metadata.generation` that this status reflects.'),
     phase: z
-      .enum(['Pending', 'Copying', 'Completed', 'Failed', 'Lost', 'Terminating'])
+      .enum(['Pending', 'Copying', 'Completed', 'Failed', 'Lost', 'Unknown', 'Terminating'])
       .optional()
-      .describe('`Failed` is final. `Lost` means that the claim of a completed backup is gone.'),
+      .describe(
+        '`Failed` is final. A completed backup is `Lost` if its data is gone, and `Unknown` while its cluster is unreachable.',
+      ),
     reason: name.optional().describe('Machine-readable cause of the phase, in CamelCase.'),
     message: message.optional().describe('Human-readable cause of the phase.'),
     progress: transferProgressSchema
@@ -76,6 +78,7 @@ const statusSchema = z
     cluster: name.optional().describe('Name of the ComputeCluster that has the claim, or `local`.'),
     clusterUid: name.optional().describe("UID of that cluster's `kube-system` namespace."),
     claimName: name.optional().describe('The claim that has the backup, in the same namespace of that cluster.'),
+    isDiskMissing: z.boolean().optional().describe('True if a restore has found no disk in the claim.'),
     transfer: transferSchema.optional().describe('The copy that is under way, to or from the claim.'),
     failedRestores: z.array(failedRestoreSchema).max(32).optional().describe('The restores that are being retried.'),
     stepError: stepErrorSchema.optional().describe('Why the next step cannot complete.'),
@@ -91,6 +94,13 @@ const statusSchema = z
     message: 'Waiting for a controller that runs with --vms (chart value vm.enabled)',
   });
 
+/** What the claim of a completed backup carries, so that an object without its status can find the backup again. */
+export const backupRecordSchema = statusSchema
+  .unwrap()
+  .pick({ startedAt: true, sizeGiB: true, firmware: true, source: true })
+  .extend({ computeNode: name, completedAt: z.iso.datetime() });
+
+export type BackupRecord = z.infer<typeof backupRecordSchema>;
 export type BackupStatus = z.infer<typeof statusSchema>;
 export type BackupPhase = NonNullable<BackupStatus['phase']>;
 export type BackupTransfer = z.infer<typeof transferSchema>;

@@ -105,7 +105,7 @@ spec:
                   minimum: -1
                   format: int64
                 phase:
-                  description: "`Failed` is final. `Lost` means that the claim of a completed backup is gone."
+                  description: "`Failed` is final. A completed backup is `Lost` if its data is gone, and `Unknown` while its cluster is unreachable."
                   type: string
                   enum:
                     - Pending
@@ -113,6 +113,7 @@ spec:
                     - Completed
                     - Failed
                     - Lost
+                    - Unknown
                     - Terminating
                 reason:
                   description: Machine-readable cause of the phase, in CamelCase.
@@ -195,6 +196,9 @@ spec:
                   description: The claim that has the backup, in the same namespace of that cluster.
                   type: string
                   maxLength: 253
+                isDiskMissing:
+                  description: True if a restore has found no disk in the claim.
+                  type: boolean
                 transfer:
                   description: The copy that is under way, to or from the claim.
                   type: object

@@ -50,14 +50,13 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   });
   onStop(() => clusters.stop());
   await caches.whenSynced('ComputeNode');
-  const sources = { computeNodes: vms, clusters };
+  const sources = { computeNodes: vms, backups, clusters };
   const ports: VmPorts = {
     client,
     log,
     recorder,
     nowMs,
     config,
-    backups,
     ...sources,
     ...exposeVmMetrics(metrics.registry, sources),
   };

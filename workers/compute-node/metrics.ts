@@ -7,7 +7,7 @@ import { countEndedMigrations, exposeMigrationGauges } from './migration-metrics
 
 export function exposeVmMetrics(
   registry: Registry,
-  { computeNodes, clusters }: Pick<VmPorts, 'computeNodes' | 'clusters'>,
+  { computeNodes, backups, clusters }: Pick<VmPorts, 'computeNodes' | 'backups' | 'clusters'>,
 ): Pick<VmPorts, 'onPlacement' | 'onStatusWritten'> {
   const gauge = sampledGauges(registry);
   gauge(
@@ -23,6 +23,9 @@ export function exposeVmMetrics(
     computeNodes
       .list()
       .map(({ metadata: { namespace = '', name }, status }) => [{ namespace, name }, status?.bootCount ?? 0]),
+  );
+  gauge('holdfast_computenode_backups', 'Number of ComputeNodeBackups.', ['phase'], () =>
+    backups.list().map(({ status }) => [{ phase: status?.phase ?? 'Pending' }, 1]),
   );
   gauge(
     'holdfast_compute_cluster_reachable',

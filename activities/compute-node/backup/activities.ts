@@ -29,6 +29,9 @@ const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) =>
     const patch = pod && requestPatch(snapshot.backup, pod, snapshot.observation.vms);
     if (pod && patch) await snapshot.connection?.backups.patchPod(pod, patch);
   },
+  async markBackupClaim({ backup, connection }) {
+    await connection?.backups.markClaim(backup);
+  },
   async deleteBackupPod(snapshot) {
     const pod = podOf(snapshot);
     if (pod !== undefined) await snapshot.connection?.backups.deletePod(pod);

@@ -1,23 +1,36 @@
 /** Reads and writes the pods and claims of backups in one cluster. Every write is idempotent. */
-import { BACKUP_LABEL, backupPodName, newClaimName } from '../../../core/compute-node/backup/names.ts';
+
+import {
+  BACKUP_LABEL,
+  backupPodName,
+  newClaimName,
+  RECORD_ANNOTATION,
+} from '../../../core/compute-node/backup/names.ts';
 import { type Backup, type BackupObjects, isComplete } from '../../../core/compute-node/backup/observation.ts';
 import { type BackupPodInput, renderBackupClaim, renderBackupPod } from '../../../core/compute-node/backup/pod.ts';
+import { toRecord } from '../../../core/compute-node/backup/record.ts';
 import type { Side } from '../../../core/compute-node/backup/side.ts';
 import type { PodPatch } from '../../../core/compute-node/pod-updates.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import {
+  type BackupRecord,
+  backupRecordSchema,
+  type ComputeNodeBackup,
+} from '../../../crds/compute/compute-node-backup.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { strategicPatch } from '../../../kubernetes/patches.ts';
+import { mergePatch, strategicPatch } from '../../../kubernetes/patches.ts';
 import { type ObjectRef, persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
 import { StepError } from '../provider.ts';
 import { withLimitRanges } from '../qemu/limit-ranges.ts';
-import { readPowerStatus } from '../qemu/reports.ts';
+import { parseAnnotation, readPowerStatus } from '../qemu/reports.ts';
 import { ensure, remove } from '../qemu/writes.ts';
 
 type Objects = Omit<BackupObjects, 'clusterUid'>;
+
+type Marked = { claimName: string; record: BackupRecord };
 
 export class ClusterBackups {
   readonly #client: KubernetesClient;
@@ -41,6 +54,25 @@ export class ClusterBackups {
     const claims = claimRefsOf(backup).map((ref) => findObject(this.#client, persistentVolumeClaims, ref));
     const pod = findObject(this.#client, pods, podRefOf(backup.metadata));
     return toObjects(backup, ...(await Promise.all([pod, Promise.all(claims)])));
+  }
+
+  listMarkedCached(backup: ObjectRef): Marked[] {
+    const claims = this.#cache.storage.claims.byIndex('backup', `${backup.namespace}/${backup.name}`);
+    return claims.flatMap((claim) => toMarked(backup, claim));
+  }
+
+  /** A lagging cache could still have the claim of a backup that was deleted and created again. */
+  async listMarked(backup: ObjectRef): Promise<Marked[]> {
+    const claims = this.listMarkedCached(backup).map(({ claimName: name }) =>
+      findObject(this.#client, persistentVolumeClaims, { namespace: backup.namespace, name }),
+    );
+    return (await Promise.all(claims)).flatMap((claim) => toMarked(backup, claim));
+  }
+
+  async markClaim(backup: Backup): Promise<void> {
+    const ref = { namespace: backup.metadata.namespace, name: backup.status.claimName ?? '' };
+    const annotations = { [RECORD_ANNOTATION]: JSON.stringify(toRecord(backup)) };
+    await this.#client.patch(persistentVolumeClaims, ref, mergePatch({}, { metadata: { annotations } }));
   }
 
   /** The VM's pod is in the same namespace, so the agent's ServiceAccount exists. */
@@ -97,11 +129,20 @@ const isOwn = (backup: ObjectRef, object: KubernetesObject | undefined): object 
 const toSide = (backup: ObjectRef, pod: Pod | undefined): Side =>
   isOwn(backup, pod) ? { pod, agent: readPowerStatus(pod) } : {};
 
+function toMarked(backup: ObjectRef, claim: KubernetesObject | undefined): Marked[] {
+  if (!isOwn(backup, claim) || isTerminating(claim)) return [];
+  const record = parseAnnotation(claim, RECORD_ANNOTATION, backupRecordSchema);
+  return record === undefined ? [] : [{ claimName: claim.metadata.name, record }];
+}
+
 function toObjects(
   { metadata }: ComputeNodeBackup,
   pod: Pod | undefined,
   claims: (KubernetesObject | undefined)[],
 ): Objects {
   const names = claims.flatMap((claim) => (isOwn(metadata, claim) && !isTerminating(claim) ? claim.metadata.name : []));
-  return { kind: 'objects', ...toSide(metadata, pod), claims: names };
+  const marked = claims.flatMap((claim) =>
+    claim?.metadata.annotations?.[RECORD_ANNOTATION] ? claim.metadata.name : [],
+  );
+  return { kind: 'objects', ...toSide(metadata, pod), claims: names, markedClaims: marked };
 }

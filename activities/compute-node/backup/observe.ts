@@ -1,6 +1,14 @@
 /** Observes a ComputeNodeBackup's objects and VMs. */
-import { type BackupObservation, isComplete, type ObservedVm } from '../../../core/compute-node/backup/observation.ts';
+
+import {
+  type BackupObservation,
+  isComplete,
+  type MarkedClaim,
+  type ObservedVm,
+} from '../../../core/compute-node/backup/observation.ts';
+import { CLAIMS_UNKNOWN } from '../../../core/compute-node/disks/resolve.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
@@ -10,6 +18,7 @@ import type { ClusterConnection } from '../clusters/connection.ts';
 import type { ClusterAccess } from '../clusters/registry.ts';
 import type { VmPorts } from '../ports.ts';
 import { listVmsOf } from './indexes.ts';
+import type { ClusterBackups } from './objects.ts';
 
 export interface ObservedBackup {
   observation: BackupObservation;
@@ -20,26 +29,61 @@ export interface ObservedBackup {
 /** Enough to decide whether to reconcile. */
 export function observeCached(ports: VmPorts, backup: ComputeNodeBackup): BackupObservation {
   const vms = listCachedVms(ports, backup).map((vm) => observeVm(ports, vm));
+  const found = listSearched(ports, backup).flatMap(({ backups, ...location }) =>
+    backups.listMarkedCached(backup.metadata).map((claim) => ({ ...location, ...claim })),
+  );
   const access = findCluster(ports, backup);
-  if (access.kind !== 'connected') return { cluster: access, vms };
+  if (access.kind !== 'connected') return { cluster: access, vms, found };
   const { backups, uid = '' } = access.connection;
-  return { cluster: { ...backups.observeCached(backup), clusterUid: uid }, vms };
+  return { cluster: { ...backups.observeCached(backup), clusterUid: uid }, vms, found };
 }
 
 /** Reads from the API server whatever would end a copy if a lagging cache did not have it yet. */
 export async function observe(ports: VmPorts, backup: ComputeNodeBackup): Promise<ObservedBackup> {
   const vms = (await listCurrentVms(ports, backup)).map((vm) => observeVm(ports, vm));
+  const found: MarkedClaim[] = [];
+  for (const { backups, ...location } of listSearched(ports, backup))
+    for (const claim of await backups.listMarked(backup.metadata)) found.push({ ...location, ...claim });
   const access = findCluster(ports, backup);
-  if (access.kind !== 'connected') return { observation: { cluster: access, vms } };
+  if (access.kind !== 'connected') return { observation: { cluster: access, vms, found } };
   const { connection } = access;
   try {
     const cluster = { ...(await connection.backups.observe(backup)), clusterUid: connection.uid ?? '' };
-    return { connection, observation: { cluster, vms } };
+    return { connection, observation: { cluster, vms, found } };
   } catch (error) {
     if (!isApiError(error)) throw error;
     ports.log.warn({ cluster: backup.status?.cluster, problem: error.message }, "failed to read a backup's objects");
-    return { observation: { cluster: { kind: 'stale' }, vms } };
+    return {
+      observation: {
+        cluster: unobserved(backup, 'RequestFailed', `reading its pod and claim failed (${error.reason})`),
+        vms,
+        found,
+      },
+    };
   }
+}
+
+/** A backup that waits for its cluster says why. A complete one stays ready through a restart or a failed request. */
+function unobserved(
+  backup: ComputeNodeBackup,
+  reason: string,
+  text: string,
+): Exclude<ClusterAccess, { kind: 'connected' }> {
+  if (isComplete(backup) && !isTerminating(backup)) return { kind: 'stale' };
+  return { kind: 'unreachable', reason, message: `Cluster ${backup.status?.cluster}: ${text}` };
+}
+
+/** The clusters in which a claim may have the backup that the status does not know of. */
+function listSearched(
+  ports: VmPorts,
+  backup: ComputeNodeBackup,
+): (Pick<MarkedClaim, 'cluster' | 'clusterUid'> & { backups: ClusterBackups })[] {
+  if (isComplete(backup)) return [];
+  return ports.clusters
+    .list()
+    .flatMap(({ name, connection }) =>
+      connection?.isFresh() ? { cluster: name, clusterUid: connection.uid ?? '', backups: connection.backups } : [],
+    );
 }
 
 function listCachedVms(ports: VmPorts, backup: ComputeNodeBackup): readonly ComputeNode[] {
@@ -66,7 +110,8 @@ function findCluster({ clusters }: VmPorts, backup: ComputeNodeBackup): ClusterA
   const { cluster, clusterUid, claimName = '' } = backup.status ?? {};
   if (cluster === undefined || clusterUid === undefined) return { kind: 'none' };
   const access = clusters.find({ cluster, clusterUid });
-  if (access.kind === 'connected') return access.connection.cache.storage.isKnown ? access : { kind: 'stale' };
+  if (access.kind === 'connected')
+    return access.connection.cache.storage.isKnown ? access : unobserved(backup, 'ClaimsUnknown', CLAIMS_UNKNOWN);
   if (access.kind === 'stale' || access.successorUid === undefined) return access;
   const successor = clusters.find({ cluster, clusterUid: access.successorUid });
   const claims = successor.kind === 'connected' ? successor.connection.backups.observeCached(backup).claims : [];

@@ -1,5 +1,5 @@
 /** The claims, volumes and node-local disks of one cluster that runs VMs. */
-import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
+import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
 import { type Claim, type Disk, type DiskRef, diskKey } from '../../../core/compute-node/disks/disk.ts';
 import {
   DISK_OWNER_ANNOTATION,
@@ -32,6 +32,8 @@ export class StorageCache implements ClusterStorage {
     trim: trimClaim,
     indexes: {
       usedBy: ({ metadata }) => [metadata.labels?.[USED_BY_LABEL] ?? []].flat(),
+      backup: ({ metadata: { namespace, labels } }) =>
+        labels?.[BACKUP_LABEL] ? [`${namespace}/${labels[BACKUP_LABEL]}`] : [],
       diskOwner: (claim) => ownerKeys(managedDisksOf(claim)),
     },
   });
@@ -123,8 +125,10 @@ function trimClaim({ metadata, spec, status }: PersistentVolumeClaim): Persisten
   const labels = Object.fromEntries(
     Object.entries(metadata.labels ?? {}).filter(([key]) => key.startsWith(KEY_PREFIX)),
   );
-  const owner = metadata.annotations?.[DISK_OWNER_ANNOTATION];
-  const annotations = owner === undefined ? undefined : { [DISK_OWNER_ANNOTATION]: owner };
+  const kept = Object.entries(metadata.annotations ?? {}).filter(
+    ([key]) => key === DISK_OWNER_ANNOTATION || key === RECORD_ANNOTATION,
+  );
+  const annotations = kept.length === 0 ? undefined : Object.fromEntries(kept);
   return {
     metadata: { name, namespace, uid, resourceVersion, deletionTimestamp, labels, annotations },
     spec: { volumeMode: spec?.volumeMode, volumeName: spec?.volumeName, resources: spec?.resources },

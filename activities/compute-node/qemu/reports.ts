@@ -83,7 +83,7 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
   disks: z.array(localDiskSchema).optional(),
 });
 
-function parseAnnotation<T>({ metadata }: KubernetesObject, key: string, schema: z.ZodType<T>): T | undefined {
+export function parseAnnotation<T>({ metadata }: KubernetesObject, key: string, schema: z.ZodType<T>): T | undefined {
   try {
     return schema.safeParse(JSON.parse(metadata.annotations?.[key] ?? 'null')).data;
   } catch {

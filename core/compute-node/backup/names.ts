@@ -6,6 +6,8 @@ import { KEY_PREFIX } from '../names.ts';
 export const BACKUP_FINALIZER = `${KEY_PREFIX}backup-protection`;
 /** The name of the ComputeNodeBackup, on its pod and its claim. They have none of the labels of a VM's objects. */
 export const BACKUP_LABEL = `${KEY_PREFIX}backup`;
+/** `BackupRecord` as JSON, on a claim that has a complete backup. */
+export const RECORD_ANNOTATION = `${KEY_PREFIX}backup-record`;
 /** The `status.transfer.id` that a pod was created for. */
 export const TRANSFER_ANNOTATION = `${KEY_PREFIX}transfer`;
 /** `GuestConfig` as JSON. A backup's pod has it instead of a Secret. */
@@ -14,5 +16,5 @@ export const GUEST_CONFIG_ANNOTATION = `${KEY_PREFIX}guest-config`;
 /** The same for every attempt, so that two pods never mount the claim. The hash avoids the names of users' pods. */
 export const backupPodName = (backup: string): string => `backup-${backup}-${shortHash(backup)}`;
 
-/** With the UID, a new backup never opens the claim that an earlier one of its name has left. */
+/** With the UID, a new backup never writes to the claim that an earlier one of its name has left. */
 export const newClaimName = ({ name, uid = '' }: ObjectMeta): string => `backup-${name}-${uid.slice(0, 8)}`;

@@ -1,6 +1,6 @@
 /** What the controller knows about a backup's cluster, and about the VMs that it is copied from or to. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { BackupRecord, BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Cause, Instance } from '../observation.ts';
 import { TRANSFER_ANNOTATION } from './names.ts';
@@ -20,6 +20,16 @@ export interface BackupObjects extends Side {
   clusterUid: string;
   /** The names of the claims that are not being deleted. */
   claims: string[];
+  /** Those of them that have the record of a complete backup. */
+  markedClaims: string[];
+}
+
+/** A claim with the backup's label and the record of a complete backup. */
+export interface MarkedClaim {
+  cluster: string;
+  clusterUid: string;
+  claimName: string;
+  record: BackupRecord;
 }
 
 export interface BackupObservation {
@@ -27,6 +37,8 @@ export interface BackupObservation {
   cluster: BackupObjects | { kind: 'none' | 'stale' } | ({ kind: 'unreachable' } & Cause);
   /** The VM of the spec, or once the backup is complete, those that are to be restored from it. */
   vms: ObservedVm[];
+  /** In all clusters. Looked for only while the status is not that of a complete backup. */
+  found?: MarkedClaim[];
 }
 
 export interface BackupPlanOptions {

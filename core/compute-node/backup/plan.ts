@@ -1,4 +1,5 @@
 /** Computes a ComputeNodeBackup's status and next step. The status must be stored before the step runs. */
+
 import type { BackupPhase, BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { isTerminating } from '../../pods/predicates.ts';
@@ -7,9 +8,11 @@ import { truncateText } from '../../util/truncate.ts';
 import { ABANDON_ANNOTATION } from '../names.ts';
 import type { Cause } from '../observation.ts';
 import { MAX_MESSAGE_LENGTH } from '../plan.ts';
+import { DISK_MISSING } from '../protocol.ts';
 import { BACKUP_FINALIZER } from './names.ts';
 import { type Backup, type BackupObservation, type BackupPlanOptions, isComplete } from './observation.ts';
-import { advanceRestores, listReaders } from './restores.ts';
+import { adoptClaim } from './record.ts';
+import { advanceRestores, listDependents } from './restores.ts';
 import { type BackupStep, nextBackupStep } from './steps.ts';
 import { advanceBackup } from './take.ts';
 
@@ -26,6 +29,10 @@ export function planBackup(
   options: BackupPlanOptions,
 ): BackupPlan {
   const initial: Backup = { ...stored, status: { ...stored.status, observedGeneration: stored.metadata.generation } };
+  const adopted = adoptClaim(initial, observation.found);
+  // The objects that were observed are those of the status before the adoption.
+  if (adopted !== initial.status)
+    return planBackup({ ...stored, status: adopted }, { cluster: { kind: 'stale' }, vms: [] }, options);
   const backup: Backup = { ...stored, status: advance(initial, observation, options) };
   const step = nextBackupStep(backup, observation);
   const { stepError, transfer } = backup.status;
@@ -52,16 +59,16 @@ function advance(backup: Backup, observation: BackupObservation, options: Backup
     return status.reason === 'WaitingForController' ? { ...status, reason: undefined, message: undefined } : status;
   }
   if (cluster.kind !== 'objects') return status;
-  if (isLost(backup, observation)) return { ...status, transfer: undefined, failedRestores: undefined };
+  // A claim that returns may have the disk.
+  if (lacksClaim(backup, observation))
+    return { ...status, transfer: undefined, failedRestores: undefined, isDiskMissing: undefined };
+  if (status.isDiskMissing) return status;
   const found = { ...status, clusterUid: cluster.clusterUid };
   return { ...found, ...advanceRestores({ ...backup, status: found }, cluster, vms, options) };
 }
 
 const lacksClaim = ({ status }: Backup, { cluster }: BackupObservation): boolean =>
   cluster.kind === 'objects' && !cluster.claims.includes(status.claimName ?? '');
-
-const isLost = (backup: Backup, observation: BackupObservation): boolean =>
-  observation.cluster.kind === 'objects' ? lacksClaim(backup, observation) : backup.status.phase === 'Lost';
 
 const isClaimRemoved = (backup: Backup, observation: BackupObservation): boolean =>
   backup.status.phase === 'Failed' && lacksClaim(backup, observation);
@@ -70,7 +77,19 @@ function summarize(backup: Backup, observation: BackupObservation): Summary {
   const { phase = 'Pending', reason, message, claimName, cluster, source } = backup.status;
   if (isTerminating(backup)) return { phase: 'Terminating', ...explainDeletion(backup, observation) };
   if (!isComplete(backup)) return { phase, reason, message };
-  if (isLost(backup, observation))
+  if (observation.cluster.kind === 'stale' && (phase === 'Lost' || phase === 'Unknown'))
+    return { phase, reason, message };
+  if (observation.cluster.kind === 'unreachable') {
+    const { kind: _kind, ...cause } = observation.cluster;
+    return { phase: cause.reason === 'ClusterNotFound' ? 'Lost' : 'Unknown', ...cause };
+  }
+  if (backup.status.isDiskMissing)
+    return {
+      phase: 'Lost',
+      reason: DISK_MISSING,
+      message: `PersistentVolumeClaim ${claimName} in cluster ${cluster} has no disk`,
+    };
+  if (lacksClaim(backup, observation))
     return {
       phase: 'Lost',
       reason: 'ClaimMissing',
@@ -90,10 +109,13 @@ function explainDeletion(backup: Backup, observation: BackupObservation): Partia
   if (cluster.kind === 'stale') return { reason, message };
   const advice = `To leave its pod and claim behind, annotate the ComputeNodeBackup with ${ABANDON_ANNOTATION}=true`;
   if (cluster.kind === 'unreachable') return { reason: 'DeletionBlocked', message: `${cluster.message}. ${advice}` };
-  const readers = isComplete(backup) && !isLost(backup, observation) ? listReaders(backup, vms) : [];
+  const readers = isComplete(backup) && !lacksClaim(backup, observation) ? listDependents(backup, vms) : [];
   const [reader] = readers.map(({ vm }) => vm.metadata.name).sort();
   if (reader !== undefined)
-    return { reason: 'InUse', message: `Waiting until ComputeNode ${reader} is restored or deleted` };
+    return {
+      reason: 'InUse',
+      message: `Waiting until ComputeNode ${reader} has booted from the backup, or is deleted`,
+    };
   if (stepError !== undefined) return stepError;
   const pod = cluster.kind === 'objects' ? cluster.pod : undefined;
   return pod === undefined
@@ -112,5 +134,7 @@ function listConditions({ phase, reason = phase, message }: Summary): Condition[
 /** True if the backup has ended, and no restore reads it. */
 export function isSettled({ status }: ComputeNodeBackup): boolean {
   const { phase, transfer } = status ?? {};
-  return transfer === undefined && (phase === 'Completed' || phase === 'Failed' || phase === 'Lost');
+  return (
+    transfer === undefined && (phase === 'Completed' || phase === 'Failed' || phase === 'Lost' || phase === 'Unknown')
+  );
 }

@@ -4,7 +4,7 @@ import {
   backupObjects,
   backupWith,
   COMPLETED,
-  ONLY_CLAIM,
+  MARKED_CLAIM,
   reportIn,
   transferAt,
 } from '../../../test/support/fixtures/backups.ts';
@@ -37,7 +37,7 @@ function target(name = 'db', status: object = {}, changes: Changes = {}) {
 
 const completed = (status: BackupStatus = {}, metadata?: object): Backup =>
   backupWith({ ...COMPLETED, ...status }, metadata);
-const plan = (backup: Backup, vms: ObservedVm[], cluster = ONLY_CLAIM) =>
+const plan = (backup: Backup, vms: ObservedVm[], cluster = MARKED_CLAIM) =>
   planBackup(backup, { cluster, vms }, { nowMs: Date.parse(NOW), timeoutMs: 300_000, newId: 'new' });
 
 describe('a completed backup', () => {
@@ -50,7 +50,6 @@ describe('a completed backup', () => {
 
   test.each([
     ['has booted', target('db', { bootCount: 1 })],
-    ['has its disk but cannot boot', target('db', {}, { agent: { reason: 'FirmwareMismatch' } })],
     ['has an existing root disk', target('db', {}, { spec: { root: { disk: 'retained' } } })],
     ['is in another cluster', target('db', {}, { placement: { clusterUid: 'other' } })],
   ])('is not sent to a VM that %s, which does not block its deletion', (_, vm) => {
@@ -72,10 +71,32 @@ describe('a completed backup', () => {
   test('removes its pod and forgets the failures once the VM has accepted', () => {
     const backup = completed({ transfer: transferAt('Copying'), failedRestores: [FAILURE] });
     const vm = target('db', ACTIVE, { agent: { transfer: reportIn('accepted') } });
-    expect(plan(backup, [vm], backupObjects())).toMatchObject({
+    expect(plan(backup, [vm], { ...backupObjects(), markedClaims: MARKED_CLAIM.claims })).toMatchObject({
       status: { transfer: undefined, failedRestores: undefined },
       step: 'deleteBackupPod',
     });
+  });
+
+  test.each([
+    ['is stopped', target('db', { power: { state: 'Stopped', sequence: 1 } }, { agent: { state: 'stopped' } })],
+    ['is too small', target('db', {}, { spec: { root: { sizeGiB: 1 } } })],
+    ['has its disk but cannot boot', target('db', {}, { agent: { reason: 'FirmwareMismatch' } })],
+  ])('is not sent to a VM that %s, but is kept for it', (_, vm) => {
+    expect(plan(completed({}, { deletionTimestamp: NOW }), [vm])).toMatchObject({
+      status: { reason: 'InUse', transfer: undefined },
+      step: undefined,
+    });
+  });
+
+  test('is Lost if its claim has no disk, and can then be deleted', () => {
+    const empty = backupObjects({ transfer: reportIn('rolledBack', { reason: 'DiskMissing' }) });
+    const { status } = plan(completed({ transfer: transferAt('Admitted') }), [target('db', ACTIVE)], empty);
+    expect(plan(backupWith(status), [target()]).status).toMatchObject({
+      phase: 'Lost',
+      reason: 'DiskMissing',
+      transfer: undefined,
+    });
+    expect(plan(backupWith(status, { deletionTimestamp: NOW }), [target()]).step).toBe('deleteBackupClaim');
   });
 
   test('is not deleted while a placed VM waits for it', () => {

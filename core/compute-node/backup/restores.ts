@@ -1,8 +1,10 @@
 /** Sends a completed backup to the VMs that wait for it. They take turns, because one pod at a time can mount the claim. */
+
 import type { BackupStatus, FailedRestore } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import type { Cause } from '../observation.ts';
+import { DISK_MISSING } from '../protocol.ts';
 import { findCopyObstacle } from './active-copy.ts';
 import { advanceAttempt, newTransfer } from './attempt.ts';
 import {
@@ -12,6 +14,7 @@ import {
   findTransferVm,
   type ObservedVm,
 } from './observation.ts';
+import { reportOf } from './reports.ts';
 import { backupToRestore, findBackupProblem, lacksDisk } from './restored-vm.ts';
 
 const FIRST_RETRY_MS = 5_000;
@@ -20,8 +23,15 @@ const MAX_RETRY_MS = 300_000;
 const MAX_FAILED_RESTORES = 32;
 const MAX_MESSAGE_LENGTH = 1024;
 
+/** The placed VMs that may still need the backup, even if they are stopped or too small. It is not deleted before them. */
+export function listDependents({ status }: Backup, vms: readonly ObservedVm[]): ObservedVm[] {
+  const isDependent = ({ vm }: ObservedVm): boolean =>
+    backupToRestore(vm) !== undefined && !isTerminating(vm) && vm.status?.placement?.clusterUid === status.clusterUid;
+  return status.isDiskMissing ? [] : vms.filter(isDependent);
+}
+
 /** The placed VMs that are being restored, or may ask for it without another request of a user. */
-export function listReaders(backup: Backup, vms: readonly ObservedVm[]): ObservedVm[] {
+function listReaders(backup: Backup, vms: readonly ObservedVm[]): ObservedVm[] {
   return vms.filter(({ vm, instance }) => {
     const { placement, power, activeCopy } = vm.status ?? {};
     if (placement === undefined || isTerminating(vm) || findBackupProblem(vm, backup) !== undefined) return false;
@@ -40,7 +50,7 @@ export function advanceRestores(
   objects: BackupObjects,
   vms: readonly ObservedVm[],
   options: BackupPlanOptions,
-): Pick<BackupStatus, 'transfer' | 'failedRestores'> {
+): Pick<BackupStatus, 'transfer' | 'failedRestores' | 'isDiskMissing'> {
   const { transfer, failedRestores = [] } = backup.status;
   const readers = listReaders(backup, vms);
   const failures = failedRestores.filter((each) => readers.some(({ vm }) => vm.metadata.uid === each.computeNodeUid));
@@ -55,6 +65,7 @@ export function advanceRestores(
   const other = findTransferVm(backup, readers);
   if (other === undefined) return result(undefined);
   const outcome = advanceAttempt({ backup, transfer, own: objects, other, options });
+  if (reportOf(objects, transfer.id)?.reason === DISK_MISSING) return { ...result(undefined, []), isDiskMissing: true };
   const ofOthers = failures.filter(({ computeNodeUid }) => computeNodeUid !== transfer.computeNodeUid);
   if (outcome.kind === 'succeeded') return result(undefined, ofOthers);
   if (outcome.kind === 'failed')

@@ -4,13 +4,14 @@ import { ABANDON_ANNOTATION } from '../names.ts';
 import { BACKUP_FINALIZER } from './names.ts';
 import { type Backup, type BackupObjects, type BackupObservation, isComplete, isPodOfTransfer } from './observation.ts';
 import { requestPatch } from './pod.ts';
-import { listReaders } from './restores.ts';
+import { listDependents } from './restores.ts';
 
 /** Each step is an activity type, so the names must not change. */
 export const BACKUP_STEPS = [
   'addBackupFinalizer',
   'createBackupPod',
   'updateBackupPod',
+  'markBackupClaim',
   'deleteBackupPod',
   'deleteBackupClaim',
   'removeBackupFinalizer',
@@ -31,8 +32,10 @@ function nextObjectStep(
   objects: BackupObjects,
   observation: BackupObservation,
 ): BackupStep | undefined {
-  const { pod, claims } = objects;
-  const { transfer } = backup.status;
+  const { pod, claims, markedClaims } = objects;
+  const { transfer, claimName = '' } = backup.status;
+  const needsRecord = isComplete(backup) && claims.includes(claimName) && !markedClaims.includes(claimName);
+  if (needsRecord && !isTerminating(backup)) return 'markBackupClaim';
   if (pod !== undefined && !isPodOfTransfer(backup, pod) && !isTerminating(pod)) return 'deleteBackupPod';
   if (listUnwantedClaims(backup, observation).length > 0) return 'deleteBackupClaim';
   if (transfer === undefined)
@@ -41,10 +44,13 @@ function nextObjectStep(
   return requestPatch(backup, pod, observation.vms) && 'updateBackupPod';
 }
 
-/** A claim other than `status.claimName` was created before the status of a restored object was written. */
+/** A claim other than `status.claimName` was created before the status of a restored object was written. A complete one goes only with the object. */
 export function listUnwantedClaims(backup: Backup, { cluster, vms }: BackupObservation): string[] {
   const { claimName, transfer } = backup.status;
-  const isKept = isComplete(backup) && (!isTerminating(backup) || listReaders(backup, vms).length > 0);
+  const isKept = isComplete(backup) && (!isTerminating(backup) || listDependents(backup, vms).length > 0);
   const wanted = isKept || transfer !== undefined ? claimName : undefined;
-  return cluster.kind === 'objects' ? cluster.claims.filter((name) => name !== wanted) : [];
+  if (cluster.kind !== 'objects') return [];
+  return cluster.claims.filter(
+    (name) => name !== wanted && (isTerminating(backup) || !cluster.markedClaims.includes(name)),
+  );
 }

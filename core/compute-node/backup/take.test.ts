@@ -5,6 +5,7 @@ import {
   backupWith,
   CLAIM,
   COMPLETED,
+  MARKED_CLAIM,
   ONLY_CLAIM,
   reportIn,
   STARTED,
@@ -98,7 +99,8 @@ describe('an attempt', () => {
 
   test('is complete once the receiver has accepted, even if the VM is gone', () => {
     const { status, step } = plan(at('Copying'), backupObjects({ transfer: reportIn('accepted') }), []);
-    expect([status.phase, status.transfer, step]).toEqual(['Completed', undefined, 'deleteBackupPod']);
+    expect([status.phase, status.transfer, step]).toEqual(['Completed', undefined, 'markBackupClaim']);
+    expect(plan(backupWith(status), { ...backupObjects(), markedClaims: [CLAIM] }).step).toBe('deleteBackupPod');
     expect(status.conditions).toMatchObject([{ type: 'Ready', status: 'True' }]);
   });
 
@@ -189,10 +191,47 @@ describe('an ended backup', () => {
     expect(plan(backupWith(status), ONLY_CLAIM).status.phase).toBe('Completed');
   });
 
+  test.each([
+    ['ClusterUnreachable', 'Unknown'],
+    ['ClusterNotFound', 'Lost'],
+  ])('is not ready with the reason %s', (reason, phase) => {
+    const { status } = plan(backupWith(COMPLETED), { kind: 'unreachable', reason, message: 'down' });
+    expect([status.phase, status.conditions?.[0]]).toMatchObject([phase, { type: 'Ready', status: 'False', reason }]);
+    expect(plan(backupWith(status), MARKED_CLAIM).status.phase).toBe('Completed');
+  });
+
+  test.each([
+    ['no status', {}, 'db', 'Completed'],
+    ['the status of its copy', at('Copying').status, 'db', 'Completed'],
+    ['a failure of its own claim', { ...STARTED, phase: 'Failed' as const }, 'db', 'Completed'],
+    ['no status, for another VM', {}, 'web', 'Pending'],
+  ])('that is restored with %s finds its claim', (_, stored, computeNode, phase) => {
+    const found = [
+      { cluster: 'local', clusterUid: 'c', claimName: CLAIM, record: { computeNode, completedAt: LONG_AGO } },
+    ];
+    const observation = { cluster: { kind: 'none' } as const, vms: [], found };
+    const { status } = planBackup(backupWith(stored, { uid: 'new' }), observation, {
+      nowMs: 0,
+      timeoutMs: 0,
+      newId: 'new',
+    });
+    expect([status.phase, status.claimName, status.transfer]).toEqual([
+      phase,
+      phase === 'Completed' ? CLAIM : undefined,
+      undefined,
+    ]);
+  });
+
+  test('keeps a complete claim, whatever its status says', () => {
+    expect(plan(at('Copying'), MARKED_CLAIM).step).toBeUndefined();
+  });
+
   test('whose status was restored deletes only what the new object had created before', () => {
     const restored = backupWith(COMPLETED, { uid: 'another' });
-    expect(plan(restored, ONLY_CLAIM).step).toBeUndefined();
-    expect(plan(restored, { ...ONLY_CLAIM, claims: [CLAIM, 'backup-monday-another'] }).step).toBe('deleteBackupClaim');
+    expect(plan(restored, MARKED_CLAIM).step).toBeUndefined();
+    expect(plan(restored, { ...MARKED_CLAIM, claims: [CLAIM, 'backup-monday-another'] }).step).toBe(
+      'deleteBackupClaim',
+    );
   });
 
   test('is deleted after its claim, or without it if it is abandoned', () => {

@@ -6572,7 +6572,7 @@ spec:
                   minimum: -1
                   format: int64
                 phase:
-                  description: "`Failed` is final. `Lost` means that the claim of a completed backup is gone."
+                  description: "`Failed` is final. A completed backup is `Lost` if its data is gone, and `Unknown` while its cluster is unreachable."
                   type: string
                   enum:
                     - Pending
@@ -6580,6 +6580,7 @@ spec:
                     - Completed
                     - Failed
                     - Lost
+                    - Unknown
                     - Terminating
                 reason:
                   description: Machine-readable cause of the phase, in CamelCase.
@@ -6662,6 +6663,9 @@ spec:
                   description: The claim that has the backup, in the same namespace of that cluster.
                   type: string
                   maxLength: 253
+                isDiskMissing:
+                  description: True if a restore has found no disk in the claim.
+                  type: boolean
                 transfer:
                   description: The copy that is under way, to or from the claim.
                   type: object

@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ABANDON_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
-import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
 import { type ControlPlane, startControlPlane, startVmCluster, type VmCluster } from './fixture.ts';
 import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
@@ -79,21 +78,20 @@ test('no VM can open the claim, or have a smaller disk', async () => {
   await east.deleteVms('opens', 'small');
 });
 
-test('an object that is restored with its status keeps its claim, and is not taken again', async () => {
-  const ref = { namespace: 'default', name: 'monday' };
-  const { status } = await east.client.get(computeNodeBackups, ref);
+test('an object that is restored without its status, or with an older one, keeps its claim and is not taken again', async () => {
+  const { completedAt, ...before } = await whenBackup(east, 'monday', { phase: 'Completed' });
+  const expected = { phase: 'Completed', completedAt, claimName: before.claimName, source: before.source };
   await east.kubectl('annotate', 'computenodebackup/monday', `${ABANDON_ANNOTATION}=true`);
   await east.kubectl('delete', 'computenodebackup/monday');
   await createBackup(east, 'monday', 'db');
-  await whenBackupHas(west, 'monday', ['Pod', 'PersistentVolumeClaim', 'PersistentVolumeClaim']);
-  const patch = JSON.stringify([{ op: 'replace', path: '/status', value: status }]);
+  await whenBackup(east, 'monday', expected);
+  const transfer = { id: 'old', computeNode: 'db', computeNodeUid: 'old', stage: 'Copying', since: completedAt };
+  const patch = JSON.stringify([{ op: 'replace', path: '/status', value: { ...before, phase: 'Copying', transfer } }]);
   await east.kubectl('patch', 'computenodebackup/monday', '--subresource=status', '--type=json', '-p', patch);
+  await whenBackup(east, 'monday', expected);
   await whenBackupHas(west, 'monday', ['PersistentVolumeClaim']);
-  await whenBackup(east, 'monday', {
-    phase: 'Completed',
-    completedAt: status?.completedAt,
-    claimName: status?.claimName,
-  });
+  const metrics = await (await fetch(`${east.controllers[0]?.url}/metrics`)).text();
+  expect(metrics).toContain('holdfast_computenode_backups{phase="Failed"} 2');
 });
 
 test("a VM is restored in the backup's cluster, also after a failure, and the deletion waits for it", async () => {

@@ -17,6 +17,7 @@ status:
   cluster: east
   clusterUid: east-uid
   claimName: backup-monday-5c1d9a42
+  isDiskMissing: false
   transfer:
     id: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13
     computeNode: restored
