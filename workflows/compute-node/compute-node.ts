@@ -8,26 +8,16 @@ import {
   condition,
   continueAsNew,
   proxyActivities,
-  setCurrentDetails,
   setHandler,
-  upsertSearchAttributes,
   workflowInfo,
 } from '@temporalio/workflow';
 import type { VmActivities, VmKey, VmProgress } from '../../activities/compute-node/types.ts';
 import { wake } from '../messages.ts';
-import { VM_QUEUE } from '../queues.ts';
-import { phaseAttribute } from '../search-attributes.ts';
 import { type QueuedCommand, receiveCommands } from './handlers.ts';
+import { displayPhase, FIRST_RETRY_MS, MAX_HISTORY_EVENTS, STEP_OPTIONS } from './step-loop.ts';
 
-const activities = proxyActivities<VmActivities>({
-  taskQueue: VM_QUEUE,
-  startToCloseTimeout: '5m',
-  heartbeatTimeout: '10s',
-  retry: { initialInterval: '1s', maximumInterval: '15s' },
-});
+const activities = proxyActivities<VmActivities>(STEP_OPTIONS);
 
-const MAX_HISTORY_EVENTS = 2_000;
-const FIRST_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 300_000;
 
 export async function computeNode(key: VmKey): Promise<VmProgress> {
@@ -63,11 +53,8 @@ async function recordCommands(key: VmKey, queue: QueuedCommand[]): Promise<void>
   }
 }
 
-function display({ phase, reason, location, migration }: VmProgress): void {
+function display(progress: VmProgress): void {
+  const { location, migration } = progress;
   const move = migration && `· move ${migration.sequence}: ${migration.phases.at(-1)} ${migration.reason ?? ''}`.trim();
-  setCurrentDetails(
-    [`**${phase}**`, reason && `(${reason})`, location && `on \`${location}\``, move].filter(Boolean).join(' '),
-  );
-  if (workflowInfo().typedSearchAttributes.get(phaseAttribute) !== phase)
-    upsertSearchAttributes([{ key: phaseAttribute, value: phase }]);
+  displayPhase(progress, location && `on \`${location}\``, move);
 }
