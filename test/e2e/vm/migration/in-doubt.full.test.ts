@@ -1,7 +1,8 @@
 /** The target's node loses power after the source has yielded. */
 
+import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { OUT_OF_SERVICE_TAINT } from '../../../../core/compute-node/names.ts';
+import { DISK_ROOT, OUT_OF_SERVICE_TAINT } from '../../../../core/compute-node/names.ts';
 import { VM_PREREQUISITES, waitForNodeAgent } from '../../../../devstack/vm/operator.ts';
 import { describeWith } from '../../../support/prerequisites.ts';
 import { useVmFixture } from '../fixture.ts';
@@ -51,6 +52,15 @@ describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
     return untaint;
   }
 
+  /** After a forced abort the target may have newer data, so its directory is left to the administrator. */
+  async function removeKeptDisk(move: Move): Promise<void> {
+    const directory = `${DISK_ROOT}/${(await move.waitForEnd()).targetInstanceId}`;
+    const events = () => fixture.kubectl('get', 'events', '--field-selector=reason=DiskLeftBehind');
+    await expect.poll(events, POLL).toContain(`${directory} on node ${move.target.node}`);
+    await waitForNodeAgent(fixture.stack, 2);
+    rmSync(move.target.path(directory), { recursive: true });
+  }
+
   test('ends neither with time nor with an abort, but when a target that has not accepted returns', async () => {
     const { move, powerOn } = await loseTarget('Yielded');
     const { acknowledged } = move.writer;
@@ -76,6 +86,7 @@ describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
     await move.writer.waitForWrites();
     await powerOn();
     await untaint();
+    await removeKeptDisk(move);
     expect(await move.expectOutcome(STAYS)).toMatchObject({ reason: 'Aborted' });
   });
 
@@ -87,6 +98,7 @@ describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
     await writer.stop();
     await powerOn();
     await untaint();
+    await removeKeptDisk(move);
     expect(await move.waitForEnd()).toMatchObject({ phase: 'Failed', reason: 'Aborted' });
     expect(await vm.waitForBoot()).toBe(move.bootId);
     await move.expectOnly((await vm.status()).placement?.instanceId);
