@@ -83,7 +83,7 @@ export const TARGET_FULL: Fault = {
   },
   async inject(move, hold, point) {
     const { target } = move;
-    await target.machine.shell('fallocate -l $(($(stat -f -c "%a * %S" "$1"))) "$2"', DISK_ROOT, FILLER);
+    await target.machine.shell('cat /dev/zero 2>&1 >"$1" | grep "No space left"', FILLER);
     if (point === 'CopyingMemory') await move.run('dd if=/dev/urandom of=/data/more bs=256k count=1 conv=fsync');
     await hold.release();
     await move.waitForEnd();
