@@ -64,7 +64,10 @@ export class Hold {
     expect(await vm.migrate(fixture.temporal, { restart: !this.#isLive })).toBe(sequence);
     const { details } = await target.waitForReport('copying');
     expect(await source.report()).toMatchObject({ state: 'preparing' });
-    return parseEndpoint(details);
+    const endpoint = parseEndpoint(details);
+    const isRelayed = async () => JSON.stringify((await source.pod()).metadata).includes(endpoint.signature);
+    await eventually("the source has the target's endpoint", isRelayed, WAIT);
+    return endpoint;
   }
 
   async #reach(point: Point, endpoint: Endpoint): Promise<void> {

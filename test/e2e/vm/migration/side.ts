@@ -104,13 +104,14 @@ export class Side {
     return globSync('*/data/*', { cwd: this.path(DISK_ROOT) });
   }
 
-  /** Whether a disk on this node has a name that an agent boots. Local volumes are in the stack's directory. */
+  /** Whether a disk on this node has a name that an agent boots. */
   hasRootDisk(): boolean {
     return [...this.diskFiles(), ...this.volumeFiles()].some((file) => ROOT_FILE.test(file));
   }
 
+  /** Only of the node's own volumes. A data disk, whose file has such a name too, is on a shared one. */
   volumeFiles(): string[] {
-    const mounted = this.glob('var/lib/kubelet/pods/*/volumes/kubernetes.io~local-volume/*');
+    const mounted = this.glob(`var/lib/kubelet/pods/*/volumes/kubernetes.io~local-volume/${this.node}-*`);
     return mounted.flatMap((volume) =>
       globSync('{*,*/*}', { cwd: this.path(volume) }).map((name) => join(volume, name)),
     );
