@@ -69,7 +69,7 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
-                       migration  a move of a VM against bare qemu; needs root too          4 minutes
+                       migration  a move of a VM against bare qemu; needs root too          3 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
   --contenders A,B   speed, growth: native, rolling, in-place (default: all for speed, rolling for growth)
   --rows A,B         speed: what to measure (default: all)

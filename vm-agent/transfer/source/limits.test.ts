@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { HELPER_ID } from '../helper.ts';
 import { decideSource } from './decide.ts';
 import { findFailure } from './failures.ts';
 import { isWorthReporting, measureProgress } from './progress.ts';
@@ -30,7 +31,8 @@ test('a slow copy goes on, and one that stands still or is outwritten ends', () 
   for (const attempt of [attemptIn('mirroring'), attemptIn('migrating')]) {
     expect(watch(attempt, (second) => qemuWith(second, 1000 - second))).toBeUndefined();
     expect(watch(attempt, () => qemuWith(1, 1))).toBe('31 CopyStalled');
-    expect(watch(attempt, () => undefined)).toBe('31 CopyStalled');
+    expect(watch(attempt, () => undefined)).toBe('6 GuestBlocked');
+    expect(watch({ ...attempt, processId: HELPER_ID }, () => undefined)).toBe('31 CopyStalled');
     expect(watch(attempt, (second) => qemuWith(second + 1, 100 + (second % 7)))).toBe('301 NotConverging');
   }
 });

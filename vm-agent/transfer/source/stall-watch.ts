@@ -6,6 +6,8 @@ import type { SourceAttempt, SourceQemu } from './types.ts';
 const STALL_MS = 30_000;
 /** qemu holds a running guest's writes during a mirror's last flush. */
 const FINAL_STALL_MS = 5000;
+/** qemu answers nothing, and holds the guest, while a reset of its disk waits for the writes on their way to the target. */
+const BLOCKED_MS = 5000;
 /** Long enough for qemu to have throttled the guest as far as it can. */
 const CONVERGE_MS = 300_000;
 
@@ -14,6 +16,7 @@ const WATCHED_STAGES = ['mirroring', 'migrating', 'shuttingDown', 'finishing'];
 export class StallWatch {
   #stage?: string;
   #done = { bytes: 0, atMs: 0 };
+  #silentSinceMs?: number;
   #least = { bytes: 0, atMs: 0 };
 
   observe(attempt: SourceAttempt, qemu: SourceQemu | undefined, nowMs: number): Cause | undefined {
@@ -25,6 +28,14 @@ export class StallWatch {
       this.#least = { bytes: Number.POSITIVE_INFINITY, atMs: nowMs };
     }
     if (qemu) this.#record(attempt, qemu, nowMs);
+    this.#silentSinceMs = qemu ? undefined : (this.#silentSinceMs ?? nowMs);
+    const shouldRun = processId !== HELPER_ID && (stage === 'mirroring' || stage === 'migrating');
+    if (shouldRun && nowMs - (this.#silentSinceMs ?? nowMs) > BLOCKED_MS)
+      return {
+        reason: 'GuestBlocked',
+        message:
+          'The guest had to wait for the copy, as in a reboot over a slow network, so the copy was ended. Try again',
+      };
     const limitMs = mode === 'Copy' && stage === 'finishing' && processId !== HELPER_ID ? FINAL_STALL_MS : STALL_MS;
     if (nowMs - this.#done.atMs > limitMs)
       return {

@@ -76,7 +76,8 @@ export const RESTART: Fault = {
 export const GUEST_REBOOT: Fault = {
   name: 'the guest reboots',
   outcomes: { ...whileCopying(STAYS_AND_BOOTS), ...afterCommit(MOVES_AND_BOOTS) },
-  reasons: ['GuestRebooted'],
+  // Over the throttled link, the agent has to end the copy before qemu can carry the reboot out.
+  reasons: ['GuestRebooted', 'GuestBlocked'],
   async inject(move, hold) {
     await move.run('(usleep 200000; reboot -nf) &');
     await move.waitForReboot();
