@@ -28,7 +28,7 @@ export async function expectResize({ holdfast }: Fixture, vm: GuestVm, sizeGiB: 
   expect(Number(await vm.run("awk '/MemTotal/ { print $2 }' /proc/meminfo"))).toBeGreaterThan(192 * 1024);
   const { conditions = [], ...status } = await vm.status();
   expect(status).toMatchObject({ rootSizeGiB: sizeGiB, placement: { machine: { vcpus: 2, memoryMiB: 256 } } });
-  expect(conditions.map(({ type }) => type)).toEqual(['Ready', 'Placed', 'Reachable']);
+  expect(conditions.map(({ type }) => type)).toEqual(['Ready', 'Placed', 'Reachable', 'LiveMigratable']);
 }
 
 async function deleteAndRetain(vm: GuestVm) {
