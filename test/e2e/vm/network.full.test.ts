@@ -80,7 +80,7 @@ describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'network modes', 
   test('a VM that names an unknown network waits, and names the field', async () => {
     const vm = await createAttached('unknown', 'other');
     const { message } = await waitForReason(vm, 'NetworkNotReady');
-    expect(message).toMatch(/^spec.network.attachment: .* default\/other /);
+    expect(message).toMatch(/^spec.network.attachment: .* default\/other, /);
     await vm.delete();
     expect((await fixture.get('pods', `--selector=${NAME_LABEL}=${vm.name}`)).items).toEqual([]);
   });

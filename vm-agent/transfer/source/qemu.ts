@@ -15,11 +15,12 @@ export const MIGRATION_CAPABILITIES: readonly string[] = ['pause-before-switchov
 export const MIGRATION_PARAMETERS = { 'downtime-limit': 100, 'max-bandwidth': 2 ** 34 };
 
 interface Job {
-  id: string;
+  device: string;
   status: string;
   error?: string;
-  'current-progress': number;
-  'total-progress': number;
+  'io-status': string;
+  offset: number;
+  len: number;
 }
 
 interface Migration {
@@ -31,14 +32,21 @@ interface Migration {
 /** `standby` is a ready job that qemu has paused for a moment. */
 const JOB_STATES: Record<string, MirrorJob['state']> = { ready: 'ready', standby: 'ready', concluded: 'concluded' };
 
+/** Of a job that has paused after an error of its target. */
+const IO_ERRORS: Record<string, string> = {
+  nospace: 'No space left on device',
+  failed: 'a write to the target failed',
+};
+
 async function queryJobs(qmp: QmpClient): Promise<MirrorJob[]> {
-  const jobs = await qmp.execute<Job[]>('query-jobs');
+  const jobs = await qmp.execute<Job[]>('query-block-jobs');
   return DRIVES.flatMap((drive) => {
-    const job = jobs.find(({ id }) => id === outgoing(drive));
+    const job = jobs.find(({ device }) => device === outgoing(drive));
     if (!job) return [];
-    const doneBytes = job['current-progress'];
-    const remainingBytes = job['total-progress'] - doneBytes;
-    return [{ drive, state: JOB_STATES[job.status] ?? 'copying', error: job.error, doneBytes, remainingBytes }];
+    const doneBytes = job.offset;
+    const remainingBytes = job.len - doneBytes;
+    const error = job.error ?? IO_ERRORS[job['io-status']];
+    return [{ drive, state: JOB_STATES[job.status] ?? 'copying', error, doneBytes, remainingBytes }];
   });
 }
 
@@ -74,10 +82,13 @@ export async function connectDrives(qmp: QmpClient, drives: Drive[], host: strin
 /**
  * `write-blocking` and `blockdev-backup` would make the guest wait for the target. A disk has no backing file, so `top`
  * copies all of it. `full` would first write zeros over the whole target, which is new, and report no progress meanwhile.
+ *
+ * A job pauses at an error, and the agent ends it. One that ends by itself while qemu is stopping the guest can leave its
+ * filter node behind, and qemu then refuses every later mirror of that disk.
  */
 export async function startMirrors(qmp: QmpClient, drives: Drive[]): Promise<void> {
   const jobs = await queryJobs(qmp);
-  const options = { sync: 'top', 'copy-mode': 'background', 'auto-dismiss': false };
+  const options = { sync: 'top', 'copy-mode': 'background', 'on-target-error': 'stop', 'auto-dismiss': false };
   for (const drive of drives) {
     if (jobs.some((job) => job.drive === drive)) continue;
     await qmp.execute('blockdev-mirror', {
