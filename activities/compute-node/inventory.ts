@@ -4,7 +4,7 @@ import { indexHolders, usesExistingDisk } from '../../core/compute-node/disks/di
 import { isPlaced, isPodOfOtherVm, type Leftovers, listInstanceIds } from '../../core/compute-node/observation.ts';
 import { onOwnNode } from '../../core/compute-node/placement/change.ts';
 import type { ClusterStorage, PlacementInput } from '../../core/compute-node/placement/types.ts';
-import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
+import { isActive } from '../../core/pods/predicates.ts';
 import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { findImageBackup } from './backup/vm-backups.ts';
@@ -54,7 +54,7 @@ export function readLeftovers(ports: VmPorts, vm: ComputeNode): Leftovers {
     if (connection === undefined) continue;
     const { cache, uid = '' } = connection;
     for (const pod of cache.pods.byIndex('vm', `${namespace}/${name}`)) {
-      if (isPodOfOtherVm(pod, vm) && !isTerminating(pod) && !isTerminal(pod)) pods.add(pod.metadata.name);
+      if (isPodOfOtherVm(pod, vm) && isActive(pod)) pods.add(pod.metadata.name);
     }
     if (usesExistingDisk(vm)) continue;
     const earlier = cache.storage.listDisksOwnedBy(vm.metadata).filter((disk) => !isHeldHere(uid, disk));

@@ -2,7 +2,8 @@
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { isTerminal, isTerminating } from '../../pods/predicates.ts';
+import { isActive } from '../../pods/predicates.ts';
+import { ownerOf } from '../disks/disk.ts';
 import { instanceName, OUT_OF_SERVICE_TAINT, RECEIVER_ANNOTATION } from '../names.ts';
 import type { Cause, Instance, StoredVm } from '../observation.ts';
 import type { TransferReport } from '../transfer.ts';
@@ -24,7 +25,7 @@ export function isReplacingReceiver(vm: ComputeNode): boolean {
   return activeMigration(vm)?.phase === 'Accepted' && placement !== undefined && needsReceiver(vm, placement);
 }
 
-export const isAlive = (pod: Pod | undefined): boolean => pod !== undefined && !isTerminating(pod) && !isTerminal(pod);
+export const isAlive = (pod: Pod | undefined): boolean => pod !== undefined && isActive(pod);
 
 /** Exchanges `status.placement` and `status.migration.peer`. Undefined if there is no peer. */
 export function swapSides<T extends StoredVm>(vm: T): T | undefined {
@@ -72,16 +73,17 @@ export function reportOf({ status }: ComputeNode, instance?: Pick<Instance, 'age
 
 /** The target gets a new disk of the same kind as the source's, under a new name that no earlier cleanup can hit. */
 export function toTargetPlacement(
-  { metadata, status: { placement: source } }: StoredVm,
+  vm: StoredVm,
   allocation: Allocation,
   { instanceId, placedAt }: Pick<Placement, 'instanceId' | 'placedAt'>,
 ): Placement {
+  const source = vm.status.placement;
   return {
     ...allocation,
     diskId: source.diskId && instanceId,
-    claimName: source.claimName && instanceName(metadata.name, instanceId),
+    claimName: source.claimName && instanceName(vm.metadata.name, instanceId),
     instanceId,
-    owner: `${metadata.namespace}/${metadata.name}`,
+    owner: ownerOf(vm),
     state: 'Reserved',
     placedAt,
   };

@@ -1,12 +1,11 @@
 /** The power request for a pod, which also carries the messages of a move or a backup. */
 
-import type { Migration } from '../../../crds/compute/migration.ts';
 import { copyRequest } from '../backup/active-copy.ts';
-import { addressOf, type Instance, type PlacedVm } from '../observation.ts';
+import { toPeer } from '../backup/reports.ts';
+import type { Instance, PlacedVm } from '../observation.ts';
 import { toPowerRequest } from '../power.ts';
 import type { PowerRequest } from '../protocol.ts';
-import type { TransferRequest } from '../transfer.ts';
-import { isReceiver, isTarget, reportOf } from './peer.ts';
+import { isReceiver, isTarget } from './peer.ts';
 import { isUndecided } from './record.ts';
 
 type Sides = Pick<Instance, 'pod' | 'peer' | 'backups'>;
@@ -26,15 +25,12 @@ export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
     sequence: frozen.sequence,
     mode: 'Soft',
     gracePeriodSeconds: vm.spec.terminationGracePeriodSeconds,
-    transfer: { id, mode, role: isTarget(vm) ? 'Target' : 'Source', ...relay(vm, instance, migration) },
-  };
-}
-
-function relay(vm: PlacedVm, { peer }: Sides, { phase }: Migration): Pick<TransferRequest, 'order' | 'peer'> {
-  const report = reportOf(vm, peer);
-  const address = addressOf(peer?.pod);
-  return {
-    order: phase === 'Aborting' ? 'Abort' : undefined,
-    peer: report && address ? { ...report, progress: undefined, address } : undefined,
+    transfer: {
+      id,
+      mode,
+      role: isTarget(vm) ? 'Target' : 'Source',
+      order: migration.phase === 'Aborting' ? 'Abort' : undefined,
+      peer: toPeer(instance.peer, id),
+    },
   };
 }
