@@ -1,7 +1,7 @@
 /** Renders a workload's conditions for `holdfast get`. A message is printed only if it adds something to the page. */
 
 import type { RolloutOverview } from '../client/rollout/overview.ts';
-import { HALTED_ROLLOUT_REASONS, textAfterHints, withoutHints } from '../client/workload/status-messages.ts';
+import { HALTED_ROLLOUT_REASONS, textAfterHints, withoutHints } from '../core/outcome/status-messages.ts';
 import type { Condition } from '../crds/kubernetes.ts';
 import { formatTable } from './table.ts';
 

@@ -1,8 +1,8 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
-import { withoutHints } from '../client/workload/status-messages.ts';
 import type { RevisionCount } from '../client/workload/view.ts';
+import { withoutHints } from '../core/outcome/status-messages.ts';
 import { describePulls } from '../core/prewarm/progress.ts';
 import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';

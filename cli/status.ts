@@ -1,10 +1,10 @@
 /** `holdfast status`: follows a rollout, and reports its outcome as an exit code. */
 import type { Command } from 'commander';
 import { type FollowResult, waitForRollout } from '../client/rollout/follow.ts';
-import type { RolloutOutcome } from '../client/workload/outcome.ts';
 import { formatWorkloadName } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { parseDurationMs } from '../core/hooks/duration.ts';
+import type { RolloutOutcome } from '../core/outcome/outcome.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import {
   addClusterOptions,

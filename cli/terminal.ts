@@ -1,5 +1,5 @@
 /** Fits text to the width of the terminal. */
-import type { PodProgress } from '../client/workload/outcome.ts';
+import type { PodProgress } from '../core/outcome/outcome.ts';
 
 const DEFAULT_WIDTH = 80;
 const MIN_WIDTH = 40;

@@ -48,6 +48,10 @@ export const UPDATED_ANNOTATION = 'holdfast.dev/updated';
 export const FENCE_ANNOTATION = 'holdfast.dev/fence';
 /** `<updateRevision>/<step>`: resumes the pause of that step, once. */
 export const RESUME_ANNOTATION = 'holdfast.dev/resume';
+/** On a workload or VM: the name of the Release that admits its updates. On a Command: the Release that sent it. */
+export const RELEASE_LABEL = 'holdfast.dev/release';
+/** On a member of a Release: the version that its spec belongs to. */
+export const MEMBER_VERSION_ANNOTATION = 'holdfast.dev/version';
 /** `"true"` stops all moves, including pod replacement. */
 export const SUSPEND_ANNOTATION = 'holdfast.dev/suspend';
 /** `"true"` makes the controller set `spec.updateStrategy.paused` when a rollout pauses. */

@@ -34,9 +34,10 @@ export const COMPUTE_CLUSTER = {
   singular: 'computecluster',
 } as const;
 
-export const COMMAND_GROUP = 'holdfast.dev';
-export const COMMAND_API_VERSION = `${COMMAND_GROUP}/${API_VERSION_NAME}` as const;
+export const HOLDFAST_GROUP = 'holdfast.dev';
+export const HOLDFAST_API_VERSION = `${HOLDFAST_GROUP}/${API_VERSION_NAME}` as const;
 export const COMMAND = { kind: 'Command', plural: 'commands', singular: 'command' } as const;
+export const RELEASE = { kind: 'Release', plural: 'releases', singular: 'release' } as const;
 /** The ValidatingAdmissionPolicy, and its binding, that authorize Commands. */
 export const COMMAND_POLICY = 'holdfast-commands';
 

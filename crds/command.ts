@@ -1,6 +1,6 @@
-/** The Command schema. A Command carries one rollout or VM command, so that Kubernetes authorizes it. */
+/** The Command schema. A Command carries one rollout, release or VM command, so that Kubernetes authorizes it. */
 import { z } from 'zod';
-import { COMMAND, type COMMAND_API_VERSION, COMMAND_GROUP } from './api.ts';
+import { COMMAND, type HOLDFAST_API_VERSION, HOLDFAST_GROUP } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { count, objectName, timestamp } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
@@ -8,20 +8,31 @@ import { type Rule, withRules } from './rule.ts';
 const POWER_VERBS = ['start', 'stop', 'restart'] as const;
 const VM_VERBS = [...POWER_VERBS, 'migrate', 'abortMigration'] as const;
 
+/** A Release sends these to the rollouts of its members. */
+export const MEMBER_VERBS = ['admit', 'confirm', 'abandon'] as const;
+
 const specShape = z.object({
   target: z
     .object({
-      kind: z.enum(['GameDeployment', 'GameStatefulSet', 'Deployment', 'ComputeNode']).describe('Kind of the target.'),
+      kind: z
+        .enum(['GameDeployment', 'GameStatefulSet', 'Deployment', 'ComputeNode', 'Release'])
+        .describe('Kind of the target.'),
       name: objectName.describe('Name of the target.'),
     })
-    .describe('The workload or VM, in the same namespace.'),
+    .describe('The workload, VM or Release, in the same namespace.'),
   verb: z
-    .enum(['pause', 'resume', 'skip', 'retry', 'abort', 'promote', ...VM_VERBS])
-    .describe('The command. The sender needs it as an RBAC verb on the target. Those from `start` on are for VMs.'),
+    .enum(['pause', 'resume', 'skip', 'retry', 'abort', 'promote', ...MEMBER_VERBS, ...VM_VERBS])
+    .describe(
+      'The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.',
+    ),
   user: z.string().min(1).max(512).describe("The sender's user name, as `kubectl auth whoami` prints it."),
   reason: z.string().max(1024).optional().describe('Recorded with the command.'),
-  step: count.optional().describe('Rejects the command unless the rollout is at this step, counted from 0.'),
-  revision: objectName.optional().describe('Rejects the command unless a rollout to this revision is open.'),
+  step: count
+    .optional()
+    .describe('Rejects the command unless the rollout is at this step, or the Release at this stage, counted from 0.'),
+  revision: objectName
+    .optional()
+    .describe('Rejects the command unless a rollout to this revision is open, or the Release has this version.'),
   pod: objectName.optional().describe('Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.'),
   mode: z.enum(['Soft', 'Hard']).optional().describe('For a power command: `Hard` cuts the power. Defaults to `Soft`.'),
   gracePeriodSeconds: count.max(3600).optional().describe('For a power command: how long the guest has to shut down.'),
@@ -77,6 +88,21 @@ const specSchema = withRules(specShape, [
     isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
   },
   ...(['step', 'revision', 'pod'] as const).map(onlyForWorkloads),
+  {
+    cel: "!has(self.pod) || self.target.kind != 'Release'",
+    message: 'The field pod does not apply to a Release.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.pod',
+    isValid: ({ pod, target }) => pod === undefined || target.kind !== 'Release',
+  },
+  {
+    cel: `!(self.verb in ${JSON.stringify(MEMBER_VERBS)}) || (self.target.kind != 'Release' && has(self.revision))`,
+    message: 'The verbs admit, confirm and abandon are for workloads, and need a revision.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.verb',
+    isValid: ({ verb, target, revision }) =>
+      !MEMBER_VERBS.some((each) => each === verb) || (target.kind !== 'Release' && revision !== undefined),
+  },
   ...(['mode', 'gracePeriodSeconds'] as const).map((field) => onlyForVerbs(field, POWER_VERBS)),
   ...(['node', 'restart'] as const).map((field) => onlyForVerbs(field, ['migrate'])),
   onlyForVerbs('force', ['abortMigration']),
@@ -111,12 +137,13 @@ const statusSchema = z.object({
 
 export type Delivery = z.infer<typeof deliverySchema>;
 export type CommandStatus = z.infer<typeof statusSchema>;
-export type Command = CustomResource<typeof COMMAND.kind, CommandSpec, CommandStatus, typeof COMMAND_API_VERSION>;
+export type Command = CustomResource<typeof COMMAND.kind, CommandSpec, CommandStatus, typeof HOLDFAST_API_VERSION>;
 
 export const commandDefinition: KindDefinition = {
   ...COMMAND,
-  group: COMMAND_GROUP,
-  description: 'Command sends one command to a rollout or a VM, under the name and the permissions of its creator.',
+  group: HOLDFAST_GROUP,
+  description:
+    'Command sends one command to a rollout, a Release or a VM, under the name and the permissions of its creator.',
   spec: specSchema,
   status: statusSchema,
   hasScale: false,

@@ -16,15 +16,38 @@ const requirementShape = z.object({
     .describe('Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.'),
 });
 
-const requirement = withRules(requirementShape, [
-  {
-    cel: "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",
-    message: 'In and NotIn need values; Exists and DoesNotExist take none.',
-    reason: 'FieldValueInvalid',
-    fieldPath: '.values',
-    isValid: ({ operator, values = [] }) => (operator === 'In' || operator === 'NotIn') === values.length > 0,
-  },
-]);
+const hasFittingValues: Rule<z.infer<typeof requirementShape>> = {
+  cel: "(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",
+  message: 'In and NotIn need values; Exists and DoesNotExist take none.',
+  reason: 'FieldValueInvalid',
+  fieldPath: '.values',
+  isValid: ({ operator, values = [] }) => (operator === 'In' || operator === 'NotIn') === values.length > 0,
+};
+
+const requirement = withRules(requirementShape, [hasFittingValues]);
+
+const anyValue = z.string().max(63);
+const anyRequirement = requirementShape.extend({
+  key: z.string().min(1).max(317).describe('The label key that the requirement applies to.'),
+  values: z.array(anyValue).max(256).optional().describe('Label values, for `In` and `NotIn`.'),
+});
+
+/**
+ * For a selector that only Holdfast evaluates, where an invalid label just matches nothing. Inside a list, the rules for
+ * the syntax of labels would exceed the CEL cost budget.
+ */
+export const objectSelectorSchema = z.object({
+  matchLabels: z
+    .record(z.string(), anyValue)
+    .meta({ maxProperties: 64 })
+    .optional()
+    .describe('Labels that an object must have, with exactly these values.'),
+  matchExpressions: z
+    .array(withRules(anyRequirement, [hasFittingValues]))
+    .max(64)
+    .optional()
+    .describe('Label requirements that an object must all meet, in addition to `matchLabels`.'),
+});
 
 export const selectorShape = z.object({
   matchLabels: labelMap.optional().describe('Labels that a pod must have, with exactly these values.'),

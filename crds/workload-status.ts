@@ -14,6 +14,7 @@ const PAUSE_REASONS = [
   'PausedByStepBasedHook',
   'PausedByPrewarm',
   'PausedByLostRun',
+  'PausedByRelease',
 ] as const;
 
 const pauseConditionSchema = z.object({
@@ -21,7 +22,7 @@ const pauseConditionSchema = z.object({
     .enum(PAUSE_REASONS)
     .describe(
       'Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step ' +
-        'or background hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` ' +
+        'or background hook (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` ' +
         'appears only in the `Paused` condition.',
     ),
   startTime: timestamp.optional().describe('Time at which the pause started.'),
@@ -64,6 +65,17 @@ const prewarmStatusSchema = z.object({
   desired: count.describe('Number of nodes that need the new images.'),
   succeeded: count.describe('Number of nodes that have pulled them.'),
   failed: count.describe('Number of nodes on which the pull failed.'),
+});
+
+const releaseGateSchema = z.enum(['Waiting', 'Admitted', 'Updated', 'Passed']);
+export type ReleaseGate = z.infer<typeof releaseGateSchema>;
+
+const releaseStatusSchema = z.object({
+  name: z.string().max(63).describe('Name of the Release.'),
+  gate: releaseGateSchema.describe(
+    'The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.',
+  ),
+  deletionTime: timestamp.optional().describe('Time at which the Release was found to be deleted.'),
 });
 
 const podHookConditions = z.array(podHookConditionSchema).max(10_000).optional();
@@ -118,6 +130,7 @@ export const workloadStatusFields = {
     .min(-1)
     .optional()
     .describe('The `metadata.generation` that this status was computed from, or -1 before the first reconcile.'),
+  release: releaseStatusSchema.optional().describe('Set while a member of a Release has an open rollout.'),
   replicas: count
     .optional()
     .describe('Number of active pods, meaning pods that are not terminating, Failed or Succeeded.'),

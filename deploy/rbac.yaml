@@ -146,6 +146,79 @@ rules:
     verbs:
       - patch
   - apiGroups:
+      - holdfast.dev
+    resources:
+      - releases
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - releases/status
+    verbs:
+      - update
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - releases/finalizers
+    verbs:
+      - update
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamedeployments
+      - gamestatefulsets
+    verbs:
+      - get
+      - list
+      - watch
+      - admit
+      - confirm
+      - abandon
+      - abort
+      - retry
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - get
+      - list
+      - watch
+      - admit
+      - confirm
+      - abandon
+      - abort
+      - retry
+  - apiGroups:
+      - apps
+    resources:
+      - replicasets
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodes
+    verbs:
+      - get
+      - list
+      - watch
+      - restart
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - commands
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+  - apiGroups:
       - admissionregistration.k8s.io
     resources:
       - validatingadmissionpolicies

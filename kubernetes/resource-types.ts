@@ -4,7 +4,6 @@ import {
   API_GROUP,
   API_VERSION_NAME,
   COMMAND,
-  COMMAND_GROUP,
   COMPUTE_CLUSTER,
   COMPUTE_DISK,
   COMPUTE_GROUP,
@@ -12,9 +11,11 @@ import {
   COMPUTE_NODE_BACKUP,
   GAME_DEPLOYMENT,
   GAME_STATEFUL_SET,
+  HOLDFAST_GROUP,
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
+  RELEASE,
 } from '../crds/api.ts';
 import type { Command } from '../crds/command.ts';
 import type { ComputeCluster } from '../crds/compute/compute-cluster.ts';
@@ -37,6 +38,7 @@ import type {
   Secret,
 } from '../crds/kubernetes.ts';
 import type { LimitRange } from '../crds/limit-range.ts';
+import type { Release } from '../crds/release/release.ts';
 
 /** A GroupVersionResource with its kind and scope. `T` is the object type, used only at compile time. */
 export interface ResourceType<T extends KubernetesObject = KubernetesObject> {
@@ -142,7 +144,13 @@ export const computeNodeBackups: ResourceType<ComputeNodeBackup> = {
 };
 export const commands: ResourceType<Command> = {
   ...COMMAND,
-  group: COMMAND_GROUP,
+  group: HOLDFAST_GROUP,
+  version: API_VERSION_NAME,
+  namespaced: true,
+};
+export const releases: ResourceType<Release> = {
+  ...RELEASE,
+  group: HOLDFAST_GROUP,
   version: API_VERSION_NAME,
   namespaced: true,
 };
@@ -151,6 +159,7 @@ export const COMMAND_TARGETS: Readonly<Record<Command['spec']['target']['kind'],
   GameStatefulSet: gameStatefulSets,
   Deployment: deployments,
   ComputeNode: computeNodes,
+  Release: releases,
 };
 export const serviceAccounts: ResourceType = core('serviceaccounts', 'ServiceAccount', true);
 export const roleBindings: ResourceType = {

@@ -2,14 +2,18 @@
 import {
   API_GROUP,
   COMMAND,
-  COMMAND_GROUP,
   COMMAND_POLICY,
+  COMPUTE_GROUP,
+  COMPUTE_NODE,
   GAME_DEPLOYMENT,
   GAME_STATEFUL_SET,
+  HOLDFAST_GROUP,
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
+  RELEASE,
 } from '../crds/api.ts';
+import { MEMBER_VERBS } from '../crds/command.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { admissionPolicies, admissionPolicyBindings } from '../kubernetes/resource-types.ts';
 import { object } from './objects.ts';
@@ -26,6 +30,15 @@ const NAMESPACE = 'holdfast-system';
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
 export const WATCH: string[] = ['get', 'list', 'watch'];
 export const WORKLOADS: readonly string[] = [GAME_DEPLOYMENT.plural, GAME_STATEFUL_SET.plural];
+
+/** What a Release needs in each namespace that has members. */
+export const RELEASE_MEMBER_RULES: PolicyRule[] = [
+  rule(API_GROUP, [...WORKLOADS], [...WATCH, ...MEMBER_VERBS, 'abort', 'retry']),
+  rule('apps', ['deployments'], [...WATCH, ...MEMBER_VERBS, 'abort', 'retry']),
+  rule('apps', ['replicasets'], WATCH),
+  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...WATCH, 'restart']),
+  rule(HOLDFAST_GROUP, [COMMAND.plural], [...WATCH, 'create']),
+];
 
 /**
  * No rule allows writing a workload or HookTemplate spec, which users own. See write-paused.ts for the opt-in
@@ -56,8 +69,12 @@ export const RULES: PolicyRule[] = [
   rule('apps', ['controllerrevisions'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['nodes'], WATCH),
   rule('', ['events'], ['create', 'patch']),
-  rule(COMMAND_GROUP, [COMMAND.plural], [...WATCH, 'patch', 'delete']),
-  rule(COMMAND_GROUP, [`${COMMAND.plural}/status`], ['patch']),
+  rule(HOLDFAST_GROUP, [COMMAND.plural], [...WATCH, 'patch', 'delete']),
+  rule(HOLDFAST_GROUP, [`${COMMAND.plural}/status`], ['patch']),
+  rule(HOLDFAST_GROUP, [RELEASE.plural], WATCH),
+  rule(HOLDFAST_GROUP, [`${RELEASE.plural}/status`], ['update']),
+  rule(HOLDFAST_GROUP, [`${RELEASE.plural}/finalizers`], ['update']),
+  ...RELEASE_MEMBER_RULES,
   {
     ...rule(admissionPolicies.group, [admissionPolicies.plural, admissionPolicyBindings.plural], ['get']),
     resourceNames: [COMMAND_POLICY],

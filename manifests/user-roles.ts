@@ -4,11 +4,11 @@ import { ROLLOUT_COMMANDS } from '../core/rollout/types.ts';
 import {
   API_GROUP,
   COMMAND,
-  COMMAND_GROUP,
   COMPUTE_DISK,
   COMPUTE_GROUP,
   COMPUTE_NODE,
   COMPUTE_NODE_BACKUP,
+  HOLDFAST_GROUP,
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
@@ -25,14 +25,14 @@ const VIEW_RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, ...HOOKS, IMAGE_LOADER.plural], WATCH),
   rule(API_GROUP, SCALES, ['get']),
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural, COMPUTE_DISK.plural, COMPUTE_NODE_BACKUP.plural], WATCH),
-  rule(COMMAND_GROUP, [COMMAND.plural], WATCH),
+  rule(HOLDFAST_GROUP, [COMMAND.plural], WATCH),
 ];
 
 const EDIT_RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, IMAGE_LOADER.plural], WRITE),
   rule(API_GROUP, SCALES, ['update', 'patch']),
   // Commands record who did what, so their senders can neither change nor delete them.
-  rule(COMMAND_GROUP, [COMMAND.plural], ['create']),
+  rule(HOLDFAST_GROUP, [COMMAND.plural], ['create']),
   rule(API_GROUP, [...WORKLOADS], [...ROLLOUT_COMMANDS]),
   rule('apps', ['deployments'], [...ROLLOUT_COMMANDS]),
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...POWER_COMMANDS, ...MIGRATION_COMMANDS]),

@@ -24,3 +24,6 @@ export const computeNodeBackupId = ({ namespace, name }: { namespace?: string; n
 /** `deployment/default/web` */
 export const deploymentId = ({ namespace = '', name }: { namespace?: string; name: string }): string =>
   workloadId({ kind: 'Deployment', namespace, name });
+/** `release/games/shards` */
+export const releaseId = ({ namespace, name }: { namespace?: string; name: string }): string =>
+  `release/${namespace}/${name}`;

@@ -16,3 +16,5 @@ export const CLUSTER_IDENTITY_QUEUE = 'holdfast-doorbell';
 export const VM_QUEUE = 'holdfast-vm';
 /** Syncs of apps/v1 Deployments. */
 export const DEPLOYMENT_QUEUE = 'holdfast-deployments';
+/** Syncs and commands of Releases. */
+export const RELEASE_QUEUE = 'holdfast-releases';

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { DELIVERY_TIMEOUT_MS, isFinished, NOT_VERIFIED } from '../../core/commands/lifetime.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { COMMAND, COMMAND_API_VERSION } from '../../crds/api.ts';
+import { COMMAND, HOLDFAST_API_VERSION } from '../../crds/api.ts';
 import type { Command, CommandSpec, CommandStatus } from '../../crds/command.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -79,7 +79,7 @@ async function createCommand(client: KubernetesClient, { namespace, ...request }
   const { user, serverTimeMs } = await reviewSelf(client);
   const notAfter = new Date(serverTimeMs + DELIVERY_TIMEOUT_MS).toISOString();
   const command: Command = {
-    apiVersion: COMMAND_API_VERSION,
+    apiVersion: HOLDFAST_API_VERSION,
     kind: COMMAND.kind,
     metadata: { namespace, name: '', generateName: `${request.target.name.slice(0, 56).replace(/[.-]+$/, '')}-` },
     spec: { ...request, reason: request.reason?.slice(0, MAX_REASON_LENGTH), user, notAfter },

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import type { RolloutView } from '../../core/rollout/types.ts';
 import { ApiError } from '../../kubernetes/errors.ts';
 import { makeView, paused } from '../../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
-import type { RolloutOutcome } from '../workload/outcome.ts';
 import type { WorkloadView } from '../workload/view.ts';
 import { followRollout, type Observation } from './follow.ts';
 import type { RolloutLookup } from './overview.ts';

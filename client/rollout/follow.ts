@@ -2,13 +2,13 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatErrorLine } from '../../core/errors.ts';
+import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
+import { HALTED_ROLLOUT_REASONS } from '../../core/outcome/status-messages.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiServerOutage } from '../../kubernetes/errors.ts';
 import type { WithTemporal } from '../connections.ts';
 import { readWorkload } from '../workload/adapters.ts';
-import { NOT_OBSERVED, type RolloutOutcome } from '../workload/outcome.ts';
-import { HALTED_ROLLOUT_REASONS } from '../workload/status-messages.ts';
 import type { WorkloadKey, WorkloadView } from '../workload/view.ts';
 import { type RolloutLookup, readRollout } from './overview.ts';
 

@@ -1,10 +1,10 @@
 /** What differs between the kinds of workloads. The operations are written once, against these interfaces. */
 import type { Client } from '@temporalio/client';
+import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import type { CommandInput } from '../../core/rollout/types.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import type { WithCluster } from '../connections.ts';
-import type { RolloutOutcome } from './outcome.ts';
 import type { HistoryEntry, RevisionCount, WorkloadKey, WorkloadView } from './view.ts';
 
 export interface WorkloadAdapter {

@@ -1,14 +1,11 @@
 /** Reads the ReplicaSets of a Deployment. */
-import { findCondition } from '../../core/deployment/conditions.ts';
 import { findHeldStable } from '../../core/deployment/held.ts';
 import { isActive, lowestRevisionFirst } from '../../core/deployment/replica-sets.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
-import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
+import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { replicaSets } from '../../kubernetes/resource-types.ts';
-
-export const REPLICA_FAILURE = 'ReplicaFailure';
 
 /** Sorted by ascending revision, as the other functions here expect. */
 export const ownedSets = ({ metadata }: Deployment, sets: ReplicaSet[]): ReplicaSet[] =>
@@ -23,9 +20,3 @@ export async function listOwnedSets(client: KubernetesClient, deployment: Deploy
 /** The stable ReplicaSet while no rollout is open. Only the annotation form of opt-in mode has the label. */
 export const findStableSet = (sets: ReplicaSet[]): ReplicaSet | undefined =>
   findHeldStable(sets) ?? sets.find(isActive) ?? sets.at(-1);
-
-/** That of the newest ReplicaSet that has one. The native controller does not copy it to a paused Deployment. */
-export function findReplicaFailure(sets: ReplicaSet[]): DeploymentCondition | undefined {
-  const conditions = sets.toReversed().flatMap(({ status }) => status?.conditions ?? []);
-  return findCondition(conditions, REPLICA_FAILURE);
-}

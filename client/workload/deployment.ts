@@ -3,14 +3,14 @@
 import { isPausedByUser } from '../../core/deployment/forms.ts';
 import { findNewReplicaSet, outcomeOf, revisionOf, withoutHash } from '../../core/deployment/replica-sets.ts';
 import { failedLoaderName, RECORD_CONDITION, readRecord } from '../../core/deployment/rollout-record.ts';
+import { findReplicaFailure, judgeDeployment, REPLICA_FAILURE } from '../../core/outcome/deployment.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { deployments, imageLoaders, type ObjectRef, replicaSets } from '../../kubernetes/resource-types.ts';
 import { describeDeprecation } from '../deployment/convert.ts';
 import type { LoadedWorkload, WorkloadAdapter } from './adapter.ts';
-import { judgeDeployment } from './deployment-outcome.ts';
-import { findReplicaFailure, findStableSet, listOwnedSets, ownedSets, REPLICA_FAILURE } from './deployment-sets.ts';
+import { findStableSet, listOwnedSets, ownedSets } from './deployment-sets.ts';
 import type { HistoryEntry, WorkloadView } from './view.ts';
 
 export const deploymentAdapter: WorkloadAdapter = {

@@ -1,4 +1,6 @@
 /** The adapter of GameDeployments and GameStatefulSets. Their revisions are ControllerRevisions. */
+
+import { judgeGameWorkload } from '../../core/outcome/game-workload.ts';
 import { isActive, isReady } from '../../core/pods/predicates.ts';
 import { toRevisions } from '../../core/revisions/revisions.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
@@ -12,7 +14,6 @@ import { controllerRevisions, pods as podType, type ResourceType } from '../../k
 import { prewarmId } from '../../workflows/ids.ts';
 import { sendUpdate } from '../send-update.ts';
 import type { WorkloadAdapter } from './adapter.ts';
-import { judgeGameWorkload } from './game-workload-outcome.ts';
 import type { HistoryEntry, RevisionCount } from './view.ts';
 
 export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {

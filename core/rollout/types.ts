@@ -54,10 +54,17 @@ export interface CommandInput {
   reason?: string;
   step?: number;
   pod?: string;
+  /** For a Release: rejects the command at any other version. */
+  version?: string;
 }
 
 /** `PausedByLostRun`: the workflow run was terminated during a step, and its replacement waits for `resume`. */
-export type PauseReason = 'PausedByCanaryPauseStep' | 'PausedByStepBasedHook' | 'PausedByUser' | 'PausedByLostRun';
+export type PauseReason =
+  | 'PausedByCanaryPauseStep'
+  | 'PausedByStepBasedHook'
+  | 'PausedByUser'
+  | 'PausedByLostRun'
+  | 'PausedByRelease';
 
 /** The last known position of a rollout whose workflow run was terminated. */
 export interface ResumePoint {

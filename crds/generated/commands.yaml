@@ -44,7 +44,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: Command sends one command to a rollout or a VM, under the name and the permissions of its creator.
+          description: Command sends one command to a rollout, a Release or a VM, under the name and the permissions of its creator.
           type: object
           required:
             - spec
@@ -82,6 +82,14 @@ spec:
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .pod
+                - rule: "!has(self.pod) || self.target.kind != 'Release'"
+                  message: The field pod does not apply to a Release.
+                  reason: FieldValueInvalid
+                  fieldPath: .pod
+                - rule: "!(self.verb in [\"admit\",\"confirm\",\"abandon\"]) || (self.target.kind != 'Release' && has(self.revision))"
+                  message: The verbs admit, confirm and abandon are for workloads, and need a revision.
+                  reason: FieldValueInvalid
+                  fieldPath: .verb
                 - rule: '!has(self.mode) || self.verb in ["start","stop","restart"]'
                   message: The field mode applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
@@ -108,7 +116,7 @@ spec:
                   required:
                     - kind
                     - name
-                  description: The workload or VM, in the same namespace.
+                  description: The workload, VM or Release, in the same namespace.
                   properties:
                     kind:
                       type: string
@@ -117,6 +125,7 @@ spec:
                         - GameStatefulSet
                         - Deployment
                         - ComputeNode
+                        - Release
                       description: Kind of the target.
                     name:
                       type: string
@@ -132,12 +141,15 @@ spec:
                     - retry
                     - abort
                     - promote
+                    - admit
+                    - confirm
+                    - abandon
                     - start
                     - stop
                     - restart
                     - migrate
                     - abortMigration
-                  description: The command. The sender needs it as an RBAC verb on the target. Those from `start` on are for VMs.
+                  description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.
                 user:
                   type: string
                   minLength: 1
@@ -148,13 +160,13 @@ spec:
                   type: string
                   maxLength: 1024
                 step:
-                  description: Rejects the command unless the rollout is at this step, counted from 0.
+                  description: Rejects the command unless the rollout is at this step, or the Release at this stage, counted from 0.
                   type: integer
                   minimum: 0
                   maximum: 2147483647
                   format: int32
                 revision:
-                  description: Rejects the command unless a rollout to this revision is open.
+                  description: Rejects the command unless a rollout to this revision is open, or the Release has this version.
                   type: string
                   minLength: 1
                   maxLength: 253

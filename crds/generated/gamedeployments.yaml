@@ -679,6 +679,30 @@ spec:
                   type: integer
                   minimum: -1
                   format: int64
+                release:
+                  description: Set while a member of a Release has an open rollout.
+                  type: object
+                  required:
+                    - name
+                    - gate
+                  properties:
+                    name:
+                      type: string
+                      maxLength: 63
+                      description: Name of the Release.
+                    gate:
+                      type: string
+                      enum:
+                        - Waiting
+                        - Admitted
+                        - Updated
+                        - Passed
+                      description: The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.
+                    deletionTime:
+                      description: Time at which the Release was found to be deleted.
+                      type: string
+                      maxLength: 64
+                      format: date-time
                 replicas:
                   description: Number of active pods, meaning pods that are not terminating, Failed or Succeeded.
                   type: integer
@@ -842,7 +866,8 @@ spec:
                           - PausedByStepBasedHook
                           - PausedByPrewarm
                           - PausedByLostRun
-                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` appears only in the `Paused` condition."
+                          - PausedByRelease
+                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
                         type: string

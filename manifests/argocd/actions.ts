@@ -1,5 +1,5 @@
 /** Argo CD's resource actions, in Lua. Each creates a Command, so none edits an object that Git owns. */
-import { COMMAND, COMMAND_API_VERSION } from '../../crds/api.ts';
+import { COMMAND, HOLDFAST_API_VERSION } from '../../crds/api.ts';
 import type { CommandSpec } from '../../crds/command.ts';
 import { lua, OBJECT_HELPERS, toLuaString } from './lua.ts';
 
@@ -87,7 +87,7 @@ const createCommand = (verb: string, user: string): string => lua`
   local name = obj.metadata.name
   local owner = { apiVersion = obj.apiVersion, kind = obj.kind, name = name, uid = obj.metadata.uid }
   local command = {
-    apiVersion = "${COMMAND_API_VERSION}",
+    apiVersion = "${HOLDFAST_API_VERSION}",
     kind = "${COMMAND.kind}",
     metadata = { generateName = name .. "-", namespace = obj.metadata.namespace, ownerReferences = { owner } },
     spec = { target = { kind = obj.kind, name = name }, verb = "${verb}" },

@@ -1,6 +1,6 @@
 /** The keys that Holdfast adds to Argo CD's ConfigMap argocd-cm. */
 import { stringify } from 'yaml';
-import { API_GROUP, COMMAND_GROUP, COMPUTE_GROUP } from '../../crds/api.ts';
+import { API_GROUP, COMPUTE_GROUP, HOLDFAST_GROUP } from '../../crds/api.ts';
 import { buildActions, COMPUTE_NODE_ACTIONS, DEPLOYMENT_ACTIONS, GAME_WORKLOAD_ACTIONS } from './actions.ts';
 import * as health from './health.ts';
 
@@ -15,7 +15,7 @@ const HEALTH_CHECKS = {
   [`${COMPUTE_GROUP}_ComputeNode`]: health.COMPUTE_NODE_HEALTH,
   [`${COMPUTE_GROUP}_ComputeNodeBackup`]: health.BACKUP_HEALTH,
   [`${COMPUTE_GROUP}_ComputeCluster`]: health.COMPUTE_CLUSTER_HEALTH,
-  [`${COMMAND_GROUP}_Command`]: health.COMMAND_HEALTH,
+  [`${HOLDFAST_GROUP}_Command`]: health.COMMAND_HEALTH,
 };
 
 const ACTIONS = {

@@ -9,7 +9,7 @@ import type { Command, CommandStatus } from '../../crds/command.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { deployments, imageLoaders, type ObjectRef } from '../../kubernetes/resource-types.ts';
-import { computeNodeId, prewarmId, rolloutId, workloadId } from '../../workflows/ids.ts';
+import { computeNodeId, prewarmId, releaseId, rolloutId, workloadId } from '../../workflows/ids.ts';
 import type { Runs } from './runs.ts';
 import { Sender, type StoredCommand } from './sender.ts';
 
@@ -20,6 +20,7 @@ export function deliver(client: KubernetesClient, runs: Runs, command: StoredCom
   const sender = new Sender(runs, command);
   const { kind } = command.current.spec.target;
   if (kind === 'ComputeNode') return deliverToVm(sender, command.current);
+  if (kind === 'Release') return deliverToRelease(sender, command.current);
   return deliverToWorkload({ client, sender, temporalNamespace: runs.namespace }, kind, command);
 }
 
@@ -29,8 +30,18 @@ export function describeNoRecipient(
   temporalNamespace?: string,
 ): string {
   const { kind, name } = spec.target;
+  if (kind === 'Release') return `release/${name} has no workflow: check that it exists in namespace ${namespace}`;
   if (kind !== 'ComputeNode') return describeNoRollout({ kind, namespace, name }, temporalNamespace);
   return `computenode/${name} has no workflow: check that it exists, and that a controller runs with --vms (chart value vm.enabled)`;
+}
+
+async function deliverToRelease(sender: Sender, command: Command): Promise<Applied> {
+  const { namespace, uid: commandUid } = command.metadata;
+  const { target, user: by, reason, step, revision: version } = command.spec;
+  const input: CommandInput = { by, commandUid, reason, step, version };
+  const message = await sender.send<string>(releaseId({ namespace, name: target.name }), input);
+  if (message === undefined) throw new UserFacingError(describeNoRecipient(command));
+  return { message };
 }
 
 async function deliverToVm(sender: Sender, command: Command): Promise<Applied> {

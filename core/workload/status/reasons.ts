@@ -36,6 +36,7 @@ const PAUSE_REASONS: Record<PauseReason, true> = {
   PausedByStepBasedHook: true,
   PausedByPrewarm: true,
   PausedByLostRun: true,
+  PausedByRelease: true,
 };
 
 const ROLLOUT_REASONS = ['InvalidTemplate', 'RolloutAborted', 'RolloutInProgress', 'PartitionReached'];
@@ -56,6 +57,7 @@ export const INTENDED_WAITS: readonly string[] = [
   'PausedByCanaryPauseStep',
   'PausedByUser',
   'PausedByLostRun',
+  'PausedByRelease',
   'PartitionReached',
   'WaitsForDeletion',
   'Suspended',

@@ -17,9 +17,9 @@ spec:
           - CREATE
   variables:
     - name: group
-      expression: '{"GameDeployment":"tkex.tencent.com","GameStatefulSet":"tkex.tencent.com","Deployment":"apps","ComputeNode":"compute.holdfast.dev"}[object.spec.target.kind]'
+      expression: '{"GameDeployment":"tkex.tencent.com","GameStatefulSet":"tkex.tencent.com","Deployment":"apps","ComputeNode":"compute.holdfast.dev","Release":"holdfast.dev"}[object.spec.target.kind]'
     - name: resource
-      expression: '{"GameDeployment":"gamedeployments","GameStatefulSet":"gamestatefulsets","Deployment":"deployments","ComputeNode":"computenodes"}[object.spec.target.kind]'
+      expression: '{"GameDeployment":"gamedeployments","GameStatefulSet":"gamestatefulsets","Deployment":"deployments","ComputeNode":"computenodes","Release":"releases"}[object.spec.target.kind]'
   validations:
     - expression: object.spec.user == request.userInfo.username
       messageExpression: '"spec.user must be the name of the sender, " + request.userInfo.username'

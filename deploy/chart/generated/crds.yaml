@@ -681,6 +681,30 @@ spec:
                   type: integer
                   minimum: -1
                   format: int64
+                release:
+                  description: Set while a member of a Release has an open rollout.
+                  type: object
+                  required:
+                    - name
+                    - gate
+                  properties:
+                    name:
+                      type: string
+                      maxLength: 63
+                      description: Name of the Release.
+                    gate:
+                      type: string
+                      enum:
+                        - Waiting
+                        - Admitted
+                        - Updated
+                        - Passed
+                      description: The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.
+                    deletionTime:
+                      description: Time at which the Release was found to be deleted.
+                      type: string
+                      maxLength: 64
+                      format: date-time
                 replicas:
                   description: Number of active pods, meaning pods that are not terminating, Failed or Succeeded.
                   type: integer
@@ -844,7 +868,8 @@ spec:
                           - PausedByStepBasedHook
                           - PausedByPrewarm
                           - PausedByLostRun
-                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` appears only in the `Paused` condition."
+                          - PausedByRelease
+                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
                         type: string
@@ -1769,6 +1794,30 @@ spec:
                   type: integer
                   minimum: -1
                   format: int64
+                release:
+                  description: Set while a member of a Release has an open rollout.
+                  type: object
+                  required:
+                    - name
+                    - gate
+                  properties:
+                    name:
+                      type: string
+                      maxLength: 63
+                      description: Name of the Release.
+                    gate:
+                      type: string
+                      enum:
+                        - Waiting
+                        - Admitted
+                        - Updated
+                        - Passed
+                      description: The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.
+                    deletionTime:
+                      description: Time at which the Release was found to be deleted.
+                      type: string
+                      maxLength: 64
+                      format: date-time
                 replicas:
                   description: Number of active pods, meaning pods that are not terminating, Failed or Succeeded.
                   type: integer
@@ -1932,7 +1981,8 @@ spec:
                           - PausedByStepBasedHook
                           - PausedByPrewarm
                           - PausedByLostRun
-                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook (`PausedByStepBasedHook`) or a terminated rollout workflow (`PausedByLostRun`). `PausedByPrewarm` appears only in the `Paused` condition."
+                          - PausedByRelease
+                        description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`) or a Release (`PausedByRelease`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
                         type: string
@@ -6867,7 +6917,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: Command sends one command to a rollout or a VM, under the name and the permissions of its creator.
+          description: Command sends one command to a rollout, a Release or a VM, under the name and the permissions of its creator.
           type: object
           required:
             - spec
@@ -6905,6 +6955,14 @@ spec:
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .pod
+                - rule: "!has(self.pod) || self.target.kind != 'Release'"
+                  message: The field pod does not apply to a Release.
+                  reason: FieldValueInvalid
+                  fieldPath: .pod
+                - rule: "!(self.verb in [\"admit\",\"confirm\",\"abandon\"]) || (self.target.kind != 'Release' && has(self.revision))"
+                  message: The verbs admit, confirm and abandon are for workloads, and need a revision.
+                  reason: FieldValueInvalid
+                  fieldPath: .verb
                 - rule: '!has(self.mode) || self.verb in ["start","stop","restart"]'
                   message: The field mode applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
@@ -6931,7 +6989,7 @@ spec:
                   required:
                     - kind
                     - name
-                  description: The workload or VM, in the same namespace.
+                  description: The workload, VM or Release, in the same namespace.
                   properties:
                     kind:
                       type: string
@@ -6940,6 +6998,7 @@ spec:
                         - GameStatefulSet
                         - Deployment
                         - ComputeNode
+                        - Release
                       description: Kind of the target.
                     name:
                       type: string
@@ -6955,12 +7014,15 @@ spec:
                     - retry
                     - abort
                     - promote
+                    - admit
+                    - confirm
+                    - abandon
                     - start
                     - stop
                     - restart
                     - migrate
                     - abortMigration
-                  description: The command. The sender needs it as an RBAC verb on the target. Those from `start` on are for VMs.
+                  description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.
                 user:
                   type: string
                   minLength: 1
@@ -6971,13 +7033,13 @@ spec:
                   type: string
                   maxLength: 1024
                 step:
-                  description: Rejects the command unless the rollout is at this step, counted from 0.
+                  description: Rejects the command unless the rollout is at this step, or the Release at this stage, counted from 0.
                   type: integer
                   minimum: 0
                   maximum: 2147483647
                   format: int32
                 revision:
-                  description: Rejects the command unless a rollout to this revision is open.
+                  description: Rejects the command unless a rollout to this revision is open, or the Release has this version.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -7076,3 +7138,689 @@ spec:
                   type: string
                   maxLength: 64
                   format: date-time
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: releases.holdfast.dev
+  annotations:
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: holdfast.dev
+  names:
+    kind: Release
+    listKind: ReleaseList
+    plural: releases
+    singular: release
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: VERSION
+          type: string
+          jsonPath: .status.version
+        - name: PHASE
+          type: string
+          jsonPath: .status.phase
+        - name: STAGE
+          type: string
+          jsonPath: .status.currentStage
+        - name: REASON
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: MESSAGE
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+          priority: 1
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: Release takes one version through the workloads and VMs that have the label holdfast.dev/release with its name, in stages.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+              properties:
+                name:
+                  type: string
+                  maxLength: 63
+            spec:
+              description: Specification of the Release.
+              type: object
+              required:
+                - version
+                - stages
+              x-kubernetes-validations:
+                - rule: self.stages.all(a, self.stages.exists_one(b, a.name == b.name))
+                  message: Each stage needs a name of its own.
+                  reason: FieldValueInvalid
+                  fieldPath: .stages
+              properties:
+                version:
+                  type: string
+                  maxLength: 63
+                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.+]*$
+                  description: Members are admitted once their annotation `holdfast.dev/version` equals this. A new value starts again at the first stage.
+                clusters:
+                  description: Other clusters that have members. Each runs its own Holdfast.
+                  maxItems: 32
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - kubeconfigSecret
+                    x-kubernetes-validations:
+                      - rule: self.name != 'local'
+                        message: The name local is reserved for the cluster of the Release.
+                        reason: FieldValueInvalid
+                        fieldPath: .name
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
+                            reason: FieldValueInvalid
+                        description: The name by which stages refer to the cluster.
+                      kubeconfigSecret:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        description: A Secret in the Release's namespace. Its key `kubeconfig` has a kubeconfig with an inline token or certificate.
+                      namespace:
+                        description: The namespace of the members there. Defaults to the Release's.
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
+                            reason: FieldValueInvalid
+                stages:
+                  minItems: 1
+                  maxItems: 32
+                  type: array
+                  description: The stages, in order. A member belongs to the first one that matches it.
+                  items:
+                    type: object
+                    required:
+                      - name
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
+                            reason: FieldValueInvalid
+                        description: Name of the stage.
+                      clusters:
+                        description: Names from `spec.clusters`, or `local` for the Release's own namespace. Defaults to `[local]`.
+                        minItems: 1
+                        maxItems: 33
+                        type: array
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                      selector:
+                        description: Selects members by their labels. Defaults to all that no earlier stage has, in these clusters.
+                        type: object
+                        properties:
+                          matchLabels:
+                            description: Labels that an object must have, with exactly these values.
+                            type: object
+                            maxProperties: 64
+                            additionalProperties:
+                              type: string
+                              maxLength: 63
+                          matchExpressions:
+                            description: Label requirements that an object must all meet, in addition to `matchLabels`.
+                            maxItems: 64
+                            type: array
+                            items:
+                              type: object
+                              required:
+                                - key
+                                - operator
+                              x-kubernetes-validations:
+                                - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                                  message: In and NotIn need values; Exists and DoesNotExist take none.
+                                  reason: FieldValueInvalid
+                                  fieldPath: .values
+                              properties:
+                                key:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 317
+                                  description: The label key that the requirement applies to.
+                                operator:
+                                  type: string
+                                  enum:
+                                    - In
+                                    - NotIn
+                                    - Exists
+                                    - DoesNotExist
+                                  description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
+                                values:
+                                  description: Label values, for `In` and `NotIn`.
+                                  maxItems: 256
+                                  type: array
+                                  items:
+                                    type: string
+                                    maxLength: 63
+                      maxConcurrent:
+                        description: Number or percentage (rounded up) of the stage's members that update at once. Defaults to 1.
+                        minimum: 1
+                        maximum: 2147483647
+                        maxLength: 4
+                        pattern: ^([1-9][0-9]?|100)%$
+                        x-kubernetes-int-or-string: true
+                      maxFailed:
+                        description: Number or percentage (rounded down) of members that may be stalled or aborted. Defaults to 0.
+                        minimum: 0
+                        maximum: 2147483647
+                        maxLength: 12
+                        pattern: ^0*([0-9]{1,2}|100)%$
+                        x-kubernetes-int-or-string: true
+                      windows:
+                        description: Members are admitted only while one of these is open. Defaults to any time.
+                        minItems: 1
+                        maxItems: 16
+                        type: array
+                        items:
+                          type: object
+                          required:
+                            - start
+                            - minutes
+                          properties:
+                            days:
+                              description: The days on which the window opens, from `Mon` to `Sun`. Defaults to every day.
+                              minItems: 1
+                              maxItems: 7
+                              type: array
+                              items:
+                                type: string
+                                enum:
+                                  - Mon
+                                  - Tue
+                                  - Wed
+                                  - Thu
+                                  - Fri
+                                  - Sat
+                                  - Sun
+                            start:
+                              type: string
+                              maxLength: 5
+                              pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                              description: The local time at which it opens, such as `"04:00"`.
+                            minutes:
+                              type: integer
+                              description: How long it stays open.
+                              minimum: 1
+                              maximum: 10080
+                              format: int32
+                            timeZone:
+                              description: An IANA name, such as `Europe/Berlin`. Defaults to `UTC`.
+                              type: string
+                              minLength: 1
+                              maxLength: 64
+                      hook:
+                        description: Must succeed once all members are updated. It gets the arguments `ReleaseName`, `ReleaseVersion` and `StageName`.
+                        type: object
+                        required:
+                          - templateName
+                        properties:
+                          templateName:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            description: Name of a HookTemplate in the same namespace. If it does not exist, the workload reports `HookTemplateMissing`, and only operations that need this hook are blocked.
+                          args:
+                            description: Values for the HookTemplate's arguments. Undeclared arguments are dropped with a Warning event, unless they are built in, such as `PodName`.
+                            maxItems: 64
+                            type: array
+                            items:
+                              type: object
+                              required:
+                                - name
+                                - value
+                              properties:
+                                name:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  description: Name of an argument that the HookTemplate declares.
+                                value:
+                                  type: string
+                                  maxLength: 65536
+                                  description: Value of the argument. Overrides the value in the HookTemplate.
+                          activeDeadlineSeconds:
+                            description: Seconds from its start after which an unfinished HookRun ends with phase Error. Defaults to the value in the HookTemplate.
+                            type: integer
+                            minimum: 1
+                            maximum: 2147483647
+                            format: int32
+                          ttlSecondsAfterFinished:
+                            description: Seconds after which the finished HookRun is deleted, once no pod or rollout needs its result. Defaults to the value in the HookTemplate.
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                      pause:
+                        description: "Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`."
+                        type: object
+                        properties:
+                          duration:
+                            description: Seconds, or a duration such as `1h30m`. By default the stage waits for `resume`.
+                            x-kubernetes-validations:
+                              - rule: int(self) >= 0 || duration(self) >= duration('0s')
+                                message: The value must be a number of seconds or a duration in s, m or h, such as 300, 5m or 1h30m.
+                                reason: FieldValueInvalid
+                            maximum: 2147483647
+                            maxLength: 64
+                            x-kubernetes-int-or-string: true
+                      onFailure:
+                        description: Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. `abort` also returns the stage's members to their stable revisions.
+                        type: string
+                        enum:
+                          - pause
+                          - abort
+            status:
+              description: Most recently observed state. Written by the controller.
+              default:
+                observedGeneration: -1
+              type: object
+              properties:
+                observedGeneration:
+                  description: The generation that this status is about, or -1.
+                  type: integer
+                  minimum: -1
+                  format: int64
+                version:
+                  description: The version that this status is about.
+                  type: string
+                  maxLength: 64
+                phase:
+                  description: Summary of the conditions.
+                  type: string
+                  enum:
+                    - Progressing
+                    - Paused
+                    - Blocked
+                    - Halted
+                    - Aborted
+                    - Completed
+                conditions:
+                  description: "`Ready`, `Paused`, `Blocked` and `Stalled`."
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        type: string
+                        minLength: 1
+                        maxLength: 316
+                        description: Type of the condition, such as `Ready`.
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        description: "`True`, `False` or `Unknown`."
+                      reason:
+                        description: Machine-readable reason for the status, in CamelCase.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: Human-readable explanation of the status.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: Time at which the condition last changed its status.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition was computed from.
+                        type: integer
+                        minimum: 0
+                        format: int64
+                currentStage:
+                  description: Name of the first stage that has not passed.
+                  type: string
+                  maxLength: 64
+                startTime:
+                  description: Time at which the release of this version began.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                completionTime:
+                  description: Time at which the last stage passed.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                stages:
+                  description: One entry for each stage, in order.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - phase
+                      - members
+                      - updated
+                      - updating
+                      - failed
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 64
+                        description: Name of the stage.
+                      phase:
+                        type: string
+                        enum:
+                          - Pending
+                          - Updating
+                          - Hook
+                          - Pause
+                          - Confirming
+                          - Passed
+                        description: The part that the stage has reached.
+                      members:
+                        type: integer
+                        description: Number of members, as last seen if one of its clusters is unreachable.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      updated:
+                        type: integer
+                        description: Members that have the version on all pods, or needed no update.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      updating:
+                        type: integer
+                        description: Members that are admitted and not yet updated.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      failed:
+                        type: integer
+                        description: Members that are stalled or aborted.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      startTime:
+                        description: Time at which the first member was admitted, or the hook began.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      nextWindowTime:
+                        description: Time at which the next window opens, while all are closed.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      hookRun:
+                        description: Name of the HookRun of the stage's hook.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      hookFailure:
+                        description: Why the hook failed.
+                        type: string
+                        maxLength: 4096
+                      pauseStartTime:
+                        description: Time at which the pause began.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      pauseEndTime:
+                        description: Time at which a timed pause ends.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      completionTime:
+                        description: Time at which the stage passed.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                unavailableClusters:
+                  description: Clusters whose members cannot be read. Each blocks the stages that name it.
+                  maxItems: 33
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - reason
+                      - message
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 64
+                        description: Name of the cluster.
+                      reason:
+                        type: string
+                        maxLength: 64
+                        description: Why it cannot be used, as one word.
+                      message:
+                        type: string
+                        maxLength: 4096
+                        description: Why it cannot be used.
+                admitted:
+                  description: Members that count against `maxConcurrent`. Each is stored before it is admitted.
+                  maxItems: 1000
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - member
+                      - generation
+                    properties:
+                      member:
+                        type: string
+                        maxLength: 340
+                        description: The member, as `[<cluster>/]<kind>/<name>`.
+                      generation:
+                        type: integer
+                        description: Its `metadata.generation` when it was admitted.
+                        minimum: 0
+                        format: int64
+                      revision:
+                        description: The revision that was admitted.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                retrying:
+                  description: Failed members that `retry` has yet to restart.
+                  maxItems: 1000
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 340
+                skipped:
+                  description: What `skip` has passed in this version.
+                  maxItems: 2000
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 340
+                freeze:
+                  description: Set by `pause` until `resume`. It outlasts the version.
+                  type: object
+                  required:
+                    - time
+                    - message
+                  properties:
+                    time:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: Time at which it began.
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: Who or what caused it.
+                abort:
+                  description: Set until `retry` or a new version.
+                  type: object
+                  required:
+                    - time
+                    - message
+                  properties:
+                    time:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: Time at which it began.
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: Who or what caused it.
+                    delivered:
+                      description: Every open rollout of the stage has been aborted.
+                      type: boolean
+                promoted:
+                  description: "`promote` has turned off the hooks, pauses and windows of this version."
+                  type: boolean
+                commandFailure:
+                  description: Why the last Commands could not be created.
+                  type: object
+                  required:
+                    - time
+                    - message
+                  properties:
+                    time:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: Time at which it began.
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: Who or what caused it.
+                hookRuns:
+                  description: Number of HookRuns so far. It makes their names unique.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                lastCommand:
+                  description: The last command that was applied, so that it does not act twice.
+                  type: object
+                  required:
+                    - id
+                    - response
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 512
+                      description: Identifies the signal or update.
+                    response:
+                      type: string
+                      maxLength: 4096
+                      description: What it did.
+                log:
+                  description: Recent stages and commands, oldest first.
+                  maxItems: 100
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - time
+                      - version
+                      - reason
+                      - message
+                    properties:
+                      time:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: Time of the entry.
+                      version:
+                        type: string
+                        maxLength: 64
+                        description: The version that was being released.
+                      stage:
+                        description: Name of the stage.
+                        type: string
+                        maxLength: 64
+                      reason:
+                        type: string
+                        maxLength: 64
+                        description: What happened, as one word.
+                      message:
+                        type: string
+                        maxLength: 4096
+                        description: What happened.
+                      by:
+                        description: The sender of a command.
+                        type: string
+                        maxLength: 512
+                      commandUid:
+                        description: UID of the Command that verified `by`.
+                        type: string
+                        maxLength: 64
+                history:
+                  description: Earlier versions, oldest first.
+                  maxItems: 10
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - version
+                      - outcome
+                      - startTime
+                      - endTime
+                    properties:
+                      version:
+                        type: string
+                        maxLength: 64
+                        description: The version.
+                      outcome:
+                        type: string
+                        enum:
+                          - Completed
+                          - Aborted
+                          - Superseded
+                        description: How its release ended.
+                      startTime:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: Time at which it began.
+                      endTime:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: Time at which it ended.

@@ -1,6 +1,7 @@
 /** How the rollout of a workload stands, according to its status. Each adapter decides this for its kind. */
-import { RESUME_ANNOTATION } from '../../core/well-known-keys.ts';
+
 import type { ObjectMeta } from '../../crds/kubernetes.ts';
+import { RESUME_ANNOTATION } from '../well-known-keys.ts';
 
 export interface PodProgress {
   desired: number;

@@ -3,19 +3,21 @@
  * no generation, and in opt-in mode the native controller advances `observedGeneration`. So a condition counts only if
  * it is about the ReplicaSet of the current template.
  */
-import { conditionsOf, findCondition } from '../../core/deployment/conditions.ts';
-import { isPausedByUser } from '../../core/deployment/forms.ts';
-import { findHeldStable, POLICY_BYPASSED } from '../../core/deployment/held.ts';
-import { isComplete } from '../../core/deployment/native-status.ts';
-import { buildReplicaSet } from '../../core/deployment/new-replica-set.ts';
-import { findNewReplicaSet } from '../../core/deployment/replica-sets.ts';
-import { type RolloutRecord, readRecord } from '../../core/deployment/rollout-record.ts';
-import { SCALED_TO_ZERO } from '../../core/deployment/rollout-status.ts';
-import { resumeToken } from '../../core/workload/status/resume-hint.ts';
+
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
-import { findReplicaFailure } from './deployment-sets.ts';
+import { conditionsOf, findCondition } from '../deployment/conditions.ts';
+import { isPausedByUser } from '../deployment/forms.ts';
+import { findHeldStable, POLICY_BYPASSED } from '../deployment/held.ts';
+import { isComplete } from '../deployment/native-status.ts';
+import { buildReplicaSet } from '../deployment/new-replica-set.ts';
+import { findNewReplicaSet } from '../deployment/replica-sets.ts';
+import { type RolloutRecord, readRecord } from '../deployment/rollout-record.ts';
+import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
+import { resumeToken } from '../workload/status/resume-hint.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
 import { withoutHints } from './status-messages.ts';
+
+export const REPLICA_FAILURE = 'ReplicaFailure';
 
 /** These keep a rollout from starting, so no record names its ReplicaSet. */
 const START_PROBLEMS: ReadonlySet<string> = new Set([
@@ -96,4 +98,10 @@ function judgeOpenRollout(record: RolloutRecord | undefined): RolloutOutcome {
     reason: pause?.reason ?? 'RolloutInProgress',
     message: withoutHints(view.message),
   };
+}
+
+/** That of the newest ReplicaSet that has one. The native controller does not copy it to a paused Deployment. */
+export function findReplicaFailure(sets: ReplicaSet[]): DeploymentCondition | undefined {
+  const conditions = sets.toReversed().flatMap(({ status }) => status?.conditions ?? []);
+  return findCondition(conditions, REPLICA_FAILURE);
 }

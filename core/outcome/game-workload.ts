@@ -1,9 +1,10 @@
 /** Decides from a game workload's status how its rollout stands. */
-import { toSteps } from '../../core/rollout/steps-hash.ts';
-import { INTENDED_WAITS } from '../../core/workload/status/reasons.ts';
-import { resumeToken } from '../../core/workload/status/resume-hint.ts';
-import { isSuspended } from '../../core/workload/suspension.ts';
+
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { toSteps } from '../rollout/steps-hash.ts';
+import { INTENDED_WAITS } from '../workload/status/reasons.ts';
+import { resumeToken } from '../workload/status/resume-hint.ts';
+import { isSuspended } from '../workload/suspension.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
 import { withoutHints } from './status-messages.ts';
 

@@ -2,7 +2,7 @@
  * Shortens status messages. A message lists every way to continue, for readers of `kubectl describe`. A user interface
  * offers one way instead, once.
  */
-import { withoutResumeHint } from '../../core/rollout/view.ts';
+import { withoutResumeHint } from '../rollout/view.ts';
 
 const COMMAND_HINT = /; (?:run the hook again|end it now|change the template, or start again) with .*$/s;
 const ABORT_HINT = /; retry or change the template to continue\.?$/;

@@ -1,0 +1,32 @@
+/** Access to the namespaces that have the members of Releases, in this cluster and in others. */
+import type { ClusterState, MemberCommand, MemberObjects } from '../../../core/release/types.ts';
+import type { Unsubscribe } from '../../../kubernetes/listeners.ts';
+
+export interface ClusterRef {
+  /** The namespace of the Release, and so of the Secret. */
+  releaseNamespace: string;
+  /** Absent for the Release's own namespace. */
+  remote?: { kubeconfigSecret: string; namespace: string };
+}
+
+export interface MemberCluster {
+  readonly state: ClusterState;
+  /** Tells whether two references lead to the same namespace. Undefined unless the state is `ready`. */
+  readonly address: string | undefined;
+  /** Reads the caches: the objects that have the release label with this value, and are not being deleted. */
+  members(release: string): MemberObjects[];
+  /**
+   * Creates the Command with the release label, as the user of the connection, and returns once the cache has it. One
+   * that exists already counts as created.
+   * @throws UserFacingError with a message that is free of credentials. @throws the signal's reason.
+   */
+  send(command: MemberCommand, signal: AbortSignal): Promise<void>;
+}
+
+export interface MemberClusters {
+  /** Connects on first use. A connection that nobody has asked for in two minutes is closed. */
+  get(ref: ClusterRef): MemberCluster;
+  /** Called when a cluster's state, a member, its ReplicaSets or one of its Commands changes. */
+  onChange(listener: (releaseNamespace: string) => void): Unsubscribe;
+  stop(): Promise<void>;
+}

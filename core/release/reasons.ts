@@ -1,0 +1,34 @@
+/** The reasons of a Release's `Ready` condition, by phase. The set is bounded, so they are safe as metric labels. */
+import type { ReleasePhase } from '../../crds/release/status.ts';
+
+export const PHASE_BY_REASON = {
+  UpdatingMembers: 'Progressing',
+  RunningHook: 'Progressing',
+  ConfirmingMembers: 'Progressing',
+  Connecting: 'Progressing',
+  /** `pause` froze the release. */
+  PausedByUser: 'Paused',
+  /** It waits for `resume`, unless the stage has `pauseEndTime`. */
+  PausedByStage: 'Paused',
+  WaitingForWindow: 'Paused',
+  InvalidSpec: 'Blocked',
+  TooManyMembers: 'Blocked',
+  EmptyStage: 'Blocked',
+  UnmatchedMember: 'Blocked',
+  UnmanagedMember: 'Blocked',
+  VersionMismatch: 'Blocked',
+  MemberPaused: 'Blocked',
+  MemberUnavailable: 'Blocked',
+  HookCannotRun: 'Blocked',
+  CommandFailed: 'Blocked',
+  ClusterUnreachable: 'Blocked',
+  ClusterForbidden: 'Blocked',
+  InvalidKubeconfig: 'Blocked',
+  SecretMissing: 'Blocked',
+  HookFailed: 'Halted',
+  MembersFailed: 'Halted',
+  ReleaseAborted: 'Aborted',
+  ReleaseCompleted: 'Completed',
+} as const satisfies Record<string, ReleasePhase>;
+
+export type ReleaseReason = keyof typeof PHASE_BY_REASON;

@@ -1,0 +1,81 @@
+/** What a Release knows about its members and their clusters. */
+import type { Command, CommandSpec } from '../../crds/command.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { ReleaseGate } from '../../crds/workload-status.ts';
+import type { ReleaseReason } from './reasons.ts';
+
+export type MemberObject = GameWorkload | Deployment | ComputeNode;
+
+export interface MemberObjects {
+  object: MemberObject;
+  /** Those of a Deployment, by ascending revision. */
+  replicaSets: ReplicaSet[];
+  /** The newest Command that the Release has sent to it. */
+  lastCommand?: Command;
+}
+
+/**
+ * - `Pending`: its status does not describe its spec yet.
+ * - `Unmanaged`: nothing holds back its rollout.
+ * - `Waiting`: for admission.
+ * - `Paused`: by its owner, before admission.
+ * - `Updated`: all pods are, and its rollout stays open for confirmation.
+ * - `Failed`: stalled or aborted.
+ * - `Current`: it has nothing to update.
+ */
+export type MemberState =
+  | 'Pending'
+  | 'Unmanaged'
+  | 'Waiting'
+  | 'Paused'
+  | 'Updating'
+  | 'Updated'
+  | 'Failed'
+  | 'Current';
+
+export interface Member {
+  /** `gamedeployment/lobby`, or `eu/gamedeployment/lobby` in another cluster. */
+  id: string;
+  cluster: string;
+  kind: MemberObject['kind'];
+  name: string;
+  uid: string;
+  generation: number;
+  labels: Record<string, string>;
+  version: string | undefined;
+  state: MemberState;
+  /** Absent without an open rollout. */
+  gate?: ReleaseGate;
+  /** What an admission is bound to. */
+  revision?: string;
+  isAvailable: boolean;
+  isAborted: boolean;
+  /** For a `Pending` member: its last status showed a failure. */
+  hadFailed?: boolean;
+  /** Why it has failed, is paused or is unmanaged. It changes only when that cause does. */
+  cause?: string;
+  lastCommand?: Command;
+}
+
+export interface ClusterProblem {
+  reason: Extract<ReleaseReason, 'ClusterUnreachable' | 'ClusterForbidden' | 'InvalidKubeconfig' | 'SecretMissing'>;
+  /** The same on every replica, and free of credentials. It names neither the cluster nor the field. */
+  message: string;
+}
+
+/** `connecting` lasts a few seconds at most, at the start and after a lost watch. */
+export type ClusterState = { state: 'ready' } | { state: 'connecting' } | ({ state: 'failed' } & ClusterProblem);
+
+/** Only a ready cluster has members. */
+export type ClusterView = ClusterState & { name: string; members: Member[] };
+
+/** A Command to create, without what only its cluster knows. */
+export interface MemberCommand {
+  cluster: string;
+  /** Follows from the member and its previous Command, so that two attempts create only one. */
+  name: string;
+  release: string;
+  spec: Omit<CommandSpec, 'user'> & { notAfter: string };
+}

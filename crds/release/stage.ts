@@ -1,0 +1,88 @@
+/** One stage of a Release: which members it has, how fast and when they are updated, and what is checked afterwards. */
+import { z } from 'zod';
+import { hookStepSchema } from '../hook-step.ts';
+import type { IntOrString } from '../kubernetes.ts';
+import { count, dnsLabel, intOrCappedPercentInList, secondsOrDuration } from '../primitives.ts';
+import { objectSelectorSchema } from '../selector.ts';
+
+export const MAX_STAGES = 32;
+export const MAX_CLUSTERS = 32;
+export const MAX_MEMBERS = 1_000;
+/** The name of the Release's own cluster. */
+export const LOCAL_CLUSTER = 'local';
+export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const;
+
+const MINUTES_PER_WEEK = 7 * 24 * 60;
+
+const windowSchema = z.object({
+  days: z
+    .array(z.enum(WEEKDAYS))
+    .min(1)
+    .max(7)
+    .optional()
+    .describe('The days on which the window opens, from `Mon` to `Sun`. Defaults to every day.'),
+  start: z
+    .string()
+    .max(5)
+    .regex(/^([01][0-9]|2[0-3]):[0-5][0-9]$/)
+    .describe('The local time at which it opens, such as `"04:00"`.'),
+  minutes: count.min(1).max(MINUTES_PER_WEEK).describe('How long it stays open.'),
+  timeZone: z.string().min(1).max(64).optional().describe('An IANA name, such as `Europe/Berlin`. Defaults to `UTC`.'),
+});
+
+/** Validated without CEL, for the reason given at `intOrCappedPercentInList`. */
+const positiveCountOrPercent: z.ZodType<IntOrString, IntOrString> = z.union([
+  count.min(1),
+  z
+    .string()
+    .max(4)
+    .regex(/^([1-9][0-9]?|100)%$/),
+]);
+
+export const stageSchema = z.object({
+  name: dnsLabel.describe('Name of the stage.'),
+  clusters: z
+    .array(z.string().min(1).max(63))
+    .min(1)
+    .max(MAX_CLUSTERS + 1)
+    .optional()
+    .describe("Names from `spec.clusters`, or `local` for the Release's own namespace. Defaults to `[local]`."),
+  selector: objectSelectorSchema
+    .optional()
+    .describe('Selects members by their labels. Defaults to all that no earlier stage has, in these clusters.'),
+  maxConcurrent: positiveCountOrPercent
+    .optional()
+    .describe("Number or percentage (rounded up) of the stage's members that update at once. Defaults to 1."),
+  maxFailed: intOrCappedPercentInList
+    .optional()
+    .describe('Number or percentage (rounded down) of members that may be stalled or aborted. Defaults to 0.'),
+  windows: z
+    .array(windowSchema)
+    .min(1)
+    .max(16)
+    .optional()
+    .describe('Members are admitted only while one of these is open. Defaults to any time.'),
+  hook: hookStepSchema
+    .optional()
+    .describe(
+      'Must succeed once all members are updated. It gets the arguments `ReleaseName`, `ReleaseVersion` and `StageName`.',
+    ),
+  pause: z
+    .object({
+      duration: secondsOrDuration
+        .optional()
+        .describe('Seconds, or a duration such as `1h30m`. By default the stage waits for `resume`.'),
+    })
+    .optional()
+    .describe('Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`.'),
+  onFailure: z
+    .enum(['pause', 'abort'])
+    .optional()
+    .describe(
+      'Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. ' +
+        "`abort` also returns the stage's members to their stable revisions.",
+    ),
+});
+
+export type Stage = z.infer<typeof stageSchema>;
+export type ReleaseWindow = z.infer<typeof windowSchema>;

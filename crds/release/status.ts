@@ -1,0 +1,114 @@
+/** The status of a Release. It holds the whole position, so a new workflow run continues where a lost one stopped. */
+import { z } from 'zod';
+import { conditionSchema } from '../condition.ts';
+import { count, listByKey, objectName, timestamp } from '../primitives.ts';
+import { MAX_CLUSTERS, MAX_MEMBERS, MAX_STAGES } from './stage.ts';
+
+export const RELEASE_PHASES = ['Progressing', 'Paused', 'Blocked', 'Halted', 'Aborted', 'Completed'] as const;
+export const MAX_LOG_ENTRIES = 100;
+export const MAX_PAST_VERSIONS = 10;
+/** Members, clusters and stages can be skipped. */
+export const MAX_SKIPPED = 2 * MAX_MEMBERS;
+
+const text = z.string().max(4096);
+const word = z.string().max(64);
+/** `gamedeployment/lobby`, or `eu/gamedeployment/lobby` in another cluster. */
+const memberId = z.string().max(340);
+
+const stageStatusSchema = z.object({
+  name: word.describe('Name of the stage.'),
+  phase: z
+    .enum(['Pending', 'Updating', 'Hook', 'Pause', 'Confirming', 'Passed'])
+    .describe('The part that the stage has reached.'),
+  members: count.describe('Number of members, as last seen if one of its clusters is unreachable.'),
+  updated: count.describe('Members that have the version on all pods, or needed no update.'),
+  updating: count.describe('Members that are admitted and not yet updated.'),
+  failed: count.describe('Members that are stalled or aborted.'),
+  startTime: timestamp.optional().describe('Time at which the first member was admitted, or the hook began.'),
+  nextWindowTime: timestamp.optional().describe('Time at which the next window opens, while all are closed.'),
+  hookRun: objectName.optional().describe("Name of the HookRun of the stage's hook."),
+  hookFailure: text.optional().describe('Why the hook failed.'),
+  pauseStartTime: timestamp.optional().describe('Time at which the pause began.'),
+  pauseEndTime: timestamp.optional().describe('Time at which a timed pause ends.'),
+  completionTime: timestamp.optional().describe('Time at which the stage passed.'),
+});
+
+const slotSchema = z.object({
+  member: memberId.describe('The member, as `[<cluster>/]<kind>/<name>`.'),
+  generation: z.int().min(0).describe('Its `metadata.generation` when it was admitted.'),
+  revision: objectName.optional().describe('The revision that was admitted.'),
+});
+
+const stopSchema = z.object({
+  time: timestamp.describe('Time at which it began.'),
+  message: text.describe('Who or what caused it.'),
+});
+
+const logEntrySchema = z.object({
+  time: timestamp.describe('Time of the entry.'),
+  version: word.describe('The version that was being released.'),
+  stage: word.optional().describe('Name of the stage.'),
+  reason: word.describe('What happened, as one word.'),
+  message: text.describe('What happened.'),
+  by: z.string().max(512).optional().describe('The sender of a command.'),
+  commandUid: word.optional().describe('UID of the Command that verified `by`.'),
+});
+
+const pastVersionSchema = z.object({
+  version: word.describe('The version.'),
+  outcome: z.enum(['Completed', 'Aborted', 'Superseded']).describe('How its release ended.'),
+  startTime: timestamp.describe('Time at which it began.'),
+  endTime: timestamp.describe('Time at which it ended.'),
+});
+
+export const releaseStatusSchema = z.object({
+  observedGeneration: z.int().min(-1).optional().describe('The generation that this status is about, or -1.'),
+  version: word.optional().describe('The version that this status is about.'),
+  phase: z.enum(RELEASE_PHASES).optional().describe('Summary of the conditions.'),
+  conditions: listByKey(conditionSchema, 'type').optional().describe('`Ready`, `Paused`, `Blocked` and `Stalled`.'),
+  currentStage: word.optional().describe('Name of the first stage that has not passed.'),
+  startTime: timestamp.optional().describe('Time at which the release of this version began.'),
+  completionTime: timestamp.optional().describe('Time at which the last stage passed.'),
+  stages: z.array(stageStatusSchema).max(MAX_STAGES).optional().describe('One entry for each stage, in order.'),
+  unavailableClusters: z
+    .array(
+      z.object({
+        name: word.describe('Name of the cluster.'),
+        reason: word.describe('Why it cannot be used, as one word.'),
+        message: text.describe('Why it cannot be used.'),
+      }),
+    )
+    .max(MAX_CLUSTERS + 1)
+    .optional()
+    .describe('Clusters whose members cannot be read. Each blocks the stages that name it.'),
+  admitted: z
+    .array(slotSchema)
+    .max(MAX_MEMBERS)
+    .optional()
+    .describe('Members that count against `maxConcurrent`. Each is stored before it is admitted.'),
+  retrying: z.array(memberId).max(MAX_MEMBERS).optional().describe('Failed members that `retry` has yet to restart.'),
+  skipped: z.array(memberId).max(MAX_SKIPPED).optional().describe('What `skip` has passed in this version.'),
+  freeze: stopSchema.optional().describe('Set by `pause` until `resume`. It outlasts the version.'),
+  abort: stopSchema
+    .extend({ delivered: z.boolean().optional().describe('Every open rollout of the stage has been aborted.') })
+    .optional()
+    .describe('Set until `retry` or a new version.'),
+  promoted: z.boolean().optional().describe('`promote` has turned off the hooks, pauses and windows of this version.'),
+  commandFailure: stopSchema.optional().describe('Why the last Commands could not be created.'),
+  hookRuns: count.optional().describe('Number of HookRuns so far. It makes their names unique.'),
+  lastCommand: z
+    .object({
+      id: z.string().max(512).describe('Identifies the signal or update.'),
+      response: text.describe('What it did.'),
+    })
+    .optional()
+    .describe('The last command that was applied, so that it does not act twice.'),
+  log: z.array(logEntrySchema).max(MAX_LOG_ENTRIES).optional().describe('Recent stages and commands, oldest first.'),
+  history: z.array(pastVersionSchema).max(MAX_PAST_VERSIONS).optional().describe('Earlier versions, oldest first.'),
+});
+
+export type ReleaseStatus = z.infer<typeof releaseStatusSchema>;
+export type ReleasePhase = (typeof RELEASE_PHASES)[number];
+export type StageStatus = z.infer<typeof stageStatusSchema>;
+export type Slot = z.infer<typeof slotSchema>;
+export type ReleaseLogEntry = z.infer<typeof logEntrySchema>;
