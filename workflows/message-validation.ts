@@ -63,6 +63,7 @@ export const isRevise = (value: unknown): value is Revise =>
 
 const areSafeguards = (value: unknown): boolean =>
   isFields(value) &&
+  (value.release === undefined || has(value, 'string', 'release')) &&
   (value.backgroundHook === undefined || has(value.backgroundHook, 'string', 'templateName', 'hash'));
 
 const areSteps = ({ steps, stepsHash }: Fields) =>
@@ -76,7 +77,7 @@ const isDeadline = (value: unknown) =>
 export function parseCommandInput(value: unknown): CommandInput | string {
   if (value === undefined || value === null) return {};
   if (!isFields(value)) return 'The message must be an object such as {"step":1,"by":"ana","reason":"looks good"}';
-  const { by, commandUid, reason, step, pod } = value;
+  const { by, commandUid, reason, step, pod, version } = value;
   if (step !== undefined && !Number.isInteger(step))
     return `The step must be a whole number, not ${JSON.stringify(step)}`;
   if (pod !== undefined && typeof pod !== 'string') return `The pod must be a name, not ${JSON.stringify(pod)}`;
@@ -84,10 +85,14 @@ export function parseCommandInput(value: unknown): CommandInput | string {
     ...textField('by', by),
     ...textField('commandUid', commandUid),
     ...textField('reason', reason),
+    ...textField('version', version),
     ...(pod === undefined ? {} : { pod: pod.slice(0, MAX_POD_NAME_LENGTH) }),
   };
   return step === undefined ? input : { ...input, step: Number(step) };
 }
 
-const textField = (name: 'by' | 'commandUid' | 'reason', value: unknown): Pick<CommandInput, typeof name> =>
+const textField = (
+  name: 'by' | 'commandUid' | 'reason' | 'version',
+  value: unknown,
+): Pick<CommandInput, typeof name> =>
   value === undefined || value === null ? {} : { [name]: String(value).slice(0, MAX_TEXT_LENGTH) };

@@ -12,6 +12,7 @@ import type {
   Supersede,
   Wake,
 } from '../core/messages.ts';
+import type { MemberVerb } from '../core/rollout/member-commands.ts';
 import type { CommandInput, RolloutCommand } from '../core/rollout/types.ts';
 
 export const wake = defineSignal<[Wake]>('wake');
@@ -27,4 +28,4 @@ export const finished = defineSignal<[Finished]>('finished');
 /** A user command as a signal, which has no response. */
 export const commandSignal = (command: RolloutCommand) => defineSignal<[CommandInput?]>(command);
 /** A user command as an update, which returns the result or fails with the reason. */
-export const commandUpdate = (command: RolloutCommand) => defineUpdate<string, [CommandInput?]>(command);
+export const commandUpdate = (command: RolloutCommand | MemberVerb) => defineUpdate<string, [CommandInput?]>(command);

@@ -102,7 +102,7 @@ export class RolloutClient {
     const { isOver, isNew } = await this.#start(deployment, record, {
       number,
       spec,
-      resumeAt: isPlain && !view.backgroundHook && !view.skipReason ? undefined : resumeAt,
+      resumeAt: isPlain && !(view.backgroundHook ?? view.skipReason ?? view.release) ? undefined : resumeAt,
     });
     if (isOver) return await this.#store(deployment, { ...record, last: undefined, reached: undefined });
     if (!isNew) for (const hookRun of awaitedHookRuns(view)) await this.#repeatHookResult(hookRun);

@@ -6,6 +6,7 @@ import { toSafeguards } from '../../core/rollout/safeguards.ts';
 import { hashSteps, stepsOf, toSteps } from '../../core/rollout/steps-hash.ts';
 import {
   PAUSED_AT_ANNOTATION,
+  RELEASE_LABEL,
   RESUME_ANNOTATION,
   SUSPEND_ANNOTATION,
   WRITE_PAUSED_ANNOTATION,
@@ -27,13 +28,18 @@ import { recoverRollout } from './recover-rollout.ts';
 import { buildStatusKeyInput } from './status-key.ts';
 import type { Observation, ObserveRequest, RolloutSpec } from './types.ts';
 
-/** Hashes the annotations through which users control the workload. */
+/** Hashes the annotations and the label through which users control the workload. */
 export function hashTriggerAnnotations({ metadata }: GameWorkload): string {
   const { annotations = {} } = metadata;
   const values = [RESUME_ANNOTATION, SUSPEND_ANNOTATION].map((key) => annotations[key] ?? null);
   // These are hashed only if present. Workflow state stores the digest, so its format must not change.
   const optional = [WRITE_PAUSED_ANNOTATION, PAUSED_AT_ANNOTATION].filter((key) => key in annotations);
-  const all = [...values, ...optional.map((key) => [key, annotations[key]])];
+  const release = metadata.labels?.[RELEASE_LABEL];
+  const all = [
+    ...values,
+    ...optional.map((key) => [key, annotations[key]]),
+    ...(release ? [[RELEASE_LABEL, release]] : []),
+  ];
   return createHash('sha256').update(JSON.stringify(all)).digest('hex').slice(0, 16);
 }
 
@@ -55,7 +61,7 @@ function buildRolloutSpec({ spec, metadata }: GameWorkload): RolloutSpec {
     ...(pausedAt === undefined ? {} : { pausedAt }),
     resumeToken: annotations[RESUME_ANNOTATION],
     progressDeadlineSeconds: deadlineSecondsOf(spec),
-    ...toSafeguards(spec.updateStrategy?.canary),
+    ...toSafeguards(spec.updateStrategy?.canary, metadata),
     retryGates: retried.length > 0,
     retried,
   };

@@ -22,9 +22,16 @@ export function recoverRollout({ workload, input }: ObservedState): NonNullable<
     ...(pausedBy === undefined || pausedBy === 'PausedByPrewarm' ? {} : { pausedBy }),
     ...(pausedBy === 'PausedByStepBasedHook' ? findFailedHook(workload, input) : {}),
     ...(isSameRollout ? findBackgroundRun(input, pausedBy) : {}),
+    ...(isSameRollout ? findReleaseGate(status) : {}),
     aborted: isSameRollout && progressing?.reason === 'RolloutAborted',
     partial: podRevisions.has(input.updateRevision) && podRevisions.size > 1,
   };
+}
+
+function findReleaseGate({ release }: GameWorkloadStatus): Pick<ResumePoint, 'release'> {
+  if (release === undefined) return {};
+  const { name, gate, deletionTime } = release;
+  return { release: { name, gate, ...(deletionTime && { deletedAtMs: Date.parse(deletionTime) }) } };
 }
 
 /** BCS operators may list several reasons. The rollout's own reason is more informative than `PausedByUser`. */

@@ -34,8 +34,8 @@ export function planDeployment(input: DeploymentInput): DeploymentPlan {
   if (isTerminating(deployment)) return { action: writeStatus, isInTransition: false };
   if (isOverruled) return { action: writeStatus ?? planEndOfBypass(snapshot), isInTransition: false };
   const action = (obstacle ? undefined : planWrite(snapshot, status)) ?? writeStatus ?? planSignal(snapshot);
-  const isAtRest =
-    record === undefined || record.last?.view.pause !== undefined || record.last?.view.phase === 'Aborted';
+  const { pause, phase, release } = record?.last?.view ?? {};
+  const isAtRest = record === undefined || pause !== undefined || phase === 'Aborted' || release?.gate === 'Updated';
   return {
     action,
     isInTransition: !(

@@ -37,6 +37,6 @@ export function buildRolloutSpec(
     stepsHash: hashSteps(steps),
     pausedByUser: isPausedByUser(deployment),
     resumeToken: deployment.metadata.annotations?.[RESUME_ANNOTATION],
-    ...toSafeguards(settings),
+    ...toSafeguards(settings, deployment.metadata),
   };
 }

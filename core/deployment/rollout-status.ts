@@ -1,5 +1,6 @@
 /** The conditions that Holdfast adds to a Deployment in both modes: `Paused`, `Stalled` and the rollout record. */
 import type { DeploymentCondition } from '../../crds/deployment.ts';
+import { isPausedByRelease } from '../rollout/release-gate.ts';
 import type { EventNote } from '../workload/state.ts';
 import { formatStatusMessage } from '../workload/status/message.ts';
 import { conditionsOf, findCondition, withCondition } from './conditions.ts';
@@ -36,14 +37,20 @@ export function withRolloutStatus(snapshot: Snapshot, base: DeploymentCondition[
     const problem = problems[type] && { ...problems[type], message: formatStatusMessage(problems[type].message) };
     conditions = withCondition(conditions, type, problem && { status: 'True', ...problem }, input.nowMs);
     if (problem !== undefined && findCondition(conditionsOf(deployment), type)?.message !== problem.message)
-      events.push({ type: EVENT_TYPES[type], ...problem });
+      events.push(toEvent(snapshot, EVENT_TYPES[type], problem));
   }
   return { conditions, events, recheckAtMs: isLate ? undefined : endsAtMs };
+}
+
+function toEvent({ record }: Snapshot, type: EventNote['type'], problem: Problem): EventNote {
+  const isLeftWaiting = problem.reason === 'PausedByRelease' && record?.last?.view.release?.deletedAtMs !== undefined;
+  return isLeftWaiting ? { ...problem, type: 'Warning', reason: 'ReleaseDeleted' } : { ...problem, type };
 }
 
 function findPause({ deployment, record, prewarmHold, awaitsReplicas }: Snapshot): Problem | undefined {
   if (prewarmHold !== undefined) return prewarmHold;
   const view = record?.last?.view;
+  if (view !== undefined && isPausedByRelease(view)) return { reason: 'PausedByRelease', message: view.message };
   if (awaitsReplicas && view?.pause === undefined) return SCALED_TO_ZERO;
   // `spec.paused` already shows in the Progressing condition.
   return view?.pause === undefined || isPausedByUser(deployment)

@@ -3,6 +3,7 @@ import type { CanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
 import { isPausedByBackgroundHook } from '../rollout/background-hook.ts';
+import { needsAdmission } from '../rollout/release-gate.ts';
 import { isControlledBy } from '../util/ownership.ts';
 import { type Budget, resolveBudget } from './budget.ts';
 import { conditionsOf, findCondition } from './conditions.ts';
@@ -69,7 +70,9 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
   const { allowance, view } = record?.last ?? {};
   const isAborted = isRecordAborted(record);
   const target = (isAborted || record === undefined) && stable !== undefined ? stable : newSet;
-  const split = resolvePartition({ form, budget, last: record?.last, hasSteps: rolloutSpec.steps.length > 0 });
+  const isUnadmitted = !isAborted && awaitsAdmission(record, rolloutSpec);
+  const hasSteps = rolloutSpec.steps.length > 0 || isUnadmitted;
+  const split = resolvePartition({ form, budget, last: record?.last, hasSteps });
   const goals = splitReplicas(sets, { target, stable }, { replicas: budget.replicas, ...split });
   const mayPrewarm = settings?.prewarm && stable !== undefined && !isAborted && record?.to === newSet.metadata.name;
   const imageLoader = mayPrewarm ? buildImageLoader(deployment, newSet, stable) : undefined;
@@ -81,7 +84,7 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
     view?.pause?.reason === 'PausedByLostRun' ||
     (allowance?.paused === true && view?.pause?.reason === 'PausedByUser');
   const isHeld =
-    [problem, prewarmHold].some(Boolean) ||
+    [problem, prewarmHold, isUnadmitted].some(Boolean) ||
     (isPausedByUser(deployment) && !isAborted) ||
     isPausedByCommand ||
     (isAborted && stable === undefined);
@@ -103,6 +106,13 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
     imageLoader,
     prewarmHold,
   };
+}
+
+/** The hold begins with the record, before the workflow has reported. */
+function awaitsAdmission(record: RolloutRecord | undefined, { safeguards }: DeploymentRolloutSpec): boolean {
+  if (record?.last !== undefined) return record.last.view.release?.gate === 'Waiting';
+  const isMember = record !== undefined && safeguards?.release !== undefined;
+  return isMember && needsAdmission({ fromRevision: record.from, toRevision: record.to });
 }
 
 function hasChecksLeft(record: RolloutRecord | undefined, { steps, safeguards }: DeploymentRolloutSpec): boolean {

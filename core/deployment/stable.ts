@@ -50,7 +50,8 @@ function findStable({ sets, newSet }: ReplicaSets, previous: RolloutRecord | und
     view !== undefined &&
     view.phase !== 'Aborted' &&
     view.stepIndex >= view.stepCount &&
-    !isPausedByBackgroundHook(view);
+    !isPausedByBackgroundHook(view) &&
+    (view.release?.gate ?? 'Passed') === 'Passed';
   const hasAllPods = to !== undefined && isActive(to) && sumOf(sets, sizeOf) === sizeOf(to);
   return hasPassed && hasAllPods && from !== newSet ? to : from;
 }

@@ -13,6 +13,7 @@ import { buildReplicaSet } from '../deployment/new-replica-set.ts';
 import { findNewReplicaSet } from '../deployment/replica-sets.ts';
 import { type RolloutRecord, readRecord } from '../deployment/rollout-record.ts';
 import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
+import { isPausedByRelease } from '../rollout/release-gate.ts';
 import { resumeToken } from '../workload/status/resume-hint.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
 import { withoutHints } from './status-messages.ts';
@@ -90,6 +91,8 @@ function judgeOpenRollout(record: RolloutRecord | undefined): RolloutOutcome {
       reason: 'RolloutInProgress',
       message: 'Waiting for all pods to be updated and available',
     };
+  if (isPausedByRelease(view))
+    return { state: 'paused', reason: 'PausedByRelease', message: withoutHints(view.message) };
   const { pause } = view;
   // A failed hook is reported once the Stalled condition follows the record.
   const waitsForUser = pause !== undefined && pause.endsAtMs === undefined && pause.reason !== 'PausedByStepBasedHook';

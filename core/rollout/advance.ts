@@ -7,6 +7,7 @@ import { backgroundHookOf, isBackgroundHookOpen, syncBackgroundHook } from './ba
 import { abortAtDeadline, abortRollout } from './exit-steps.ts';
 import { requestHookRun } from './hook-step.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
+import { isAwaitingConfirmation, logGateWait } from './release-gate.ts';
 import { currentStep, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
 import { closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import { hasSpecPartition } from './target.ts';
@@ -26,6 +27,7 @@ export function advance(state: RolloutState, nowMs: number): void {
   runClock(state, nowMs);
   if (state.clock.exceededAtMs !== undefined) abortAtDeadline(state, nowMs);
   syncAllowance(state, nowMs);
+  logGateWait(state, nowMs);
   syncView(state, nowMs);
 }
 
@@ -137,13 +139,21 @@ export function beginPause(state: RolloutState, durationSeconds: number | undefi
 
 /** Completes the rollout once the workload reports that no pod has to stay at an old revision. */
 function finish(state: RolloutState, nowMs: number): false {
-  ensureEntry(state, partitionEntry(state), nowMs);
+  if (isAwaitingConfirmation(state)) {
+    closeEntry(state, partitionEntry(state), 'done', nowMs);
+    return false;
+  }
+  if (!hasLoggedLastPods(state)) ensureEntry(state, partitionEntry(state), nowMs);
   if (state.reached?.partition === 0 && !isBackgroundHookOpen(state)) {
     closeAllEntries(state, 'done', nowMs);
     state.closed = { outcome: 'Completed', atMs: nowMs };
   }
   return false;
 }
+
+/** The entry of a member's last pods is closed before its confirmation. */
+const hasLoggedLastPods = (state: RolloutState): boolean =>
+  state.release !== undefined && state.reached?.partition === 0;
 
 /** A new allowance invalidates the `reached` signal for the previous one. */
 function syncAllowance(state: RolloutState, nowMs: number): void {

@@ -1,6 +1,6 @@
 /** Computes the allowance for the current step. The planner resolves it to pod counts. */
 import type { Allowance } from '../workload/plan/types.ts';
-import { isPaused, type RolloutState } from './state.ts';
+import { isAwaitingAdmission, isPaused, type RolloutState } from './state.ts';
 import { hasSpecPartition } from './target.ts';
 import type { Step } from './types.ts';
 
@@ -21,6 +21,7 @@ export function effectivePartition(steps: Step[], index: number): Allowance['par
 /** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
 export function allowanceOf(state: RolloutState): Allowance {
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
+  if (isAwaitingAdmission(state)) return { revision: state.toRevision, partition: ALL_OLD, paused: true };
   const isUnlimited = state.rolledBack || (!hasSpecPartition(state) && state.steps.length === 0);
   const partition = isUnlimited ? 0 : effectivePartition(state.steps, state.stepIndex);
   return { revision: state.toRevision, partition, paused: isPaused(state) };

@@ -1,7 +1,15 @@
 /** Tracks the background hook, which has one HookRun per attempt and measures beside the steps. Mutates the state. */
 import { ALL_OLD } from './allowance.ts';
 import { describeHookFailure } from './hook-step.ts';
-import { type BackgroundRun, currentStep, isHalted, type RolloutState, skipsSteps } from './state.ts';
+import { isAwaitingConfirmation } from './release-gate.ts';
+import {
+  type BackgroundRun,
+  currentStep,
+  isAwaitingAdmission,
+  isHalted,
+  type RolloutState,
+  skipsSteps,
+} from './state.ts';
 import { closeEntry, ensureEntry } from './step-log.ts';
 import type { BackgroundHook, CommandInput, RolloutView, StepLogEntry } from './types.ts';
 
@@ -35,6 +43,7 @@ export function isBackgroundRunDue(state: RolloutState): boolean {
   const { background, steps, stepIndex } = state;
   const hook = backgroundHookOf(state);
   if (hook === undefined || background?.status !== 'pending' || background.call || state.aborted) return false;
+  if (isAwaitingAdmission(state)) return false;
   if (currentStep(state) === undefined) return true;
   const fromStep = hook.fromStep ?? steps.findIndex(({ partition = ALL_OLD }) => partition !== ALL_OLD);
   return fromStep >= 0 && (stepIndex > fromStep || (stepIndex === fromStep && state.part !== 'partition'));
@@ -42,7 +51,10 @@ export function isBackgroundRunDue(state: RolloutState): boolean {
 
 /** Only the background hook keeps the rollout from completing. */
 export const isReadyToComplete = (state: RolloutState): boolean =>
-  currentStep(state) === undefined && state.reached?.partition === 0 && !isHalted(state);
+  currentStep(state) === undefined &&
+  state.reached?.partition === 0 &&
+  !isHalted(state) &&
+  !isAwaitingConfirmation(state);
 
 /** The `finished` signal can be late or lost, so the HookRun is also read at each step and before completion. */
 export function isBackgroundCheckDue(state: RolloutState): boolean {

@@ -1,6 +1,7 @@
 /** Decides whether a user command is valid in the rollout's current state. */
 import { isBackgroundHookOpen } from './background-hook.ts';
-import { currentStep, isoSeconds, isPaused, type RolloutState } from './state.ts';
+import { isAtGate } from './release-gate.ts';
+import { currentStep, isAwaitingAdmission, isoSeconds, isPaused, type RolloutState } from './state.ts';
 import { kindOf, targetOf } from './target.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout, phaseOf } from './view.ts';
@@ -52,6 +53,7 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
     return `Nothing to resume. ${describeRollout(state)}`;
   },
   skip: (state) => {
+    if (isAtGate(state)) return undefined;
     if (state.part !== 'partition' || state.background?.failure || hasFailedLifecycleHook(state)) return undefined;
     return `Nothing to skip: only a hook step, a pause or a failed lifecycle hook can be skipped. ${describeRollout(state)}`;
   },
@@ -62,6 +64,7 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
   },
   abort: () => undefined,
   promote: (state) => {
+    if (isAwaitingAdmission(state)) return `The steps have not begun. ${describeRollout(state)}`;
     if (currentStep(state) || isBackgroundHookOpen(state)) return undefined;
     return `No steps remain. ${describeRollout(state)}`;
   },

@@ -7,6 +7,7 @@ import { backgroundHookOf, endBackgroundHook, resetBackgroundHook } from './back
 import { findRejection, hasFailedLifecycleHook } from './command-rejections.ts';
 import { abortRollout, leaveSteps } from './exit-steps.ts';
 import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hook-step.ts';
+import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
 import { copyState, currentStep, type RolloutState, skipsSteps } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
@@ -89,6 +90,10 @@ function continueWithoutBackgroundHook(
 function skip(draft: RolloutState, message: CommandInput, nowMs: number): string {
   if (message.pod === undefined && draft.background?.failure)
     return continueWithoutBackgroundHook(draft, 'skipped', message, nowMs);
+  if (message.pod === undefined && isAtGate(draft)) {
+    moveGate(draft, 'Passed', 'skipped', message, nowMs);
+    return `Going on without release/${draft.release?.name}`;
+  }
   if (message.pod !== undefined || draft.part === 'partition') return forward(draft, 'skip', message);
   // The user means the hook that failed, not the step's hook, which has not started.
   if (isHookWaitingForPods(draft) && hasFailedLifecycleHook(draft)) return forward(draft, 'skip', message);
@@ -134,6 +139,7 @@ function restart(draft: RolloutState, message: CommandInput, nowMs: number): str
   openEntry(draft, 'start again', nowMs, message);
   closeEntry(draft, 'start again', 'done', nowMs);
   delete draft.aborted;
+  closeGateForRetry(draft, nowMs);
   resetBackgroundHook(draft, 'retried', nowMs);
   draft.movesSinceMs = nowMs;
   enterPart(draft, skipsSteps(draft) ? draft.steps.length : 0, 'partition', nowMs);

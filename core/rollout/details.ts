@@ -1,4 +1,5 @@
 /** Renders the rollout's "current details" in the Temporal UI as Markdown. */
+import { isAtGate } from './release-gate.ts';
 import { currentStep, isoSeconds, type RolloutState } from './state.ts';
 import type { Step, StepLogEntry } from './types.ts';
 import { describeRollout, phaseOf, resumeCommand } from './view.ts';
@@ -33,6 +34,7 @@ function commandLines(state: RolloutState): string[] {
   if (state.view.pause?.reason === 'PausedByStepBasedHook')
     return [`To run the hook again: ${commandFor('retry')}`, `To skip it: ${commandFor('skip')}`];
   if (state.hold || state.pause) return [`To resume: ${commandFor('resume')}`];
+  if (isAtGate(state)) return [`To go on without the Release: ${commandFor('skip')}`];
   return [`To pause: ${commandFor('pause')}`, `To abort: ${commandFor('abort')}`];
 }
 

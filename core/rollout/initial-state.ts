@@ -10,6 +10,7 @@ import {
 } from './background-hook.ts';
 import { nonDefaultNamespace } from './command-text.ts';
 import { limitMsOf } from './progress-deadline.ts';
+import { openGate } from './release-gate.ts';
 import { currentStep, type RolloutStart, type RolloutState, skipsSteps } from './state.ts';
 import { closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { BackgroundRunView, ResumePoint, RolloutView, SkipReason, Step } from './types.ts';
@@ -21,6 +22,7 @@ import { viewOf } from './view.ts';
  */
 export function createRolloutState(start: RolloutStart, nowMs: number): RolloutState {
   const state = emptyState(start, nowMs);
+  openGate(state, start.resumeAt?.release, nowMs);
   state.allowance = allowanceOf(state);
   if (state.skipReason) logSkippedSteps(state, state.skipReason, nowMs);
   if (start.resumeAt) restorePosition(state, start.resumeAt, nowMs);
@@ -111,7 +113,7 @@ function emptyState(start: RolloutStart, nowMs: number): RolloutState {
 }
 
 export function resumePointOf(view: RolloutView | null): ResumePoint {
-  const { stepIndex = 0, phase, pause, hookRun, hookAttempt, backgroundHook, skipReason } = view ?? {};
+  const { stepIndex = 0, phase, pause, hookRun, hookAttempt, backgroundHook, skipReason, release } = view ?? {};
   const pausedBy = pause?.reason ?? 'PausedByLostRun';
   const hook = pausedBy === 'PausedByStepBasedHook' ? { hookRun, hookAttempt } : {};
   return {
@@ -122,6 +124,7 @@ export function resumePointOf(view: RolloutView | null): ResumePoint {
     ...hook,
     ...(backgroundHook && { backgroundHook }),
     ...(skipReason && { skipReason }),
+    ...(release && { release }),
   };
 }
 
@@ -137,6 +140,9 @@ function restorePosition(state: RolloutState, at: ResumePoint, nowMs: number): v
   if (at.aborted) {
     state.aborted = { atMs: nowMs };
     openEntry(state, `back to ${state.fromRevision}`, nowMs);
+  } else if (state.release?.gate === 'Waiting' || at.release?.gate === 'Updated' || at.pausedBy === 'PausedByRelease') {
+    // No step was under way that could have been lost.
+    if (at.paused && at.pausedBy === 'PausedByUser') hold(state, at, nowMs);
   } else if (at.paused && at.pausedBy === 'PausedByStepBasedHook' && step?.hook) {
     enterPart(state, state.stepIndex, 'hook', nowMs);
     restoreHookFailure(state, at);

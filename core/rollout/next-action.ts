@@ -3,6 +3,7 @@ import type { Allowance } from '../workload/plan/types.ts';
 import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue, isReadyToComplete } from './background-hook.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
+import { isAtGate } from './release-gate.ts';
 import { currentStep, isHeld, type RolloutState } from './state.ts';
 import { targetOf } from './target.ts';
 import type { BackgroundHook, CommandInput, RolloutResult, RolloutView } from './types.ts';
@@ -99,6 +100,7 @@ function waitKind(state: RolloutState): string {
   if (state.aborted) return `aborted ${state.aborted.atMs}`;
   if (state.background?.failure) return `background hook failed ${state.background.failure.atMs}`;
   if (state.hold) return `held ${state.hold.startedAtMs}`;
+  if (isAtGate(state)) return `release ${state.release?.sinceMs}`;
   if (state.pause) return `paused ${state.pause.startedAtMs}`;
   return state.hook && !isHookWaitingForPods(state) ? `hook ${state.hook.attempt}` : 'pods';
 }
@@ -109,6 +111,7 @@ function timerSummary(state: RolloutState): string {
   if (state.background?.failure) return `${at}paused, the background hook failed`;
   if (state.hold?.isLoss) return `${at}held because its workflow run was lost`;
   if (state.hold) return `${at}paused by ${state.hold.by ?? 'a command'}`.slice(0, 200);
+  if (isAtGate(state)) return `waiting for release/${state.release?.name}`;
   if (state.pause?.reason === 'PausedByStepBasedHook') return `${at}paused, its hook failed`;
   if (state.pause)
     return state.pause.endsAtMs === undefined ? `${at}paused until resumed` : `${at}pause ${secondsOf(state)} s`;

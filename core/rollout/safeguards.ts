@@ -1,8 +1,10 @@
-/** Converts the canary settings that stop a rollout without a user, for the rollout workflow. */
+/** Converts the settings that stop a rollout without a user, for the rollout workflow. */
 import type { Canary } from '../../crds/canary.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
+import type { ObjectMeta } from '../../crds/kubernetes.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
+import { RELEASE_LABEL } from '../well-known-keys.ts';
 import type { BackgroundHook, Safeguards } from './types.ts';
 
 /** Covers only what the HookRun is built from, so that an edit of `fromStep` or `onFailure` does not restart it. */
@@ -10,10 +12,16 @@ export const hashHook = ({ templateName, args, activeDeadlineSeconds, ttlSeconds
   shortHash(canonicalJson({ templateName, args, activeDeadlineSeconds, ttlSecondsAfterFinished }));
 
 /** The field is absent without any of these settings, so that the stored keys of such a spec stay the same. */
-export function toSafeguards({ backgroundHook, progressDeadlineAbort }: Canary = {}): { safeguards?: Safeguards } {
+export function toSafeguards(
+  canary: Canary | undefined,
+  { labels }: Pick<ObjectMeta, 'labels'> = {},
+): { safeguards?: Safeguards } {
+  const { backgroundHook, progressDeadlineAbort } = canary ?? {};
+  const release = labels?.[RELEASE_LABEL];
   const safeguards: Safeguards = {
     ...(backgroundHook && { backgroundHook: toBackgroundHook(backgroundHook) }),
     ...(progressDeadlineAbort === true && { progressDeadlineAbort }),
+    ...(release && { release }),
   };
   return Object.keys(safeguards).length === 0 ? {} : { safeguards };
 }

@@ -11,6 +11,7 @@ import { resetBackgroundHook } from './background-hook.ts';
 import { applyCommand, type CommandResult } from './commands.ts';
 import { dropHook } from './hook-step.ts';
 import { changeLimit } from './progress-deadline.ts';
+import { followReleaseLabel } from './release-gate.ts';
 import { copyState, type RolloutState, resumeToken, skipsSteps } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import { targetOf } from './target.ts';
@@ -46,6 +47,7 @@ function editSafeguards(draft: RolloutState, safeguards: Safeguards | undefined,
     resetBackgroundHook(draft, 'superseded', nowMs, { reason: 'the background hook was edited' });
   if (safeguards) draft.safeguards = safeguards;
   else delete draft.safeguards;
+  followReleaseLabel(draft, nowMs);
 }
 
 /**

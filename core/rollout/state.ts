@@ -16,8 +16,8 @@ import type {
 
 /**
  * The rollout workflow version, stored in each run as `rulesVersion`. A run keeps its version to the end. 6 is the
- * oldest released version. Since 7, a hook step waits for the canary pods. 8 adds `safeguards` and `skipReason`,
- * which an older worker would ignore.
+ * oldest released version. Since 7, a hook step waits for the canary pods. 8 adds `safeguards`, `skipReason` and
+ * `release`, which an older worker would ignore.
  */
 export const ROLLOUT_VERSION = 8;
 
@@ -125,6 +125,8 @@ export interface RolloutState {
   /** Set while signals to the workload workflow fail. */
   delivery?: { failures: number; retryAtMs: number };
 
+  /** Set for a member of a Release. The gate `Updated` follows from the rest of the state. */
+  release?: { name: string; gate: 'Waiting' | 'Admitted' | 'Passed'; sinceMs: number; deletedAtMs?: number };
   /** Set by a pause step or a failed step hook. */
   pause?: StepPause;
   /** Set by the `pause` command or a lost run. */
@@ -175,9 +177,12 @@ export const isHeld = (state: RolloutState): boolean =>
 /** Excludes `spec.updateStrategy.paused`, which the planner reads directly. */
 export const isPaused = (state: RolloutState): boolean => isHeld(state) || state.pause !== undefined;
 
+export const isAwaitingAdmission = (state: RolloutState): boolean =>
+  state.release?.gate === 'Waiting' && state.aborted === undefined;
+
 /** True if the rollout must not advance through its steps. */
 export const isHalted = (state: RolloutState): boolean =>
-  isHeld(state) || state.aborted !== undefined || state.closed !== undefined;
+  isHeld(state) || isAwaitingAdmission(state) || state.aborted !== undefined || state.closed !== undefined;
 
 /** The value of `holdfast.dev/resume` that resumes the current step. */
 export const resumeToken = (state: RolloutState): string => `${state.toRevision}/${state.stepIndex}`;

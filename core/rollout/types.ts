@@ -1,5 +1,6 @@
 /** Rollout types that appear in workflow payloads. Field names must not change. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { ReleaseGate } from '../../crds/workload-status.ts';
 
 /** A canary step without its hook arguments, which may contain secrets. */
 export interface Step {
@@ -20,10 +21,19 @@ export interface BackgroundHook {
   onFailure?: 'pause' | 'abort';
 }
 
-/** The canary settings that stop a rollout without a user. */
+/** The settings that stop a rollout without a user. */
 export interface Safeguards {
   backgroundHook?: BackgroundHook;
   progressDeadlineAbort?: true;
+  /** The name of the Release that admits and confirms the rollout. */
+  release?: string;
+}
+
+export interface ReleaseView {
+  name: string;
+  gate: ReleaseGate;
+  /** When the Release reported its own deletion. */
+  deletedAtMs?: number;
 }
 
 /** `pending`: this attempt has no HookRun yet. `ended`: it succeeded, or the rollout continues without it. */
@@ -77,6 +87,7 @@ export interface ResumePoint {
   hookAttempt?: number;
   backgroundHook?: BackgroundRunView;
   skipReason?: SkipReason;
+  release?: ReleaseView;
 }
 
 /** The part of a rollout that appears in the workload's status. Sent with every `allow` signal. */
@@ -96,6 +107,7 @@ export interface RolloutView {
   hookAttempt?: number;
   backgroundHook?: BackgroundRunView;
   skipReason?: SkipReason;
+  release?: ReleaseView;
   /** The rollout is aborted when its progress deadline passes. */
   abortsAtDeadline?: true;
   /** The progress deadline is exceeded. The rollout continues. */

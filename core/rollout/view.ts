@@ -2,7 +2,15 @@
 import { nonDefaultNamespace, temporalSignalCommand } from './command-text.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
-import { type BackgroundRun, currentStep, isoSeconds, type RolloutState, resumeToken } from './state.ts';
+import { describeGateWait, isAtGate, releaseViewOf } from './release-gate.ts';
+import {
+  type BackgroundRun,
+  currentStep,
+  isAwaitingAdmission,
+  isoSeconds,
+  type RolloutState,
+  resumeToken,
+} from './state.ts';
 import { targetOf } from './target.ts';
 import type { BackgroundRunView, RolloutPhase, RolloutView } from './types.ts';
 
@@ -10,6 +18,7 @@ import type { BackgroundRunView, RolloutPhase, RolloutView } from './types.ts';
 export function viewOf(state: RolloutState): RolloutView {
   const pause = pauseOf(state);
   const blocked = deadlineOf(state);
+  const release = releaseViewOf(state);
   return {
     number: state.number,
     phase: phaseOf(state),
@@ -23,6 +32,7 @@ export function viewOf(state: RolloutState): RolloutView {
     ...(state.hook && state.hook.attempt > 1 ? { hookAttempt: state.hook.attempt } : {}),
     ...(state.background ? { backgroundHook: backgroundViewOf(state.background) } : {}),
     ...(state.skipReason ? { skipReason: state.skipReason } : {}),
+    ...(release ? { release } : {}),
     ...(abortsAtDeadline(state) ? { abortsAtDeadline: true } : {}),
     ...(blocked ? { blocked } : {}),
     ...(state.aborted?.because === undefined ? {} : { abortedBecause: state.aborted.because }),
@@ -55,7 +65,7 @@ export function phaseOf(state: RolloutState): RolloutPhase {
 export const resumeCommand = ({ workload, temporalNamespace, stepIndex: step }: RolloutState): string =>
   temporalSignalCommand(`${workload}/rollout`, 'resume', { step, temporalNamespace });
 
-/** In order of precedence: a failed background hook, a `pause` command, a step's pause, `paused` in the spec. */
+/** In order of precedence: a failed background hook, a `pause` command, a Release, a step's pause, `paused` in the spec. */
 function pauseOf(state: RolloutState): RolloutView['pause'] {
   if (state.closed || state.aborted) return undefined;
   if (state.background?.failure) return { reason: 'PausedByStepBasedHook', startedAtMs: state.background.failure.atMs };
@@ -63,6 +73,7 @@ function pauseOf(state: RolloutState): RolloutView['pause'] {
     const reason = state.hold.isLoss ? 'PausedByLostRun' : 'PausedByUser';
     return { reason, startedAtMs: state.hold.startedAtMs };
   }
+  if (isAwaitingAdmission(state)) return { reason: 'PausedByRelease', startedAtMs: state.release!.sinceMs };
   if (state.pause) return { ...state.pause };
   if (state.userPausedSinceMs === undefined) return undefined;
   return { reason: 'PausedByUser', startedAtMs: state.userPausedSinceMs };
@@ -80,6 +91,7 @@ export function describeRollout(state: RolloutState): string {
   if (state.aborted) return describeAborted(state);
   if (state.background?.failure) return describeHookPause(stepLabel(state), state.background.failure);
   if (state.hold) return describeHold(state);
+  if (isAtGate(state)) return describeGateWait(state);
   if (state.pause) return describePause(state, state.pause);
   const waits = describeWait(state);
   if (state.userPausedSinceMs === undefined) return waits;
@@ -126,7 +138,8 @@ function describePause(state: RolloutState, pause: NonNullable<RolloutState['pau
 }
 
 /** For callers that print the commands themselves. Must also match messages stored by earlier releases. */
-export const withoutResumeHint = (message: string): string => message.replace(/; (?:resume with|retry runs) .*$/s, '');
+export const withoutResumeHint = (message: string): string =>
+  message.replace(/; (?:resume with|retry runs|to go on without it,) .*$/s, '');
 
 function resumeHint(state: RolloutState): string {
   return `resume with holdfast resume, with ${resumeCommand(state)}, or with the annotation holdfast.dev/resume: ${resumeToken(state)}`;

@@ -16,6 +16,7 @@ import {
   POD_DELETING_ANNOTATION,
   POD_DELETION_COST_ANNOTATION,
   READINESS_GATE,
+  RELEASE_LABEL,
   UPDATED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
@@ -37,12 +38,12 @@ const POD_ANNOTATIONS = [
 ];
 const POD_CONDITIONS = new Set(['Ready', 'PodScheduled', READINESS_GATE]);
 
-/** Covers generation, deletion and Holdfast's annotations. Excludes the status, which the controller writes itself. */
+/** Covers generation, deletion, Holdfast's annotations and the release label. Excludes the status, which the controller writes itself. */
 export function workloadProjection({ metadata }: KubernetesObject): string {
   const { uid, generation, deletionTimestamp, annotations = {} } = metadata;
   const isRelevant = (key: string) => key.startsWith(ANNOTATION_PREFIX) || WORKLOAD_ANNOTATIONS.has(key);
   const relevant = Object.entries(annotations).filter(([key]) => isRelevant(key));
-  return JSON.stringify([uid, generation, deletionTimestamp, relevant.sort()]);
+  return JSON.stringify([uid, generation, deletionTimestamp, relevant.sort(), metadata.labels?.[RELEASE_LABEL]]);
 }
 
 /** Covers which steps pause. `restoreBarePauses` can change that without a new generation. */

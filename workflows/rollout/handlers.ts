@@ -18,6 +18,7 @@ import {
   applyReached,
   applySupersede,
 } from '../../core/rollout/events.ts';
+import { applyMemberCommand, type MemberVerb } from '../../core/rollout/member-commands.ts';
 import { applyRevise } from '../../core/rollout/spec-changes.ts';
 import type { RolloutState } from '../../core/rollout/state.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
@@ -61,11 +62,22 @@ const DESCRIPTIONS: Record<RolloutCommand, string> = {
   promote: 'Skips all remaining steps; {by?, reason?, step?}',
 };
 
+/** Only Releases send these, as Commands that are bound to a revision. So they are not signals. */
+const MEMBER_DESCRIPTIONS: Record<MemberVerb, string> = {
+  admit: 'From a Release: lets the steps begin',
+  confirm: 'From a Release: lets the updated rollout complete',
+  abandon: 'From a Release: reports its deletion',
+};
+
+const isMemberVerb = (command: string): command is MemberVerb => command in MEMBER_DESCRIPTIONS;
+
 const KNOWN_COMMANDS = ROLLOUT_COMMANDS.join(', ');
 
 /** Call before the first await. */
 export function registerHandlers(context: RolloutContext): void {
   for (const command of ROLLOUT_COMMANDS) registerCommand(context, command);
+  for (const command of Object.keys(MEMBER_DESCRIPTIONS).filter(isMemberVerb))
+    registerUpdate(context, command, MEMBER_DESCRIPTIONS[command]);
   registerInternalSignals(context);
   setHandler(rolloutState, () => reportOf(context.state), { description: 'View, steps and step log of the rollout' });
   setDefaultSignalHandler((name) =>
@@ -86,6 +98,10 @@ export function turnCancelIntoAbort(context: RolloutContext): void {
 function registerCommand(context: RolloutContext, command: RolloutCommand): void {
   const description = DESCRIPTIONS[command];
   setHandler(commandSignal(command), (message) => onCommandSignal(context, command, message), { description });
+  registerUpdate(context, command, description);
+}
+
+function registerUpdate(context: RolloutContext, command: RolloutCommand | MemberVerb, description: string): void {
   setHandler(commandUpdate(command), (message) => onCommandUpdate(context, command, message), {
     description,
     validator: (message?: CommandInput) => {
@@ -118,7 +134,7 @@ function onCommandSignal(context: RolloutContext, command: RolloutCommand, messa
   }
 }
 
-function onCommandUpdate(context: RolloutContext, command: RolloutCommand, message: unknown): string {
+function onCommandUpdate(context: RolloutContext, command: RolloutCommand | MemberVerb, message: unknown): string {
   const { state, response } = evaluateCommand(context, command, message);
   context.state = state;
   context.hasUnsentUpdate = true;
@@ -128,12 +144,14 @@ function onCommandUpdate(context: RolloutContext, command: RolloutCommand, messa
 /** Does not change `context`. @throws ApplicationFailure if the command is rejected. */
 function evaluateCommand(
   context: RolloutContext,
-  command: RolloutCommand,
+  command: RolloutCommand | MemberVerb,
   message: unknown,
 ): { state: RolloutState; response: string } {
   const input = parseCommandInput(message);
   if (typeof input === 'string') throw rejectionFailure(input);
-  const applied = applyCommand(context.state, command, input, Date.now());
+  const applied = isMemberVerb(command)
+    ? applyMemberCommand(context.state, command, input, Date.now())
+    : applyCommand(context.state, command, input, Date.now());
   if ('rejection' in applied) throw rejectionFailure(applied.rejection);
   return applied;
 }

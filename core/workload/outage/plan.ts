@@ -5,6 +5,7 @@ import { isActive, revisionOf } from '../../pods/predicates.ts';
 import { effectivePartition } from '../../rollout/allowance.ts';
 import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
+import { RELEASE_LABEL } from '../../well-known-keys.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { getSpecPartition, resolvePartition, resolveReplicas } from '../plan/limits.ts';
 import type { Move, Plan, PlanInput } from '../plan/types.ts';
@@ -41,7 +42,11 @@ function recoverLimits(workload: GameWorkload): RolloutLimits {
   const hasFailed =
     ['RolloutAborted', 'InvalidTemplate'].includes(reasonOf('Progressing')) ||
     pauses.some(({ reason }) => reason === 'PausedByStepBasedHook');
-  if (hasFailed) return { partition: 0, maxUpdated: 0 };
+  // A member's status has no gate until its rollout has reported.
+  const { gate = 'Waiting' } = status.release ?? {};
+  const isMember = Boolean(workload.metadata.labels?.[RELEASE_LABEL]);
+  const isUnadmitted = isMember && gate === 'Waiting' && status.updateRevision !== status.currentRevision;
+  if (hasFailed || isUnadmitted) return { partition: 0, maxUpdated: 0 };
   // The status has the partition for the replica count of that time, so a scale-out needs the value as it was written.
   const written = findWrittenPartition(workload);
   const partition = Math.max(status.updateStrategy?.partition ?? 0, resolvePartition(written, resolveReplicas(spec)));

@@ -5,6 +5,7 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
+import { isPausedByRelease } from '../../rollout/release-gate.ts';
 import type { RolloutView } from '../../rollout/types.ts';
 import { withoutResumeHint } from '../../rollout/view.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
@@ -122,6 +123,7 @@ const appendPauseError = (pause: Finding<PauseReason> | null, error: string | un
 
 /** The rollout's own pause takes precedence over `paused: true`, which BCS users also set during a canary pause. */
 function describePause({ planInput, view }: StatusInput): Finding<PauseReason> | null {
+  if (isOpenView(view) && isPausedByRelease(view)) return { reason: 'PausedByRelease', message: view.message };
   const pause = isOpenView(view) ? view.pause : undefined;
   const isPausedBySpec = planInput.workload.spec.updateStrategy?.paused === true;
   if (isOpenView(view) && pause !== undefined && !(isPausedBySpec && pause.reason === 'PausedByUser')) {

@@ -25,6 +25,7 @@ export function computeStatusEvents(
   const all = [
     ...rolloutStarted(previous, next, hadRollout),
     ...stepChanged(previous, next),
+    ...releaseDeleted(previous, next, after.Paused),
     ...pauseChanged(before.Paused, after.Paused, after.Progressing?.reason === 'RolloutAborted'),
     ...progressChanged(before.Progressing, after.Progressing, hadRollout),
     ...becameTrue(before.Degraded, after.Degraded),
@@ -70,6 +71,13 @@ function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): St
   if (currentStepIndex === undefined || currentStepIndex === previous.currentStepIndex) return [];
   const from = previous.currentStepIndex === undefined ? '' : ` from ${previous.currentStepIndex}`;
   return event('Normal', 'SetStepIndex', `The current step is set${from} to ${currentStepIndex}.`);
+}
+
+/** A member that is still updating reports it once it waits. */
+function releaseDeleted(previous: GameWorkloadStatus, next: GameWorkloadStatus, paused?: Condition): StatusEvent[] {
+  const isNew = previous.release?.deletionTime === undefined || previous.release.gate !== next.release?.gate;
+  const isLeftWaiting = next.release?.deletionTime !== undefined && paused?.reason === 'PausedByRelease';
+  return isNew && isLeftWaiting ? event('Warning', 'ReleaseDeleted', paused.message) : [];
 }
 
 const UNPLANNED_PAUSE_REASONS: ReadonlySet<string> = new Set([

@@ -7,6 +7,7 @@ import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { assessPrewarm } from '../../prewarm/hold.ts';
 import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
+import type { ReleaseView } from '../../rollout/types.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { formatLabelSelector } from '../../util/label-selector.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
@@ -20,7 +21,10 @@ import { hookConditions } from './hook-conditions.ts';
 const MAX_CONSUMED_RESUMES = 20;
 const MAX_RESUME_LENGTH = 512;
 
-type RolloutFields = Pick<GameWorkloadStatus, 'currentStepIndex' | 'currentStepHash' | 'pauseConditions' | 'canary'>;
+type RolloutFields = Pick<
+  GameWorkloadStatus,
+  'currentStepIndex' | 'currentStepHash' | 'pauseConditions' | 'canary' | 'release'
+>;
 
 export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const { workload, updateRevision, stableRevision, nowMs } = input.planInput;
@@ -109,6 +113,7 @@ function rolloutFields(input: StatusInput): RolloutFields {
       ...(stepCount === 0 ? {} : { currentStepIndex: stepIndex, currentStepHash: stepsHash }),
       pauseConditions:
         pause === undefined ? [] : [{ reason: pause.reason, startTime: formatRfc3339(pause.startedAtMs) }],
+      release: view.release && toReleaseStatus(view.release),
       canary: {
         ...canary,
         ...(hookRun && { currentStepHookRun: hookRun }),
@@ -117,13 +122,25 @@ function rolloutFields(input: StatusInput): RolloutFields {
     };
   }
   if (isAwaitingRolloutView(input)) {
-    const { currentStepIndex, currentStepHash, pauseConditions, canary: before } = planInput.workload.status ?? {};
-    return { currentStepIndex, currentStepHash, pauseConditions, canary: { ...before, ...canary } };
+    const {
+      currentStepIndex,
+      currentStepHash,
+      pauseConditions,
+      release,
+      canary: before,
+    } = planInput.workload.status ?? {};
+    return { currentStepIndex, currentStepHash, pauseConditions, release, canary: { ...before, ...canary } };
   }
   if (steps.length === 0) return { canary };
   const isDone = planInput.updateRevision === planInput.stableRevision;
   return { currentStepIndex: isDone ? steps.length : 0, currentStepHash: hashSteps(steps), canary };
 }
+
+const toReleaseStatus = ({ name, gate, deletedAtMs }: ReleaseView): RolloutFields['release'] => ({
+  name,
+  gate,
+  ...(deletedAtMs === undefined ? {} : { deletionTime: formatRfc3339(deletedAtMs) }),
+});
 
 /**
  * Returns the most recently consumed resume values. Includes those in the stored status, so that a workflow that lost

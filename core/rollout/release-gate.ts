@@ -1,0 +1,96 @@
+/**
+ * The two waits of a member of a Release: for admission before the first step, and for confirmation after the last pod,
+ * so that an abort can still return to the stable revision. The functions that return nothing mutate the state.
+ */
+import type { ReleaseGate } from '../../crds/workload-status.ts';
+import { RELEASE_LABEL } from '../well-known-keys.ts';
+import { currentStep, isAwaitingAdmission, isoSeconds, type RolloutState } from './state.ts';
+import { closeEntry, ensureEntry } from './step-log.ts';
+import type { CommandInput, ReleaseView, StepLogEntry } from './types.ts';
+
+const ADMISSION_ENTRY = 'admission by the release';
+const CONFIRMATION_ENTRY = 'confirmation by the release';
+
+/** A return to the stable revision never waits. Nor does a first revision, which has nothing to keep. */
+export const needsAdmission = (rollout: { fromRevision: string; toRevision: string }): boolean =>
+  rollout.fromRevision !== rollout.toRevision;
+
+/** `stored` is the gate of the run that this one replaces. */
+export function openGate(state: RolloutState, stored: ReleaseView | undefined, nowMs: number): void {
+  const name = state.safeguards?.release;
+  if (name === undefined) return;
+  const { gate = 'Waiting', deletedAtMs } = stored ?? {};
+  const restored = gate === 'Updated' ? 'Admitted' : gate;
+  state.release = {
+    name,
+    gate: needsAdmission(state) ? restored : 'Passed',
+    sinceMs: nowMs,
+    ...(deletedAtMs === undefined ? {} : { deletedAtMs }),
+  };
+}
+
+/** Follows an edit of the release label. A rollout that has begun without one does not wait. */
+export function followReleaseLabel(state: RolloutState, nowMs: number): void {
+  const name = state.safeguards?.release;
+  if (name === state.release?.name) return;
+  if (name !== undefined) {
+    state.release = { name, gate: state.release?.gate ?? 'Passed', sinceMs: nowMs };
+    return;
+  }
+  moveGate(state, 'Passed', 'skipped', { reason: `the label ${RELEASE_LABEL} was removed` }, nowMs);
+  delete state.release;
+}
+
+export function moveGate(
+  state: RolloutState,
+  gate: NonNullable<RolloutState['release']>['gate'],
+  outcome: NonNullable<StepLogEntry['outcome']>,
+  by: CommandInput,
+  nowMs: number,
+): void {
+  if (state.release === undefined) return;
+  if (isAwaitingAdmission(state)) state.movesSinceMs = nowMs;
+  closeEntry(state, ADMISSION_ENTRY, outcome, nowMs, by);
+  closeEntry(state, CONFIRMATION_ENTRY, outcome, nowMs, by);
+  state.release = { name: state.release.name, gate, sinceMs: nowMs };
+}
+
+/** Another attempt needs another admission, so that it keeps to the windows and to `maxConcurrent`. */
+export function closeGateForRetry(state: RolloutState, nowMs: number): void {
+  if (state.release !== undefined && state.release.gate !== 'Passed')
+    Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs });
+}
+
+/** Unlike the first wait, this one does not pause the allowance, because new pods must get the new revision. */
+export const isAwaitingConfirmation = (state: RolloutState): boolean =>
+  state.release?.gate === 'Admitted' && !state.aborted && !currentStep(state) && state.reached?.partition === 0;
+
+export const isAtGate = (state: RolloutState): boolean =>
+  !state.closed && (isAwaitingAdmission(state) || isAwaitingConfirmation(state));
+
+export function logGateWait(state: RolloutState, nowMs: number): void {
+  if (isAtGate(state)) ensureEntry(state, isAwaitingAdmission(state) ? ADMISSION_ENTRY : CONFIRMATION_ENTRY, nowMs);
+}
+
+export function releaseViewOf(state: RolloutState): ReleaseView | undefined {
+  if (state.release === undefined) return undefined;
+  const { name, deletedAtMs } = state.release;
+  const gate: ReleaseGate = isAwaitingConfirmation(state) ? 'Updated' : state.release.gate;
+  return { name, gate, ...(deletedAtMs === undefined ? {} : { deletedAtMs }) };
+}
+
+export function describeGateWait(state: RolloutState): string {
+  const { name, deletedAtMs } = state.release!;
+  const wait = isAwaitingAdmission(state)
+    ? `Waiting for release/${name} to admit ${state.toRevision}`
+    : `All pods are at ${state.toRevision}, waiting for release/${name} to confirm it`;
+  const loss =
+    deletedAtMs === undefined
+      ? ''
+      : `, but that Release was deleted at ${isoSeconds(deletedAtMs)} and has to be created again`;
+  return `${wait}${loss}; to go on without it, use holdfast skip or remove the label ${RELEASE_LABEL}`;
+}
+
+/** Whether a rollout with this view is waiting for its Release, and for nothing else. */
+export const isPausedByRelease = (view: { pause?: { reason: string }; release?: ReleaseView }): boolean =>
+  view.pause === undefined ? view.release?.gate === 'Updated' : view.pause.reason === 'PausedByRelease';
