@@ -40,6 +40,8 @@ export const COMMAND = { kind: 'Command', plural: 'commands', singular: 'command
 export const RELEASE = { kind: 'Release', plural: 'releases', singular: 'release' } as const;
 /** The ValidatingAdmissionPolicy, and its binding, that authorize Commands. */
 export const COMMAND_POLICY = 'holdfast-commands';
+/** The ClusterRole for the account that a Release uses in another cluster. */
+export const RELEASE_MEMBER_ROLE = 'holdfast-release-member';
 
 const NAME = '[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?';
 const DNS_LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';

@@ -2,6 +2,7 @@
  * Connection pools for one API server. Watches have their own pool so that they cannot starve other requests. The pools
  * are recreated only when the endpoint or TLS credentials change.
  */
+import type { LookupFunction } from 'node:net';
 import { Agent, type Dispatcher, ProxyAgent } from 'undici';
 import { cancelAbandonedStreams } from './abandoned-streams.ts';
 import type { RestConfig } from './credentials.ts';
@@ -21,10 +22,12 @@ interface Agents {
 /** Caches the pools and replaces them when the fingerprint of the config changes. */
 export class AgentPools {
   readonly #callConnections: number;
+  readonly #lookup: LookupFunction | undefined;
   #current: (Agents & { fingerprint: string }) | undefined;
   #isClosed = false;
 
-  constructor(callConnections: number) {
+  constructor(callConnections: number, lookup?: LookupFunction) {
+    this.#lookup = lookup;
     this.#callConnections = callConnections;
     cancelAbandonedStreams();
   }
@@ -36,8 +39,8 @@ export class AgentPools {
     if (this.#current !== undefined) void Promise.all([this.#current.calls.close(), this.#current.watches.close()]);
     this.#current = {
       fingerprint: config.fingerprint,
-      calls: openPool(config, callOptions(config, this.#callConnections)),
-      watches: openPool(config, watchOptions(config)),
+      calls: openPool(config, callOptions(this.#callConnections), this.#lookup),
+      watches: openPool(config, watchOptions(), this.#lookup),
     };
     return this.#current;
   }
@@ -51,17 +54,16 @@ export class AgentPools {
 }
 
 /** Uses HTTP/1.1. It measured as fast as HTTP/2, and an aborted request cannot affect others. */
-function callOptions(config: RestConfig, connections: number): Agent.Options {
+function callOptions(connections: number): Agent.Options {
   return {
     connections,
     allowH2: false,
     keepAliveTimeout: 30_000,
-    connect: { ...config.tls, timeout: CONNECT_TIMEOUT_MS },
   };
 }
 
 /** Uses HTTP/2 if the server supports it, otherwise one HTTP/1.1 connection per watch. */
-function watchOptions(config: RestConfig): Agent.Options {
+function watchOptions(): Agent.Options {
   return {
     allowH2: true,
     bodyTimeout: WATCH_IDLE_TIMEOUT_MS,
@@ -71,12 +73,12 @@ function watchOptions(config: RestConfig): Agent.Options {
       connectionWindowSize: 32 * MEBIBYTE,
       settings: { initialWindowSize: MEBIBYTE },
     },
-    connect: { ...config.tls, timeout: CONNECT_TIMEOUT_MS },
   };
 }
 
-function openPool(config: RestConfig, options: Agent.Options): Dispatcher {
-  if (config.proxyUrl === undefined) return new Agent(options);
+function openPool(config: RestConfig, options: Agent.Options, lookup: LookupFunction | undefined): Dispatcher {
+  const connect = { ...config.tls, timeout: CONNECT_TIMEOUT_MS, lookup };
+  if (config.proxyUrl === undefined) return new Agent({ ...options, connect });
   if (!/^https?:/.test(config.proxyUrl)) throw new Error('only http and https proxies are supported (proxy-url)');
-  return new ProxyAgent({ ...options, uri: config.proxyUrl, requestTls: config.tls });
+  return new ProxyAgent({ ...options, uri: config.proxyUrl, requestTls: config.tls, proxyTls: { lookup } });
 }

@@ -2,6 +2,7 @@
  * A Kubernetes client for plain JSON objects, like client-go's dynamic client. Every request has a timeout, and every
  * failure is an ApiError.
  */
+import type { LookupFunction } from 'node:net';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type CallOptions, RestClient, type ThrottleListener } from './calls.ts';
 import type { KubeconfigSource } from './credentials.ts';
@@ -30,6 +31,8 @@ interface KubernetesClientOptions extends KubeconfigSource {
   /** Client-side rate limit for writes. Unlimited by default. */
   writes?: { qps: number; burst: number };
   onThrottle?: ThrottleListener;
+  /** Resolves the name of the proxy, or else of the server, for each new connection except those of `exec`. */
+  lookup?: LookupFunction;
 }
 
 export interface WriteOptions extends CallOptions {

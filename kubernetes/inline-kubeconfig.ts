@@ -55,6 +55,14 @@ export function sanitizeKubeconfig(content: Buffer): string {
   return JSON.stringify(data);
 }
 
+/** Where the current context of a result of `sanitizeKubeconfig` leads. */
+export function endpointOf(kubeconfig: string): { server: string; proxyUrl: string | undefined } {
+  const data: z.infer<typeof kubeconfigSchema> = JSON.parse(kubeconfig);
+  const context = data.contexts.find((each) => each.name === data['current-context'])?.context;
+  const cluster = data.clusters.find((each) => each.name === context?.cluster)?.cluster;
+  return { server: cluster?.server ?? '', proxyUrl: cluster?.['proxy-url'] || undefined };
+}
+
 function parseYaml(content: string): unknown {
   try {
     return parse(content, { logLevel: 'error' });

@@ -1,4 +1,5 @@
 /** The HTTP transport to one API server. It retries only a 401, once, after reloading the credentials. */
+import type { LookupFunction } from 'node:net';
 import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
 import { Credentials, importKubeConfigLibrary, type KubeconfigSource, type RestConfig } from './credentials.ts';
@@ -11,6 +12,7 @@ interface TransportOptions extends KubeconfigSource {
   userAgent: string;
   /** Pool size for non-watch requests. */
   connections: number;
+  lookup?: LookupFunction;
 }
 
 export interface HttpRequest {
@@ -41,7 +43,7 @@ export class Transport {
   constructor(options: TransportOptions) {
     this.#userAgent = options.userAgent;
     this.#credentials = new Credentials(options);
-    this.#pools = new AgentPools(options.connections);
+    this.#pools = new AgentPools(options.connections, options.lookup);
   }
 
   /**

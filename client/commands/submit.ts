@@ -5,10 +5,10 @@ import { DELIVERY_TIMEOUT_MS, isFinished, NOT_VERIFIED } from '../../core/comman
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { COMMAND, HOLDFAST_API_VERSION } from '../../crds/api.ts';
 import type { Command, CommandSpec, CommandStatus } from '../../crds/command.ts';
-import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError, isApiServerOutage, isOutcomeUnknown } from '../../kubernetes/errors.ts';
-import { apiVersionOf, commands, type ResourceType } from '../../kubernetes/resource-types.ts';
+import { commands } from '../../kubernetes/resource-types.ts';
+import { reviewSelf } from '../../kubernetes/self-review.ts';
 import { printable } from '../compute-node/status-text.ts';
 
 export type CommandRequest = Omit<CommandSpec, 'user' | 'notAfter'> & { namespace: string };
@@ -19,19 +19,6 @@ export class NotSubmittedError extends UserFacingError {}
 /** The API server is unreachable, or rejects the credentials. */
 export class NoApiServerError extends NotSubmittedError {}
 
-interface SelfSubjectReview extends KubernetesObject {
-  status?: { userInfo?: { username?: string } };
-}
-
-const selfSubjectReviews: ResourceType<SelfSubjectReview> = {
-  group: 'authentication.k8s.io',
-  version: 'v1',
-  plural: 'selfsubjectreviews',
-  kind: 'SelfSubjectReview',
-  namespaced: false,
-};
-
-const REVIEW_TIMEOUT_MS = 5_000;
 const POLL_INTERVAL_MS = 100;
 const SLOW_POLL_INTERVAL_MS = 500;
 /** A running leader takes a Command within milliseconds. */
@@ -76,7 +63,10 @@ export async function submitCommand(
 }
 
 async function createCommand(client: KubernetesClient, { namespace, ...request }: CommandRequest): Promise<Command> {
-  const { user, serverTimeMs } = await reviewSelf(client);
+  const { user, serverTimeMs } = await reviewSelf(client).catch((cause: unknown) => {
+    throw new NoApiServerError(`The Kubernetes API server cannot be used: ${formatErrorLine(cause)}`, { cause });
+  });
+  // With the API server's time, a wrong local clock cannot make the Command expire.
   const notAfter = new Date(serverTimeMs + DELIVERY_TIMEOUT_MS).toISOString();
   const command: Command = {
     apiVersion: HOLDFAST_API_VERSION,
@@ -92,22 +82,6 @@ async function createCommand(client: KubernetesClient, { namespace, ...request }
       throw new UserFacingError(`The Command may have been created, and may still take effect: ${problem}`, { cause });
     const hint = isApiError(cause, 'notFound') ? ' (the namespace or the Command CRD is missing)' : '';
     throw new NotSubmittedError(`The Command was not created${hint}: ${problem}`, { cause });
-  }
-}
-
-/** The review also tells the API server's time, so a wrong local clock cannot make a Command expire. */
-async function reviewSelf(client: KubernetesClient): Promise<{ user: string; serverTimeMs: number }> {
-  const review = {
-    apiVersion: apiVersionOf(selfSubjectReviews),
-    kind: selfSubjectReviews.kind,
-    metadata: { name: '' },
-  };
-  try {
-    const { metadata, status } = await client.create(selfSubjectReviews, review, { timeoutMs: REVIEW_TIMEOUT_MS });
-    const serverTimeMs = Date.parse(metadata.creationTimestamp ?? '') || Date.now();
-    return { user: status?.userInfo?.username ?? '', serverTimeMs };
-  } catch (cause) {
-    throw new NoApiServerError(`The Kubernetes API server cannot be used: ${formatErrorLine(cause)}`, { cause });
   }
 }
 

@@ -2,7 +2,7 @@
  * Keep-alive connection pools shared by all hooks in the process, one per TLS configuration and proxy. The guard checks
  * each new connection, after DNS resolution, to prevent DNS rebinding.
  */
-import { isIP, type LookupFunction } from 'node:net';
+import { isIP } from 'node:net';
 import { Agent, buildConnector, type Dispatcher, Pool, ProxyAgent } from 'undici';
 import { hostOf, ProxySettings } from '../../../kubernetes/proxy.ts';
 import { AddressPolicy } from './addresses.ts';
@@ -79,12 +79,7 @@ export class HookAgents {
   }
 
   #createConnector(origin: URL, tls: TlsOptions): buildConnector.connector {
-    const lookup: LookupFunction = (_hostname, options, callback) => {
-      this.#guard.resolve(origin, { ...options, all: true }).then(
-        (found) => (options.all ? callback(null, found) : callback(null, found[0]?.address ?? '', found[0]?.family)),
-        (error: NodeJS.ErrnoException) => callback(error, []),
-      );
-    };
+    const lookup = this.#guard.lookupFor(origin);
     const connect = buildConnector({ ...tls, timeout: CONNECT_TIMEOUT_MS, allowH2: false, lookup });
     if (isIP(hostOf(origin)) === 0) return connect;
     // Node does not call `lookup` for an IP address.

@@ -1,7 +1,7 @@
 /** Resolves the host of a hook's URL, and checks the result against the denied addresses and endpoints. */
 import type { LookupAddress, LookupAllOptions } from 'node:dns';
 import { lookup as lookUpName } from 'node:dns/promises';
-import { isIP } from 'node:net';
+import { isIP, type LookupFunction } from 'node:net';
 import { hostOf, portOf } from '../../../kubernetes/proxy.ts';
 import { type AddressPolicy, isSameMachine } from './addresses.ts';
 import type { Endpoint } from './endpoints.ts';
@@ -29,6 +29,16 @@ export class ConnectionGuard {
     const addresses = await this.#lookUp(hostOf(url), options);
     await this.#check(url, addresses);
     return addresses;
+  }
+
+  /** `resolve` as the `lookup` option of a socket. Node does not call it for an IP address. */
+  lookupFor(url: URL): LookupFunction {
+    return (_hostname, options, callback) => {
+      this.resolve(url, { ...options, all: true }).then(
+        (found) => (options.all ? callback(null, found) : callback(null, found[0]?.address ?? '', found[0]?.family)),
+        (error: NodeJS.ErrnoException) => callback(error, []),
+      );
+    };
   }
 
   /**

@@ -13,7 +13,10 @@ export interface MemberCluster {
   readonly state: ClusterState;
   /** Tells whether two references lead to the same namespace. Undefined unless the state is `ready`. */
   readonly address: string | undefined;
-  /** Reads the caches: the objects that have the release label with this value, and are not being deleted. */
+  /**
+   * Reads the caches: the objects that have the release label with this value, and are not being deleted. This and
+   * `send` go on working for a minute in the state `SecretMissing`, for a Release that is deleted with its Secret.
+   */
   members(release: string): MemberObjects[];
   /**
    * Creates the Command with the release label, as the user of the connection, and returns once the cache has it. One

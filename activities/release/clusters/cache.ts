@@ -1,0 +1,113 @@
+/** The members of all Releases in one namespace, with their ReplicaSets and Commands. */
+import { createdAtMs, oldestFirst } from '../../../core/commands/lifetime.ts';
+import { lowestRevisionFirst } from '../../../core/deployment/replica-sets.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
+import type { MemberObject, MemberObjects } from '../../../core/release/types.ts';
+import { controllerOf } from '../../../core/util/ownership.ts';
+import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
+import type { Command } from '../../../crds/command.ts';
+import type { ReplicaSet } from '../../../crds/deployment.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import {
+  computeNodes,
+  deployments,
+  gameDeployments,
+  gameStatefulSets,
+  type ResourceType,
+} from '../../../kubernetes/resource-types.ts';
+import { ObjectStore } from '../../../kubernetes/store.ts';
+
+const MEMBER_TYPES: readonly ResourceType<MemberObject>[] = [
+  gameDeployments,
+  gameStatefulSets,
+  deployments,
+  computeNodes,
+];
+
+const releaseOf = ({ metadata }: KubernetesObject): string => metadata.labels?.[RELEASE_LABEL] ?? '';
+const targetKey = (release: string, kind: string, name: string): string => `${release}/${kind}/${name}`;
+
+export class MemberCache {
+  readonly members: ReadonlyMap<ResourceType<MemberObject>, ObjectStore<MemberObject>>;
+  /** All of the namespace, because a ReplicaSet does not get the labels of its Deployment. */
+  readonly replicaSets: ObjectStore<ReplicaSet>;
+  readonly commands: ObjectStore<Command>;
+  /** Every change lists all members, so each is joined with its ReplicaSets and Commands only when those change. */
+  readonly #joined = new WeakMap<MemberObject, MemberObjects>();
+  #oldest: MemberObject | undefined;
+
+  constructor(onChange: () => void) {
+    const indexes = { release: (object: MemberObject): string[] => [releaseOf(object)] };
+    this.members = new Map(MEMBER_TYPES.map((type) => [type, new ObjectStore({ indexes })]));
+    this.replicaSets = new ObjectStore({ indexes: { owner: (set) => [controllerOf(set)?.uid ?? []].flat() } });
+    this.commands = new ObjectStore({
+      trim: trimCommand,
+      indexes: { target: (each) => [targetKey(releaseOf(each), each.spec.target.kind, each.spec.target.name)] },
+    });
+    const invalidate = (namespace: string | undefined, ref: { kind: string; name: string } | undefined): void => {
+      const type = MEMBER_TYPES.find(({ kind }) => kind === ref?.kind);
+      const member = type && ref && this.members.get(type)?.get({ namespace, name: ref.name });
+      if (member === undefined) return;
+      this.#joined.delete(member);
+      onChange();
+    };
+    for (const store of this.members.values()) {
+      store.onChange(({ kind }) => {
+        if (kind !== 'modified') this.#oldest = undefined;
+        onChange();
+      });
+    }
+    this.commands.onChange(({ object }) => invalidate(object.metadata.namespace, object.spec.target));
+    this.replicaSets.onChange((change) => {
+      const { namespace } = change.object.metadata;
+      const owner = controllerOf(change.object);
+      const previousOwner = change.kind === 'modified' ? controllerOf(change.previous) : owner;
+      invalidate(namespace, owner);
+      if (previousOwner?.uid !== owner?.uid) invalidate(namespace, previousOwner);
+    });
+  }
+
+  get oldestMemberUid(): string | undefined {
+    const age = ({ metadata }: MemberObject): string => `${metadata.creationTimestamp} ${metadata.uid}`;
+    this.#oldest ??= [...this.members.values()]
+      .flatMap((store) => store.list())
+      .reduce<MemberObject | undefined>((old, each) => (old && age(old) < age(each) ? old : each), undefined);
+    return this.#oldest?.metadata.uid;
+  }
+
+  list(type: ResourceType<MemberObject>, release: string): MemberObjects[] {
+    const objects = this.members.get(type)?.byIndex('release', release) ?? [];
+    return objects.filter((object) => !isTerminating(object)).map((object) => this.#join(object));
+  }
+
+  #join(object: MemberObject): MemberObjects {
+    const known = this.#joined.get(object);
+    if (known !== undefined) return known;
+    const { name, uid = '' } = object.metadata;
+    const sent = this.commands.byIndex('target', targetKey(releaseOf(object), object.kind, name));
+    const joined = {
+      object,
+      replicaSets: this.replicaSets.byIndex('owner', uid).toSorted(lowestRevisionFirst),
+      lastCommand: oldestFirst(sent.filter((command) => isFor(command, object))).at(-1),
+    };
+    this.#joined.set(object, joined);
+    return joined;
+  }
+}
+
+/** The Commands of a deleted member can outlive it, and another member can take its name. */
+function isFor(command: Command, { metadata }: MemberObject): boolean {
+  const { targetUid } = command.status ?? {};
+  if (targetUid !== undefined) return targetUid === metadata.uid;
+  return createdAtMs(command) >= Date.parse(metadata.creationTimestamp ?? '');
+}
+
+function trimCommand(command: Command): Command {
+  const { name, namespace, uid, resourceVersion, creationTimestamp } = command.metadata;
+  const labels = { [RELEASE_LABEL]: releaseOf(command) };
+  return {
+    ...command,
+    metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
+    status: command.status && { ...command.status, deliveries: undefined },
+  };
+}

@@ -1,0 +1,181 @@
+/** Watches one namespace that has members, tells whether its caches can be trusted, and creates Commands in it. */
+import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
+import type { ClusterState, MemberCommand, MemberObjects } from '../../../core/release/types.ts';
+import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
+import { COMMAND, HOLDFAST_API_VERSION } from '../../../crds/api.ts';
+import type { Command } from '../../../crds/command.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { pause, untilAborted } from '../../../kubernetes/deadline.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { type Reflector, startReflector } from '../../../kubernetes/reflector.ts';
+import { commands, deployments, type ResourceType, replicaSets } from '../../../kubernetes/resource-types.ts';
+import { reviewSelf } from '../../../kubernetes/self-review.ts';
+import { ApiServerProber } from '../../../kubernetes/server-health.ts';
+import type { ObjectStore } from '../../../kubernetes/store.ts';
+import type { Logger } from '../../ports.ts';
+import { MemberCache } from './cache.ts';
+import { describeSendError, findRefusal, UNREACHABLE, type WatchFailure } from './problems.ts';
+import type { MemberCluster } from './types.ts';
+
+export interface ConnectionOptions {
+  client: KubernetesClient;
+  /** The URL from a kubeconfig. Undefined for the controller's own cluster. */
+  server?: string;
+  namespace: string;
+  onChange(): void;
+  log: Logger;
+}
+
+interface Watch extends WatchFailure {
+  isFresh(): boolean;
+  reflector: Reflector;
+}
+
+export const UNREACHABLE_AFTER_MS = 10_000;
+/** The server ends every watch after some minutes. Resuming it must not change the status of a Release. */
+const RESUME_GRACE_MS = 2_000;
+const CHECK_INTERVAL_MS = 250;
+const CONNECTING_CHECK_INTERVAL_MS = 50;
+const CACHE_TIMEOUT_MS = 10_000;
+const REQUIRED_TYPES: readonly ResourceType[] = [deployments, replicaSets, commands];
+
+export class NamespaceConnection implements MemberCluster {
+  readonly #options: ConnectionOptions;
+  readonly #cache: MemberCache;
+  readonly #watches: Watch[];
+  readonly #stopped = new AbortController();
+  readonly #running: Promise<void>;
+  #lastFreshAt = Number.NEGATIVE_INFINITY;
+  /** When a check first found the caches stale. Time in which this process was frozen is not the cluster's fault. */
+  #staleSince: number | undefined;
+  #user: Promise<string> | undefined;
+
+  constructor(options: ConnectionOptions) {
+    this.#options = options;
+    this.#cache = new MemberCache(options.onChange);
+    const prober = new ApiServerProber(options.client);
+    this.#watches = [
+      ...[...this.#cache.members].map(([type, store]) => this.#watch(prober, type, store, RELEASE_LABEL)),
+      this.#watch(prober, replicaSets, this.#cache.replicaSets),
+      this.#watch(prober, commands, this.#cache.commands, RELEASE_LABEL),
+    ];
+    this.#running = this.#run();
+  }
+
+  get state(): ClusterState {
+    const now = performance.now();
+    const stale = this.#listStale();
+    if (stale.length === 0 || now - this.#lastFreshAt < RESUME_GRACE_MS) return { state: 'ready' };
+    const isOverdue = now - (this.#staleSince ?? now) > UNREACHABLE_AFTER_MS;
+    // Waiting for every response keeps the message from changing as they arrive.
+    const isKnown = isOverdue || stale.every(({ error }) => error !== undefined);
+    const refusal = isKnown ? findRefusal(stale, this.#options.namespace) : undefined;
+    const problem = refusal ?? (isOverdue ? UNREACHABLE : undefined);
+    return problem === undefined ? { state: 'connecting' } : { state: 'failed', ...problem };
+  }
+
+  /** A cluster can have several URLs, and the account cannot read the UID of a namespace. That of a member serves. */
+  get address(): string | undefined {
+    if (this.state.state !== 'ready') return undefined;
+    const { server = 'local', namespace } = this.#options;
+    return this.#cache.oldestMemberUid ?? `${server} ${namespace}`;
+  }
+
+  members(release: string): MemberObjects[] {
+    const absent = this.#watches.filter(isAbsent).map(({ type }) => type);
+    const types = [...this.#cache.members.keys()].filter((type) => !absent.includes(type));
+    return types.flatMap((type) => this.#cache.list(type, release));
+  }
+
+  async send(command: MemberCommand, signal: AbortSignal): Promise<void> {
+    const { namespace, server } = this.#options;
+    try {
+      await this.#create(command, signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      // The error is not attached as the cause, which Temporal would store in the history.
+      throw new UserFacingError(server === undefined ? formatErrorLine(error) : describeSendError(error, command.spec));
+    }
+    const store = this.#cache.commands;
+    const isCached = (): boolean => store.get({ namespace, name: command.name }) !== undefined;
+    if (!(await store.waitFor(isCached, { timeoutMs: CACHE_TIMEOUT_MS, signal })))
+      throw new UserFacingError(`Command ${command.name} exists, but the watch has not delivered it`);
+  }
+
+  stop(): Promise<void> {
+    this.#stopped.abort();
+    return this.#running;
+  }
+
+  async #create({ name, release, spec }: MemberCommand, signal: AbortSignal): Promise<void> {
+    const { client, namespace } = this.#options;
+    try {
+      this.#user ??= reviewSelf(client).then(({ user }) => user);
+      const command: Command = {
+        apiVersion: HOLDFAST_API_VERSION,
+        kind: COMMAND.kind,
+        metadata: { namespace, name, labels: { [RELEASE_LABEL]: release } },
+        spec: { ...spec, user: await untilAborted(this.#user, signal) },
+      };
+      await client.create(commands, command, { signal });
+    } catch (error) {
+      if (isApiError(error, 'alreadyExists')) return;
+      this.#user = undefined;
+      throw error;
+    }
+  }
+
+  #watch<T extends KubernetesObject>(
+    prober: ApiServerProber,
+    type: ResourceType<T>,
+    store: ObjectStore<T>,
+    labelSelector?: string,
+  ): Watch {
+    const { client, namespace } = this.#options;
+    const onWatchError = (error: Watch['error']): void => {
+      watch.error = error;
+    };
+    const reflector = startReflector({ client, prober, type, store, namespace, labelSelector, onWatchError });
+    const watch: Watch = { type, error: undefined, isFresh: () => store.isFresh(), reflector };
+    return watch;
+  }
+
+  #listStale(): Watch[] {
+    return this.#watches.filter((watch) => !watch.isFresh() && !isAbsent(watch));
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopped;
+    let reported: ClusterState = { state: 'connecting' };
+    while (await pause(reported.state === 'connecting' ? CONNECTING_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, signal)) {
+      const hasNewKind = this.#watches.some((watch) => watch.isFresh() && isApiError(watch.error, 'notFound'));
+      this.#recordFreshness();
+      const { state } = this;
+      const hasChanged = JSON.stringify(state) !== JSON.stringify(reported);
+      if (hasChanged && state.state === 'failed') this.#logFailure();
+      reported = state;
+      if (hasChanged || hasNewKind) this.#options.onChange();
+    }
+    await Promise.all(this.#watches.map(({ reflector }) => reflector.stop()));
+  }
+
+  #recordFreshness(): void {
+    for (const watch of this.#watches) if (watch.isFresh()) watch.error = undefined;
+    const isFresh = this.#listStale().length === 0;
+    if (isFresh) this.#lastFreshAt = performance.now();
+    this.#staleSince = isFresh ? undefined : (this.#staleSince ?? performance.now());
+  }
+
+  /** The log has the network error that the status leaves out. */
+  #logFailure(): void {
+    const { server, namespace, log } = this.#options;
+    const error = this.#listStale().find((watch) => watch.error !== undefined)?.error;
+    const problem = error?.status === undefined ? error?.message : `status ${error.status}`;
+    log.warn({ server, namespace, problem }, 'cannot watch the members of Releases');
+  }
+}
+
+/** A kind whose CRD is not installed has no members. Its reflector keeps trying. */
+const isAbsent = (watch: Watch): boolean =>
+  !REQUIRED_TYPES.includes(watch.type) && isApiError(watch.error, 'notFound') && !watch.isFresh();

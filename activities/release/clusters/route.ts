@@ -1,0 +1,46 @@
+/** Applies the network rules of hooks to a kubeconfig, whose author could otherwise reach what hooks may not. */
+import type { LookupFunction } from 'node:net';
+import { endpointOf, InvalidKubeconfigError } from '../../../kubernetes/inline-kubeconfig.ts';
+import type { ProxySettings } from '../../../kubernetes/proxy.ts';
+import { AddressDenied, type ConnectionGuard } from '../../hooks/http/guard.ts';
+
+export interface NetworkRules {
+  guard: ConnectionGuard;
+  /** The controller's own proxies, which are trusted. */
+  proxies: ProxySettings;
+}
+
+export interface Route {
+  /** The URL without user name and password. */
+  server: string;
+  /** Checks each new connection again, because a name can resolve to another address by then. */
+  lookup: LookupFunction | undefined;
+}
+
+/** `kubeconfig` is a result of `sanitizeKubeconfig`. @throws InvalidKubeconfigError, or a DNS error. */
+export async function checkRoute(kubeconfig: string, { guard, proxies }: NetworkRules): Promise<Route> {
+  const endpoint = endpointOf(kubeconfig);
+  const url = new URL(endpoint.server);
+  const server = `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
+  if (endpoint.proxyUrl === undefined && proxies.for(url) === undefined) {
+    await guard.resolve(url).catch(refuse('server'));
+    return { server, lookup: guard.lookupFor(url) };
+  }
+  await guard.checkProxied(url).catch(refuse('server'));
+  if (endpoint.proxyUrl === undefined) return { server, lookup: undefined };
+  if (!/^https?:\/\//.test(endpoint.proxyUrl) || !URL.canParse(endpoint.proxyUrl))
+    throw new InvalidKubeconfigError('proxy-url must be an http or https URL');
+  const proxy = new URL(endpoint.proxyUrl);
+  await guard.resolve(proxy).catch(refuse('proxy-url'));
+  return { server, lookup: guard.lookupFor(proxy) };
+}
+
+/** Leaves out the address, which can differ between replicas. */
+const refuse =
+  (field: string) =>
+  (error: unknown): never => {
+    if (!(error instanceof AddressDenied)) throw error;
+    throw new InvalidKubeconfigError(
+      `${field} is an address that the controller may not connect to (--hook-deny, --hook-allow, --hook-deny-endpoints)`,
+    );
+  };

@@ -1,0 +1,30 @@
+/** Asks the API server who the client is, like `kubectl auth whoami`. */
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import type { KubernetesClient } from './client.ts';
+import { apiVersionOf, type ResourceType } from './resource-types.ts';
+
+interface SelfSubjectReview extends KubernetesObject {
+  status?: { userInfo?: { username?: string } };
+}
+
+const selfSubjectReviews: ResourceType<SelfSubjectReview> = {
+  group: 'authentication.k8s.io',
+  version: 'v1',
+  plural: 'selfsubjectreviews',
+  kind: 'SelfSubjectReview',
+  namespaced: false,
+};
+
+const TIMEOUT_MS = 5_000;
+
+/** @throws ApiError */
+export async function reviewSelf(client: KubernetesClient): Promise<{ user: string; serverTimeMs: number }> {
+  const review = {
+    apiVersion: apiVersionOf(selfSubjectReviews),
+    kind: selfSubjectReviews.kind,
+    metadata: { name: '' },
+  };
+  const { metadata, status } = await client.create(selfSubjectReviews, review, { timeoutMs: TIMEOUT_MS });
+  const serverTimeMs = Date.parse(metadata.creationTimestamp ?? '') || Date.now();
+  return { user: status?.userInfo?.username ?? '', serverTimeMs };
+}
